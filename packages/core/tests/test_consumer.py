@@ -429,7 +429,7 @@ async def test_an_outage_is_no_attempt(engine, store, consume, caplog):
     await wait_for(lambda: offset(engine) == 1)
 
     assert [1] == seen
-    assert 3 == caplog.text.count("offset 1: away")
+    assert 1 == caplog.text.count("offset 1: away")
 
 
 @pytest.fixture

@@ -1,25 +1,186 @@
-"""What a retried call logs during an outage."""
+"""What the background loops of a store log about a lasting failure."""
 
 import asyncio
 import logging
+import sqlite3
+from types import SimpleNamespace
+
+import pytest
 
 from alkstore_core import DatabaseError
 from alkstore_core._process.timers import Retrier
-from alkstore_core.support import logs
+from alkstore_core.extensions import outage_log
+from alkstore_core.support import outages
+from alkstore_core.support.logs import event
+
+LOG = logging.getLogger("outage")
 
 
-async def test_an_outage_is_logged_at_its_start_and_end(caplog, monkeypatch):
-    """Repeats are DEBUG until a reminder is due, and the next outage is a warning again."""
-    caplog.set_level(logging.DEBUG, "outage")
-    report = logs.OutageLog(logging.getLogger("outage"), {}, "cannot %s: %s", "poll")
-    retrier = Retrier(report, sleep=lambda _: asyncio.sleep(0))
-    for step in ("fail", "fail", "pass", "pass", "fail", "wait", "fail"):
-        if step == "wait":
-            monkeypatch.setattr(logs, "REMINDER_S", 0)
-            continue
-        async with retrier:
-            if step == "fail":
-                raise DatabaseError("away")
-    levels = [record.levelname for record in caplog.records]
-    assert levels == ["WARNING", "DEBUG", "INFO", "WARNING", "WARNING"]
-    assert caplog.messages[2] == 'recovered from "cannot poll" after 2 failures'
+def failure(cause):
+    """Return the error that an engine raises for a driver's error."""
+    error = DatabaseError(str(cause))
+    error.__cause__ = cause
+    return error
+
+
+DOWN = failure(ConnectionRefusedError("refused"))
+DENIED = failure(sqlite3.OperationalError("not authorized"))
+
+
+class Rig:
+    """One store's incidents, on a clock that the test advances."""
+
+    def __init__(self, caplog):
+        self.now, self.timers, self.caplog = 0, [], caplog
+        self.outages = outages.Outages()
+
+    def loop(self, name, store=None, **options):
+        """Return the log of a new background loop."""
+        extra, text = event(f"{name}.refused"), "cannot %s: %s"
+        return outages.OutageLog(store or self.outages, LOG, extra, text, name, **options)
+
+    def call_later(self, seconds, *call):
+        """Stand in for the event loop's timers."""
+        self.timers.append((self.now + seconds, call))
+
+    def run(self, seconds, *, failing=(), working=()):
+        """Let each loop try once a second. `failing` has pairs of a loop and its error."""
+        for _ in range(seconds):
+            for function, *args in [call for at, call in self.timers if at == self.now]:
+                function(*args)
+            for loop in working:
+                loop.recovered()
+            for loop, error in failing:
+                loop(error)
+            self.now += 1
+
+    @property
+    def lines(self):
+        """The messages above DEBUG."""
+        return [each.getMessage() for each in self.caplog.records if each.levelno > logging.DEBUG]
+
+
+@pytest.fixture
+def rig(caplog, monkeypatch):
+    """Put the outage logs on the rig's clock."""
+    caplog.set_level(logging.DEBUG, LOG.name)
+    rig = Rig(caplog)
+    monkeypatch.setattr(outages, "time", SimpleNamespace(monotonic=lambda: rig.now))
+    monkeypatch.setattr(outages, "asyncio", SimpleNamespace(get_running_loop=lambda: rig))
+    return rig
+
+
+def test_loops_share_a_start_a_reminder_and_an_end(rig):
+    """Two loops fail for 70 s. Three lines are above DEBUG, and each record keeps its event."""
+    claim, beat = rig.loop("claim"), rig.loop("heartbeat")
+    rig.run(1, failing=[(claim, DOWN)])
+    rig.run(69, failing=[(beat, failure(TimeoutError("timed out"))), (claim, DOWN)])
+    rig.run(11, working=[claim, beat])
+    assert rig.lines == [
+        "the database is unavailable: cannot claim: refused",
+        "for 60 s now, the database is unavailable: cannot heartbeat: timed out",
+        "the database is available again after 70 s and 139 failures",
+    ]
+    marked = [each for each in rig.caplog.records if hasattr(each, "outage")]
+    assert [(r.levelname, r.event_name, r.outage, r.duration_s) for r in marked] == [
+        ("WARNING", "alkstore.claim.refused", "started", 0),
+        ("WARNING", "alkstore.heartbeat.refused", "continues", 60),
+        ("INFO", "alkstore.retry.succeeded", "ended", 70),
+    ]
+    assert len(rig.caplog.records) == 140
+
+
+def test_only_a_lasting_success_of_a_failed_loop_ends_an_outage(rig):
+    """Reads work while writes fail, and one loop has nothing to write at times. Nothing ends."""
+    read, chore, save = rig.loop("read"), rig.loop("chore"), rig.loop("save")
+    for _ in range(5):
+        rig.run(1, failing=[(chore, DOWN), (save, DOWN)])
+        rig.run(7, working=[read, chore])
+    rig.run(1, failing=[(save, DOWN)])
+    rig.run(30, working=[read])
+    assert rig.lines == ["the database is unavailable: cannot chore: refused"]
+
+
+def test_another_error_and_an_outage_do_not_hide_each_other(rig):
+    """A privilege is missing before, during and after an outage, in which a bug also shows."""
+    prune, claim, report = rig.loop("prune"), rig.loop("claim"), rig.loop("report")
+    rig.run(5, failing=[(prune, DENIED)], working=[claim])
+    rig.run(5, failing=[(claim, DOWN), (prune, DOWN), (report, KeyError("bug"))])
+    rig.run(51, failing=[(prune, DENIED), (report, KeyError("bug"))], working=[claim])
+    assert rig.lines == [
+        "cannot prune: not authorized",
+        "the database is unavailable: cannot claim: refused",
+        "cannot report: 'bug'",
+        "the database is available again after 5 s and 10 failures",
+        "for 60 s now, cannot prune: not authorized",
+    ]
+    assert "KeyError: 'bug'" in rig.caplog.text
+
+
+def test_a_chore_that_fails_once_a_minute_does_not_flap(rig):
+    """A chore skips its work between failures. It ends only once the failures have stopped."""
+    prune = rig.loop("prune")
+    for _ in range(2):
+        rig.run(1, failing=[(prune, DENIED)])
+        rig.run(59, working=[prune])
+    rig.run(60, working=[prune])
+    assert rig.lines == [
+        "cannot prune: not authorized",
+        "for 60 s now, cannot prune: not authorized",
+        'recovered from "not authorized" after 61 s and 2 failures',
+    ]
+
+
+def test_a_listener_that_cannot_connect_is_not_an_outage(rig):
+    """Only the listener fails, before and after an outage. The outage has its own start and end."""
+    listen, claim = rig.loop("listen", optional=True), rig.loop("claim")
+    rig.run(5, failing=[(listen, DOWN)], working=[claim])
+    rig.run(5, failing=[(listen, DOWN), (claim, DOWN)])
+    rig.run(20, failing=[(listen, DOWN)], working=[claim])
+    assert rig.lines == [
+        "cannot listen: refused",
+        "the database is unavailable: cannot claim: refused",
+        "the database is available again after 5 s and 5 failures",
+    ]
+
+
+async def test_a_cancelled_loop_keeps_no_outage_open(rig):
+    """The only failing loop is cancelled. No end is claimed, and the next failure is a start."""
+
+    async def work():
+        raise DOWN
+
+    task = asyncio.create_task(Retrier(rig.loop("claim")).call(work))
+    await asyncio.sleep(0)
+    task.cancel()
+    await asyncio.wait([task])
+    rig.run(20)
+    rig.run(1, failing=[(rig.loop("claim"), DOWN)])
+    assert rig.lines == ["the database is unavailable: cannot claim: refused"] * 2
+
+
+def test_each_shard_has_its_own_outage(rig):
+    """Two stores fail and one returns. Each line names its store."""
+    other = outages.Outages()
+    rig.outages.shard, other.shard = "main", "eu"
+    main, eu = rig.loop("claim"), rig.loop("claim", other)
+    rig.run(2, failing=[(main, DOWN), (eu, DOWN)])
+    rig.run(11, failing=[(main, DOWN)], working=[eu])
+    assert rig.lines == [
+        "shard 'main': the database is unavailable: cannot claim: refused",
+        "shard 'eu': the database is unavailable: cannot claim: refused",
+        "shard 'eu': the database is available again after 2 s and 2 failures",
+    ]
+
+
+def test_synchronous_callers_share_an_outage(caplog):
+    """Two calls wait without an event loop. The last one to succeed logs the end, but no URL."""
+    caplog.set_level(logging.INFO, LOG.name)
+    url = "postgresql://shop:secret@db/shop"
+    with outage_log(url, LOG, "waiting") as first:
+        first(DOWN)
+        with outage_log(url, LOG, "waiting") as second:
+            second(DOWN)
+        assert [each.outage for each in caplog.records] == ["started"]
+    assert [each.outage for each in caplog.records] == ["started", "ended"]
+    assert "secret" not in caplog.text

@@ -10,6 +10,7 @@ from sqlalchemy import create_engine
 from sqlalchemy.ext.asyncio import create_async_engine
 
 from alkstore_core.spi import CLAIM_BYTES, Fired, Topic
+from alkstore_core.support.outages import Outages
 from alkstore_postgres import PostgresOpts, PostgresStore
 from alkstore_postgres._notify import listener
 from alkstore_postgres._notify.catch_up import CatchUp, ended_between
@@ -153,7 +154,7 @@ async def test_a_failed_notification_is_retried(caplog):
         sent.set()
         return {7}
 
-    notifier = Notifier(send)
+    notifier = Notifier(send, Outages())
     notifier.defer(7, ["a"])
     await asyncio.wait_for(sent.wait(), 20)
     await notifier.close()

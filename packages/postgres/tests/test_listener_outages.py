@@ -15,6 +15,7 @@ import pytest
 from alkstore_core import DatabaseError
 from alkstore_core.spi import Fired, Topic
 from alkstore_core.support.names import RECONNECTED
+from alkstore_core.support.outages import Outages
 from alkstore_postgres import PostgresOpts, PostgresStore
 from alkstore_postgres._notify import listener
 
@@ -184,10 +185,14 @@ async def test_a_silent_peer_keeps_nobody_from_subscribing(signals_on, proxy_to,
     assert Fired.RECONNECTED is await soon(kept)
 
 
-async def test_no_outage_is_too_long(impatient, signals_on, lines, proxy_to, postgres_url):
+async def test_no_outage_is_too_long(
+    impatient, signals_on, lines, proxy_to, postgres_url, monkeypatch
+):
     """Hundreds of failed attempts neither end the listener nor close a receiver; the log tells only
     of the outage's start and end.
     """
+    monkeypatch.setattr(listener, "RECONNECT_S", 0)
+    monkeypatch.setattr("alkstore_core.support.outages.QUIET_S", 0)
     proxy = await proxy_to(postgres_url)
     signals = signals_on(proxy.url)
     subscription = await signals.subscribe(X)
@@ -196,16 +201,19 @@ async def test_no_outage_is_too_long(impatient, signals_on, lines, proxy_to, pos
     await until(lambda: proxy.connections > 200)
     proxy.refuse(refusing=False)
     assert Fired.RECONNECTED is await soon(subscription)
+    await until(lambda: len(lines()) > 1)
     lost, back = lines()
     assert lost.startswith("cannot listen to the test database: ")
-    assert "listening to the test database again" == back
+    assert back.startswith('recovered from "cannot listen to the test database: ')
 
 
 async def test_pauses_grow_to_half_a_minute_and_differ():
     """Attempts are further and further apart, at most 30 s, and not in step with others'."""
     pauses = []
     for failures in itertools.chain(range(12), (10**6,)):
-        made = listener.Listener(None, None, None, None, bool, None, describe="database")
+        made = listener.Listener(
+            None, None, None, None, bool, None, describe="database", outages=Outages()
+        )
         made._failures = failures
         with mock.patch.object(asyncio.get_running_loop(), "time", return_value=0):
             made._fail(OSError("down"))

@@ -27,8 +27,9 @@ def receive(receiver):
     return asyncio.wait_for(receiver.recv(), 20)
 
 
-async def test_polling_until_listening_works(store, postgres_url, proxy_to, caplog):
+async def test_polling_until_listening_works(store, postgres_url, proxy_to, caplog, monkeypatch):
     """Jobs and events arrive meanwhile. Channels get one wake, when they work again."""
+    monkeypatch.setattr("alkstore_postgres._notify.listener.RECONNECT_S", 0)
     proxy = await proxy_to(postgres_url)
     async with PostgresStore(postgres_url, opts=PostgresOpts(listen_url=proxy.url)) as waiting:
         news, wakes = await waiting.listen("news"), await waiting.queue("q").wakes()

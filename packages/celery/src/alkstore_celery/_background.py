@@ -10,6 +10,7 @@ import os
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from alkstore_core import DatabaseError, InvalidArgument, NotSupported
+from alkstore_core.extensions import outage_log
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Coroutine
@@ -91,19 +92,19 @@ class Signal:
         self._is_set = False
 
 
-async def retry_until_done(action: str, work: Callable[[], Awaitable[T]]) -> T:
-    """Retry `work` after each database error until it succeeds. Log only the first failure."""
+async def retry_until_done(store: Store, action: str, work: Callable[[], Awaitable[T]]) -> T:
+    """Retry `work` after each error of the store's database, until it succeeds."""
     failures = 0
-    while True:
-        try:
-            return await work()
-        except (InvalidArgument, NotSupported):
-            raise
-        except DatabaseError as error:
-            if not failures:
-                log.warning("cannot %s, trying again: %s", action, error)
-            failures += 1
-        await asyncio.sleep(RETRY_S * min(failures, 4))
+    with outage_log(store, log, f"cannot {action}, trying again") as report:
+        while True:
+            try:
+                return await work()
+            except (InvalidArgument, NotSupported):
+                raise
+            except DatabaseError as error:
+                report(error)
+                failures += 1
+            await asyncio.sleep(RETRY_S * min(failures, 4))
 
 
 async def running_loop() -> asyncio.AbstractEventLoop:

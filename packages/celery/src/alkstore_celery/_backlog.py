@@ -150,7 +150,7 @@ class Backlog:
             batch = waiting[start : start + BATCH]
             try:
                 work = functools.partial(pending.write, self._store.wrapped, batch)
-                await retry_until_done(f"write to {key}", work)
+                await retry_until_done(self._store.wrapped, f"write to {key}", work)
             except Exception as error:  # noqa: BLE001 - no caller could handle it.
                 log.error("cannot write to %s: %r", key, error)
             for _ in batch:

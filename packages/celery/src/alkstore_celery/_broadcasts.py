@@ -95,10 +95,12 @@ class Subscription:
     async def follow(self, background: Background) -> None:
         """Read new messages into `ready` as they are published, until the store closes."""
         store, is_reply = background.store, "kombu:reply." in self._stream
-        attach = retry_until_done("watch an exchange", lambda: stream_wakes(store, self._stream))
+        attach = retry_until_done(
+            store, "watch an exchange", lambda: stream_wakes(store, self._stream)
+        )
         async with await attach as wakes:
             while True:
-                more = await retry_until_done("read an exchange", lambda: self.read(store))
+                more = await retry_until_done(store, "read an exchange", lambda: self.read(store))
                 if self.ready:
                     background.wake()
                 while len(self.ready) > BUFFERED:  # noqa: ASYNC110 - another thread empties it.

@@ -203,7 +203,7 @@ class Database:
         def seconds() -> float:
             return self.timeout(for_results=False) if self._waits else 0
 
-        return outages.wait(lambda: retryable(function), UnavailableError, seconds)
+        return outages.wait(lambda: retryable(function), UnavailableError, seconds, self.url)
 
     def _handle(self, tx: Any) -> Any:
         return tx if hasattr(tx, "enqueue_tx") else self.store().join(tx)

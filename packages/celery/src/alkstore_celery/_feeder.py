@@ -153,7 +153,7 @@ class Feeder:
 
     async def _watch(self, queue: str) -> None:
         source = self._store.queue(self._stored(queue))
-        async with await retry_until_done("watch a queue", source.wakes) as wakes:
+        async with await retry_until_done(self._store, "watch a queue", source.wakes) as wakes:
             while True:
                 self._due.add(queue)
                 self.changed.set()
@@ -164,7 +164,7 @@ class Feeder:
         while True:
             if 0 < self._room() < self.prefetch / 2:
                 await asyncio.sleep(LINGER_S)
-            if not await retry_until_done("claim messages", self._claim_next):
+            if not await retry_until_done(self._store, "claim messages", self._claim_next):
                 await self.changed.wait(PAUSE_CHECK_S if self._due else None)
 
     def _room(self) -> int:
@@ -237,7 +237,7 @@ class Feeder:
                 await handle.fail("not a Celery message: use another queue for other jobs")
             await self._mark_revoked(held)
 
-        await retry_until_done("check messages", check)
+        await retry_until_done(self._store, "check messages", check)
         return [Delivery(queue, lease) for lease in held]
 
     async def _mark_revoked(self, leases: list[Lease]) -> list[Lease]:
@@ -261,7 +261,9 @@ class Feeder:
 
         seen: object = None
         while True:
-            seen = await retry_until_done("check for revokes", functools.partial(once, seen))
+            seen = await retry_until_done(
+                self._store, "check for revokes", functools.partial(once, seen)
+            )
             await asyncio.sleep(REVOKES_CHECK_S)
 
     async def _find_deaths(self) -> None:
@@ -278,7 +280,7 @@ class Feeder:
 
         while True:
             if not self.dead:
-                await retry_until_done("check for dead messages", once)
+                await retry_until_done(self._store, "check for dead messages", once)
             await asyncio.sleep(DEATHS_CHECK_S)
 
     async def _read_pauses(self) -> None:
@@ -298,7 +300,7 @@ class Feeder:
 
         while True:
             await asyncio.sleep(min(CLEANUP_S, self._options.broadcast_retention / 2))
-            await retry_until_done("delete expired data", once)
+            await retry_until_done(self._store, "delete expired data", once)
 
     def _stored(self, queue: str) -> str:
         return self._options.global_keyprefix + queue

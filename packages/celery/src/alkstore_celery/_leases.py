@@ -157,7 +157,9 @@ class Leases:
         self.unsettled.discard(lease)
         self._settled()
         try:
-            is_ours = await retry_until_done("acknowledge a message", delete)
+            is_ours = await retry_until_done(
+                self._background.store, "acknowledge a message", delete
+            )
         except BaseException:
             self.settle(lease, Outcome.RELEASE)
             raise
@@ -169,13 +171,15 @@ class Leases:
         """Return the unacknowledged messages to their queues, and save every pending outcome."""
         for lease in list(self.unsettled):
             self.settle(lease, Outcome.RELEASE)
-        await retry_until_done("acknowledge messages", self._save)
+        await retry_until_done(self._background.store, "acknowledge messages", self._save)
 
     async def _run(self) -> None:
         while True:
             wait = self._renew_at - time.monotonic() if self._held else None
             await self._changed.wait(wait, linger=LINGER_S)
-            await retry_until_done("renew or acknowledge messages", self._update)
+            await retry_until_done(
+                self._background.store, "renew or acknowledge messages", self._update
+            )
 
     async def _update(self) -> None:
         if (now := time.monotonic()) >= self._renew_at:

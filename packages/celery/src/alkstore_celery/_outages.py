@@ -17,6 +17,7 @@ from celery.exceptions import SoftTimeLimitExceeded, WorkerTerminate
 from celery.platforms import EX_FAILURE
 
 from alkstore_celery._background import log
+from alkstore_core.extensions import outage_log
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Generator
@@ -24,8 +25,6 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 PAUSE_S: Final = 1.0
-LOG_EVERY: Final = 60
-"""The number of attempts between two warnings."""
 
 BLOCKED_S: Final = 600
 """Seconds of waiting if the task's own transaction may be what the call is waiting for.
@@ -74,34 +73,37 @@ def timeout(*, for_results: bool, is_sqlite: bool, in_transaction: bool) -> floa
     return 0 if for_results else BLOCKED_S
 
 
-def wait(function: Callable[[], T], outage: type[Exception], seconds: Callable[[], float]) -> T:
+def wait(
+    function: Callable[[], T], outage: type[Exception], seconds: Callable[[], float], url: str
+) -> T:
     """Call a function until it stops raising `outage`, for at most `seconds()`.
+
+    The threads that wait for the database at `url` share their warnings.
 
     Raises:
         WorkerTerminate: A cold shutdown has begun. Celery would record any ordinary exception as
             the task's failure.
 
     """
-    failures, deadline = 0, 0.0
-    while True:
-        try:
-            if failures:
-                time.sleep(PAUSE_S)
-            with _no_soft_limit_after_task():
-                return function()
-        except SoftTimeLimitExceeded:
-            if (task := _worker_task()) is None or _is_running(task):
-                raise
-        except outage as error:
-            deadline = deadline or time.monotonic() + seconds()
-            if time.monotonic() >= deadline:
-                raise
-            if is_terminating():
-                log.error("the worker stops without waiting for the database: %s", error)
-                raise WorkerTerminate(EX_FAILURE) from error
-            if failures % LOG_EVERY == 0:
-                log.warning("waiting for the database: %s", error)
-            failures += 1
+    deadline = 0.0
+    with outage_log(url, log, "waiting for the database") as report:
+        while True:
+            try:
+                if deadline:
+                    time.sleep(PAUSE_S)
+                with _no_soft_limit_after_task():
+                    return function()
+            except SoftTimeLimitExceeded:
+                if (task := _worker_task()) is None or _is_running(task):
+                    raise
+            except outage as error:
+                deadline = deadline or time.monotonic() + seconds()
+                if time.monotonic() >= deadline:
+                    raise
+                if is_terminating():
+                    log.error("the worker stops without waiting for the database: %s", error)
+                    raise WorkerTerminate(EX_FAILURE) from error
+                report(error)
 
 
 @contextlib.contextmanager

@@ -289,7 +289,7 @@ class ResultBackend(KeyValueStoreBackend):
                 raise error
             return float(self._errback(error, pauses, retries) if self._errback else next(pauses))
 
-        arguments = (function, UnavailableError, seconds)
+        arguments = (function, UnavailableError, seconds, self.database.url)
         value: T = retry_over_time(
             outages.wait, UnavailableError, arguments, errback=pause, **self._retry_policy
         )

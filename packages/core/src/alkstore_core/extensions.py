@@ -6,6 +6,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
+import os
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 from urllib.parse import quote, unquote
 
@@ -21,12 +22,15 @@ from alkstore_core.queues import CHUNK
 from alkstore_core.spi import Topic
 from alkstore_core.store import Store
 from alkstore_core.support.failed_writes import commits_in_steps
+from alkstore_core.support.logs import event
 from alkstore_core.support.names import check_name
+from alkstore_core.support.outages import OutageLog, Outages
 from alkstore_core.support.urls import SecretUrl, shown_url
 from alkstore_core.wakes import WakeReceiver
 
 if TYPE_CHECKING:
-    from collections.abc import AsyncGenerator, AsyncIterator, Iterable
+    import logging
+    from collections.abc import AsyncGenerator, AsyncIterator, Callable, Iterable
     from datetime import timedelta
 
     from alkstore_core._store.tx_methods import TxOps
@@ -40,6 +44,7 @@ __all__ = [
     "KeyValues",
     "SecretUrl",
     "TaskCall",
+    "outage_log",
     "paced",
     "prune_expired",
     "purge_pending",
@@ -50,6 +55,9 @@ __all__ = [
 _T = TypeVar("_T")
 
 _MAX_KEY: Final = 1024
+
+_named_outages: dict[tuple[int, str], Outages] = {}
+"""The incidents of the databases that `outage_log` knows only by name, for each process id."""
 
 
 @frozen(kw_only=True)
@@ -229,6 +237,29 @@ async def prune_expired(store: Store) -> bool:
     records = Records(store)
     entries = await (await records.writer()).prune_records(PAGE)
     return PAGE in {entries, await (await records.writer()).prune_finished(PAGE)}
+
+
+def outage_log(
+    store: Store | str, logger: logging.Logger, text: str
+) -> contextlib.AbstractContextManager[Callable[[Exception], None]]:
+    """Log the failures of a call that a `with` block retries, as part of its store's outage.
+
+    The block gets a function to call with each error. If it ends without an exception, the call
+    counts as having succeeded. The records have the event name `alkstore.database.waiting`.
+
+    Args:
+        store: The store. If it may not be open yet, give any name for its database, which is not
+            logged. Calls with the same name share their warnings.
+        logger: The logger to use.
+        text: The message, which is followed by the error.
+
+    """
+    if isinstance(store, str):
+        key = (os.getpid(), store)
+        outages = _named_outages.get(key) or _named_outages.setdefault(key, Outages())
+    else:
+        outages = store._runtime.outages
+    return OutageLog(outages, logger, event("database.waiting"), "%s: %s", text)
 
 
 def stream_wakes(store: Store, stream: str) -> Attaching[WakeReceiver]:

@@ -19,9 +19,12 @@ from typing import TYPE_CHECKING, Any, Final
 
 import asyncpg
 
+from alkstore_core import DatabaseError
 from alkstore_core.spi import RecordWrite
 from alkstore_core.sql.drivers.faults import reason
 from alkstore_core.sql.ops import records
+from alkstore_core.support.logs import event
+from alkstore_core.support.outages import OutageLog, Outages
 from alkstore_core.support.spawning import start_task
 from alkstore_core.support.untraced import untraced_context
 from alkstore_postgres._connection.dedicated import configure_long_lived
@@ -96,10 +99,12 @@ def _state(next_start: float, horizon: str | None) -> RecordWrite:
 class Vacuum:
     """Vacuums one schema in the background, on a connection outside the pool."""
 
-    def __init__(self, driver: AutoDriver, connect: Connect, schema: str) -> None:
+    def __init__(self, driver: AutoDriver, connect: Connect, schema: str, outages: Outages) -> None:
         self._run = driver.run_inline
         self._connect = connect
         self._schema = schema
+        extra, text = event("vacuum.failed"), "cannot vacuum schema %r: %s"
+        self._outage = OutageLog(outages, _log, extra, text, schema, optional=True)
         self._rows = 0
         self._next_check = time.monotonic() + PAUSE_S
         self._task: asyncio.Task[None] | None = None
@@ -136,9 +141,12 @@ class Vacuum:
         try:
             if due := await self._due():
                 await self._reserve_and_run(due)
+                self._outage.recovered()
         except Exception as error:  # noqa: BLE001 - no caller awaits this task's result
             pause = RETRY_S
-            _log.warning("cannot vacuum schema %r: %s", self._schema, reason(error) or "timed out")
+            failure = DatabaseError(reason(error) or "timed out")
+            failure.__cause__ = error
+            self._outage(failure)
         finally:
             self._next_check, self._task = time.monotonic() + pause, None
 

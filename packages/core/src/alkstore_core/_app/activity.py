@@ -13,6 +13,7 @@ from alkstore_core._store.scheduler import run_schedules
 from alkstore_core.errors import Closed, DatabaseError
 from alkstore_core.stop import StopToken
 from alkstore_core.support.logs import event
+from alkstore_core.support.outages import OutageLog, Outages
 from alkstore_core.support.shards import in_shard
 from alkstore_core.worker._loop.jobs.budget import JobBudget
 from alkstore_core.worker._loop.jobs.loop import Loop, Snapshot
@@ -107,6 +108,8 @@ class Activity:
         time = asyncio.get_running_loop().time
         began, coordinators = time(), self._coordinators.values()
         pause, claimed = POLL_S, 0
+        # A check reads every store, so its failures belong to none of them.
+        outage = OutageLog(Outages(), _log, event("burst.failed"), "cannot check for due work: %s")
         while True:
             try:
                 await self._fire(int(age))
@@ -127,8 +130,10 @@ class Activity:
             except DatabaseError as error:
                 if self._unfired and time() >= began + wait:
                     raise
-                _log.warning("cannot check for due work: %s", error, extra=event("burst.failed"))
+                outage(error)
                 await asyncio.sleep(1)
+            else:
+                outage.recovered()
 
     async def _fire(self, age: int) -> None:
         """Fire the schedules that were due when the burst began, `age` seconds ago."""

@@ -6,14 +6,14 @@ import asyncio
 import logging
 import math
 import os
-import sqlite3
-import ssl
 import time
 from typing import TYPE_CHECKING, Final, TypeVar
 
 from alkstore_core._process.timers import Retrier
+from alkstore_core.support.availability import unavailability
 from alkstore_core.support.durations import duration_problem, to_seconds
 from alkstore_core.support.logs import event
+from alkstore_core.support.outages import OutageLog, Outages
 from alkstore_core.support.quoting import quoted
 from alkstore_core.support.spawning import as_future
 
@@ -29,9 +29,6 @@ T = TypeVar("T")
 VARIABLE: Final = "ALKSTORE_WAIT_FOR_DATABASE"
 DEFAULT_S: Final = 60.0
 CLOSE_S: Final = 1.0
-
-_UNAVAILABLE: Final = ("08", "53300", "57P01", "57P02", "57P03")
-"""SQLSTATEs: connection failures, too many connections, and a server that stops or starts."""
 
 _log = logging.getLogger("alkstore_core.worker._service")
 
@@ -61,37 +58,23 @@ def wait_limit(given: float | timedelta | str | None) -> float:
 async def when_available(open_: Callable[[], Awaitable[T]], seconds: float) -> T:
     """Retry `open_` while the database is unavailable. After `seconds`, raise its last error."""
     deadline = time.monotonic() + seconds
+    text = "waiting up to %d s for the database: %s"
+    outage = OutageLog(Outages(), _log, event("database.waiting"), text)
 
     def report(error: DatabaseError) -> None:
         if (left := deadline - time.monotonic()) <= 0 or not is_unavailable(error):
             raise error
-        text = "waiting up to %d s for the database: %s"
-        _log.warning(text, math.ceil(left), error, extra=event("database.waiting"))
+        outage(error, math.ceil(left))
 
     retrier = Retrier(report, sleep=lambda s: asyncio.sleep(min(s, deadline - time.monotonic())))
-    return await retrier.call(open_)
+    opened = await retrier.call(open_)
+    outage.recovered()
+    return opened
 
 
 def is_unavailable(error: BaseException) -> bool:
-    """Return whether an error means that the database is down or busy, and not misconfigured."""
-    causes = [error]
-    while (cause := causes[-1].__cause__) is not None and cause not in causes:
-        causes.append(cause)
-    for cause in causes:
-        if isinstance(cause, (ssl.SSLCertVerificationError, PermissionError)):
-            return False
-        if isinstance(cause, sqlite3.Error):
-            return getattr(cause, "sqlite_errorname", "").startswith("SQLITE_BUSY")
-        if state := getattr(cause, "sqlstate", None):
-            # PgBouncer uses SQLSTATE 08P01 for all its errors, so only the message distinguishes a
-            # wrong password from an outage.
-            pooler = state == "08P01"
-            text = str(cause).lower()
-            if pooler and any(word in text for word in ("authentication", "password", "no such")):
-                return False
-            return bool(state.startswith(_UNAVAILABLE))
-    # Errors about a local file, such as a missing certificate, are permanent.
-    return any(isinstance(cause, OSError) and cause.filename is None for cause in causes)
+    """Return whether an error is known to mean that the database is down or busy."""
+    return bool(unavailability(error))
 
 
 async def close_soon(store: Store) -> None:

@@ -15,6 +15,7 @@ from alkstore_core.errors import DatabaseError, InvalidArgument
 from alkstore_core.registry import open_store
 from alkstore_core.stop import StopToken
 from alkstore_core.support.logs import event
+from alkstore_core.support.outages import OutageLog, Outages, outages_of
 from alkstore_core.support.shards import MAIN, in_shard
 from alkstore_core.tasks._stores.stores import is_local
 from alkstore_core.worker._loop.jobs.loop import Loop
@@ -57,6 +58,7 @@ class ShardRunner(Runner):
         self.name = source.name
         self.runners = runners
         self._label = "the main store" if source.name is None else f"shard {source.name!r}"
+        outages_of(store).shard = source.name or MAIN
         self._source = source
         self._is_given = source.given is store or store in source._memory.values()
         self._schedules = schedules
@@ -86,14 +88,15 @@ class ShardRunner(Runner):
     async def open(self) -> Store:
         """Open the store, retrying while its database is unavailable, and return it."""
         began, failed = time.monotonic(), False
+        extra, text = event("shard.waiting"), "cannot open %s, retrying: %s"
+        outage = OutageLog(Outages(), _log, extra, text, self)
 
         def report(error: DatabaseError) -> None:
             nonlocal failed
             is_down, failed = is_unavailable(error), True
             if self._wait is not None and (not is_down or time.monotonic() - began >= self._wait):
                 raise error
-            level, extra = logging.WARNING if is_down else logging.ERROR, event("shard.waiting")
-            _log.log(level, "cannot open %s, retrying: %s", self, error, extra=extra)
+            outage(error, level=logging.WARNING if is_down else logging.ERROR)
 
         retrier = Retrier(report)
         while not self._store.is_open:

@@ -6,7 +6,7 @@ import asyncio
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_core.errors import DatabaseError
-from alkstore_core.support.logs import OutageLog
+from alkstore_core.support.outages import OutageLog
 from alkstore_core.support.spawning import as_future, start_task
 
 if TYPE_CHECKING:
@@ -123,18 +123,28 @@ class Retrier(Backoff):
         self._fatal = fatal
         self._sleep = sleep
 
+    def recovered(self) -> None:
+        """Note a success for the log. A block that goes on waiting for work calls this itself."""
+        if isinstance(self._report, OutageLog):
+            self._report.recovered()
+
     async def __aenter__(self) -> None:
         pass
 
     async def __aexit__(self, _: object, error: BaseException | None, __: object) -> bool:
         if error is None:
             self.reset()
-            if isinstance(self._report, OutageLog):
-                self._report.recovered()
+            self.recovered()
         if not isinstance(error, self._errors) or isinstance(error, self._fatal):
+            if isinstance(self._report, OutageLog):
+                self._report.stopped()
             return False
         self._report(error)
-        await self._sleep(self.take())
+        try:
+            await self._sleep(self.take())
+        except asyncio.CancelledError as cancelled:
+            await self.__aexit__(None, cancelled, None)
+            raise
         return True
 
     async def call(self, work: Callable[[], Awaitable[T]]) -> T:

@@ -15,6 +15,7 @@ from alkstore_core.completion import to_the_end
 from alkstore_core.errors import AlkstoreError, Closed, DatabaseError
 from alkstore_core.slot import WriterSlot
 from alkstore_core.spi.compat.adapter import adapter_for, unadapted
+from alkstore_core.support.outages import LogsOutages, Outages
 from alkstore_core.support.pacer import Pacer
 from alkstore_core.support.platforms import register_at_fork
 from alkstore_core.support.spawning import start_task
@@ -53,6 +54,7 @@ class Runtime:
 
     def __init__(self, engine: Engine) -> None:
         self.engine = engine
+        self.outages: Outages = engine.outages if isinstance(engine, LogsOutages) else Outages()
         self.adapter: Callable[[Any], Any] | None = None
         """Wraps each session of an older engine or schema. It is chosen by `open`."""
         self.slot: WriterSlot = WriterSlot(engine.busy_timeout)
@@ -336,12 +338,13 @@ class Runtime:
         )
 
 
-async def quietly(work: Coroutine[Any, Any, object]) -> None:
+async def quietly(work: Coroutine[Any, Any, object], outages: Outages | None = None) -> None:
     """Run cleanup and only log its failure, so that it cannot hide the original error."""
     try:
         await work
     except AlkstoreError as error:
-        _log.warning("clean-up failed: %s", error)
+        is_known = outages is not None and outages.explain(error)
+        _log.log(logging.DEBUG if is_known else logging.WARNING, "clean-up failed: %s", error)
 
 
 _opened: weakref.WeakSet[Runtime] = weakref.WeakSet()

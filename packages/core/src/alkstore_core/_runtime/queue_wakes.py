@@ -11,6 +11,8 @@ from typing import TYPE_CHECKING, Final, Protocol
 from alkstore_core.errors import AlkstoreError, Closed
 from alkstore_core.hub import Hub
 from alkstore_core.spi import Fired, Topic
+from alkstore_core.support.logs import event
+from alkstore_core.support.outages import OutageLog, Outages
 from alkstore_core.support.spawning import start_task
 
 if TYPE_CHECKING:
@@ -43,6 +45,7 @@ This limits the load when checks are slow, as they are while the database keeps 
 
 class _Runtime(Protocol):
     engine: Engine
+    outages: Outages
 
     def session(self) -> Session: ...
     def mark(self) -> float: ...
@@ -174,9 +177,9 @@ class QueueWakes(Hub):
         return not self._check_owed and self.is_on_standby()
 
     async def _run_timer(self) -> None:
-        failed = False
         loop = asyncio.get_running_loop()
-        allowed = -math.inf
+        allowed, text = -math.inf, "cannot check for due jobs, trying again: %s"
+        outage = OutageLog(self._runtime.outages, _log, event("wakes.refused"), text)
         while True:
             while self._can_rest():
                 self._nudged = False
@@ -191,13 +194,11 @@ class QueueWakes(Hub):
             pause: int | None = None
             try:
                 pause = await self._ask()
-                failed = False
+                outage.recovered()
             except Closed:
                 return
             except AlkstoreError as error:
-                if not failed:
-                    _log.warning("cannot check for due jobs, trying again: %s", error)
-                failed = True
+                outage(error)
             allowed += min(ASK_COST * (loop.time() - asked), ASK_BURST * ASK_SUSTAINED)
             await self._pause(mark, pause)
             # After a notification, the receivers are claiming jobs. Delay the next check for due

@@ -31,7 +31,8 @@ from alkstore_core._state.limit_usage import (
 )
 from alkstore_core._store.records import new_id, record, segment
 from alkstore_core.support.durations import duration_problem, parse_duration
-from alkstore_core.support.logs import OutageLog, event
+from alkstore_core.support.logs import event
+from alkstore_core.support.outages import OutageLog
 from alkstore_core.support.quoting import quoted
 
 if TYPE_CHECKING:
@@ -196,7 +197,9 @@ class Limiter:
     async def run(self) -> None:
         """Until cancelled, save how many jobs really started, and poll while a limit is reached."""
         name, text = self._limits.name, "task %r: cannot update its limits now: %s"
-        report = OutageLog(_log, event("tasks.refused", queue=name), text, name)
+        report = OutageLog(
+            self._records.runtime.outages, _log, event("tasks.refused", queue=name), text, name
+        )
         retrier = Retrier(report, sleep=lambda _: asyncio.sleep(RECHECK_S))
         while True:
             await self._changed.wait()

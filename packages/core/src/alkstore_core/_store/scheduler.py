@@ -22,7 +22,9 @@ from alkstore_core.integers import I64_MAX
 from alkstore_core.spi import APART, Fired, Topic
 from alkstore_core.spi.compat.adapter import optional
 from alkstore_core.support.current_lease import CURRENT_LEASE, LeaseId
+from alkstore_core.support.logs import event
 from alkstore_core.support.names import SCHEDULER_LOCK, check_name
+from alkstore_core.support.outages import OutageLog
 from alkstore_core.support.spawning import start_task
 from alkstore_core.values import ScheduleOpts
 
@@ -130,7 +132,12 @@ class _Runner:
         self._owner = f"{platform.node()[:64]}:{os.getpid()}:{uuid.uuid4().hex[:8]}"
         self._token: int | None = None
         self._logged: set[str] = set()
+        self._failing: set[str] = set()
+        """The schedules whose last attempt to fire has failed."""
         self._last_contact = time.monotonic()
+        extra, text = event("schedules.refused"), "scheduler error, retrying: %s"
+        self._outage = OutageLog(runtime.outages, _log, extra, text)
+        self._unfired = OutageLog(runtime.outages, _log, extra, "schedule %r did not fire: %s")
 
     async def run(self) -> None:
         try:
@@ -144,16 +151,21 @@ class _Runner:
                     # Retry during an outage, unless it has lasted longer than the lease.
                     if time.monotonic() - self._last_contact > LEASE_S:
                         self._give_up(error)
-                    _log.warning("scheduler error, retrying: %s", error)
+                    self._outage(error)
                     await self._wakeup.wait_real(RETRY_S)
                 else:
+                    self._outage.recovered()
                     await self._wakeup.wait(mark, pause)
                 if self._wakeup.closed and not self._stop.stopped:
                     self._runtime.session()
                     raise Closed("the scheduler stopped receiving wakes from the store")
         finally:
+            self._outage.stopped()
+            self._unfired.stopped()
             if self._token is not None:
-                await quietly(self._runtime.finish(self._release(self._token)))
+                await quietly(
+                    self._runtime.finish(self._release(self._token)), self._runtime.outages
+                )
 
     async def fire_once(self, now: int) -> None:
         """Fire without waiting to lead. `Session.advance` gives each run time to one caller."""
@@ -215,8 +227,12 @@ class _Runner:
                 if len(group) > 1:
                     groups = [[name] for name in group]
                 else:
-                    _log.warning("schedule %r did not fire: %s", group[0], error)
+                    self._unfired(error, group[0])
+                    self._failing.add(group[0])
             else:
+                if not self._failing.isdisjoint(group):
+                    self._failing.difference_update(group)
+                    self._unfired.recovered()
                 pause = min(pause, following - now)
         return pause
 

@@ -17,7 +17,8 @@ from alkstore_core._state.statistics.failures import KEEP_S, attempt_record, fai
 from alkstore_core._store.records import Records
 from alkstore_core.jobs import JobHandle
 from alkstore_core.queues import JobSource
-from alkstore_core.support.logs import OutageLog, event, source
+from alkstore_core.support.logs import event, source
+from alkstore_core.support.outages import OutageLog
 from alkstore_core.support.shards import active_shard
 from alkstore_core.values import JobState
 from alkstore_core.worker._loop.jobs.immediate import ImmediateCompleter
@@ -75,7 +76,8 @@ async def recover(store: Store, report: Report, cause: str, *, was_stopped: bool
         await report_crash(store, report.pid, failed)
 
     text = "cannot return a dead process's jobs, retrying: %s"
-    await Retrier(OutageLog(_log, event("recovery.failed"), text)).call(requeue_all)
+    outage = OutageLog(records.runtime.outages, _log, event("recovery.failed"), text)
+    await Retrier(outage).call(requeue_all)
 
 
 class _DeadProcess(Executor):

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import logging
-import time
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core.support.names import outbox_behind
@@ -14,8 +13,6 @@ if TYPE_CHECKING:
 
 LOOP_LOGGER: Final = "alkstore_core.worker._jobs.worker"
 """The logger name shared by all modules of the worker loop, which applications configure."""
-
-REMINDER_S: Final = 60
 
 # The worker loop is imported late. Create its loggers now, or `disable_existing_loggers` would
 # silence the dead jobs that `LOOP_LOGGER` reports while the others keep logging.
@@ -61,29 +58,3 @@ def source(queue: str) -> dict[str, str]:
     """Return the log field that names a queue, or the outbox that the queue backs."""
     outbox = outbox_behind(queue)
     return {"queue": queue} if outbox is None else {"outbox": outbox}
-
-
-class OutageLog:
-    """Logs the first failure of a retried call, a reminder every `REMINDER_S`, and its recovery."""
-
-    def __init__(
-        self, log: logging.Logger, extra: dict[str, Any], text: str, *args: object
-    ) -> None:
-        self._log, self._extra, self._text, self._args = log, extra, text, args
-        self._failures = 0
-        self._warned_at = 0.0
-
-    def __call__(self, error: object) -> None:
-        """Log a failure, with `error` as the last of `args`."""
-        level, now = logging.DEBUG, time.monotonic()
-        if not self._failures or now >= self._warned_at + REMINDER_S:
-            level, self._warned_at = logging.WARNING, now
-        self._failures += 1
-        self._log.log(level, self._text, *self._args, error, extra=self._extra)
-
-    def recovered(self) -> None:
-        """Note a success, so that the next failure is a warning again."""
-        if count := self._failures:
-            self._failures, what = 0, (self._text % (*self._args, "")).rstrip(": ")
-            extra = {**self._extra, **event("retry.succeeded", count=count)}
-            self._log.info('recovered from "%s" after %d failures', what, count, extra=extra)

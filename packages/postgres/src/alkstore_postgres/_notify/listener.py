@@ -10,6 +10,8 @@ from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core import Closed, DatabaseError, NotSupported
 from alkstore_core.sql.drivers.faults import reason
+from alkstore_core.support.logs import event
+from alkstore_core.support.outages import OutageLog, Outages
 from alkstore_core.support.spawning import start_task
 from alkstore_core.support.untraced import untraced_context
 from alkstore_postgres._connection.dedicated import configure_long_lived
@@ -40,6 +42,9 @@ MAX_DELAY: Final = 30.0
 
 POOLER_DELAY: Final = 300.0
 """The reconnection delay in seconds behind a pooler that has never delivered a notification."""
+
+RECONNECT_S: Final = 5.0
+"""Seconds without a warning after a lost connection. In an outage, another loop warns meanwhile."""
 
 CLOSE_TIMEOUT: Final = 1.0
 """Seconds to wait for a graceful close."""
@@ -75,6 +80,7 @@ class Listener:
         poll: Callable[[asyncpg.Connection], Awaitable[None]],
         *,
         describe: str,
+        outages: Outages,
         connect_timeout: float = REPLY_TIMEOUT,
         name: str = "alkstore listener",
         expects_pooler: bool = False,
@@ -96,6 +102,8 @@ class Listener:
         self._changed = changed
         self._poll = poll
         self._describe = describe
+        text = "%s; polling instead"
+        self._outage = OutageLog(outages, _log, event("wakes.refused"), text, optional=True)
         self._connect_timeout = connect_timeout
         self._name = name
         self._expects_pooler = expects_pooler
@@ -159,6 +167,7 @@ class Listener:
 
     def _end(self) -> None:
         self._task, self._up = None, False
+        self._outage.stopped()
         self._settle(len(self._requests), self._over)
 
     def _over(self) -> Exception:
@@ -213,9 +222,11 @@ class Listener:
             self._up = True
             # Polling must go on until the channels of all subscribers are active.
             if self._failures and listening.issuperset(self._wanted()):
-                _log.info("listening to the %s again", self._describe)
+                _log.debug("listening to the %s again", self._describe)
                 self._failures = 0
                 self._changed()
+            if not self._failures:
+                self._outage.recovered()
             self._settle(waiting, None)
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout_at(min(next_poll, next_check)):
@@ -255,8 +266,12 @@ class Listener:
         """Start polling if this is the first failure, and set the time of the next attempt."""
         text = f"cannot listen to the {self._describe}: {reason(error) or type(error).__name__}"
         pooled = isinstance(error, DeafError) and error.is_pooler
-        level = logging.INFO if pooled and self._expects_pooler else logging.WARNING
-        _log.log(logging.DEBUG if self._failures else level, "%s; polling instead", text)
+        if pooled:  # This is how the pooler works, so there is no end to wait for.
+            level = logging.INFO if self._expects_pooler else logging.WARNING
+            _log.log(logging.DEBUG if self._failures else level, "%s; polling instead", text)
+        else:
+            grace = RECONNECT_S if self._has_worked else 0
+            self._outage(_caused(DatabaseError(text), error), grace=grace)
         longest = min(MIN_DELAY * 2 ** min(self._failures, 16), MAX_DELAY)
         longest = MAX_DELAY if isinstance(error, StarvedError) else longest
         # Add jitter, so that clients do not all reconnect at the same moment.

@@ -25,6 +25,8 @@ from sqlalchemy import (
     select,
 )
 
+from alkstore_core.support.logs import event
+from alkstore_core.support.outages import OutageLog, Outages
 from alkstore_core.support.spawning import start_task
 from alkstore_core.support.untraced import untraced_context
 from alkstore_postgres._notify.gate import NO_PAYLOAD
@@ -81,7 +83,9 @@ def notify_committed(wakes: Sequence[tuple[int, str]]) -> Op[set[int]]:
 class Notifier:
     """Sends deferred notifications in batches, from a task that runs while any are pending."""
 
-    def __init__(self, send: Callable[[Sequence[tuple[int, str]]], Awaitable[set[int]]]) -> None:
+    def __init__(
+        self, send: Callable[[Sequence[tuple[int, str]]], Awaitable[set[int]]], outages: Outages
+    ) -> None:
         """Bind to the running event loop. `send` runs `notify_committed`."""
         self._send = send
         self._loop = asyncio.get_running_loop()
@@ -92,7 +96,8 @@ class Notifier:
         self._pending: dict[tuple[int, str], float] = {}
         self._next_slot = 0.0
         self._task: asyncio.Task[None] | None = None
-        self._failing = False
+        text = "cannot notify other processes of new work: %s"
+        self._outage = OutageLog(outages, _log, event("wakes.refused"), text)
         self._closed = False
 
     def defer(self, xid: int, channels: Sequence[str]) -> None:
@@ -151,11 +156,10 @@ class Notifier:
         try:
             ended = await self._send(list(self._pending))
         except Exception as error:  # noqa: BLE001 - the next flush tries again
-            if not self._failing:
-                _log.warning("cannot notify other processes of new work: %s", error)
-            self._failing, ended = True, set()
+            self._outage(error)
+            ended = set()
         else:
-            self._failing = False
+            self._outage.recovered()
         self._pending = {
             wake: since
             for wake, since in self._pending.items()

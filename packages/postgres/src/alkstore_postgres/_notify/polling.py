@@ -16,7 +16,9 @@ from alkstore_core import Closed
 from alkstore_core.spi import Topic
 from alkstore_core.sql.expressions import as_json
 from alkstore_core.sql.ops.signals import READY_QUEUES, SCHEDULES_STATE, STREAM_TAILS
+from alkstore_core.support.logs import event
 from alkstore_core.support.names import RESERVED_PREFIX, SCHEDULER_LOCK
+from alkstore_core.support.outages import OutageLog, Outages
 from alkstore_core.support.spawning import start_task
 from alkstore_core.support.untraced import untraced_context
 from alkstore_postgres._notify.catch_up import SNAPSHOT
@@ -87,14 +89,15 @@ class Poller:
         hub: Hub,
         read: Callable[[Sequence[Topic], str | None], Awaitable[Seen]],
         interval: float,
-        describe: str,
+        outages: Outages,
         on_back: Callable[[], None],
     ) -> None:
         """Configure the poller. `read` runs `poll`, and `on_back` is called after an outage."""
         self._hub = hub
         self._read = read
         self._interval = interval
-        self._describe = describe
+        text = "cannot poll for changes: %s"
+        self._outage = OutageLog(outages, _log, event("wakes.refused"), text)
         self._on_back = on_back
         self._task: asyncio.Task[None] | None = None
         self._last: dict[Topic, Any] = {}
@@ -123,6 +126,7 @@ class Poller:
             self._task.cancel()
             self._task = None
             self._last.clear()
+            self._outage.stopped()
 
     async def close(self) -> None:
         """Stop polling."""
@@ -143,13 +147,12 @@ class Poller:
             except Closed:
                 return
             except Exception as error:  # noqa: BLE001 - polling must survive any failure
-                if not failures:
-                    _log.warning("cannot poll for changes: %s", error)
+                self._outage(error)
                 failures += 1
                 continue
             if failures:
                 failures = 0
-                _log.info("polling the %s again", self._describe)
+                self._outage.recovered()
                 self._on_back()
             self._wake(seen)
             self._last = {topic: self._last.get(topic) for topic in self._hub.topics}

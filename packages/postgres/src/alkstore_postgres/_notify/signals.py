@@ -12,6 +12,7 @@ from alkstore_core.errors import Closed, DatabaseError, NotSupported
 from alkstore_core.hub import Hub
 from alkstore_core.spi import Fired, Topic
 from alkstore_core.support.names import RESERVED_PREFIX
+from alkstore_core.support.outages import Outages
 from alkstore_core.support.peers import PeerSignals
 from alkstore_postgres._notify.channels import channel_of
 from alkstore_postgres._notify.cooldown import Cooldown
@@ -49,6 +50,7 @@ class PostgresSignals(Hub, PeerSignals):
         *,
         describe: str,
         describe_listener: str | None = None,
+        outages: Outages | None = None,
         poll_interval: float | None = None,
         catch_up: CatchUp | None = None,
         notify: Callable[[str, str], None] | None = None,
@@ -71,7 +73,8 @@ class PostgresSignals(Hub, PeerSignals):
         self._by_channel: dict[str, Topic] = {}
         self._listens = poll_interval is None
         interval = poll_interval or DEFAULT_INTERVAL
-        self._poller = Poller(self, read, interval, describe, self._on_back)
+        outages = outages or Outages()
+        self._poller = Poller(self, read, interval, outages, self._on_back)
         self.cooldown = Cooldown(self)
         self._listener = Listener(
             connect,
@@ -80,6 +83,7 @@ class PostgresSignals(Hub, PeerSignals):
             self._on_notified,
             self._on_trust_changed,
             self._poll,
+            outages=outages,
             describe=describe_listener or describe,
             **options,
         )

@@ -17,7 +17,8 @@ from alkstore_core._state import keys
 from alkstore_core._state.status import iter_outcomes
 from alkstore_core._store.records import PAGE
 from alkstore_core.spi import Fired
-from alkstore_core.support.logs import OutageLog, event
+from alkstore_core.support.logs import event
+from alkstore_core.support.outages import OutageLog
 from alkstore_core.support.spawning import start_task
 
 if TYPE_CHECKING:
@@ -108,20 +109,19 @@ class _Watcher:
                         waiter.end(error)
 
     async def _listen(self) -> None:
-        retrier = Retrier(
-            OutageLog(_log, event("tasks.refused"), "cannot check for results, retrying: %s")
-        )
+        outages, text = self._records.runtime.outages, "cannot check for results, retrying: %s"
+        retrier = Retrier(OutageLog(outages, _log, event("tasks.refused"), text))
         after_close = Backoff()
         try:
             while True:
                 async with retrier, self._records.listen(keys.result_channel(self._task)) as wakes:
-                    await self._follow(wakes)
+                    await self._follow(wakes, retrier)
                     await asyncio.sleep(after_close.take())
         except Exception as error:  # noqa: BLE001 - the waiters raise it.
             for waiter in self.waiting:
                 waiter.end(error)
 
-    async def _follow(self, wakes: Subscription) -> None:
+    async def _follow(self, wakes: Subscription, retrier: Retrier) -> None:
         now = asyncio.get_running_loop().time
         sweep_at = now()
         while True:
@@ -132,6 +132,8 @@ class _Watcher:
             if sweeps := began >= sweep_at or not self.older:
                 sweep_at = began + self._sweep_interval()
             await self._check(await self._maybe_ended(list(self.waiting) if sweeps else recent))
+            if sweeps:
+                retrier.recovered()
             # A busy task sends notifications constantly. Pause for as long as the check took, so
             # that checking does not monopolize the event loop and the database.
             await asyncio.sleep(min(now() - began, 1))

@@ -11,7 +11,8 @@ from alkstore_core._process.timers import Retrier, until_stopped_or
 from alkstore_core.completion import to_the_end
 from alkstore_core.errors import Closed, LeadershipLost
 from alkstore_core.stop import StopToken
-from alkstore_core.support.logs import OutageLog, event
+from alkstore_core.support.logs import event
+from alkstore_core.support.outages import OutageLog, outages_of
 from alkstore_core.support.spawning import start_task
 from alkstore_core.worker._loop.runner import ANSWER_S, CLEANUP_S, Runner
 
@@ -168,8 +169,10 @@ async def pass_on(stop: StopToken, ending: StopToken) -> None:
 async def _run_schedules(store: Store, stop: StopToken) -> None:
     store.check()
     loop = asyncio.get_running_loop()
+    text = "schedules: trying again: %s"
+    outage = OutageLog(outages_of(store), _log, event("schedules.refused"), text)
     retrier = Retrier(
-        OutageLog(_log, event("schedules.refused"), "schedules: trying again: %s"),
+        outage,
         sleep=lambda seconds: until_stopped_or(stop, asyncio.sleep(seconds)),
     )
     while not stop.stopped:
@@ -182,3 +185,4 @@ async def _run_schedules(store: Store, stop: StopToken) -> None:
             finally:
                 if loop.time() - began > Retrier.LONGEST:
                     retrier.reset()  # The scheduler ran for a while, so an error is a new outage.
+            outage.stopped()  # Neither a stop nor a lost lease shows that the database works.

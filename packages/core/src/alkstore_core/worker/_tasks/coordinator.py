@@ -15,7 +15,8 @@ from alkstore_core._store.records import Records, ref_of
 from alkstore_core.errors import NotSupported
 from alkstore_core.queues import CHUNK
 from alkstore_core.spi import Fired
-from alkstore_core.support.logs import OutageLog, event
+from alkstore_core.support.logs import event
+from alkstore_core.support.outages import OutageLog
 from alkstore_core.support.shards import labelled
 from alkstore_core.tasks._enqueuing.sending import publish_options
 from alkstore_core.worker._loop.jobs.deaths import expire_jobs
@@ -68,10 +69,11 @@ class Coordinator(Runner):
     async def _work(self) -> None:
         for task in self._worker.definitions():
             check_can_keep(self._store, task)
-        for chore in (self._deliver_cancellations, self._recover_locks, *self.untried):
+        self._start_helper(self._follow(self._deliver_cancellations))
+        for chore in (self._recover_locks, *self.untried):
             self._start_helper(self._repeat(chore))
         if self.follows_schedules:
-            self._start_helper(self._repeat(self.schedules.run))
+            self._start_helper(self._follow(self.schedules.run))
         while not self._leaving and (not self._stopping or self._enqueuing):
             await self._alarm.wait()
 
@@ -81,10 +83,21 @@ class Coordinator(Runner):
     def _cut_all(self) -> None:
         """Do nothing: the coordinator runs no job handlers, so there are none to cancel."""
 
+    def _retrier(self) -> Retrier:
+        outages, text = self._records.runtime.outages, "%s failed, retrying: %s"
+        report = OutageLog(outages, _log, event("tasks.refused"), text, self)
+        return Retrier(report, fatal=(NotSupported,))
+
+    async def _follow(self, loop: Callable[[Callable[[], None]], Awaitable[None]]) -> None:
+        """Restart a loop after each error. It calls its argument after each successful round."""
+        retrier = self._retrier()
+        while not self._stopping:
+            async with retrier:
+                await loop(retrier.recovered)
+
     async def _repeat(self, chore: _Chore) -> None:
         """Run a chore again and again, at the interval in seconds that it returns."""
-        report = OutageLog(_log, event("tasks.refused"), "%s failed, retrying: %s", self)
-        retrier = Retrier(report, fatal=(NotSupported,))
+        retrier = self._retrier()
         while not self._stopping:
             mark, interval = self._store.mark(), None
             async with retrier:
@@ -104,7 +117,7 @@ class Coordinator(Runner):
             self._enqueuing -= 1
             self._alarm.ring()
 
-    async def _deliver_cancellations(self) -> None:
+    async def _deliver_cancellations(self, succeeded: Callable[[], None]) -> None:
         records = self._records
         async with records.listen(keys.CANCEL_CHANNEL) as wakes:
             while True:
@@ -113,6 +126,7 @@ class Coordinator(Runner):
                 is_pending = self._worker.has_unstarted(refs)
                 if refs:
                     await self._finish_cancellations(refs)
+                succeeded()
                 fired = await records.wait_or_recheck(wakes.wait, SOON_S if is_pending else CHECK_S)
                 if fired is Fired.CLOSED:
                     raise wakes_ended(self._label)

@@ -14,6 +14,7 @@ from alkstore_core.queues import CHUNK
 from alkstore_core.spi import Settlement
 from alkstore_core.spi._claims import has_writes
 from alkstore_core.support.failed_writes import wrote_nothing
+from alkstore_core.support.outages import OutageLog
 from alkstore_core.worker._loop.jobs.commits import (
     commit,
     drop_unsupported_records,
@@ -83,6 +84,8 @@ class Completer:
         self.label = label
         self._records = records
         self._event = events
+        extra, text = events("settling.refused"), "%s: cannot save %d job outcomes, retrying: %s"
+        self._outage = OutageLog(records.runtime.outages, _log, extra, text, label)
         self._committed = committed
         self._ready = ready
         self._plain: list[Run] = []
@@ -210,6 +213,7 @@ class Completer:
             self._failed({}, error)
         if not (self._resting or self._unsaved):
             self._backoff.reset()
+            self._outage.stopped()
 
     async def _acknowledge(self, runs: list[Run]) -> None:
         """Commit acknowledgements that have no other writes. This fast path serves most jobs."""
@@ -243,6 +247,7 @@ class Completer:
             if not await self._save(batch):
                 return
             self._backoff.reset()
+            self._outage.recovered()
 
     async def _save(self, batch: Batch) -> bool:
         """Commit a batch of releases, or of other outcomes. Return false after an error."""
@@ -321,6 +326,8 @@ class Completer:
         try:
             if writes:
                 await (await self._records.writer()).put_records(list(writes.values()))
+                if not self._unsaved:
+                    self._outage.recovered()
         except BaseException:
             self._updates |= runs
             raise
@@ -343,12 +350,7 @@ class Completer:
         if not isinstance(error, Exception):
             raise error
         if not is_logged:
-            _log.warning(
-                "%s: cannot save %d job outcomes, retrying: %s",
-                *(self.label, self.waiting, error),
-                exc_info=None if isinstance(error, DatabaseError) else error,
-                extra=self._event("settling.refused", count=self.waiting),
-            )
+            self._outage(error, self.waiting, count=self.waiting)
 
     def _keep(self, batch: Batch) -> None:
         if not self._resting:

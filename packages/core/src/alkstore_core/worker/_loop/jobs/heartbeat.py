@@ -10,8 +10,9 @@ from typing import TYPE_CHECKING, Final
 
 from alkstore_core._attempts.decision import Cause
 from alkstore_core._process.timers import Alarm
-from alkstore_core.errors import Closed, DatabaseError
+from alkstore_core.errors import Closed
 from alkstore_core.queues import CHUNK
+from alkstore_core.support.outages import OutageLog
 from alkstore_core.support.spawning import start_task
 
 if TYPE_CHECKING:
@@ -51,8 +52,8 @@ class Heartbeat:
     ) -> None:
         self._store = records.store
         self._runtime = records.runtime
-        self._label = label
-        self._event = events
+        extra, text = events("heartbeat.refused"), "%s: heartbeat failed: %s"
+        self._outage = OutageLog(self._runtime.outages, _log, extra, text, label)
         self._interrupt = interrupt
         self.runs: set[Run] = set()
         """Every job that has started and whose outcome has not been committed yet."""
@@ -88,6 +89,8 @@ class Heartbeat:
                     self._beating = start_task(self._beat(now))
                     self._beating.add_done_callback(self._beaten)
                 self._armed = self._next()
+                if self._beating is None and math.isinf(self._armed):
+                    self._outage.stopped()
                 await self._alarm.wait(None if math.isinf(self._armed) else self._armed)
         finally:
             if self._beating is not None:
@@ -125,15 +128,11 @@ class Heartbeat:
                     self._lose(run, "the store was closed")
                 return
             except Exception as error:  # noqa: BLE001 - heartbeats must go on after any error.
-                _log.warning(
-                    "%s: heartbeat failed: %s",
-                    *(self._label, error),
-                    exc_info=None if isinstance(error, DatabaseError) else error,
-                    extra=self._event("heartbeat.refused", count=len(runs)),
-                )
+                self._outage(error, count=len(runs))
                 await asyncio.sleep(TRY_AGAIN_S)
                 return
             for run in runs:
+                self._outage.recovered()
                 if run in live:
                     # An infinite `beat_at` means that the worker gave up this claim while the call
                     # was in progress. Do not restart its heartbeats.

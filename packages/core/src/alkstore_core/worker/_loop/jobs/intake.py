@@ -11,7 +11,8 @@ from alkstore_core._runtime.claim import claim_many
 from alkstore_core.errors import DatabaseError
 from alkstore_core.jobs import JobHandle
 from alkstore_core.spi import Share
-from alkstore_core.support.logs import LOOP_LOGGER, OutageLog, job_event, source
+from alkstore_core.support.logs import LOOP_LOGGER, job_event, source
+from alkstore_core.support.outages import OutageLog
 from alkstore_core.worker._loop.jobs.fairness import divide
 from alkstore_core.worker._loop.jobs.prefetch import Plan
 from alkstore_core.worker._loop.state import Route, Run
@@ -46,6 +47,7 @@ class Intake:
         prefetched: PrefetchedJobs,
     ) -> None:
         self._runtime = runtime
+        self.outages = runtime.outages
         self._worker_id = worker_id
         self._event = events
         self._slots = slots
@@ -55,7 +57,9 @@ class Intake:
         self.prefetched = prefetched
         self._backoff = Backoff()
         text = "%s: cannot claim jobs, retrying: %s"
-        self._outage = OutageLog(_log, events("claim.refused"), text, completer.label)
+        self._outage = OutageLog(
+            runtime.outages, _log, events("claim.refused"), text, completer.label
+        )
         self._resting = False
         self._paused: frozenset[str] = frozenset()
         self._ready: dict[QueueGroup, None] = {}

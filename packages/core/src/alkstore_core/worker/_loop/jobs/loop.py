@@ -16,6 +16,7 @@ from alkstore_core.errors import Closed, DatabaseError, NotSupported
 from alkstore_core.spi.compat.adapter import reads_named_fields
 from alkstore_core.support.logs import LOOP_LOGGER, Events
 from alkstore_core.support.names import check_label
+from alkstore_core.support.outages import OutageLog
 from alkstore_core.support.shards import labelled
 from alkstore_core.support.spawning import start_task
 from alkstore_core.worker._loop.jobs.completer import Completer
@@ -243,6 +244,8 @@ class Loop(Runner):
         has_tasks = any(executor.task_name for executor in self._intake.executors)
         is_cheap = has_tasks and not alerts and self._records.runtime.engine.stores_waits
         seconds = ALERTS_S if alerts or is_cheap else DEATHS_S
+        extra, text = self._event("tasks.refused"), "%s: cannot check for dead jobs now: %s"
+        outage = OutageLog(self._records.runtime.outages, _log, extra, text, self._label)
         while True:
             mark = self._store.mark()
             try:
@@ -253,12 +256,12 @@ class Loop(Runner):
                     is_due = await self._records.claim_chore(chore, seconds)
                 if is_due or is_first:
                     await self.report_deaths()
+                    outage.recovered()
                 is_first = False
             except (NotSupported, Closed):
                 return
             except DatabaseError as error:
-                text = "%s: cannot check for dead jobs now: %s"
-                _log.warning(text, self._label, error, extra=self._event("tasks.refused"))
+                outage(error)
             finally:
                 self._checked_deaths = True
             await self._store.sleep_until(mark + seconds)

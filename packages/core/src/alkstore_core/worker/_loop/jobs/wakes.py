@@ -6,8 +6,9 @@ import logging
 import math
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._process.timers import Backoff, Retrier
-from alkstore_core.support.logs import LOOP_LOGGER, OutageLog
+from alkstore_core._process.timers import Retrier
+from alkstore_core.support.logs import LOOP_LOGGER
+from alkstore_core.support.outages import OutageLog
 from alkstore_core.worker._loop.runner import wakes_ended
 
 if TYPE_CHECKING:
@@ -43,9 +44,7 @@ class Wakes:
         self._standby = standby
         self._label = label
         self._most_repeats = BACKLOG_WAKES if mutes_backlogs else math.inf
-        # In an outage the subscriptions to all queues fail together, so they share one log.
-        text = "%s: cannot listen for new jobs, retrying: %s"
-        self._outage = OutageLog(_log, events("wakes.refused"), text, label)
+        self._event = events
 
     async def listen(self, route: Route) -> None:
         """Tell the worker whenever this route's queue may have new jobs, until cancelled.
@@ -54,16 +53,17 @@ class Wakes:
             Closed: The store was closed, or its database was replaced.
 
         """
-        retrier = Retrier(self._outage)
+        extra, text = self._event("wakes.refused"), "%s: cannot listen for new jobs, retrying: %s"
+        retrier = Retrier(OutageLog(self._intake.outages, _log, extra, text, self._label))
         while True:
             async with retrier:
                 await self._until_backlog(route, retrier)
                 await self._intake.until_empty(route)
 
-    async def _until_backlog(self, route: Route, backoff: Backoff) -> None:
+    async def _until_backlog(self, route: Route, retrier: Retrier) -> None:
         async with route.source.wakes() as wakes:
-            backoff.reset()
-            self._outage.recovered()
+            retrier.reset()
+            retrier.recovered()
             self._intake.poll(route)
             repeats = 0
             while repeats < self._most_repeats:

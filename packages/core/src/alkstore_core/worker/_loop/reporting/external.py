@@ -23,7 +23,8 @@ from alkstore_core._state.started import ACKED_HEADER, LOST, ended_record, start
 from alkstore_core._store.records import OptionalRecords
 from alkstore_core.errors import Closed, NotSupported
 from alkstore_core.headers import REF_HEADER
-from alkstore_core.support.logs import OutageLog, event
+from alkstore_core.support.logs import event
+from alkstore_core.support.outages import OutageLog, outages_of
 from alkstore_core.support.sizes import RECORD_BATCH_BYTES, in_batches
 from alkstore_core.tasks._definition.definition import retention_of
 from alkstore_core.worker._loop.reporting.activity import Activity
@@ -142,7 +143,8 @@ class ExternalWorker:
 
     async def run(self) -> None:
         """Report until cancelled, and then store the last changes. Failed writes are retried."""
-        report = OutageLog(_log, event("fleet.refused"), "cannot %s, retrying: %s", "report jobs")
+        text = "cannot report jobs, retrying: %s"
+        report = OutageLog(outages_of(self._store), _log, event("fleet.refused"), text)
         retrier = Retrier(report, errors=Exception, fatal=(Closed,))
         async with reporting(self._store, self._activity, lambda _: None):
             try:

@@ -28,7 +28,8 @@ from alkstore_core._store.records import PAGE, Records, new_id, record
 from alkstore_core._store.requests import SCHEDULES
 from alkstore_core.errors import Closed, NotSupported
 from alkstore_core.spi import Fired
-from alkstore_core.support.logs import OutageLog, event
+from alkstore_core.support.logs import event
+from alkstore_core.support.outages import OutageLog, outages_of
 from alkstore_core.support.spawning import start_task
 
 if TYPE_CHECKING:
@@ -97,6 +98,8 @@ class Reporter:
         self._host_offset = 0.0
         self._writing = asyncio.Lock()
         self._tasks: list[asyncio.Task[None]] = []
+        self._outages: dict[object, OutageLog] = {}
+        """The log of each step. A step that goes on to wait notes its own success."""
         self._start(self._apply_pauses, "check for paused queues")
 
     def add(self, worker: Activity) -> None:
@@ -134,9 +137,12 @@ class Reporter:
                 task.cancel()
 
     def _start(self, step: Callable[[], Awaitable[None]], action: str) -> None:
+        text = "cannot %s, retrying: %s"
+        report = OutageLog(outages_of(self._store), _log, event("fleet.refused"), text, action)
+        self._outages[step] = report
+
         async def repeat() -> None:
             # Retry any error, because reporting must not stop a worker.
-            report = OutageLog(_log, event("fleet.refused"), "cannot %s, retrying: %s", action)
             retrier = Retrier(report, errors=Exception, fatal=(Closed,))
             with contextlib.suppress(Closed):
                 while self.workers:
@@ -167,10 +173,12 @@ class Reporter:
             worker.failures = self._unwritten if self._supported else None
             worker.set_paused(paused)
         self._apply_schedules()
+        self._outages[self._apply_pauses].recovered()
         await self._records.wait_or_recheck(self._recheck.wait, RECHECK_S)
 
     async def _listen(self) -> None:
         async with self._records.listen(PAUSE_CHANNEL) as wakes:
+            self._outages[self._listen].recovered()
             self._recheck.set()
             while await wakes.wait() is not Fired.CLOSED:
                 self._recheck.set()
@@ -179,6 +187,7 @@ class Reporter:
     async def _follow_schedules(self) -> None:
         async with self._records.listen(SCHEDULES) as wakes:
             await self._read_schedules()
+            self._outages[self._follow_schedules].recovered()
             while await wakes.wait() is not Fired.CLOSED:
                 await self._read_schedules()
                 await asyncio.sleep(REPORT_S)

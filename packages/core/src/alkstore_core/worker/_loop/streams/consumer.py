@@ -25,8 +25,9 @@ from alkstore_core.errors import Closed, CodecError, NotSupported
 from alkstore_core.stop import StopToken
 from alkstore_core.support.current_lease import CURRENT_LEASE
 from alkstore_core.support.durations import whole_seconds
-from alkstore_core.support.logs import Events, OutageLog
+from alkstore_core.support.logs import Events
 from alkstore_core.support.names import check_label
+from alkstore_core.support.outages import OutageLog, outages_of
 from alkstore_core.support.shards import labelled
 from alkstore_core.support.spawning import start_task
 from alkstore_core.worker._loop.handlers import is_cancelled
@@ -115,6 +116,9 @@ class Consumer(Runner):
         self._following: asyncio.Task[None] | None = None
         self._cut = False
         self._offsets = Offsets(store, self._stream, self._name, self._label, self._event)
+        # The error of a handler may come from another database than the consumer's.
+        extra, text = self._event("event.refused"), "%s: offset %d: %s"
+        self._refusals = OutageLog(outages_of(store), _log, extra, text, self._label, optional=True)
 
     @property
     def name(self) -> str:
@@ -147,6 +151,7 @@ class Consumer(Runner):
                     # Do not take the lease while the thread of a cancelled handler is still
                     # processing an event.
                     if not self._threads.busy and await self._lease.take():
+                        retrier.recovered()
                         await self._lead()
                     else:
                         # Wait until the lease's holder announces that it has released it. Also
@@ -216,20 +221,24 @@ class Consumer(Runner):
     async def _listen(self) -> None:
         """Wake this consumer when another one releases the lock."""
         text = "%s: cannot listen for new events, retrying: %s"
-        report = OutageLog(_log, self._event("wakes.refused"), text, self._label)
+        outages, extra = outages_of(self._store), self._event("wakes.refused")
+        # It needs the listening connection, which may fail while the database works.
+        report = OutageLog(outages, _log, extra, text, self._label, optional=True)
         retrier = Retrier(report, fatal=(NotSupported,))
         # If the engine has no notifications, `_work` still polls the lock.
         with contextlib.suppress(NotSupported):
             while True:
                 async with retrier, self._store.listen(self._lease.name) as wakes:
                     retrier.reset()
+                    retrier.recovered()
                     while await wakes.recv() is not None:
                         self._alarm.ring()
                     raise wakes_ended(self._label)
 
     def _retrier(self, extra: dict[str, object], problem: str) -> Retrier:
         text = f"%s: {problem}, retrying: %s"
-        return Retrier(OutageLog(_log, extra, text, self._label), sleep=self._pause)
+        report = OutageLog(outages_of(self._store), _log, extra, text, self._label)
+        return Retrier(report, sleep=self._pause)
 
     async def _pause(self, seconds: float) -> None:
         # Sleep instead of waiting on `_alarm`. Releasing our own lease sends a notification that
@@ -287,11 +296,10 @@ class Consumer(Runner):
                         return True
                     await self._wait_before_next(event, error, attempts)
                 else:
-                    extra = self._event("event.refused", offset=event.offset)
-                    arguments = (self._label, event.offset, error)
-                    _log.warning("%s: offset %d: %s", *arguments, exc_info=error, extra=extra)
+                    self._refusals(error, event.offset, exc_info=True, offset=event.offset)
                     await self._pause(outage.take())
             else:
+                self._refusals.recovered()
                 if self._call.in_tx:
                     self._offsets.reset()
                 else:

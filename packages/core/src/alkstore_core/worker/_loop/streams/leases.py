@@ -11,7 +11,8 @@ from typing import TYPE_CHECKING
 from alkstore_core._process.timers import Retrier
 from alkstore_core._runtime.lifecycle import quietly
 from alkstore_core.support.current_lease import LeaseId
-from alkstore_core.support.logs import OutageLog, event
+from alkstore_core.support.logs import event
+from alkstore_core.support.outages import OutageLog, outages_of
 from alkstore_core.support.spawning import as_future
 from alkstore_core.worker._loop.runner import own_id
 from alkstore_core.worker._loop.state import MARGIN_S
@@ -91,7 +92,7 @@ class Lease:
         """
         lock, self._lock = self._lock, None
         if lock is not None:
-            await quietly(self._release(lock))
+            await quietly(self._release(lock), outages_of(self._store))
 
     async def _release(self, lock: Lock) -> None:
         if await lock.release():
@@ -99,7 +100,8 @@ class Lease:
 
     async def _renew_in_time(self, lock: Lock) -> bool:
         text = "lock %r could not be renewed, trying again: %s"
-        report = OutageLog(_log, event("lock.refused", lock=self.name), text, self.name)
+        extra = event("lock.refused", lock=self.name)
+        report = OutageLog(outages_of(self._store), _log, extra, text, self.name)
         return await Retrier(report).call(lambda: self._renew(lock))
 
     async def _renew(self, lock: Lock) -> bool:

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from alkstore_core._process.timers import Alarm
 from alkstore_core.errors import AlkstoreError, DatabaseError
+from alkstore_core.support.outages import OutageLog, outages_of
 
 if TYPE_CHECKING:
     from alkstore_core._runtime.checkpoint import Checkpoint
@@ -30,14 +31,15 @@ class Offsets:
         self._store = store
         self._stream = stream
         self._name = name
-        self._label = label
-        self._event = event
+        text = "%s: cannot save offset %d: %s"
+        self._outage = OutageLog(outages_of(store), _log, event("offset.refused"), text, label)
         self._pending: tuple[Checkpoint, StreamEvent] | None = None
         self._unsaved = 0
         self._dirty = Alarm(store)
 
     def reset(self) -> None:
         """Forget the unsaved offset. Call this when a later one was committed, or on a restart."""
+        self._outage.stopped()
         self._pending = None
         self._unsaved = 0
 
@@ -72,10 +74,10 @@ class Offsets:
         try:
             await checkpoint.save(event)
         except AlkstoreError as error:
-            extra = self._event("offset.refused", offset=handled)
-            _log.warning("%s: cannot save offset %d: %s", self._label, handled, error, extra=extra)
+            self._outage(error, handled, offset=handled)
             self._dirty.ring()
         else:
+            self._outage.recovered()
             if self._pending is pending:
                 self._pending = None
 

@@ -28,6 +28,7 @@ from alkstore_core._store.records import new_id
 from alkstore_core.errors import Closed, CodecError, DatabaseError, NotSupported
 from alkstore_core.headers import REF_HEADER
 from alkstore_core.spi import FollowUp, Settlement
+from alkstore_core.support.outages import OutageLog
 from alkstore_core.tasks._definition.naming import enqueued_as
 from alkstore_core.tasks._enqueuing.on_enqueue import late_headers
 from alkstore_core.values import EnqueueOpts
@@ -84,7 +85,11 @@ class TaskAdmission(Admission):
     ) -> None:
         self._records = records
         self._completer = completer
-        self._event = events
+        outages, label = records.runtime.outages, completer.label
+        text = "%s: cannot check limits: %s"
+        self._check_outage = OutageLog(outages, _log, events("claim.refused"), text, label)
+        text = "%s: cannot wake waiting jobs now: %s"
+        self._wake_outage = OutageLog(outages, _log, events("tasks.refused"), text, label)
         self._wake = wake
         """Wakes the loop, and adds its argument to `Slots.refills`."""
         self.limiters: dict[Executor, Limiter] = {}
@@ -165,12 +170,14 @@ class TaskAdmission(Admission):
         except DatabaseError as error:
             if isinstance(error, NotSupported) or not self._completer.retries:
                 raise
-            extra = self._event("claim.refused")
-            _log.warning("%s: cannot check limits: %s", self._completer.label, error, extra=extra)
+            self._check_outage(error)
             for executor in {run.route.executor for run in runs if run not in rejected}:
                 executor.resting = True
                 asyncio.get_running_loop().call_later(RECHECK_S, self._resume, executor)
             rejected = {run: _released(run) for run in runs} | rejected
+        else:
+            if any(checked for _, checked in checks):
+                self._check_outage.recovered()
         for run, settlement in rejected.items():
             self._completer.add(run, settlement)
         self.started(rejected)
@@ -270,12 +277,13 @@ class TaskAdmission(Admission):
         try:
             if not (gates and await has_waiters(self._records)):
                 gates = set()
+                self._wake_outage.stopped()
                 return False
             gates = await promote_waiters(self._records, gates)
         except DatabaseError as error:
-            extra = self._event("tasks.refused")
-            text = "%s: cannot wake waiting jobs now: %s"
-            _log.warning(text, self._completer.label, error, extra=extra)
+            self._wake_outage(error)
+        else:
+            self._wake_outage.recovered()
         finally:
             self._gates |= gates
         return True

@@ -120,7 +120,7 @@ async def leased(records: Records, lock: str) -> AsyncGenerator[Session | None]:
             yield session if await session.holds(lock, token) else None
     finally:
         CURRENT_LEASE.reset(outer)
-        await quietly((await records.writer()).release_lock(lock, token))
+        await quietly((await records.writer()).release_lock(lock, token), records.runtime.outages)
 
 
 async def free_if_ahead(records: Records, lock: str) -> None:

@@ -22,8 +22,9 @@ from alkstore_core._state.waits import PLACEHOLDERS, locate_waits
 from alkstore_core._store.records import PAGE, record
 from alkstore_core.errors import Closed, NotSupported
 from alkstore_core.spi import Fired
-from alkstore_core.support.logs import OutageLog, event
+from alkstore_core.support.logs import event
 from alkstore_core.support.names import split_task_queue
+from alkstore_core.support.outages import OutageLog
 from alkstore_core.worker._tasks.workflows.deploy_checks import begin_checks
 from alkstore_core.worker._tasks.workflows.versions import version_of
 
@@ -84,9 +85,8 @@ class Deploys:
     async def run(self) -> None:
         """Resume the jobs in the background, a batch at a time, until cancelled."""
         text = "cannot check for workflows of other code versions now, retrying: %s"
-        retrier = Retrier(
-            OutageLog(_log, event("tasks.refused"), text), fatal=(NotSupported, Closed)
-        )
+        report = OutageLog(self._records.runtime.outages, _log, event("tasks.refused"), text)
+        retrier = Retrier(report, fatal=(NotSupported, Closed))
         fired: Fired | None = None
         with contextlib.suppress(NotSupported, Closed):
             while fired is not Fired.CLOSED:
@@ -101,6 +101,7 @@ class Deploys:
                             search_at = _time() + (ROLLING_RECHECK_S if is_rolling else RECHECK_S)
                         if is_due or fired:
                             await self._search()
+                            retrier.recovered()
                         fired, pause = None, min(await self._resume_batches(), search_at - _time())
                         with contextlib.suppress(TimeoutError):
                             async with asyncio.timeout(pause):

@@ -22,7 +22,8 @@ from alkstore_core._state.flows.resuming import resume
 from alkstore_core._store.records import PAGE
 from alkstore_core.errors import DatabaseError
 from alkstore_core.spi import Fired
-from alkstore_core.support.logs import OutageLog, event
+from alkstore_core.support.logs import event
+from alkstore_core.support.outages import OutageLog, outages_of
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable
@@ -129,7 +130,7 @@ class Watcher:
     async def run(self, before: Callable[[], Awaitable[None]]) -> None:
         """Resume workflows and groups until cancelled. Await `before()` in each iteration."""
         store, text = self._records.store, "cannot resume workflows and groups now, retrying: %s"
-        retrier = Retrier(OutageLog(_log, event("tasks.refused"), text))
+        retrier = Retrier(OutageLog(outages_of(store), _log, event("tasks.refused"), text))
         sweep_at = store.mark()
         while True:
             async with retrier:

@@ -209,8 +209,9 @@ class Checkpoint:
                     retry = Retry(problem)
                     retry.__cause__ = error
                     self.stop(retry)
-            label, extra = run.route.executor.label, job_event("settling.refused", run.job)
-            _log.warning("%s: job %d: retrying: %s", label, run.job.id, problem, extra=extra)
+            if not waited:
+                label, extra = run.route.executor.label, job_event("settling.refused", run.job)
+                _log.warning("%s: job %d: retrying: %s", label, run.job.id, problem, extra=extra)
             self.outages += 1
             waited += (pause := backoff.take())
             if self.blocks:

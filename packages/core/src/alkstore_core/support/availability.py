@@ -1,0 +1,36 @@
+"""Tell a database that is down or busy from one that rejects a call."""
+
+from __future__ import annotations
+
+import sqlite3
+import ssl
+from typing import Final
+
+_UNAVAILABLE: Final = ("08", "53300", "57P01", "57P02", "57P03")
+"""SQLSTATEs: connection failures, too many connections, and a server that stops or starts."""
+
+
+def unavailability(error: BaseException) -> bool | None:
+    """Return whether an error means that the database is down or busy, and not misconfigured.
+
+    Return `None` if neither the database nor the operating system has given a reason.
+    """
+    causes = [error]
+    while (cause := causes[-1].__cause__) is not None and cause not in causes:
+        causes.append(cause)
+    for cause in causes:
+        if isinstance(cause, (ssl.SSLCertVerificationError, PermissionError)):
+            return False
+        if isinstance(cause, sqlite3.Error):
+            return getattr(cause, "sqlite_errorname", "").startswith("SQLITE_BUSY")
+        if state := getattr(cause, "sqlstate", None):
+            # PgBouncer uses SQLSTATE 08P01 for all its errors, so only the message distinguishes a
+            # wrong password from an outage.
+            pooler = state == "08P01"
+            text = str(cause).lower()
+            if pooler and any(word in text for word in ("authentication", "password", "no such")):
+                return False
+            return bool(state.startswith(_UNAVAILABLE))
+    files = [cause.filename for cause in causes if isinstance(cause, OSError)]
+    # Errors about a local file, such as a missing certificate, are permanent.
+    return None in files if files else None
