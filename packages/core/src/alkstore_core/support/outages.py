@@ -129,7 +129,7 @@ class OutageLog:
     ) -> None:
         """Log a failure, with further values for the placeholders and further fields.
 
-        If the database is unavailable, do not warn for the first `grace` seconds.
+        The first `grace` seconds of an incident bring no warning.
         """
         now, is_down = time.monotonic(), unavailability(error)
         text, args, extra = self._text, (*self._args, *args, error), {**self._extra, **fields}
@@ -138,7 +138,7 @@ class OutageLog:
             incident.error, lasted = str(error), now - incident.began
             if incident.key is _OUTAGE:
                 text = f"the database is unavailable: {text}"
-            if (is_down and lasted < grace) or not self._is_due(incident, now, error):
+            if lasted < grace or not self._is_due(incident, now, error):
                 level = logging.DEBUG
             elif incident.warned_at is None:
                 incident.warned_at, extra["outage"] = now, "started"

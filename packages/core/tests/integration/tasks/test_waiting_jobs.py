@@ -321,6 +321,8 @@ async def test_open_transaction_delays_only_its_jobs(postgres_url, options):
 
 async def test_snooze_outlasts_a_busy_write_lock(tmp_path, caplog):
     """A release that never got SQLite's write lock is sent again, so it costs no attempt."""
+    # Another loop may be the first to fail, and then gives the only warning.
+    caplog.set_level("DEBUG", "alkstore_core.worker._jobs.completer")
     path = tmp_path / "a.db"
     async with open_store(f"sqlite:///{path}?timeout=0.1") as store:
         app = App(store)

@@ -8,8 +8,11 @@ import logging
 import random
 from typing import TYPE_CHECKING, Any, Final
 
+import asyncpg
+
 from alkstore_core import Closed, DatabaseError, NotSupported
 from alkstore_core.sql.drivers.faults import reason
+from alkstore_core.support.availability import unavailability
 from alkstore_core.support.logs import event
 from alkstore_core.support.outages import OutageLog, Outages
 from alkstore_core.support.spawning import start_task
@@ -20,8 +23,6 @@ from alkstore_postgres._notify.probe import DeafError, Probe, UnsentError
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable
-
-    import asyncpg
 
     from alkstore_postgres._notify.probe import Borrow
 
@@ -270,7 +271,9 @@ class Listener:
             level = logging.INFO if self._expects_pooler else logging.WARNING
             _log.log(logging.DEBUG if self._failures else level, "%s; polling instead", text)
         else:
-            grace = RECONNECT_S if self._has_worked else 0
+            # A call can meet asyncpg in the middle of handling the server's last message.
+            is_lost = unavailability(error) or isinstance(error, asyncpg.InternalClientError)
+            grace = RECONNECT_S if is_lost and self._has_worked else 0
             self._outage(_caused(DatabaseError(text), error), grace=grace)
         longest = min(MIN_DELAY * 2 ** min(self._failures, 16), MAX_DELAY)
         longest = MAX_DELAY if isinstance(error, StarvedError) else longest
