@@ -5,6 +5,8 @@
 
 import itertools
 
+from alkstore_core.support.outages import REMINDER_S
+
 from .check_prefetch import MAX_WAIT_S
 
 
@@ -15,6 +17,26 @@ def check_outages(history):
         yield from _is_retried(history, claim)
     yield from _stops_starting(history, failed)
     yield from _releases(history)
+    for worker in history.workers:
+        yield from _is_logged_once(worker)
+
+
+def _is_logged_once(worker):
+    """All loops share the warnings about an error: a start, and then one reminder a minute."""
+    warned = {}
+    for record in worker.records:
+        stage, text = getattr(record, "outage", None), record.getMessage()
+        if stage is None and record.event.endswith(".refused") and not hasattr(record, "job_id"):
+            yield "outage log", f"{worker} logged {text} at each retry"
+        elif stage in {"started", "continues"}:
+            error = str(record.args[-1])
+            last = warned.get(error)
+            if stage == "continues" and (last is None or record.at < last.at + REMINDER_S - 0.01):
+                yield "outage log", f"{worker} logged {text} too early"
+            # An error can start again once the loops that had it have given up.
+            if stage == "started" and last and record.at < last.at + 1:
+                yield "outage log", f"{worker} logged the start of {error} twice"
+            warned[error] = record
 
 
 def _is_retried(history, claim):
