@@ -30,7 +30,7 @@ def first_column(page, heading):
 def test_log_events():
     """The page lists exactly the events that core logs."""
     source = "\n".join(path.read_text(encoding="utf-8") for path in CORE.rglob("*.py"))
-    logged = set(re.findall(r'(?:event|\.warn|\.warn_once)\(\s*f?"([a-z_.{}]+)"', source))
+    logged = set(re.findall(r'(?:events?|\.warn|\.warn_once)\(\s*f?"([a-z_.{}]+)"', source))
     logged.remove("queue.{change}")
     logged |= {"queue.paused", "queue.resumed"}
 
