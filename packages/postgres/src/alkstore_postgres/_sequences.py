@@ -15,7 +15,8 @@ from sqlalchemy import Boolean, Text, bindparam, func, literal_column, select
 
 from alkstore_core import Finding
 from alkstore_core.sql.tables import consumers, dead_jobs, events, jobs
-from alkstore_core.support.logs import REMINDER_S, event
+from alkstore_core.support.logs import event
+from alkstore_core.support.outages import REMINDER_S
 from alkstore_postgres._ops.expressions import last_value, sequence_of
 from alkstore_postgres.migrations import qualified
 
