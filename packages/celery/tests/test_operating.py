@@ -466,7 +466,7 @@ def test_retries_stay_redacted(shop):
     ):
         task.push_request(id="x", args=["pin"], kwargs={}, argsrepr=text, called_directly=False)
         with pytest.MonkeyPatch.context() as patch:
-            patch.setattr("alkstore_celery._calls.current_task", task)
+            patch.setattr("alkstore_celery._redaction.current_task", task)
             task.retry(throw=False, **options)
         call = frameworks.call_in(shop.queue.jobs()[-1].payload)
         assert (expected, text == "(***)") == (call.arguments["args"], call.may_hide)

@@ -13,21 +13,18 @@ import traceback
 import uuid
 from typing import TYPE_CHECKING, Any, Final
 
-from celery import Task, current_task, signals
+from celery import Task
 from celery.utils.saferepr import saferepr
 from kombu.compression import decompress
 from kombu.utils import json as kombu_json
 
-from alkstore_celery._messages import CANCELLED, ERROR, task_id_of
+from alkstore_celery._messages import CANCELLED, ERROR, UNREDACTED, task_id_of
+from alkstore_celery._redaction import REPR_SIZE, given_text, is_same
 from alkstore_core.extensions import TaskCall
 
 if TYPE_CHECKING:
     from alkstore_celery._messages import Message
 
-_REPR_SIZE: Final = 1024
-"""Celery's default for `argsrepr_maxsize` and `kwargsrepr_maxsize`."""
-_AS_JSON: Final = str.maketrans("()", "[]", ",'")
-"""Removes what JSON changes in a text: tuples become lists, and keys become strings."""
 _OBJECT: Final = re.compile(r"""('(?:\\.|[^'\\])*'|"(?:\\.|[^"\\])*")|<[^<>]*>""")
 
 
@@ -57,19 +54,19 @@ def call_of(message: Message) -> TaskCall | None:
         with contextlib.suppress(ValueError, RecursionError):
             match json.loads(data := body_of(message), parse_constant=str):
                 case [args, kwargs, canvas]:
-                    chord = isinstance(canvas, dict) and canvas.get("chord")
+                    chord = isinstance(canvas, dict) and _counts_for_chord(canvas)
                     fields.update(args=args, kwargs=kwargs, chord=chord)
                 case dict(body):  # Message protocol 1.
                     fields |= body
     if not isinstance(task := fields.get("task"), str) or not (id_ := task_id_of(message)):
         return None
-    shown = [_shown(fields[name], fields.get(f"{name}repr")) for name in ("args", "kwargs")]
+    properties, retries = message["properties"], fields.get("retries")
+    shown = [_shown(name, fields, properties) for name in ("args", "kwargs")]
     (args, kwargs), are_real = zip(*shown, strict=True)
     if kwargs and (not isinstance(kwargs, dict) or "args" in kwargs):
         kwargs = {"kwargs": kwargs}
     arguments = ({"args": args} if args else {}) | (kwargs or {})
     may_hide = not (data and all(are_real)) or b'argsrepr"' in data  # As in a linked task.
-    properties, retries = message["properties"], fields.get("retries")
     retries = retries if isinstance(retries, int) and 0 < retries < 2**30 else 0
     # This text is stored in a column, which rejects NUL and lone surrogates.
     error = re.sub("[\0\ud800-\udfff]", "?", str(properties.get(ERROR, ""))) or None
@@ -85,54 +82,78 @@ def note_retry_error(message: Message) -> None:
                 given = frame.f_locals.get("exc")
                 if isinstance(error := sys.exception() if given is None else given, BaseException):
                     text = "".join(traceback.format_exception_only(error)).strip()
-                    message["properties"][ERROR] = text[:_REPR_SIZE]
+                    message["properties"][ERROR] = text[:REPR_SIZE]
                 return
 
 
-def _keep_redaction(headers: Any = None, body: Any = None, **_: object) -> None:
-    """Keep the arguments of a retry redacted. Celery would reveal them."""
-    request = current_task.request if headers and headers.get("retries") and current_task else None
-    if request and request.id == headers.get("id"):
-        sent = {"args": body[0], "kwargs": body[1]}
-        for name, old in (("args", list(request.args or ())), ("kwargs", request.kwargs)):
-            text = request.get(key := f"{name}repr")
-            size = getattr(current_task.app.amqp, f"{key}_maxsize")
-            if text is None or not _is_same(saferepr(sent[name], size), headers.get(key)):
-                continue  # The retry has a redaction of its own.
-            # Compare texts, because some values, such as arrays, have no plain equality.
-            if not _is_same(saferepr(old, size), text):
-                is_kept = _is_same(repr(old), repr(sent[name]))
-                headers[key] = text if is_kept else "(changed by a retry)"
+def _counts_for_chord(options: Any) -> bool:
+    """Return whether a chord waits for a task, or for the end of the task's chain."""
+    match options:
+        case {"chord": chord} if chord:
+            return True
+        case {"chain": list(chain)}:
+            return any(map(_ends_header, chain))
+    return False
 
 
-signals.before_task_publish.connect(_keep_redaction)
+def _ends_header(signature: Any) -> bool:
+    match signature:
+        case {"options": options} if _counts_for_chord(options):
+            return True
+        case {"subtask_type": "chord", "kwargs": {"body": body}}:
+            return _ends_header(body)
+        case {"subtask_type": "chain" | "group", "kwargs": {"tasks": list(tasks)}}:
+            return any(map(_ends_header, tasks))
+    return False
 
 
-def _is_same(text: str, other: object) -> bool:
-    return text.translate(_AS_JSON) == str(other).translate(_AS_JSON)
+def _shown(name: str, fields: dict[str, Any], properties: dict[str, Any]) -> tuple[Any, bool]:
+    """Return what to show for `args` or `kwargs`, and whether that is their real value."""
+    value, given = fields[name], given_text(properties, name)
+    if (text := fields.get(f"{name}repr", given)) is None:
+        return value, True
+    if (text := str(text)) in {"()", "{}"}:
+        return None, not value
+    if given is None:
+        with contextlib.suppress(Exception):  # Raised for a malformed tagged value.
+            objects, encoded = properties.get(UNREDACTED, {}).get(name), json.dumps(value)
+            if objects is not None or _describes(text, value, encoded):
+                encoded = json.dumps(_with_texts(value, objects)) if objects else encoded
+                return json.loads(encoded, object_hook=_displayed), not objects
+            if 'argsrepr"' in encoded:  # Celery's text reveals the arguments of a signature.
+                return "(not shown: has a redacted signature)", False
+    return parsed if isinstance(parsed := _read(text), (list, dict)) else text, False
 
 
-def _shown(value: Any, text: object) -> tuple[Any, bool]:
-    """Return the arguments and true if `text` is Celery's own, or else what `text` shows.
+def _describes(text: str, value: Any, encoded: str) -> bool:
+    """Return whether a text is Celery's own, for a message that does not say so.
 
-    A message does not say whether its sender has replaced the text, so any difference counts.
+    Any difference counts as a redaction, even one that only JSON has caused.
     """
-    if text is None or text == "()" or text == "{}":  # noqa: PLR1714 - it may not be hashable.
-        return (value, True) if text is None else (None, not value)
-    text = str(text)
-    with contextlib.suppress(Exception):  # Raised for a malformed tagged value.
-        if _is_same(repr(value), text):
-            return value, True
-        encoded = json.dumps(value)
-        if _is_same(saferepr(json.loads(encoded, object_hook=_decoded), _REPR_SIZE), text):
-            return json.loads(encoded, object_hook=_untagged), True
+    if is_same(repr(value), text):
+        return True
+    return is_same(saferepr(json.loads(encoded, object_hook=_decoded), REPR_SIZE), text)
+
+
+def _with_texts(value: Any, texts: Any) -> Any:
+    """Replace the application's own objects in a JSON value with their texts."""
+    if isinstance(texts, str):
+        return _read(texts) if texts.startswith(("'", '"')) else texts
+    if isinstance(value, list):
+        return [_with_texts(item, texts.get(str(n), {})) for n, item in enumerate(value)]
+    if isinstance(value, dict):
+        return {key: _with_texts(item, texts.get(key, {})) for key, item in value.items()}
+    return value
+
+
+def _read(text: str) -> Any:
+    """Return the JSON values in one of Celery's texts, or the text if it is not Python."""
     with contextlib.suppress(SyntaxError, ValueError, RecursionError, MemoryError):
         source = _OBJECT.sub(lambda found: found[1] or repr(found[0]), text)
         # Celery escapes only the quotes in a string.
         source = re.sub(r"\\(?!')", r"\\\\", source).replace("\n", r"\n").replace("\r", r"\r")
-        if isinstance(parsed := _parsed(ast.parse(source, mode="eval").body), (list, dict)):
-            return parsed, False
-    return text, False
+        return _parsed(ast.parse(source, mode="eval").body)
+    return text
 
 
 def _decoded(value: dict[str, Any]) -> Any:
@@ -141,11 +162,14 @@ def _decoded(value: dict[str, Any]) -> Any:
     return kombu_json.object_hook(value) if value.get("__type__") in own else value
 
 
-def _untagged(value: dict[str, Any]) -> Any:
-    """Return a date, UUID or other type that kombu has tagged as native tasks store it."""
+def _displayed(value: dict[str, Any]) -> Any:
+    """Return one of kombu's tagged types as native tasks store it, and a signature redacted."""
     match value:
         case {"__type__": "uuid", "__value__": {"hex": digits}}:
             return str(uuid.UUID(digits))
+        case {"task": _, "options": dict(options)}:  # As in the arguments of `celery.chord_unlock`.
+            texts = {name: given_text(options, name) for name in ("args", "kwargs")}
+            return value | {name: text for name, text in texts.items() if text is not None}
     return value.get("__value__", value)
 
 

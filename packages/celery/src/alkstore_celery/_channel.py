@@ -17,6 +17,7 @@ from alkstore_celery._feeder import Feeder
 from alkstore_celery._leases import Outcome
 from alkstore_celery._messages import task_id_of
 from alkstore_celery._publishing import PublishingChannel
+from alkstore_celery._redaction import note_unredacted
 from alkstore_core import Closed
 
 if TYPE_CHECKING:
@@ -62,6 +63,7 @@ class Channel(PublishingChannel):
         if is_command and (keys := revokes.revoked_by(message, prefix)):
             revokes.store_revokes(self.database, keys)
         note_retry_error(message)
+        note_unredacted(message)
         super().basic_publish(message, exchange, routing_key, **kw)
 
     def basic_consume(

@@ -28,6 +28,12 @@ ERROR: Final = "alkstore_error"
 """A property of a retry's message: the text of the error that caused it."""
 REDRIVEN: Final = "alkstore_redriven"
 """A header, which retries inherit: the Unix time of a redrive. Earlier revokes do not apply."""
+UNREDACTED: Final = "alkstore_unredacted"
+"""A property with the keys `args` and `kwargs`, each only if the sender has not redacted those.
+
+Their values have the texts to show for the application's own objects, nested by index or key.
+"""
+_FOR_TOOLS: Final = frozenset({ERROR, UNREDACTED, "argsrepr", "kwargsrepr"})
 
 
 def to_payload(message: Message) -> Any:
@@ -40,7 +46,8 @@ def to_payload(message: Message) -> Any:
     except TypeError:
         # Celery passes unknown options as properties, which may not be serializable. Drop them, as
         # RabbitMQ's client does.
-        kept = {name: value for name, value in message["properties"].items() if name in PROPERTIES}
+        known = PROPERTIES | _FOR_TOOLS
+        kept = {name: value for name, value in message["properties"].items() if name in known}
         text = kombu_json.dumps({**message, "properties": kept})
     payload = json.loads(text)
     # A store rejects JSON with lone surrogates, NaN or Infinity, which can appear in headers. Store

@@ -1,0 +1,100 @@
+"""Tools show and search a task's arguments, unless its sender has redacted them."""
+
+import json
+import uuid
+from datetime import datetime
+from zoneinfo import ZoneInfo
+
+import pytest
+from celery import signals
+from celery.utils.saferepr import saferepr
+from kombu.utils import json as kombu_json
+
+from alkstore_celery import _channel
+from alkstore_core._state.frameworks import call_in
+from alkstore_core.sync import SyncFleet
+
+LOCAL = datetime(2030, 1, 1, tzinfo=ZoneInfo("Europe/Berlin"))
+LONG = "x" * 2000
+
+
+class Pin:
+    """An argument that hides its value in its text, but not in JSON."""
+
+    def __repr__(self):
+        return "<Pin>"
+
+
+@pytest.fixture
+def shop(rigs, tmp_path):
+    """An application on SQLite, without workers."""
+    return rigs(f"sqlite:///{tmp_path}/app.db")
+
+
+def last_call(shop):
+    """Return what the tools read from the newest message."""
+    return call_in(shop.queue.jobs()[-1].payload)
+
+
+def test_values_that_json_changes_hide_no_other_argument(shop, monkeypatch):
+    """Celery's text differs from the stored values, but nobody has redacted it."""
+    monkeypatch.setitem(kombu_json._encoders, Pin, ("pin", lambda _: "secret"))
+    fleet, booking = SyncFleet(shop.store), uuid.uuid4()
+    cases = [
+        (LOCAL, LOCAL.isoformat(), {}),
+        ({1: 2}, {"1": 2}, {"unknown_option": object()}),
+        ({1: [0, Pin()], None: Pin()}, {"1": [0, "<Pin>"], "null": "<Pin>"}, {}),
+    ]
+    for size in (1024, 5000):
+        shop.app.amqp.kwargsrepr_maxsize = size
+        for value, shown, options in cases:
+            kwargs = {"value": value, "html": LONG, "booking": booking}
+            sent = shop.app.send_task("pay", kwargs=kwargs, **options)
+            found = fleet.search(arguments={"booking": booking}, limit=1)[0]
+            assert (sent.id, shown) == (found.task_id, found.arguments["value"])
+            assert ("<Pin>" in str(shown)) == last_call(shop).may_hide
+
+
+@pytest.mark.parametrize("sender", ["current", "0.5"])
+def test_each_way_to_redact_hides_the_arguments(shop, monkeypatch, sender):
+    """That holds without the sender's property too, and for a text that equals Celery's own."""
+    if sender == "0.5":
+        monkeypatch.setattr(_channel, "note_unredacted", lambda _: None)
+    deep = {"a": {"b": {"c": {"pin": "secret"}}}}
+
+    def redact(headers, **_):
+        if headers["task"] == "by_receiver":
+            headers["kwargsrepr"] = "hidden"
+
+    signals.before_task_publish.connect(redact)
+    try:
+        shop.app.send_task("by_receiver", kwargs=deep)
+    finally:
+        signals.before_task_publish.disconnect(redact)
+    shop.app.send_task("by_header", kwargs=deep, headers={"kwargsrepr": "hidden"})
+    shop.app.send_task("by_option", kwargs=deep, kwargsrepr=saferepr(deep), other=object())
+    shop.app.send_task("signature", [LOCAL, shop.sig("echo", "secret").set(argsrepr="hidden")])
+    shop.app.amqp.create_task_message = shop.app.amqp.as_task_v1
+    shop.app.send_task("protocol_1", kwargs=deep, kwargsrepr="hidden")
+    fleet = SyncFleet(shop.store)
+    assert (5, 0) == (len(fleet.search()), fleet.count_matching(text="secret"))
+    assert "secret" not in str([job.arguments for job in fleet.search()])
+    assert all(call_in(job.payload).may_hide for job in shop.queue.jobs())
+
+
+@pytest.mark.parametrize("way", [None, "option", "object"])
+def test_a_retry_is_redacted_only_if_its_task_was(shop, monkeypatch, way):
+    """The worker has only the decoded arguments, so it goes by what the message says."""
+    shop.app.conf.task_repr_maxlevels = 1
+    task, args = shop.app.tasks["echo"], [[LOCAL, LONG, "pin"]]
+    monkeypatch.setitem(kombu_json._encoders, Pin, ("pin", lambda _: "pin"))
+    sent = [Pin()] if way == "object" else args
+    shop.app.send_task("echo", sent, argsrepr="hidden" if way == "option" else None)
+    expected = {"option": "hidden", "object": ["<Pin>"], None: [[LOCAL.isoformat(), LONG, "pin"]]}
+    monkeypatch.setattr("alkstore_celery._redaction.current_task", task)
+    for _ in range(2):
+        message = json.loads(shop.queue.jobs()[-1].payload)
+        request = message["headers"] | {"properties": message["properties"], "kwargs": {}}
+        task.push_request(**request, args=args, called_directly=False)
+        task.retry(throw=False)
+        assert {"args": expected[way]} == last_call(shop).arguments
