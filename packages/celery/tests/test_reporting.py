@@ -44,6 +44,7 @@ def test_tasks_are_reported(postgres_url, rigs, pool):  # noqa: PLR0915 - worker
     (info,) = until(lambda: [each for each in fleet.workers() if each.running == 1])
     until(lambda: rig.queue.stats().processing == 2)
     waiting = rig.queue.jobs()[-1]
+    assert [1] == [task.workers for task in fleet.tasks() if task.name == "add"]
     assert (worker.pid, waiting.worker_id) == (info.pid, info.queues[0].worker_id)
     if pool in {"prefork", "threads"}:  # The others give no sign of a revoke while they are full.
         fleet.cancel_matching(task="note")
@@ -88,4 +89,13 @@ def test_tasks_are_reported(postgres_url, rigs, pool):  # noqa: PLR0915 - worker
     assert 3 == rows["retried"].attempts
     assert "Traceback" in rows["failed"].details
     assert (rows["prefetched"].state == "succeeded") == bool(rig.runs("prefetched"))
+    tasks = {task.name: task for task in fleet.tasks()}
+    counts = {name: (task.succeeded, task.failed, task.stats.dead) for name, task in tasks.items()}
+    assert [(2, 0, 0), (1, 2, 0), (0, 1, 1), (0, 1, 1)] == [
+        counts[name] for name in ("occupy", "flaky", "fail", "refuse")
+    ]
+    assert tasks["occupy"].run_p95_s > 0.1
+    for outcome in ("succeeded", "failed"):  # The queue's history counts each attempt once.
+        by_task = sum(getattr(task, outcome) for task in tasks.values())
+        assert by_task == sum(getattr(point, outcome) for point in fleet.history())
     assert (set(), 1) == (running(rig), len(rig.queue.dead_jobs()))

@@ -55,6 +55,8 @@ class Attempt:
         self.discards = itertools.count()
         self._has_started = self._has_ended = False
         self._revoked: str | None = None
+        self._task: str | None = None
+        self._run_time: float | None = None
         message.alkstore_attempt = _attempts[id(message.properties)] = self
 
     def follow(self, request: Any, options: dict[str, Any]) -> None:
@@ -87,7 +89,7 @@ class Attempt:
 
     def _accepted(self, request: Any, callback: Any, *args: Any) -> None:
         if not self._has_ended:
-            self._has_started = True
+            self._has_started, self._task = True, request.task.name
             ref = None if request.task.acks_late else self._ref(request.id)
             self._reports.started(self._job, ref=ref)
         callback(*args)
@@ -99,6 +101,8 @@ class Attempt:
             info = outcome[1]
             self._observe(request, lambda: callback(outcome), info.exception, info.traceback)
         else:
+            # This process hears late of a prefork task's start and end, so use Celery's own time.
+            self._run_time = outcome[2]
             self._end("succeeded", request.id)
             callback(outcome)
 
@@ -155,5 +159,12 @@ class Attempt:
         """Report the first outcome. Without `task_id`, the task is still a pending or dead job."""
         if not self._has_ended:
             self._has_ended = True
-            ref = self._ref(task_id)
-            self._reports.ended(self._job, state, ref=ref, error=error, traceback=trace or "")
+            self._reports.ended(
+                self._job,
+                state,
+                ref=self._ref(task_id),
+                error=error,
+                traceback=trace or "",
+                task=self._task,
+                run_time=self._run_time,
+            )

@@ -137,6 +137,7 @@ class WorkerStep(bootsteps.StartStopStep):
             status=lambda: (self._channel.stored_queues(), self._concurrency(), self.is_stopping),
             describe=describe,
             keep_finished=channel.connection.client.transport_options.get("keep_finished", keep),
+            tasks=tasks,
         )
         self._background, self.worker_id = background, self._reports.worker_id
         signals.task_revoked.connect(note_revoked)

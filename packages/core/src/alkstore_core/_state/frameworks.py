@@ -95,6 +95,16 @@ def call_in(payload: bytes) -> TaskCall | None:
     return None
 
 
+def task_and_retries(payload: bytes) -> tuple[str, int] | None:
+    """Return those two fields of a message's call. This is much faster than `call_in`."""
+    match envelope(payload):
+        case None:
+            return None
+        case {"headers": {"task": str(task), "retries": int(retries)}} if 0 <= retries < 2**30:
+            return task, retries
+    return (call.task, call.retries) if (call := call_in(payload)) else None
+
+
 def shown_payload(payload: bytes) -> bytes:
     """Return what tools display for a payload: the payload itself, or a message's call."""
     if (call := call_in(payload)) is None:

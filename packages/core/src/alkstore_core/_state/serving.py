@@ -51,6 +51,8 @@ class Server:
     """The rate limit and the global concurrency of each task that has either."""
     slots: dict[str, int] = Factory(dict)
     """For each of those tasks, the most jobs that it would run at once without these limits."""
+    shared_tasks: Collection[str] | None = None
+    """The tasks of another framework's worker, which share `queues`. Release 0.5 reports none."""
     busy: int | None = None
     """Its concurrency, if all its slots are in use."""
     full: dict[str, list[Any]] = Factory(dict)

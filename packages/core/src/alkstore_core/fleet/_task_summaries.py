@@ -2,25 +2,28 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from operator import attrgetter
 from typing import TYPE_CHECKING, Final
 
 from attrs import frozen
 
+from alkstore_core._state.messages import Activity
 from alkstore_core._state.pauses import read_paused
 from alkstore_core._state.selection import pauses_of, total
 from alkstore_core._state.serving import read_servers
 from alkstore_core._state.statistics.history import Totals, read_outcomes
-from alkstore_core._state.statistics.minutes import HOUR, MINUTE
+from alkstore_core._state.statistics.minutes import HOUR, MINUTE, is_shared, queue_and_task
 from alkstore_core._state.statistics.run_times import RunTimes, read_run_times
 from alkstore_core._state.task_names import DAY, TaskNames
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet._causes import takers_of
+from alkstore_core.fleet._shared_queues import TaskCounts, shared_queues
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Collection, Iterable, Mapping
 
+    from alkstore_core._state.serving import Server
     from alkstore_core._store.records import Records
     from alkstore_core.values import QueueStats
 
@@ -46,7 +49,10 @@ class TaskSummary:
 
     name: str
     queue: str | None
-    """The task's default named queue, or `None` if it has none."""
+    """The task's default named queue, or `None` if it has none.
+
+    For a Celery task, it is the queue with most of its jobs and attempts, if there are any.
+    """
     workers: int
     """The number of live worker processes that would take its jobs.
 
@@ -65,6 +71,10 @@ class TaskSummary:
     """The mean run time of succeeded and failed attempts; `None` if none was measured."""
     run_p95_s: float | None
     """The 95th percentile of those run times, at most 10% too high."""
+    framework: str | None = None
+    """`"celery"` for a Celery task, which can have the same name as a native task."""
+    is_partial: bool = False
+    """Whether `stats` may be too low, because a Celery queue has too many jobs to read them all."""
 
     @property
     def backlog(self) -> int:
@@ -94,20 +104,17 @@ async def summarize_tasks(records: Records, period: int) -> list[TaskSummary]:
     queues = sorted({*defaults, *pairs})
     now = await store.now()
     start = now - now % MINUTE + MINUTE - period
-    outcomes = await read_outcomes(records, queues, start, now)
     run_times = await read_run_times(records, start, now)
+    outcomes = await read_outcomes(records, [*queues, *filter(is_shared, run_times)], start, now)
+    # The oldest record of run times can include attempts from before the period, so ignore the run
+    # times of a queue that had no attempts within it.
+    attempts = {q: (t, run_times[q]) for q, t in outcomes.items() if t.succeeded or t.failed}
     by_task: dict[str, list[str]] = defaultdict(list)
     for queue in queues:
         by_task[queue if queue in defaults else pairs[queue][0]].append(queue)
     summaries = []
     for task, default in sorted(defaults.items()):
-        totals, times = Totals(), RunTimes()
-        for queue in by_task[task]:
-            totals.add(outcomes[queue])
-            # The oldest record of run times can include attempts from before the period, so ignore
-            # the run times of a queue that had no attempts within it.
-            if outcomes[queue].succeeded or outcomes[queue].failed:
-                times.add(run_times[queue].row())
+        totals, times = _summed(attempts[queue] for queue in by_task[task] if queue in attempts)
         stored = names.stored.intersection(by_task[task])
         if not (live[task] or stored or totals.succeeded or totals.failed):
             continue
@@ -128,7 +135,62 @@ async def summarize_tasks(records: Records, period: int) -> list[TaskSummary]:
                 run_p95_s=times.percentile(95),
             )
         )
-    return summaries
+    activity, counts = await Activity.read(store), {}
+    for queue in await shared_queues(records, activity, names.stored.difference(queues)):
+        counts[queue] = await TaskCounts.read(store, activity, queue, now)
+    summaries += _shared_tasks(counts, attempts, servers, paused)
+    return sorted(summaries, key=attrgetter("name"))
+
+
+def _shared_tasks(
+    counts: Mapping[str, TaskCounts],
+    attempts: Mapping[str, tuple[Totals, RunTimes]],
+    servers: Collection[Server],
+    paused: Collection[str],
+) -> Iterable[TaskSummary]:
+    """Summarize Celery's tasks. Only their jobs and attempts show which queues they use."""
+    # Every worker has Celery's own tasks, so list those only if they are used.
+    declared = {t for s in servers for t in s.shared_tasks or () if not t.startswith("celery.")}
+    uses = defaultdict(Counter[str], {task: Counter[str]() for task in declared})
+    measured = defaultdict(list)
+    for name in filter(is_shared, attempts):
+        queue, task = queue_and_task(name)
+        measured[task].append(attempts[name])
+        uses[task][queue] += attempts[name][0].succeeded + attempts[name][0].failed
+    for queue, counted in counts.items():
+        for task, standings in counted.standings.items():
+            uses[task][queue] += standings.total()
+    for task, queues in uses.items():
+        totals, times = _summed(measured[task])
+        yield TaskSummary(
+            name=task,
+            queue=max(sorted(queues), key=queues.__getitem__, default=None),
+            workers=len({each.process for each in servers if _would_run(each, task, queues)}),
+            paused_by=tuple(sorted(queue for queue in queues if queue in paused)),
+            stats=total([each.stats(task) for each in counts.values() if task in each.standings]),
+            succeeded=totals.succeeded,
+            failed=totals.failed,
+            run_mean_s=times.mean(),
+            run_p95_s=times.percentile(95),
+            framework="celery",
+            is_partial=any(each.is_partial for each in counts.values()),
+        )
+
+
+def _would_run(server: Server, task: str, queues: Collection[str]) -> bool:
+    """Return whether a worker has a Celery task, and serves one of its known queues, if any."""
+    is_served = any(queue in server.queues for queue in queues)
+    if server.shared_tasks is None:
+        return is_served and not server.stopping
+    return task in server.shared_tasks and (is_served or not queues) and not server.stopping
+
+
+def _summed(attempts: Iterable[tuple[Totals, RunTimes]]) -> tuple[Totals, RunTimes]:
+    totals, times = Totals(), RunTimes()
+    for more_totals, more_times in attempts:
+        totals.add(more_totals)
+        times.add(more_times.row())
+    return totals, times
 
 
 def arrange(

@@ -3,6 +3,9 @@
 Once a minute, one process compacts the finished minutes of `history/new/` into `history/all/HOUR`
 and `history/queue/QUEUE/HOUR`. To read one day, a query needs only 25 hourly records and the
 minutes that are not compacted yet.
+
+The tasks that share a queue have their minutes in `history/shared/new/`. Every release adds up all
+the rows of `history/new/`, and would count their jobs twice.
 """
 
 from __future__ import annotations
@@ -14,7 +17,7 @@ from typing import TYPE_CHECKING, Final
 
 import attrs
 
-from alkstore_core._state.statistics.minutes import HOUR, KEEP_S, Minutes, minute_of
+from alkstore_core._state.statistics.minutes import HOUR, KEEP_S, Minutes, is_shared, minute_of
 from alkstore_core._store.records import PAGE, record, segment
 
 if TYPE_CHECKING:
@@ -25,6 +28,7 @@ if TYPE_CHECKING:
 
 
 _MINUTES: Final = Minutes("history")
+_SHARED_MINUTES: Final = Minutes("history/shared")
 
 
 @attrs.define(on_setattr=attrs.setters.NO_OP)
@@ -51,10 +55,20 @@ class Totals:
             self.depth = (self.depth or 0) + other.depth
 
 
-def contribution(minute: int, writer: str, queues: Mapping[str, Totals]) -> RecordWrite:
+def contribution(
+    minute: int, writer: str, queues: Mapping[str, Totals], minutes: Minutes = _MINUTES
+) -> RecordWrite:
     """Build the record of one process's job counts, by queue, for one minute."""
     rows = {name: attrs.astuple(totals, recurse=False) for name, totals in queues.items()}
-    return _MINUTES.write(minute, writer, rows)
+    return minutes.write(minute, writer, rows)
+
+
+def contributions(minute: int, writer: str, counts: Mapping[str, Totals]) -> list[RecordWrite]:
+    """Like `contribution`, for counts by queue and by `shared_name`."""
+    series: dict[Minutes, dict[str, Totals]] = defaultdict(dict)
+    for name, totals in counts.items():
+        series[_SHARED_MINUTES if is_shared(name) else _MINUTES][name] = totals
+    return [contribution(minute, writer, rows, minutes) for minutes, rows in series.items()]
 
 
 async def read_minutes(
@@ -84,7 +98,8 @@ async def read_outcomes(
     records: Records, queues: Collection[str], start: int, end: int
 ) -> dict[str, Totals]:
     """Count each queue's succeeded, failed and dead attempts in the minutes since `start`."""
-    recent = _merge(await _MINUTES.read(records))
+    shared = await _SHARED_MINUTES.read(records) if any(map(is_shared, queues)) else []
+    recent = _merge(await _MINUTES.read(records) + shared)
     hours = range(start - start % HOUR, end + 1, HOUR)
     names = {_hour_key(name, hour): name for name in queues for hour in hours}
     summed = {name: Totals() for name in queues}
@@ -116,6 +131,11 @@ async def compact(records: Records) -> None:
     await _MINUTES.compact(records, _compacted)
 
 
+async def compact_shared(records: Records) -> None:
+    """Like `compact`, for the tasks that share a queue."""
+    await _SHARED_MINUTES.compact(records, _compacted)
+
+
 async def _compacted(records: Records, finished: list[StoredRecord]) -> list[RecordWrite]:
     hours: dict[str, dict[str, object]] = defaultdict(dict)
     for queue, minutes in _merge(finished).items():
@@ -135,7 +155,8 @@ def _merge(contributions: Iterable[StoredRecord]) -> dict[str | None, dict[int, 
         minute = minute_of(stored)
         for queue, row in json.loads(stored.value).items():
             totals = Totals(*row)
-            series[None][minute].add(totals)
+            if not is_shared(queue):
+                series[None][minute].add(totals)
             if queue:
                 series[queue][minute].add(totals)
     return series

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import functools
+import json
 import time
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._store.records import record
+from alkstore_core.support.names import RESERVED_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -21,6 +24,8 @@ OPEN_S: Final = 2 * MINUTE
 
 COMPACT_S: Final = 40
 """Seconds for which the process that starts a compaction keeps others from starting one."""
+
+_SHARED: Final = f"{RESERVED_PREFIX}task:"
 
 
 class Minutes:
@@ -66,4 +71,24 @@ class Minutes:
 
 def minute_of(stored: StoredRecord) -> int:
     """Return the Unix time at which the minute of a process's record starts."""
-    return int(stored.key.split("/")[2])
+    return int(stored.key.split("/")[-2])
+
+
+@functools.lru_cache(maxsize=4096)
+def shared_name(queue: str, task: str) -> str:
+    """Return the name under which a task is counted if it shares its queue with other tasks.
+
+    It is used like the name of a queue, but is reserved. The queue has its own counts as well.
+    """
+    return _SHARED + json.dumps([queue, task], ensure_ascii=False)
+
+
+def is_shared(name: str) -> bool:
+    """Return whether a name is a result of `shared_name`, and not that of a queue."""
+    return name.startswith(_SHARED)
+
+
+def queue_and_task(name: str) -> tuple[str, str]:
+    """Undo `shared_name`."""
+    queue, task = json.loads(name.removeprefix(_SHARED))
+    return queue, task

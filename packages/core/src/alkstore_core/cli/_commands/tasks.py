@@ -9,10 +9,10 @@ import click
 from rich.text import Text
 
 from alkstore_core._display.formatting import percent, run_time
-from alkstore_core._state.messages import read_parameters
 from alkstore_core.cli._errors import say
 from alkstore_core.cli._open_store import opened, run
 from alkstore_core.cli._params import json_option, url_option
+from alkstore_core.cli._prompts import mention_failures
 from alkstore_core.cli._render.escaping import shown
 from alkstore_core.cli._render.numbers import count
 from alkstore_core.cli._render.output import emit, show
@@ -65,12 +65,16 @@ def tasks(
         show(Sheet(f"Tasks in the last {period}", columns, map(_row, listed)))
     else:
         say(f"no task matches {quoted(text)}" if found else "no live worker declares a task")
+    if any(task.is_partial for task in listed):
+        say(
+            "a Celery queue is too long to count by task, so backlog and dead may be too low; "
+            "`alkstore search --task NAME --state STATE --count` counts all"
+        )
 
 
 async def _read(url: str | None, period: int) -> tuple[list[TaskSummary], int]:
     async with opened(url) as store:
-        if await read_parameters(store):
-            say("Celery tasks are not listed: use `alkstore status` or `alkstore search --task`")
+        await mention_failures(store)
         return await Fleet(store).tasks(period=period), await store.now()
 
 
@@ -89,8 +93,8 @@ def _row(task: TaskSummary) -> list[str | Text]:
         name,
         task.queue or "-",
         Text(str(task.workers), "" if task.workers else "yellow"),
-        count(task.backlog, "green"),
-        count(task.stats.dead, "red"),
+        count(task.backlog, "green") + ("+" if task.is_partial else ""),
+        count(task.stats.dead, "red") + ("+" if task.is_partial else ""),
         count(task.succeeded),
         Text(percent(task.failure_rate) or "-", "red" if task.failed else "dim"),
         run_time(task.run_mean_s) or "-",

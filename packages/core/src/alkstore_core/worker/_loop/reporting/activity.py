@@ -46,6 +46,8 @@ class Activity:
     """The clock that `Run.began_at` is read from. The reporter sets this to `Store.mark`."""
     versions: Collection[str] = ()
     """The versions of the code of the worker's tasks."""
+    shared_tasks: Collection[str] | None = None
+    """The tasks of another framework's worker. Their counts are under their `shared_name`."""
     failures: dict[str, RecordWrite] | None = None
     """The tracebacks for the reporter to write, or `None` if the engine cannot store them."""
 

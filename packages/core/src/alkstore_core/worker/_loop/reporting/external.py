@@ -20,6 +20,7 @@ from alkstore_core._policy.error_text import storable_error
 from alkstore_core._process.timers import Retrier
 from alkstore_core._state.raised import index_records
 from alkstore_core._state.started import ACKED_HEADER, LOST, ended_record, started_record, take_lost
+from alkstore_core._state.statistics.minutes import shared_name
 from alkstore_core._store.records import OptionalRecords
 from alkstore_core.errors import Closed, NotSupported
 from alkstore_core.headers import REF_HEADER
@@ -59,6 +60,8 @@ class _Ended(NamedTuple):
     ref: str | None
     error: str | None
     traceback: str
+    task: str | None = None
+    run_time: float | None = None
 
 
 class ExternalWorker:
@@ -73,6 +76,7 @@ class ExternalWorker:
         status: Returns the worker's queues, its concurrency, and whether it is shutting down.
         describe: Returns a finished job as it should be kept, its task name and its arguments.
         keep_finished: How long to keep finished jobs. By default, none are kept.
+        tasks: The names of the tasks that the worker can run, for the list of tasks.
 
     Raises:
         InvalidArgument: `keep_finished` is not a duration.
@@ -88,6 +92,7 @@ class ExternalWorker:
         status: Status,
         describe: Callable[[Job], tuple[Job, str, Any]],
         keep_finished: float | timedelta | str | None = None,
+        tasks: Collection[str] = (),
     ) -> None:
         self.worker_id: str = f"{name}:{os.getpid()}:{os.urandom(4).hex()}"
         self._store, self._records, self._describe = store, OptionalRecords(store), describe
@@ -98,7 +103,7 @@ class ExternalWorker:
                 "keep_finished is set, but this store has no table of finished jobs; upgrade its "
                 "schema, or turn keep_finished off"
             )
-        self._activity = _Activity(self.worker_id, status)
+        self._activity = _Activity(self.worker_id, status, tasks)
         # Other threads change these three. `_running` is by `id(job)`, as a job may run twice.
         self._running: dict[int, tuple[Job, float, str | None]] = {}
         self._starts: deque[tuple[Job, float]] = deque(maxlen=MAX_UNSAVED)
@@ -125,15 +130,18 @@ class ExternalWorker:
         ref: str | None = None,
         error: BaseException | str | None = None,
         traceback: str = "",
+        task: str | None = None,
+        run_time: float | None = None,
     ) -> None:
         """Count the outcome of a job, which need not have started.
 
         The job is kept under `ref`, which has 32 hexadecimal digits. Leave that out if the job
-        will run again or becomes a dead job.
+        will run again or becomes a dead job. With `task`, the outcome counts for that task as well
+        as for the queue. `run_time` is in seconds, and is by default the time since `started`.
         """
         began = self._running.get(id(job), (job, None))[1]
         text = None if error is None else storable_error(error)
-        end = _Ended(job, state, began, self._store.mark(), ref, text, traceback)
+        end = _Ended(job, state, began, self._store.mark(), ref, text, traceback, task, run_time)
         if self._unsaved_bytes > MAX_UNSAVED_BYTES:
             end = end._replace(job=evolve(job, payload=b""), ref=None)
             self._dropped += bool(ref)
@@ -169,8 +177,9 @@ class ExternalWorker:
             kept = await self._records.reader().get_finished((ref,), brief=True)
             if ref and not row and all(each.job_id < job.id for each in kept):
                 # Never retry this write without those checks: it could replace the real outcome.
-                await self._keep([self._row(_Ended(job, "failed", began, now, ref, LOST, ""), 0)])
-                self._activity.totals[job.queue].failed += 1
+                lost = self._row(_Ended(job, "failed", began, now, ref, LOST, ""), 0)
+                await self._keep([lost])
+                self._activity.count(job.queue, lost.task, "failed", None)
             self._activity.listed[job.id, job.attempts] = job
         self._checked_at = self._store.mark()
 
@@ -218,10 +227,8 @@ class ExternalWorker:
         for _ in range(len(self._ends)):
             end = self._ends.popleft()
             if end.began is not None and end.state != "cancelled":
-                totals = self._activity.totals[end.job.queue]
-                totals.succeeded += end.state == "succeeded"
-                totals.failed += end.state == "failed"
-                self._activity.run_times[end.job.queue].count(end.at - end.began)
+                seconds = end.at - end.began if end.run_time is None else end.run_time
+                self._activity.count(end.job.queue, end.task, end.state, seconds)
             if end.ref and self.retention:
                 self._dropped += len(self._unsaved) == MAX_UNSAVED
                 self._unsaved.append(end)
@@ -250,10 +257,20 @@ class ExternalWorker:
 class _Activity(Activity):
     """What the `Reporter` reads of a worker that has no routes, and applies pauses itself."""
 
-    def __init__(self, worker_id: str, status: Status) -> None:
+    def __init__(self, worker_id: str, status: Status, tasks: Collection[str]) -> None:
         super().__init__(worker_id, (), (), (), lambda _: None, lambda _: None)
         self.listed: dict[tuple[int, int], Job] = {}
-        self._status = status
+        self._status, self.shared_tasks = status, sorted(tasks)
+
+    def count(self, queue: str, task: str | None, state: str, seconds: float | None) -> None:
+        """Count an attempt that has succeeded or failed, for its queue and for its task."""
+        for name in (queue, shared_name(queue, task)) if task else (queue,):
+            # Create the histogram even without a run time: readers find a task's queues by it.
+            totals, times = self.totals[name], self.run_times[name]
+            totals.succeeded += state == "succeeded"
+            totals.failed += state == "failed"
+            if seconds is not None:
+                times.count(seconds)
 
     def running(self) -> list[Job]:
         return list(self.listed.values())
@@ -266,4 +283,5 @@ class _Activity(Activity):
     def describe(self) -> dict[str, Any]:
         queues, slots, self.stopping = self._status()
         busy = slots if len(self.listed) >= slots else None
-        return super().describe() | {"queues": sorted(queues), "busy": busy}
+        own = {"queues": sorted(queues), "busy": busy, "shared_tasks": self.shared_tasks or None}
+        return super().describe() | own

@@ -266,7 +266,7 @@ class Reporter:
             queues[queue].add(totals)
         for queue, timed in self._timed:
             times[queue].add(timed.row())
-        writes = [history.contribution(minute, self._id, queues)]
+        writes = history.contributions(minute, self._id, queues)
         if self._timed:
             writes.append(run_times.contribution(minute, self._id, times))
         self._unwritten.update((write.key, write) for write in writes)
@@ -301,3 +301,5 @@ class Reporter:
         # Compact run times even if another process won the `claim_chore` check above. The winner
         # could be a worker of release 0.2 every time, and those do not compact run times.
         await run_times.compact(records)
+        if any(worker.shared_tasks is not None for worker in self.workers):
+            await history.compact_shared(records)
