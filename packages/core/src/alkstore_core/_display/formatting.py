@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._state.frameworks import task_and_retries
 from alkstore_core.payload import decode_payload
 
 if TYPE_CHECKING:
@@ -49,6 +50,14 @@ def age(seconds: int | None) -> str:
 def some(number: int, thing: str) -> str:
     """Format a count with a singular or plural noun, such as `2 jobs`."""
     return f"{number} {thing}" if number == 1 else f"{number} {thing}s"
+
+
+def attempts(job: Job, separator: str = " of ") -> str:
+    """Format a job's attempts. Those of a message are deliveries, which its retries do not use."""
+    text = f"{job.attempts}{separator}{job.max_attempts}"
+    if (found := task_and_retries(job.payload)) is None:
+        return text
+    return f"retry {found[1]}, {text} deliveries" if found[1] else f"{text} deliveries"
 
 
 def run_time(seconds: float | None) -> str | None:

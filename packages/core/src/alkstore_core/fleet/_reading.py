@@ -16,7 +16,7 @@ from alkstore_core._state.status import TASK_STATES, AttemptError, TaskStatus, r
 from alkstore_core._state.task_names import WORKERS
 from alkstore_core._store.records import OptionalRecords
 from alkstore_core.fleet._reasons import explain
-from alkstore_core.fleet._summaries import kept_arguments
+from alkstore_core.fleet._summaries import kept_arguments, kept_counts
 from alkstore_core.fleet._values import (
     HistoryPoint,
     JobDetails,
@@ -93,7 +93,11 @@ async def plain_details(records: Records, job: Job) -> JobDetails:
     )
     (reason,) = await explain(records.store, (job,))
     details = JobDetails(queue=job.queue, job=job, ref=None, status=status, waiting_for=reason)
-    return evolve(details, task=call.task, task_id=call.id) if call else details
+    if call is None:
+        return details
+    return evolve(
+        details, task=call.task, task_id=call.id, retries=call.retries, deliveries=job.attempts
+    )
 
 
 async def task_details(records: Records, ref: str, job: Job | None) -> JobDetails | None:
@@ -113,7 +117,10 @@ async def task_details(records: Records, ref: str, job: Job | None) -> JobDetail
             if part.startswith("error/")
         ]
         status = dataclasses.replace(status, errors=tuple(errors))
+    retries, deliveries = kept_counts(kept) if kept and task_id else (None, None)
     return JobDetails(
+        retries=retries,
+        deliveries=deliveries,
         task=kept.task if kept and task_id else None,
         task_id=task_id,
         queue=job.queue if job else as_job(kept).queue if kept else outcome["task"],

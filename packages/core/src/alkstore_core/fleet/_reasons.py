@@ -233,11 +233,13 @@ class _Facts:
     def _delayed(self, job: Job) -> WaitReason:
         if (wait := self.waits.get(ref_of(job))) is None:
             text, since = "the end of its delay", job.claimed_at or job.created_at
+            call = call_in(job.payload)
             if is_retry := bool(job.attempts and job.last_error):
                 # The job's row does not tell a backoff from a later snooze.
-                text = f"its next attempt, after attempt {job.attempts} of {job.max_attempts}"
-            elif (call := call_in(job.payload)) and (is_retry := call.retries > 0):
-                text = f"its next attempt, after attempt {call.retries}"
+                word = "delivery" if call else "attempt"
+                text = f"its next {word}, after {word} {job.attempts} of {job.max_attempts}"
+            elif call and (is_retry := call.retries > 0):
+                text = f"the start of Celery's retry {call.retries}"
             kind: Any = "retry" if is_retry else "delay"
             return WaitReason(kind=kind, text=text, since=since, until=job.run_at, can_run_now=True)
         other, kind, until, can_run_now = self._blocker(job), wait.reason, None, False

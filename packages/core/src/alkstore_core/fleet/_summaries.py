@@ -9,8 +9,9 @@ from attrs import evolve, frozen
 
 from alkstore_core._codec.jsontree import encoder_for
 from alkstore_core._job_records.cancellation import django_call
+from alkstore_core._job_records.finished import as_job
 from alkstore_core._state import keys
-from alkstore_core._state.frameworks import TASK_ID_HEADER, call_in, envelope
+from alkstore_core._state.frameworks import TASK_ID_HEADER, call_in, envelope, task_and_retries
 from alkstore_core._state.status import TASK_STATES
 from alkstore_core._store.records import ref_of
 from alkstore_core.errors import CodecError
@@ -49,6 +50,7 @@ class JobSummary:
     """When the current or last attempt began, or `None` while the job waits."""
     finished_at: float | None
     attempts: int
+    """For a Celery task, the sum of `retries` and `deliveries`."""
     worker: str | None
     error: str | None
     """The error of the last attempt that failed."""
@@ -64,6 +66,10 @@ class JobSummary:
 
     `arguments` is then the stored text, or `None` for a Celery task.
     """
+    retries: int | None = None
+    """How often Celery has retried the task. Each retry is a new message."""
+    deliveries: int | None = None
+    """How often this message of a Celery task was delivered. Requeues and crashes add to it."""
 
 
 def summarize(job: Job, task: str | None, queue: str | None, now: int) -> JobSummary:
@@ -94,6 +100,8 @@ def summarize(job: Job, task: str | None, queue: str | None, now: int) -> JobSum
         error="expired" if standing == "expired" else job.last_error,
         task_id=message.id if message else None,
         unreadable=unreadable,
+        retries=message.retries if message else None,
+        deliveries=job.attempts - message.retries if message else None,
     )
 
 
@@ -101,6 +109,7 @@ def summarize_finished(job: FinishedJob) -> JobSummary:
     """Describe a finished job."""
     headers = {} if job.headers == "{}" else json.loads(job.headers)
     arguments, unreadable = _decoded(job.arguments.encode())
+    retries, deliveries = kept_counts(job) if TASK_ID_HEADER in headers else (None, None)
     return JobSummary(
         ref=job.ref,
         id=job.job_id,
@@ -119,7 +128,17 @@ def summarize_finished(job: FinishedJob) -> JobSummary:
         task_id=headers.get(TASK_ID_HEADER),
         kept=True,
         unreadable=unreadable,
+        retries=retries,
+        deliveries=deliveries,
     )
+
+
+def kept_counts(job: FinishedJob) -> tuple[int, int] | tuple[None, None]:
+    """Split a kept Celery task's attempts into retries and deliveries, if its message is kept."""
+    if job.attempts == 1 and job.started_at is not None:  # The usual case needs no decoding.
+        return 0, 1
+    found = task_and_retries(as_job(job).payload)
+    return (found[1], job.attempts - found[1]) if found else (None, None)
 
 
 def names_its_task(payload: bytes) -> bool:

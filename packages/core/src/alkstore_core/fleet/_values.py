@@ -163,6 +163,10 @@ class JobDetails:
     """The name of the task, if it is Celery's."""
     task_id: str | None = None
     """The id that Celery has given the task."""
+    retries: int | None = None
+    """How often Celery has retried the task. Each retry is a new message."""
+    deliveries: int | None = None
+    """How often this message of a Celery task was delivered. Requeues and crashes add to it."""
 
 
 @frozen(kw_only=True)

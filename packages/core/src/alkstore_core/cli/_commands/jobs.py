@@ -11,7 +11,7 @@ from rich.table import Table
 from rich.text import Text
 
 from alkstore_core import JobState
-from alkstore_core._display.formatting import since
+from alkstore_core._display.formatting import attempts, since
 from alkstore_core._display.states import COUNTS, QUEUE_FILTERS, state_label
 from alkstore_core._state.frameworks import call_in
 from alkstore_core._state.selection import sweep_sources
@@ -305,7 +305,7 @@ def _sheet(page: Iterable[tuple[Job, WaitReason | None]], now: int, *, with_queu
             *([job.queue] if with_queue else []),
             Text(state_label(standing := job.standing(now)), style=_STYLES.get(standing, "")),
             str(job.priority),
-            f"{job.attempts}/{job.max_attempts}",
+            attempts(job, "/"),
             _when(job, reason, standing, now),
             payload_line(job.payload),
             job.last_error or "-",
@@ -345,7 +345,10 @@ def _fields(job: Job, reason: WaitReason | None, now: int) -> Iterable[tuple[str
     if ref := ref_of(job):
         yield "ref", shown(ref_id(ref))
     yield "state", state_label(state := shown_state(job.standing(now), reason))
-    yield "attempts", f"{job.attempts} of {job.max_attempts}"
+    call = call_in(job.payload)
+    yield "deliveries" if call else "attempts", f"{job.attempts} of {job.max_attempts}"
+    if call:
+        yield "retries", str(call.retries)
     yield "priority", str(job.priority)
     yield "created", moment(job.created_at)
     yield "ready", moment(due_time(job, reason, now))
@@ -368,8 +371,5 @@ def _fields(job: Job, reason: WaitReason | None, now: int) -> Iterable[tuple[str
     yield "options", f"{options}, kept {'for ever' if kept is None else f'{kept} s'} once dead"
     for name, value in (job.headers or {}).items():
         yield "header", shown(f"{name}={value}")
-    if (call := call_in(job.payload)) and call.retries:
-        job = call.with_retries(job)
-        yield "retries", str(call.retries)
     if state != "held":  # Its last error only repeats the reason.
-        yield "last error", lines(job.last_error or "-")
+        yield "last error", lines((call.with_retries(job) if call else job).last_error or "-")

@@ -46,6 +46,8 @@ def finished_json(details: JobDetails) -> dict[str, Any]:
     fields = {"ref": ref, "state": status.state, "attempts": status.attempts, "task": details.queue}
     if details.kept:
         fields |= attrs.asdict(details.kept, recurse=False)
+    if details.retries is not None:
+        fields.update(deliveries=details.deliveries, retries=details.retries)
     return fields | ({"result": details.result} if details.has_result else {})
 
 
@@ -59,7 +61,11 @@ def finished_fields(details: JobDetails, now: int) -> Iterator[tuple[str, str]]:
         yield "task id", shown(details.task_id)
     yield "task", shown(kept.task if kept else details.queue)
     yield "state", state_label(status.state)
-    yield "attempts", str(status.attempts)
+    if details.retries is None:
+        yield "attempts", str(status.attempts)
+    else:
+        yield "deliveries", str(details.deliveries)
+        yield "retries", str(details.retries)
     if kept:
         yield "queue", shown(kept.queue or "-")
         yield "priority", str(kept.priority)
