@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import enum
 import json
+import re
 import subprocess
 import sys
 import tracemalloc
@@ -400,12 +401,12 @@ def test_the_task_of_a_killed_worker_becomes_dead(rig, command, monkeypatch):
 @pytest.mark.parametrize("is_lost", [False, True])
 @pytest.mark.parametrize("tool", ["search --task echo --redrive --yes", "dead redrive celery 1"])
 def test_a_redriven_task_counts_once_for_its_chord(shop, command, tool, is_lost):
-    """A lost task's chord still waits for it. Only a failed one's chord stays failed."""
+    """A lost task's chord still waits for it. Only a failed one's chord may have failed."""
     chord([shop.sig("echo", 1)], shop.sig("echo")).delay()
     job, _ = acknowledged(shop)
     ref = _calls.ref_of_task(frameworks.call_in(job.payload).id)
     keep(shop, job, ref, error=external.LOST if is_lost else "declined")
-    assert is_lost != ("chord stays failed" in command(shop, tool))
+    assert is_lost != ("is unknown" in command(shop, tool))
     assert is_lost == bool(shop.queue.jobs()[-1].payload_as(dict)["headers"]["group"])
 
 
@@ -480,6 +481,24 @@ def test_a_retry_shows_its_attempts_and_error(shop, command):
     (job,) = SyncFleet(shop.store).search(text="HTTP 503")
     assert (2, "OSError: HTTP 503?", "retry") == (job.attempts, job.error, job.waiting_for.kind)
     assert "HTTP 503" in command(shop, f"jobs celery --id {job.id}")
+
+
+def test_deliveries_and_retries_are_counted_apart(shop, command, monkeypatch):
+    """The third retry, requeued once, has had one delivery. So it is shown, also once kept."""
+    monkeypatch.setenv("COLUMNS", "250")
+    fleet, sent = SyncFleet(shop.store), shop.send("echo", 1, retries=3)
+    (handle := shop.queue.claim_one(WORKER)).retry("requeued", 3600)
+    assert "next delivery, after delivery 1 of 10" in fleet.search()[0].waiting_for.text
+    assert "retry 3, 1/10 deliveries" in command(shop, "jobs celery")
+    for is_kept in (False, True):
+        if is_kept:
+            shop.queue.cancel(handle.job.id)
+            keep(shop, handle.job, _calls.ref_of_task(sent.id))
+        for each in (*fleet.search(), fleet.task_job(sent.id)):
+            assert (3, 1) == (each.retries, each.deliveries)
+        shown = json.loads(command(shop, words := f"jobs celery --id {sent.id} --json"))
+        assert (3, 1) == (shown["retries"], shown["deliveries"])
+        assert re.search(r"deliveries +1\b.*\nretries +3", command(shop, words[:-7]))
 
 
 @pytest.mark.parametrize("state", ["succeeded", "failed"])

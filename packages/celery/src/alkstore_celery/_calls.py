@@ -54,8 +54,7 @@ def call_of(message: Message) -> TaskCall | None:
         with contextlib.suppress(ValueError, RecursionError):
             match json.loads(data := body_of(message), parse_constant=str):
                 case [args, kwargs, canvas]:
-                    chord = isinstance(canvas, dict) and _counts_for_chord(canvas)
-                    fields.update(args=args, kwargs=kwargs, chord=chord)
+                    fields.update(args=args, kwargs=kwargs, chord=_counts_for_chord(canvas))
                 case dict(body):  # Message protocol 1.
                     fields |= body
     if not isinstance(task := fields.get("task"), str) or not (id_ := task_id_of(message)):

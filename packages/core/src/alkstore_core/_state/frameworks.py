@@ -24,7 +24,20 @@ GROUP: Final = "alkstore.frameworks"
 TASK_ID_HEADER: Final = "task-id"
 """The header of a kept job that has its `TaskCall.id`."""
 
-CHORD_NOTE: Final = "a failed chord stays failed: after a redrive of its task, its body never runs"
+CANVAS_NOTES: Final = {
+    "cancel": (
+        "unless a cancelled task has started, the rest of its chain and the body of its chord do "
+        "not run; their results may stay pending, without a call of their errbacks"
+    ),
+    "redrive": (
+        "whether a chord's body runs after a redrive of its task is unknown; it will not run if "
+        "its result is a ChordError, so check that before you send it again"
+    ),
+}
+"""What to tell an operator about an action on a task that a chord waits for.
+
+The effects depend on the result backend and on the chord's other tasks, which tools cannot see.
+"""
 
 _INSTALL: Final = "install alkstore-celery where this tool runs"
 
@@ -46,6 +59,7 @@ class TaskCall(NamedTuple):
     error: str | None = None
     """The error that caused the last retry."""
     is_in_chord: bool = False
+    """Whether a chord waits for this call, or for the end of its chain."""
 
     def with_retries(self, job: Job) -> Job:
         """Return this call's job for display, with the attempts and error of its earlier ones."""

@@ -12,7 +12,7 @@ from urllib.parse import unquote
 
 from attrs import Factory, evolve, frozen
 
-from alkstore_core._state.frameworks import call_in, envelope, framework_of
+from alkstore_core._state.frameworks import CANVAS_NOTES, call_in, envelope, framework_of
 from alkstore_core._state.raised import (
     MOST_COUNTED,
     forget_kept,
@@ -63,7 +63,7 @@ async def uncounted_failures(store: Store, dead: int = 0) -> str:
     if tasks.keys().isdisjoint(await OptionalRecords(store).reader().finished_tasks()):
         return (
             "Celery tasks that raise are dead jobs only if their workers have keep_finished; "
-            "otherwise only the charts of `alkstore web` count them"
+            "otherwise only the failure rates of tasks and the charts count them"
         )
     return (
         ""
@@ -265,9 +265,12 @@ async def promote_message(records: Records, job: Job) -> bool | None:
     return is_promoted
 
 
-def fails_a_chord(job: Job) -> bool:
-    """Return whether a dead job makes a chord fail. A lost task's chord still waits for it."""
-    return job.last_error != LOST and bool((call := call_in(job.payload)) and call.is_in_chord)
+def needs_canvas_note(action: str, job: Job) -> bool:
+    """Return whether an action on a job calls for its text in `CANVAS_NOTES`."""
+    if action not in CANVAS_NOTES or (call := call_in(job.payload)) is None:
+        return False
+    # A lost task's chord still waits for it, so its redrive needs no note.
+    return call.is_in_chord and job.last_error != LOST
 
 
 async def redrive_job(
@@ -279,10 +282,10 @@ async def redrive_job(
 ) -> int | None:
     """Redrive the job that `dead_job` finds, and let a message's framework prepare it.
 
-    The id is added to `chords` if the job's chord stays failed.
+    The id is added to `chords` if the job's failure may have failed a chord.
     """
     if (job := await dead_job(records.store, source, job_id, kept)) and call_in(job.payload):
-        if chords is not None and fails_a_chord(job):
+        if chords is not None and needs_canvas_note("redrive", job):
             chords.add(job_id)
         return await redrive_message(records, job)
     return None if kept else await source.redrive(job_id)

@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING
 import click
 
 from alkstore_core._state.flows.notices import read_dead_ends
-from alkstore_core._state.frameworks import CHORD_NOTE
-from alkstore_core._state.messages import dead_job, fails_a_chord, redrive_job
+from alkstore_core._state.frameworks import CANVAS_NOTES
+from alkstore_core._state.messages import dead_job, needs_canvas_note, redrive_job
 from alkstore_core._state.raised import list_raised
 from alkstore_core._store.records import Records
 from alkstore_core.cli._commands.jobs import show_one, show_page, suggest_rerun
@@ -177,8 +177,8 @@ async def _mention_dead_ends(store: Store, jobs: Sequence[Job]) -> None:
     for job in jobs:
         if job.id in found:
             suggest_rerun(job, found[job.id])
-        elif fails_a_chord(job):
-            say(f"job {job.id}: {CHORD_NOTE}")
+        elif needs_canvas_note("redrive", job):
+            say(f"job {job.id}: {CANVAS_NOTES['redrive']}")
 
 
 async def _certain(jobs: Selection) -> Selection:

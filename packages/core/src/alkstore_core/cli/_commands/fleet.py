@@ -10,7 +10,8 @@ import click
 from rich.text import Text
 
 from alkstore_core._display.states import state_label
-from alkstore_core._state.frameworks import call_in
+from alkstore_core._state.frameworks import CANVAS_NOTES, call_in
+from alkstore_core._state.messages import needs_canvas_note
 from alkstore_core._state.selection import select
 from alkstore_core._state.serving import SILENT_S
 from alkstore_core._state.started import read_started
@@ -180,6 +181,8 @@ async def _cancel(
             await mention_absence(store, "outbox" if outbox else "queue", name)
             raise Refused(f"{name!r} has no pending or running job {number}")
         after = await source.get_job(number)
+    if before and needs_canvas_note("cancel", before):
+        say(CANVAS_NOTES["cancel"])
     text, running = "cancelled", result == "requested"
     worker = job.worker_id if running and (job := after or before) else None
     if worker and before and (call := call_in(before.payload)):

@@ -12,7 +12,7 @@ import click
 
 from alkstore_core import InvalidArgument
 from alkstore_core._display.states import state_label
-from alkstore_core._state.frameworks import CHORD_NOTE
+from alkstore_core._state.frameworks import CANVAS_NOTES
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import Records
 from alkstore_core.cli._errors import Refused, say
@@ -261,7 +261,7 @@ async def _act(fleet: Fleet, where: JobFilter, action: Action, *, yes: bool, as_
     if action == "rerun" and plan.dead:
         say(f"this includes {some(plan.dead, 'dead job')}; {_STAYS_DEAD}")
     if plan.has_chords:
-        say(CHORD_NOTE)
+        say(CANVAS_NOTES[action])
     if plan.dead_ends:
         say(
             f"expect {some(plan.dead_ends, 'workflow')} to die again, because a redrive does not "

@@ -1,0 +1,68 @@
+"""What the tools say about the chain or chord of a task that they cancel or redrive."""
+
+import contextlib
+
+import pytest
+from celery import chain, chord, group
+from celery.exceptions import ChordError
+from celery_rig import until
+
+from alkstore_core._state.frameworks import CANVAS_NOTES
+from alkstore_core._state.messages import needs_canvas_note
+from alkstore_core.cli._root import root
+from alkstore_core.sync import SyncFleet
+
+
+def test_nested_canvases_get_a_note(rigs, tmp_path, capsys):
+    """An action has one if a chord waits for the task, or for the end of its chain."""
+    shop = rigs(f"sqlite:///{tmp_path}/app.db")
+
+    def task(name="add"):
+        return shop.app.tasks[name].si(*(1, 2)[: 1 + (name == "add")])
+
+    cases = [
+        (lambda first: group(first, task()), False),
+        (lambda first: first | task(), False),
+        (lambda first: chain(first, chord([task(), task()], task())), False),
+        (lambda first: group(first, task()) | task(), True),
+        (lambda first: chord([first | task(), task()], task()), True),
+        (lambda first: chord([first | group(task(), task()), task()], task()), True),
+        (lambda first: chord([first | chord([task(), task()], task()), task()], task()), True),
+    ]
+    for canvas, expected in cases:
+        canvas(task("echo")).delay()
+        (found,) = SyncFleet(shop.store).search(task="echo", limit=1)
+        job = shop.queue.get_job(found.id)
+        assert {expected} == {needs_canvas_note(action, job) for action in CANVAS_NOTES}
+    for words in (f"cancel celery {job.id}", "search --task echo --cancel --yes"):
+        with contextlib.suppress(SystemExit):
+            root([*words.split(), "--url", shop.url])
+        assert CANVAS_NOTES["cancel"] in capsys.readouterr().err
+
+
+@pytest.mark.slow
+def test_a_chord_error_tells_whether_the_body_runs(rigs, tmp_path):
+    """With Celery's database backend, a redrive saves a chord only if it has not failed yet."""
+    settings = {"result_backend": f"db+sqlite:///{tmp_path}/results.db"}
+    settings["result_chord_retry_interval"] = 0.1
+    shop = rigs(f"sqlite:///{tmp_path}/app.db", settings=settings, keep_finished="1h")
+    fleet, results = SyncFleet(shop.store), {}
+
+    def task(name, value):
+        return shop.app.tasks[name].si(value)
+
+    for name, other in (("failed", "echo"), ("saved", "hold")):
+        header = [
+            task("note", f"folder/{name}") | task("note", f"{name}-next"),
+            task(other, "slow"),
+        ]
+        results[name] = chord(header, task("note", f"{name}-body")).delay()
+    shop.start("threads", "--without-mingle", "--without-gossip")
+    until(lambda: fleet.count_matching(state="dead") == 2 and results["failed"].ready())
+    (tmp_path / "folder").mkdir()
+    assert 2 == fleet.redrive_matching(task="note").done
+    until(lambda: fleet.count_matching(text="-next", state="succeeded") == 2)
+    shop.let_finish("slow")
+    until(results["saved"].ready)
+    assert isinstance(results["failed"].result, ChordError)
+    assert [0, 1] == [len(shop.runs(f"{name}-body")) for name in results]
