@@ -15,7 +15,12 @@ from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.holds import held_among
 from alkstore_core._state.flows.notices import read_dead_ends
 from alkstore_core._state.frameworks import call_in, framework_of
-from alkstore_core._state.messages import actual_job, fails_a_chord, redrive_message, rerun_message
+from alkstore_core._state.messages import (
+    actual_job,
+    needs_canvas_note,
+    redrive_message,
+    rerun_message,
+)
 from alkstore_core._state.raised import forget_kept
 from alkstore_core._state.run_now import run_now
 from alkstore_core._state.status import TASK_STATES, read_status
@@ -156,7 +161,7 @@ class Plan:
 
     @property
     def has_chords(self) -> bool:
-        """Whether a job to redrive belongs to a failed Celery chord."""
+        """Whether the action's text in `CANVAS_NOTES` applies to any of the jobs."""
         return any(each.is_in_chord for each in self._targets)
 
     @property
@@ -268,7 +273,7 @@ async def _pages(
             queue, parent = sys.intern(job.engine_queue), _parent(found.row)
             ref, run_at = job.ref or "", row.run_at if row else None
             facts = (job.state, ended_at, parent, run_at, found.size, bool(job.task_id))
-            in_chord = job.task_id and action == "redrive" and fails_a_chord(_job_of(found.row))
+            in_chord = job.task_id and needs_canvas_note(action, _job_of(found.row))
             page[_Target(queue, job.id, ref, *facts, bool(in_chord))] = row
             size += found.size
         if len(page) == BATCH or size > RECORD_BATCH_BYTES:
