@@ -40,8 +40,14 @@ class History:
     charts: list[Chart]
 
 
-async def history(store: Store, queue: str | JobSource | None, period: str) -> History | None:
-    """Chart one queue or all of them. Return `None` if the store cannot keep history."""
+async def history(
+    store: Store, queue: str | JobSource | None, period: str, ready: int
+) -> History | None:
+    """Chart one queue or all of them. Return `None` if the store cannot keep history.
+
+    `ready` is the number of jobs that are ready now. Only workers sample that number, so the
+    history lacks it when they are down, which is when it matters most.
+    """
     if period not in _PERIODS:
         raise HTTPException(400, "The period must be hour or day.")
     seconds, step = _PERIODS[period]
@@ -50,14 +56,12 @@ async def history(store: Store, queue: str | JobSource | None, period: str) -> H
     points = await Fleet(store).history(queue, period=seconds, step=step)
 
     def chart(
-        title: str, values: Sequence[float | None], label: Callable[[float], str], total: str = ""
+        title: str, values: Sequence[float | None], label: Callable[[float], str], summary: str
     ) -> Chart:
-        known = [value for value in values if value is not None]
-        peak = max(known, default=0)
-        latest = f"latest {label(known[-1])}" if known else "no data"
+        peak = max(value or 0 for value in values)
         return Chart(
             title=title,
-            summary=f"{label(sum(known))} {total}" if total else latest,
+            summary=summary,
             peak=label(peak),
             bars=[
                 (x, point.at, max(2, round(100 * value / peak, 1)), label(value))
@@ -67,13 +71,26 @@ async def history(store: Store, queue: str | JobSource | None, period: str) -> H
         )
 
     count = "{:,.0f}".format
+    succeeded, failed = [point.succeeded for point in points], [point.failed for point in points]
+    depths = [point.depth for point in points]
+    depths[-1] = max(depths[-1] or 0, ready)
+    waits = [point.wait_mean_s for point in points]
     charts = [
-        chart("Throughput", [point.succeeded for point in points], count, "succeeded"),
-        chart("Failed attempts", [point.failed for point in points], count, "failed"),
-        chart("Queue depth", [point.depth for point in points], count),
-        chart("Mean wait", [point.wait_mean_s for point in points], _seconds),
+        chart("Throughput", succeeded, count, f"{sum(succeeded):,} succeeded"),
+        chart("Failed attempts", failed, count, f"{sum(failed):,} failed"),
+        chart("Queue depth", depths, count, f"{ready:,} ready now"),
+        chart("Mean wait", waits, _seconds, _latest_wait(waits, step)),
     ]
     return History(period=period, step=step, width=len(points), charts=charts)
+
+
+def _latest_wait(waits: Sequence[float | None], step: int) -> str:
+    """Describe the last known wait, with its age unless it is in the current bar."""
+    for bars_ago, wait in enumerate(reversed(waits)):
+        if wait is not None:
+            age = duration(bars_ago * step)
+            return f"{_seconds(wait)}, {age} ago" if bars_ago else f"latest {_seconds(wait)}"
+    return "no data"
 
 
 def _seconds(value: float) -> str:

@@ -95,7 +95,9 @@ class JobPages:
             counts=counts,
             pauses=paused or {},
             paused=None if paused is None else selection.name in paused,
-            history=await history(self._store, source.target, query.get("period", "hour")),
+            history=await history(
+                self._store, source.target, query.get("period", "hour"), stats.ready
+            ),
             jobs=jobs[:PAGE],
             reasons=await explain(self._store, jobs[:PAGE]),
             is_task=source.name in (await TaskNames.read(self._store)).defaults,

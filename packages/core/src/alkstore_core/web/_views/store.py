@@ -57,8 +57,9 @@ class StorePages:
             "attention", lambda: needs_attention(self._store, seen)
         )
         period = request.query_params.get("period", "hour")
+        ready = sum(queue.stats.ready for queue in seen.queues)
         charts = await self._single_flight.run(
-            ("history", period), lambda: history(self._store, None, period)
+            ("history", period, ready), lambda: history(self._store, None, period, ready)
         )
         fleet = OptionalFleet(self._store)
         periodic = await fleet.periodic()
