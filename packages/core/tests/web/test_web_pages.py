@@ -155,7 +155,7 @@ async def test_names(look, store, dies, name):
         shown = await look("/" + link)
         assert 200 == shown.status_code
         heading = re.search(r"</span> (.*?)</h1>", shown.text, flags=re.DOTALL)[1]
-        assert name == html.unescape(heading)
+        assert name == html.unescape(re.sub(r'<wbr>|<span class="long">|</span>', "", heading))
         inner = [target for target in links(shown.text) if re.match("job|event", target)]
         assert inner
         for target in inner:

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import html
 import json
+import re
 import sys
 
 import pytest
@@ -101,3 +103,27 @@ def test_excerpt():
     assert '{"text": "ééé' == shown.excerpt(payload)[:13]
     assert shown.EXCERPT == len(shown.excerpt(payload))
     assert "a b" == shown.shortened("a\n\n   b\t")
+
+
+@pytest.mark.parametrize("mark", [shown.breakable, shown.long_name])
+@pytest.mark.parametrize("text", ["<b>.&amp;_{0}@<i>%s  '\"", "..", "@", "a.", "a@b.c", "é_\n"])
+@pytest.mark.parametrize("repeats", [1, 30])
+def test_marked_text_stays_text(mark, text, repeats):
+    """Short or long, a text is escaped, and gains nothing but tags for its layout."""
+    escaped = re.sub(r'<wbr>|<span class="\w+">|</span>', "", str(mark(text * repeats)))
+    assert "<" not in escaped
+    assert html.unescape(escaped) == text * repeats
+
+
+@pytest.mark.parametrize(
+    ("name", "short"),
+    [
+        ("shop.pay@bank", "shop.pay@bank"),
+        ("shop.billing.tasks.charge_card@bank.eu", "charge_card"),
+        ("a_long_name_that_has_no_module", "a_long_name_that_has_no_module"),
+        ("a.long.name.that.ends.with.a.dot.", "a.long.name.that.ends.with.a.dot."),
+    ],
+)
+def test_short_name(name, short):
+    """A button leaves out the module and queue of a long name only."""
+    assert shown.short_name(name) == short

@@ -43,6 +43,8 @@ _VARIABLE: Final = re.compile(rb"\b(?:[0a-fA-F]{8}-[0a-fA-F-]*|[A-Za-z_]*+0\w*)"
 class ErrorGroup:
     """Dead jobs that have the same error.
 
+    Celery's tasks share a queue, so their kept failures are also grouped by `task`.
+
     If `merged` is set, the errors differ in numbers or ids, which `text` replaces with `#`.
     `codes` has the positions, among those numbers, of the ones that it keeps.
     """
@@ -52,15 +54,17 @@ class ErrorGroup:
     count: int
     last_id: int
     codes: Sequence[int] = ()
+    task: str = ""
 
     @property
     def key(self) -> str:
         """The group's identifier in URLs. It is a hash, to keep error text out of access logs."""
-        return "-".join([("p" if self.merged else "e") + _digest(self.text), *map(str, self.codes)])
+        digest = _digest(self.text, self.task)
+        return "-".join([("p" if self.merged else "e") + digest, *map(str, self.codes)])
 
 
-def _digest(text: str) -> str:
-    return hashlib.sha256(text.encode()).hexdigest()[:24]
+def _digest(text: str, task: str) -> str:
+    return hashlib.sha256((f"{text}\n{task}" if task else text).encode()).hexdigest()[:24]
 
 
 class _Patterns(dict[bytes, tuple[str, list[bytes], dict[int, slice]]]):
@@ -99,22 +103,22 @@ def _shortened(line: str) -> bytes:
 
 async def _batches(
     store: Store, queue: str, after: int
-) -> AsyncIterator[list[tuple[int, str, str]]]:
-    """Yield dead jobs and kept failures in order: the id, first error line, and ref if kept."""
-    pages, dead = raised_pages(store, queue, after), list[tuple[int, str, str]]()
+) -> AsyncIterator[list[tuple[int, str, str, str]]]:
+    """Yield dead jobs and kept failures in order: id, first error line, and a kept ref and task."""
+    pages, dead = raised_pages(store, queue, after), list[tuple[int, str, str, str]]()
     kept = dead[:]
     while True:
         if not dead:
             errors = await Records(store).reader().dead_errors(queue, _BATCH, after)
-            dead = [(n, text, "") for n, text in errors]
+            dead = [(n, text, "", "") for n, text in errors]
         if not kept and (page := await anext(pages, None)):
-            kept = [(row.job_id, (row.error or "")[:_PREFIX], row.ref) for row in page]
+            kept = [(row.job_id, (row.error or "")[:_PREFIX], row.ref, row.task) for row in page]
         if not (dead or kept):
             return
         after = min(rows[-1][0] for rows in (dead, kept) if rows)
         yield [
-            (n, text.lstrip().partition("\n")[0], ref)
-            for n, text, ref in sorted(dead + kept)
+            (n, text.lstrip().partition("\n")[0], ref, task)
+            for n, text, ref, task in sorted(dead + kept)
             if n <= after
         ]
         dead, kept = ([row for row in rows if row[0] > after] for rows in (dead, kept))
@@ -123,11 +127,11 @@ async def _batches(
 async def error_groups(store: Store, queue: str) -> list[ErrorGroup]:
     """Group a queue's dead jobs by error, and return the groups, largest first."""
     patterns = _Patterns()
-    found: dict[str, list[tuple[int, str]]] = defaultdict(list)
+    found: dict[tuple[str, str], list[tuple[int, str]]] = defaultdict(list)
     total = 0
     async for rows in _batches(store, queue, 0):
-        for row in rows:
-            found[patterns.of(row[1])].append(row[:2])
+        for job_id, line, _, task in rows:
+            found[patterns.of(line), task].append((job_id, line))
         total += len(rows)
         if total >= MAX_JOBS:
             break
@@ -135,9 +139,11 @@ async def error_groups(store: Store, queue: str) -> list[ErrorGroup]:
     return await asyncio.to_thread(_groups, patterns, found)
 
 
-def _groups(patterns: _Patterns, found: dict[str, list[tuple[int, str]]]) -> list[ErrorGroup]:
+def _groups(
+    patterns: _Patterns, found: dict[tuple[str, str], list[tuple[int, str]]]
+) -> list[ErrorGroup]:
     groups = []
-    for pattern, rows in found.items():
+    for (pattern, task), rows in found.items():
         lines = {line for _, line in rows}
         merged = len(lines) > MAX_VARIANTS
         codes = patterns.codes(lines) if merged else []
@@ -145,10 +151,12 @@ def _groups(patterns: _Patterns, found: dict[str, list[tuple[int, str]]]) -> lis
         for job_id, line in rows:
             ids[patterns.of(line, codes) if codes else pattern if merged else line].append(job_id)
         groups += [
-            ErrorGroup(text=text, merged=merged, count=len(some), last_id=some[-1], codes=codes)
+            ErrorGroup(
+                text=text, merged=merged, count=len(some), last_id=some[-1], codes=codes, task=task
+            )
             for text, some in ids.items()
         ]
-    return sorted(groups, key=lambda group: (-group.count, group.text))
+    return sorted(groups, key=lambda group: (-group.count, group.text, group.task))
 
 
 async def members(
@@ -159,9 +167,14 @@ async def members(
     codes = {int(n) for n in re.findall("-([0-9]{1,3})", key)}
     ids: list[tuple[int, str]] = []
     async for rows in _batches(store, queue, after):
-        texts = [patterns.of(line, codes) if key.startswith("p") else line for _, line, _ in rows]
-        wanted = {text for text in set(texts) if _digest(text) == digest}
-        ids += [(n, ref) for (n, _, ref), text in zip(rows, texts, strict=True) if text in wanted]
+        groups = [
+            (patterns.of(line, codes) if key.startswith("p") else line, task)
+            for _, line, _, task in rows
+        ]
+        wanted = {group for group in set(groups) if _digest(*group) == digest}
+        ids += [
+            (row[0], row[2]) for row, group in zip(rows, groups, strict=True) if group in wanted
+        ]
         if len(ids) >= limit:
             break
     return ids[:limit]

@@ -11,14 +11,19 @@ from typing import Final, Literal
 from urllib.parse import quote, urlencode
 
 from attrs import frozen
+from markupsafe import Markup
 
 from alkstore_core._display.formatting import BODY_LIMIT, laid_out
-from alkstore_core._state.frameworks import shown_payload
+from alkstore_core._state.frameworks import call_in, shown_payload
 from alkstore_core.errors import CodecError
-from alkstore_core.support.names import outbox_behind
+from alkstore_core.support.names import outbox_behind, split_task_queue
 
 EXCERPT: Final = 160
 
+_LONG: Final = 28
+"""Words of up to this many characters fit on a phone's line, even in a heading."""
+_WORD_BREAK: Final = Markup("<wbr>")
+_SEPARATOR: Final = re.compile(r"(?<=[._/:])(?=[^\W_])|(?=@)")
 _UNITS: Final = ((86_400, "d"), (3_600, "h"), (60, "min"), (1, "s"))
 _BIDI_CONTROL: Final = re.compile(r"[\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]")
 _LATEST: Final = 253_402_300_799
@@ -80,6 +85,46 @@ def shortened(text: str) -> str:
     """The beginning of a text, on one line."""
     line = " ".join(text[: 4 * EXCERPT].split())
     return line if len(line) <= EXCERPT else line[: EXCERPT - 1] + "…"
+
+
+def breakable(text: str) -> Markup:
+    """Escape a text, and let its long words wrap at separators such as dots and underscores.
+
+    Unlike a zero-width space, `<wbr>` is not copied and does not affect the browser's search.
+    """
+    words = text.split(" ")
+    return Markup(" ").join(_separated(word) if len(word) > _LONG else word for word in words)
+
+
+def long_name(name: str) -> Markup:
+    """Escape a name. In a long one, mark the module and named queue, so that the rest stands out.
+
+    Names are never shortened, because two tasks can differ in any part.
+    """
+    if len(name) <= _LONG:
+        return breakable(name)
+    task, queue = split_task_queue(name)
+    module, dot, last = task.rpartition(".")
+    marked = _separated(last)
+    if dot:
+        marked = Markup('<span class="module">{}.</span><wbr>').format(_separated(module)) + marked
+    if queue:
+        marked += Markup('<wbr><span class="route">@{}</span>').format(_separated(queue))
+    return Markup('<span class="long">{}</span>').format(marked)
+
+
+def short_name(name: str) -> str:
+    """Return a long name without its module, for a button that is next to the full name."""
+    return name if len(name) <= _LONG else split_task_queue(name)[0].rpartition(".")[2] or name
+
+
+def _separated(word: str) -> Markup:
+    return _WORD_BREAK.join(_SEPARATOR.split(word))
+
+
+def called_task(payload: bytes) -> str | None:
+    """Return the task that a Celery message calls, or `None` for any other payload."""
+    return call.task if (call := call_in(payload)) else None
 
 
 def sentence(text: str) -> str:

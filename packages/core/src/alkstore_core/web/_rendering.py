@@ -129,14 +129,19 @@ def _environment() -> Environment:
     )
     environment.filters.update(
         as_json=shown.as_json,
+        body=shown.body,
+        breakable=shown.breakable,
         calendar=shown.calendar,
+        called_task=shown.called_task,
         duration=shown.duration,
         excerpt=shown.excerpt,
         form_value=shown.form_value,
         kind_and_name=shown.kind_and_name,
+        long_name=shown.long_name,
         percent=percent,
         run_time=run_time,
         sentence=shown.sentence,
+        short_name=shown.short_name,
         shortened=shown.shortened,
         since=since,
     )

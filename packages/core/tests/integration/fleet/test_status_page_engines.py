@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import functools
 import html
+import json
 import random
 import re
 import uuid
@@ -16,6 +17,7 @@ from old_schemas import old_postgres
 
 from alkstore_core import EnqueueOpts, JobSource, StopToken, open_store
 from alkstore_core._state import frameworks, messages, raised
+from alkstore_core._state.statistics import history
 from alkstore_core._store.records import Records, record
 from alkstore_core.fleet import Fleet
 from alkstore_core.spi import Session
@@ -134,7 +136,8 @@ async def test_redrive_a_group(store, page):
     similar = [f"<b>order {uuid.UUID(int=rng.getrandbits(128))} line {n}" for n in range(10)]
     ids = await fail(queue, [*similar, "HTTP 503\nbody", "HTTP 503", "HTTP 404"])
     assert (
-        "<b>order # line # similar errors q 10 Redrive 10 HTTP 503 q 2 Redrive 2 HTTP 404 q 1"
+        "<b>order # line # similar errors q 10 Redrive 10 of q HTTP 503 q 2 Redrive 2 of q"
+        " HTTP 404 q 1"
     ) in await page.get("/errors")
     merged, exact, _ = page.urls("^redrive-group")
     await page.get(page.urls("^queue.*group=")[1])
@@ -185,7 +188,7 @@ async def test_rerunning_kept_jobs(store, page):
     await page.get("/jobs?task=invoic&arg=order=4711&header=tenant=<b>%26&since=1d&state=")
     assert "keep_finished=" not in await page.get(*page.urls(r"task=shop\.invoice"))
     assert page.urls(r"^job\?") == [f"job?ref={ref.id}"]
-    assert "Rerun 1 job?" in await page.get(*page.urls("action=rerun"))
+    assert "Rerun 1 job of shop.invoice?" in await page.get(*page.urls("action=rerun"))
     forms = [(*page.urls("^act-on-jobs"), page.once(), "1 job was rerun")]
     await page.get("/search?q=1")
     shown = await page.get(page.urls(r"^job\?")[0])
@@ -206,7 +209,7 @@ async def test_acting_on_no_more_than_was_counted(store, page):
     queue = store.queue("q")
     await fail(queue, ["boom", "other"])
     await queue.enqueue_many(["boom"] * 2)
-    assert "Redrive 1 job?" in await page.get("/jobs?text=boom&action=redrive")
+    assert "Redrive 1 job of any task?" in await page.get("/jobs?text=boom&action=redrive")
     (redrive,) = page.urls("^act-on-jobs")
     await (await queue.claim_one("w")).fail("boom")
     assert "More jobs match now" in await page.post(redrive.replace("last_", "no_"))
@@ -294,7 +297,9 @@ async def test_task_schedules(store, page, monkeypatch):
     call = app.task(name="report")(lambda text: text).bind("<b>")
     for name in ("a 1", "a 2", "a <b>&3", "b"):
         await call.schedule(name, cron="0 9 * * 1", timezone="Europe/Berlin")
-    assert "a 1 report {'text': '<b>'} 0 9 * * 1 (Europe/Berlin) never" in await page.get("/")
+    arguments = '{"text": "<b>"} { "text": "<b>" }'  # An excerpt, which opens to show them all.
+    assert f"a 1 {arguments} report 0 9 * * 1 (Europe/Berlin) never" in await page.get("/")
+    assert ">Delete schedule a 1<" in page.html
     assert "a <b>&3" not in await page.get("/schedules?prefix=a")
     assert "a <b>&3" in await page.get(*page.urls("^schedules.*after"))
     run, delete = page.urls("^run-schedule|^unschedule")
@@ -340,7 +345,7 @@ async def test_run_all_now(store, page):
     shown = await page.get(f"/job?ref={refs[0].id}")
     assert "of</span> shop.send</h1>" in page.html
     await page.get(f"/jobs?task=send&since={re.search('Created (.+? UTC)', shown)[1]}")
-    assert "Run 2 jobs now?" in await page.get(*page.urls("run_now"))
+    assert re.search(r"Run 2 jobs of shop\.\w+ now\?", await page.get(*page.urls("run_now")))
     assert "2 jobs were made ready." in await page.post(*page.urls("^act-on-jobs"))
     assert (await Fleet(store).stats("shop.send")).ready == 3
 
@@ -409,20 +414,22 @@ async def test_kept_failures_are_dead_jobs(store, page, monkeypatch):
         await end(ref, code)
     assert "has 2 dead jobs" in await page.get("/")
     assert "keep_finished" not in page.html
-    assert "HTTP 402 a/q 1" in await page.get("/errors")
+    assert "HTTP 402 pay in a/q 1" in await page.get("/errors")
     for ref, code in ((None, 503), (4, 503), (5, 404)):
         await end(ref, code)
     assert re.search(r"recent_deaths{\S+ 5.0", await page.get("/metrics"))
     with monkeypatch.context() as patch:
         patch.setattr(messages, "MOST_COUNTED", 1)
         assert "include only 1 failed" in await page.get("/")
-    assert "HTTP 503 a/q 3" in await page.get("/errors")
+    assert "HTTP 503 pay in a/q 2" in await page.get("/errors")
     redrive = page.urls("redrive-group")[0]
+    message = page.urls("redrive-group")[3]
     listed = await page.get(page.urls("queue.*state=dead.*group")[0])
-    assert (listed.count("HTTP 503"), "secret" in listed) == (3, False)
+    assert (listed.count("HTTP 503"), "secret" in listed) == (2, False)
     assert "HTTP 503" in await page.get(page.urls(r"^job\?")[0])
-    assert "3 jobs were redriven" in await page.post(redrive)
-    assert "3 belonged to a chord" in page.html
+    assert "2 jobs were redriven" in await page.post(redrive)
+    assert "2 belonged to a chord" in page.html
+    assert "1 job was redriven" in await page.post(message)
     assert "No job was redriven" in await page.post(redrive)
     await fleet.delete_finished(text="HTTP 404")
     assert (await fleet.stats("a/q")).dead == await fleet.count_matching(state="dead") == 1
@@ -444,6 +451,58 @@ async def test_kept_failures_are_dead_jobs(store, page, monkeypatch):
     for form in 2 * [group, page.urls("^redrive")[0]]:
         await page.post(form, one=job.id)
     assert {job.error for job in await fleet.search(state="dead")} == {"new", "older"}
+
+
+async def test_a_redrive_button_covers_one_celery_task(store, page, monkeypatch):
+    """Two tasks fail alike in one queue. Each gets a button that names and redrives only it."""
+
+    def read(payload):
+        return frameworks.TaskCall(json.loads(payload)["body"], "id", {})
+
+    def describe(job):
+        return job, read(job.payload).task, {}
+
+    framework = SimpleNamespace(read=read, rewrite=lambda job, _: job.payload)
+    monkeypatch.setattr(frameworks, "_load", lambda _: framework)
+    queue = store.queue("celery")
+    worker = ExternalWorker(store, "w", status=tuple, describe=describe, keep_finished="1h")
+    await Records(store).reader().put_records([record("extension/parameters/pay", [])])
+    for ref, task in enumerate(("pay", "pay", "refund")):
+        await queue.enqueue({"body": task, "properties": {"delivery_info": {}}})
+        await (handle := await queue.claim_one("w")).ack()
+        worker.ended(handle.job, "failed", ref=f"{ref:032}", error="timeout")
+    await worker._write()
+
+    assert "timeout pay in celery 2 Redrive 2 of pay" in (text := await page.get("/errors"))
+    assert "timeout refund in celery 1 Redrive 1 of refund" in text
+    redrive = page.urls("redrive-group")[1]
+    assert "Redrive all 2 shown of pay" in await page.get(page.urls("^queue.*group")[0])
+    assert "Redrive all 3 shown of celery" in await page.get("/queue?queue=celery&state=dead")
+    assert 'aria-label="Redrive job 3 of refund"' in page.html
+    assert "1 job was redriven" in await page.post(redrive)
+    assert [job.task for job in await Fleet(store).search(state="dead")] == ["pay", "pay"]
+
+
+async def test_confirmations_name_their_task(store, page):
+    """A search by a short name is confirmed with the full name, and a job's buttons name it."""
+    ref = await App(store).task(lambda: None, name="shop.<b>.pay", queue="bank").enqueue()
+    assert "Cancel 1 job of shop.<b>.pay?" in await page.get("/jobs?task=pay&action=cancel")
+    assert "Cancel 1 job in bank?" in await page.get("/jobs?queue=bank&action=cancel")
+    assert "Cancel job 1 of shop.<b>.pay" in await page.get(f"/job?ref={ref.id}")
+
+
+async def test_charts_without_a_worker(store, page):
+    """Jobs pile up after the last worker's sample. The depth is current, and the wait is dated."""
+    now = await store.now()
+    last = history.Totals(started=1, wait_sum=3, depth=0)
+    sample = history.contribution(now - now % 60 - 600, "w", {"q": last})
+    await Records(store).reader().put_records([sample])
+    await store.queue("q").enqueue_many(range(5))
+    await store.queue("other").enqueue(1)
+    for url, ready in (("/", 6), ("/?period=day", 6), ("/queue?queue=q", 5)):
+        assert f"Queue depth {ready} ready now peak {ready} " in await page.get(url)
+    assert re.search("Mean wait 3 s, 1[01] min ago", await page.get("/"))
+    assert "Mean wait no data" in await page.get("/queue?queue=other")
 
 
 async def test_a_task_from_failure_to_result(store, page, caplog):

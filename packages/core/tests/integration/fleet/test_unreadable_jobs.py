@@ -68,7 +68,7 @@ async def test_lists_say_which_arguments_cannot_be_shown(store, get, capsys):
         assert reason in job.unreadable
         assert job.arguments == payload.decode(errors="replace")
     assert len(await fleet.search(text='"body":', timeout=None)) >= len(found) - 10
-    assert (await get("jobs")).count("Cannot be shown: ") == len(UNREADABLE)
+    assert (await get("jobs")).count(">Cannot be shown: ") == len(UNREADABLE)
     search._print(found, as_json=False)
     assert capsys.readouterr().out.count("cannot be shown: ") == len(UNREADABLE)
     search._print(found, as_json=True)
@@ -125,7 +125,7 @@ async def test_a_worker_dead_letters_unreadable_jobs(store, clock, get):
         assert re.fullmatch(
             r"(cannot decode the payload: |task .hook., argument .body.: ).{,80}", job.last_error
         )
-    assert (await get("jobs?state=dead")).count("Cannot be shown: ") == len(UNREADABLE)
+    assert (await get("jobs?state=dead")).count(">Cannot be shown: ") == len(UNREADABLE)
     assert "cannot decode the payload" in await get("errors")
 
 

@@ -113,7 +113,7 @@ async def test_state_reads_the_same_everywhere(store, clock, case):
     assert re.search(rf"nightly pay .* {word}\b.*ago", await page(store, "schedules"))
     for spelling in (word, released):
         assert f"{ref} pay - {word}" in await cli(f"search --state {spelling}")
-        assert f"pay {job.id} {word}" in await page(store, f"jobs?state={spelling}")
+        assert f"pay {job.id} {{}} {word}" in await page(store, f"jobs?state={spelling}")
     assert json.loads(await cli(f"search --ref {ref} --json"))["state"] == released
     for spelling in filters:
         assert f"{job.id} {label} 0" in await cli(f"jobs pay --state {spelling}")
