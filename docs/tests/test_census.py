@@ -57,7 +57,7 @@ async def test_demo(engine, tmp_path, request):
             ]
     assert "No jobs" not in overview
     assert "finished jobs of census.count_files , census.count_package" in overview
-    assert 4 == len(re.findall(r"census\.count_\w+ \d+ succeeded", jobs))
+    assert 4 == len(re.findall(r"census\.count_\w+ \d+ {.*?[}…] succeeded", jobs))
     assert re.search(r"Timeline .* crashed .* attempt \d+ succeeded", killed)
     for event in ("step list done", "child census.count_files succeeded", "step publish done"):
         assert event in workflow
