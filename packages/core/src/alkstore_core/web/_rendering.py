@@ -12,9 +12,10 @@ from jinja2 import Environment, PackageLoader, StrictUndefined
 from starlette.responses import HTMLResponse, RedirectResponse, Response
 
 from alkstore_core import __version__
-from alkstore_core._display.formatting import percent, run_time, since
+from alkstore_core._display.formatting import attempts, percent, run_time, since
 from alkstore_core._display.states import COUNTS, count_by_label, event_label, state_label
 from alkstore_core._job_records.ids import new_id
+from alkstore_core._state.frameworks import CANVAS_NOTES
 from alkstore_core.fleet._reasons import due_time, shown_state
 from alkstore_core.web import _filters as shown
 from alkstore_core.web._places import Place
@@ -129,6 +130,7 @@ def _environment() -> Environment:
     )
     environment.filters.update(
         as_json=shown.as_json,
+        attempts=attempts,
         body=shown.body,
         breakable=shown.breakable,
         calendar=shown.calendar,
@@ -146,6 +148,7 @@ def _environment() -> Environment:
         since=since,
     )
     environment.globals.update(
+        CANVAS_NOTES=CANVAS_NOTES,
         COUNTS=COUNTS,
         count_by_label=count_by_label,
         event_label=event_label,

@@ -436,7 +436,7 @@ async def test_kept_failures_are_dead_jobs(store, page, monkeypatch):
     for age, said in (("hour", "nothing was deleted"), ("all", "1 dead job was deleted")):
         assert said in await page.post("/purge?queue=a/q", age=age, sure="yes")
     assert ((await fleet.stats("a/q")).dead, (await queue.stats()).ready) == (0, 3)
-    assert "Celery's own retries" in await page.get("/retries")
+    assert "No retries" in await page.get("/retries")
 
     # In a copy of a store, jobs can share a number.
     await (handle := await queue.claim_one("w")).fail("new")
@@ -563,3 +563,14 @@ async def test_schema_of_release_0_1(postgres_url):
             assert "Activity" not in await page.get("/")
             assert "No retries" in await page.get("/retries")
             assert "migrate=True" in await page.get("/workers")
+
+
+async def test_celery_tasks_have_counts_and_retries(store, page, monkeypatch):
+    """A retry is listed with its task and error, and its deliveries are shown apart."""
+    call = frameworks.TaskCall("<b>pay", "id", {}, retries=2, error="HTTP 503")
+    monkeypatch.setattr(frameworks, "_load", lambda _: SimpleNamespace(read=lambda _: call))
+    await store.queue("q").enqueue({"body": call.task, "properties": {"delivery_info": {}}})
+    assert "<b>pay q none 1 0" in await page.get("/tasks")
+    assert "retry 2, 0 deliveries" in await page.get(page.urls(r"^jobs\?task")[0])
+    assert re.search("<b>pay q .* retry 2, 0 of 3 deliveries HTTP 503", await page.get("/retries"))
+    assert "Deliveries 0 of 3 Retries 2" in await page.get(page.urls(r"^job\?")[0])

@@ -7,10 +7,10 @@ from typing import TYPE_CHECKING, Final
 
 from attrs import frozen
 
-from alkstore_core._state.messages import read_parameters, uncounted_failures
-from alkstore_core._state.raised import raised_queues
+from alkstore_core._state.messages import Activity, uncounted_failures
 from alkstore_core._store.records import Records
 from alkstore_core.fleet._reasons import WaitReason, explain
+from alkstore_core.fleet._shared_queues import find_retries, shared_queues
 from alkstore_core.web import _params as reading
 from alkstore_core.web._error_groups import MAX_JOBS, error_groups
 from alkstore_core.web._views.jobs import PAGE
@@ -76,16 +76,20 @@ class FailurePages:
         sources = await asked_sources(self._store, request.query_params)
         after = reading.number("after", request.query_params.get("after")) or 0
         limit = PAGE if len(sources) == 1 else _PREVIEW
-        session, found = Records(self._store).reader(), []
+        records, activity, found = Records(self._store), await Activity.read(self._store), []
+        shared = await shared_queues(records, activity, [each.jobs.name for each in sources])
         for source in sources:
             scan = min(SCAN, max(PAGE, _SCAN_TOTAL // len(sources)))
-            jobs, end = await session.search_retries(source.jobs.name, "", limit + 1, after, scan)
+            jobs, end = await (
+                find_retries(activity, source.jobs, limit + 1, after)
+                if source.jobs.name in shared
+                else records.reader().search_retries(source.jobs.name, "", limit + 1, after, scan)
+            )
             following = jobs[limit - 1].id if len(jobs) > limit else end
             if jobs or following:
                 reasons = await explain(self._store, jobs[:limit])
                 found.append(Matches(source, jobs[:limit], reasons, following))
-        now, celery = await self._store.now(), bool(await read_parameters(self._store))
-        return self._pages.page("retries.html", visit, now=now, found=found, celery=celery)
+        return self._pages.page("retries.html", visit, now=await self._store.now(), found=found)
 
 
 async def asked_sources(store: Store, query: QueryParams) -> list[Source]:
@@ -94,6 +98,6 @@ async def asked_sources(store: Store, query: QueryParams) -> list[Source]:
         selection = await reading.asked_source(store, query).select(store)
         return [reading.stored_source(store, each.name) for each in selection.sources]
     names = await store.queues()
-    names += sorted((await raised_queues(store)).difference(names))
+    names += sorted((await Activity.read(store, brief=True)).queues.difference(names))
     names += [store.outbox(name).backing.name for name in await store.outboxes()]
     return [reading.stored_source(store, name) for name in names]

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from starlette.exceptions import HTTPException
 
-from alkstore_core._state.messages import read_parameters
+from alkstore_core._state.messages import uncounted_failures
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._task_summaries import ORDERS, PERIODS, TEXT_ORDERS, arrange
@@ -45,13 +45,12 @@ class TaskPages:
             )
         except NotSupported as error:
             unsupported = str(error)
-        celery = await read_parameters(self._store)
         return self._pages.page(
             "tasks.html",
             visit,
             now=await self._store.now(),
             tasks=arrange(found, text, order, reverse=reverse),
-            celery=sorted(name for name in celery if not name.startswith("celery.")),
+            uncounted=await uncounted_failures(self._store),
             total=len(found),
             unsupported=unsupported,
             period=period,
