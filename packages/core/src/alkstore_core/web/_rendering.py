@@ -15,7 +15,7 @@ from alkstore_core import __version__
 from alkstore_core._display.formatting import attempts, percent, run_time, since
 from alkstore_core._display.states import COUNTS, count_by_label, event_label, state_label
 from alkstore_core._job_records.ids import new_id
-from alkstore_core._state.frameworks import CANVAS_NOTES
+from alkstore_core._state.frameworks import CANVAS_NOTES, call_in
 from alkstore_core.fleet._reasons import due_time, shown_state
 from alkstore_core.web import _filters as shown
 from alkstore_core.web._places import Place
@@ -134,6 +134,7 @@ def _environment() -> Environment:
         body=shown.body,
         breakable=shown.breakable,
         calendar=shown.calendar,
+        call=call_in,
         called_task=shown.called_task,
         duration=shown.duration,
         excerpt=shown.excerpt,

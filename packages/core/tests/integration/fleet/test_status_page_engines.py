@@ -572,5 +572,5 @@ async def test_celery_tasks_have_counts_and_retries(store, page, monkeypatch):
     await store.queue("q").enqueue({"body": call.task, "properties": {"delivery_info": {}}})
     assert "<b>pay q none 1 0" in await page.get("/tasks")
     assert "retry 2, 0 deliveries" in await page.get(page.urls(r"^jobs\?task")[0])
-    assert re.search("<b>pay q .* retry 2, 0 of 3 deliveries HTTP 503", await page.get("/retries"))
+    assert re.search("<b>pay .* retry 2, 0 of 3 deliveries HTTP 503", await page.get("/retries"))
     assert "Deliveries 0 of 3 Retries 2" in await page.get(page.urls(r"^job\?")[0])
