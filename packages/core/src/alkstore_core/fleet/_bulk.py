@@ -180,7 +180,7 @@ class Plan:
         targets = self._targets if self._action == "cancel" else self._targets[::-1]
         records, done, running = self._fleet._records, 0, 0  # noqa: SLF001
         sized = ((each, max(each.size, RECORD_BATCH_BYTES // BATCH)) for each in targets)
-        batches = in_batches(sized, RECORD_BATCH_BYTES)
+        batches, together = in_batches(sized, RECORD_BATCH_BYTES), BatchResult()
         try:
             if self._action == "rerun":
                 reruns = await Reruns.read(records)
@@ -195,31 +195,32 @@ class Plan:
                 pacer = records.runtime.pacer()
                 for batch in batches:
                     async with pacer:
-                        together, others = await self._cancel_together(records, batch)
-                    done, running = done + together.done, running + together.running
+                        others = await self._cancel_together(records, batch, together)
                     async for target in pacer.each(others):
                         changed = await self._change(records, target)
                         done += bool(changed)
                         running += changed == "requested"
         except BaseException as error:
+            done += together.done
             error.add_note(f"The {self._action} had been done for {done} of {self.count} jobs.")
             raise
-        return BulkResult(done, self.count - done, running)
+        done += together.done
+        return BulkResult(done, self.count - done, running + together.running)
 
     async def _cancel_together(
-        self, records: Records, batch: Sequence[_Target]
-    ) -> tuple[BatchResult, Sequence[_Target]]:
-        """In a cancel, cancel a batch's waiting jobs. Also return the targets that remain."""
+        self, records: Records, batch: Sequence[_Target], result: BatchResult
+    ) -> Sequence[_Target]:
+        """In a cancel, cancel a batch's waiting jobs. Return the targets that remain."""
         if self._action != "cancel":
-            return BatchResult(), batch
+            return batch
         waiting = [each for each in batch if each.state == "pending" and not each.is_descendant]
         reader, refs = records.reader(), [each.ref for each in waiting if each.ref]
         found = [await reader.get_job(each.queue, each.id) for each in waiting if not each.ref]
         jobs = [*filter(None, found), *(await reader.locate_jobs(refs) if refs else ())]
         jobs = await self._still_matching(records, jobs)
-        result = await cancel_waiting(records, jobs, stop="running" in self._states)
+        await cancel_waiting(records, jobs, result, stop="running" in self._states)
         ended = {ref_of(job) or job.id for job in jobs if job.id in result.ids}
-        return result, [each for each in batch if (each.ref or each.id) not in ended]
+        return [each for each in batch if (each.ref or each.id) not in ended]
 
     async def _still_matching(self, records: Records, jobs: Sequence[Job]) -> list[Job]:
         """Return the jobs that are in one of the plan's states now."""

@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
 @define
 class BatchResult:
-    """What a batch has done."""
+    """What batches have done."""
 
     ids: set[int] = Factory(set)
     """The jobs that need no further action. The caller cancels the others one at a time."""
@@ -42,9 +42,13 @@ class BatchResult:
     """How many of those may still run, or have children that may."""
 
 
-async def cancel_waiting(records: Records, jobs: Sequence[Job], *, stop: bool) -> BatchResult:
-    """Cancel the waiting jobs among `jobs`. `stop` has the meaning that it has in `cancel_job`."""
-    result = BatchResult()
+async def cancel_waiting(
+    records: Records, jobs: Sequence[Job], result: BatchResult, *, stop: bool
+) -> None:
+    """Cancel the waiting jobs among `jobs`. `stop` has the meaning that it has in `cancel_job`.
+
+    Each commit is added to `result` at once, so that it is counted even if a later one fails.
+    """
     waiting = [job for job in jobs if job.state is JobState.PENDING]
     messages = {job.id: job for job in waiting if call_in(job.payload)}
     if messages:
@@ -52,7 +56,6 @@ async def cancel_waiting(records: Records, jobs: Sequence[Job], *, stop: bool) -
     if others := [job for job in waiting if job.id not in messages]:
         with contextlib.suppress(NotSupported):  # An engine for contract 0.1 has no such deletion.
             await _delete(records, others, result)
-    return result
 
 
 async def _reserve(session: Session, jobs: Sequence[Job]) -> list[Job]:
