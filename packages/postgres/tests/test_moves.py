@@ -29,13 +29,15 @@ async def read(store):
     assert [] == await store.stream("orders").read_from_consumer("billing", 10)
 
 
-@pytest.mark.parametrize("consume", [subscribe, read])
-async def test_a_consumer_reports_a_sequence_that_is_behind(store, sql, caplog, consume):
+@pytest.mark.parametrize(("consume", "severity"), [(subscribe, "warning"), (read, "error")])
+async def test_a_consumer_reports_a_sequence_that_is_behind(store, sql, caplog, consume, severity):
     """It logs the repair once, and receives the events that are published after that has run."""
     orders = store.stream("orders")
     last = [await orders.publish(number) for number in range(3)][-1]
     await orders.save_offset("billing", last)
-    await orders.trim_to(last)
+    await orders.save_offset("stopped for good", 2**63 - 1)
+    if severity == "warning":  # Only the saved offset remains as evidence.
+        await orders.trim_to(last)
     await read(store)
     assert ([], "") == (await store.diagnose(), caplog.text)
 
@@ -43,8 +45,8 @@ async def test_a_consumer_reports_a_sequence_that_is_behind(store, sql, caplog, 
     await consume(store)
     await consume(store)
     (record,), (finding,) = caplog.records, await store.diagnose()
-    assert ("ERROR", "alkstore.sequence.behind") == (record.levelname, record.event_name)
-    assert ("error", "postgres.sequence.behind") == (finding.severity, finding.code)
+    assert (severity.upper(), "alkstore.sequence.behind") == (record.levelname, record.event_name)
+    assert (severity, "postgres.sequence.behind") == (finding.severity, finding.code)
     assert record.message == finding.message
 
     for number in range(2):  # A repeated repair must not set the sequence back.

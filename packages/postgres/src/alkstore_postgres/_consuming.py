@@ -8,7 +8,7 @@ from alkstore_core.sql.op import Mode
 from alkstore_core.sql.session import SqlSession
 from alkstore_postgres._ops import locks, streams
 from alkstore_postgres._ops import offsets as _offsets
-from alkstore_postgres._sequences import OFFSETS, OffsetMonitor, check_sequence
+from alkstore_postgres._sequences import OffsetMonitor, check_offsets
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 CONSUMING_OPS: tuple[Callable[..., Op[Any]], ...] = (
     _offsets.has_lost,
     _offsets.save_progress,
-    check_sequence,
+    check_offsets,
     locks.release_lock_as,
     locks.renew_as,
     streams.read,
@@ -82,6 +82,5 @@ class ConsumingSession(SqlSession):
         if page.is_cut and self._on_cut is not None:
             self._on_cut(stream)
         if page.is_ahead and (monitor := self.offset_monitor) is not None and monitor.is_due():
-            check = (check_sequence, self._schema, OFFSETS)
-            monitor.report(await self._driver.run(Mode.READ, *check))
+            monitor.report(await self._driver.run(Mode.READ, check_offsets, self._schema))
         return page.events

@@ -23,7 +23,7 @@ from alkstore_core.sql.ops import inspection
 from alkstore_postgres._indexes import missing_indexes
 from alkstore_postgres._ops.streams import notes, pg_locks, stream_of_note, unsigned_key
 from alkstore_postgres._schema import upgrade_command
-from alkstore_postgres._sequences import JOB_IDS, OFFSETS, check_sequence
+from alkstore_postgres._sequences import check_job_ids, check_offsets
 
 if TYPE_CHECKING:
     from sqlalchemy.sql.elements import ColumnElement
@@ -88,8 +88,8 @@ def diagnose(schema: str) -> Op[list[Finding]]:
             f"run `{upgrade_command(schema)}`"
         )
         findings.append(Finding(code="postgres.schema.behind", severity="warning", message=message))
-    for counter in (OFFSETS, JOB_IDS):
-        findings += yield from check_sequence(schema, counter)
+    findings += yield from check_offsets(schema)
+    findings += yield from check_job_ids(schema)
     ((usage,),) = (yield QUEUE, {}).rows
     if usage > FULL:
         findings.append(

@@ -9,11 +9,12 @@ from __future__ import annotations
 import logging
 import math
 import time
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import TYPE_CHECKING, Any, Final
 
 from sqlalchemy import Boolean, Text, bindparam, func, literal_column, select
 
 from alkstore_core import Finding
+from alkstore_core.sql.expressions import ONE, ZERO
 from alkstore_core.sql.tables import consumers, dead_jobs, events, jobs
 from alkstore_core.support.logs import event
 from alkstore_core.support.outages import REMINDER_S
@@ -27,27 +28,29 @@ if TYPE_CHECKING:
 
 _log = logging.getLogger(__name__)
 
+_CODE: Final = "postgres.sequence.behind"
 
-class Counter(NamedTuple):
-    """A sequence's name, the query that compares it with the tables, and the harm if it lags."""
+_offsets, _ids = sequence_of(events.c.offset), sequence_of(jobs.c.id)
 
-    name: str
-    query: Select[Any]
-    harm: str
+_UNREACHABLE: Final = 2**62
+"""An offset that no sequence reaches. An application may save a higher one to stop a consumer."""
 
 
 def _issued_and_highest(sequence: Table, *columns: Column[int]) -> Select[Any]:
     highest = (select(func.max(column)).scalar_subquery() for column in columns)
     # The sequence is read after the statement's snapshot, so concurrent writes cannot make it lag.
-    return select(last_value(sequence), func.greatest(*highest))
+    return select(last_value(sequence), func.greatest(ZERO, *highest))
 
 
-_offsets, _ids = sequence_of(events.c.offset), sequence_of(jobs.c.id)
-COMPARE_OFFSETS = _issued_and_highest(_offsets, events.c.offset, consumers.c.offset)
+COMPARE_OFFSETS = _issued_and_highest(_offsets, events.c.offset)
 COMPARE_IDS = _issued_and_highest(_ids, jobs.c.id, dead_jobs.c.id)
 
-OFFSETS: Final = Counter(_offsets.name, COMPARE_OFFSETS, "consumers skip new events")
-JOB_IDS: Final = Counter(_ids.name, COMPARE_IDS, "new jobs can get an id that is in use")
+FURTHEST_CONSUMER = (
+    select(consumers.c.offset, consumers.c.consumer, consumers.c.stream)
+    .where(consumers.c.offset < literal_column(str(_UNREACHABLE)))
+    .order_by(consumers.c.offset.desc())
+    .limit(ONE)
+)
 
 MAY_READ = select(
     func.has_sequence_privilege(
@@ -56,22 +59,46 @@ MAY_READ = select(
 )
 
 
-def check_sequence(schema: str, counter: Counter) -> Op[list[Finding]]:
-    """Return a finding with the repair if a sequence is behind, and this role may read it."""
-    name = qualified(schema, counter.name)
-    if not (yield MAY_READ, {"name": name}).rows[0][0]:
+def check_offsets(schema: str) -> Op[list[Finding]]:
+    """Report it if the offsets' sequence is behind the stored events or a consumer."""
+    if not (yield MAY_READ, {"name": qualified(schema, _offsets.name)}).rows[0][0]:
         return []
-    ((issued, highest),) = (yield counter.query, {}).rows
-    if highest is None or highest <= issued:
+    saved, consumer, stream = next(iter((yield FURTHEST_CONSUMER, {}).rows), (0, "", ""))
+    ((issued, highest),) = (yield COMPARE_OFFSETS, {}).rows
+    repair = _repair(schema, _offsets, max(highest, saved))
+    if highest > issued:
+        problem = f"consumers skip events: new offsets follow {issued}, but {highest} is in use"
+        return [Finding(code=_CODE, severity="error", message=f"{problem}; {repair}")]
+    if saved > issued:
+        # Only a warning, because the application itself may have saved such an offset.
+        problem = (
+            f"consumer {consumer!r} of stream {stream!r} skips new events, because it has saved "
+            f"offset {saved} and they get offsets after {issued}"
+        )
+        return [Finding(code=_CODE, severity="warning", message=f"{problem}; {repair}")]
+    return []
+
+
+def check_job_ids(schema: str) -> Op[list[Finding]]:
+    """Report it if the job ids' sequence is behind the live or dead jobs."""
+    if not (yield MAY_READ, {"name": qualified(schema, _ids.name)}).rows[0][0]:
         return []
-    # The condition keeps a repair that is run late from setting the sequence back.
+    ((issued, highest),) = (yield COMPARE_IDS, {}).rows
+    if highest <= issued:
+        return []
+    problem = f"new jobs get ids after {issued}, but {highest} is in use"
+    message = f"{problem}; {_repair(schema, _ids, highest)}"
+    return [Finding(code=_CODE, severity="error", message=message)]
+
+
+def _repair(schema: str, sequence: Table, value: int) -> str:
+    name = qualified(schema, sequence.name)
     literal = name.replace("'", "''")
-    repair = f"SELECT setval('{literal}', {highest}) FROM {name} WHERE last_value <= {highest}"  # noqa: S608
-    message = (
-        f"the sequence {counter.name} is at {issued}, but {highest} is already in use, as after a "
-        f"move by logical replication; {counter.harm} until its owner runs: {repair}"
+    # The condition keeps a repair that is run late from setting the sequence back.
+    return (
+        "if the database was moved without its sequences, as by logical replication, run this as "  # noqa: S608
+        f"their owner: SELECT setval('{literal}', {value}) FROM {name} WHERE last_value <= {value}"
     )
-    return [Finding(code="postgres.sequence.behind", severity="error", message=message)]
 
 
 class OffsetMonitor:
@@ -88,4 +115,5 @@ class OffsetMonitor:
         """Log the findings of a check."""
         self._checked_at = time.monotonic()
         for finding in findings:
-            _log.error("%s", finding.message, extra=event("sequence.behind"))
+            level = logging.ERROR if finding.severity == "error" else logging.WARNING
+            _log.log(level, "%s", finding.message, extra=event("sequence.behind"))
