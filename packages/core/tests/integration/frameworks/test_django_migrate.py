@@ -98,6 +98,38 @@ def test_deploy_beside_an_open_transaction(engine, request, tmp_path):
     subprocess.run([sys.executable, "-c", DEPLOY, json.dumps(database)], cwd=tmp_path, check=True)
 
 
+ROUTED = """
+import django
+from django.conf import settings
+from django.core.management import call_command
+
+
+class Router:
+    def allow_migrate(self, db, app_label, **hints):
+        return db == "default"
+
+
+aliases = ("default", "jobs")
+settings.configure(
+    INSTALLED_APPS=["alkstore_core.django"],
+    DATABASES={each: {"ENGINE": "django.db.backends.sqlite3", "NAME": each} for each in aliases},
+    DATABASE_ROUTERS=[Router()],
+    ALKSTORE={"DATABASE": "jobs"},
+)
+django.setup()
+call_command("migrate", database="jobs")
+
+from alkstore_sqlite import _forks
+
+assert [0] == list(_forks._open.values())
+"""
+
+
+def test_migrate_closes_a_store_that_the_routers_leave_out(tmp_path):
+    """A router keeps models out of the jobs' database. `migrate` closes it for a later fork."""
+    subprocess.run([sys.executable, "-c", ROUTED], cwd=tmp_path, check=True)
+
+
 def test_the_newest_revision_has_a_migration():
     """Without one, `migrate --check` would miss the upgrade."""
     names = [
