@@ -18,6 +18,7 @@ from alkstore_core._state.flows import layout
 from alkstore_core._store.records import Records, record
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import Fail, Retry, TaskFailed, current_job
+from alkstore_core.worker._tasks.workflows.engine import checkpoint
 from alkstore_mem.testing import drain
 
 pytestmark = pytest.mark.parametrize("url", ["mem"], indirect=True)
@@ -580,8 +581,8 @@ class TestOutcomes(OnEveryEngine):
     """Values, failures and signals."""
 
     @pytest.mark.parametrize("plain", [False, True])
-    async def test_value_outlasts_an_outage(self, app, store, monkeypatch, plain):
-        """The write is retried, so the step runs once and uses no attempt."""
+    async def test_value_outlasts_an_outage(self, app, store, monkeypatch, caplog, plain):
+        """The write is retried, so the step runs once and uses no attempt. Warnings repeat."""
         calls, writer = [], Records.writer
 
         async def unreachable(records):
@@ -598,9 +599,11 @@ class TestOutcomes(OnEveryEngine):
 
         monkeypatch.setattr(Records, "writer", unreachable)
         monkeypatch.setattr(Backoff, "FIRST", 0.001)
+        monkeypatch.setattr(checkpoint, "REMINDER_S", 0.002)  # Over before the third failure.
         ref = await app.task(order_sync if plain else order, max_attempts=1).enqueue()
         await drain(app)
         assert (calls, await stored_job(store, ref)) == (["charge"] + ["outage"] * 3, None)
+        assert 2 == caplog.text.count("cannot reach the database")
 
     async def test_values_without_annotations(self, app):
         """Each run gets them back with their types, and refs that work."""

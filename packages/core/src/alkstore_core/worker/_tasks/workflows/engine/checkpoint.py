@@ -29,6 +29,7 @@ from alkstore_core._store.records import new_id
 from alkstore_core.errors import AlkstoreError, DatabaseError, InvalidArgument, NotSupported
 from alkstore_core.spi import RecordWrite
 from alkstore_core.support.logs import job_event
+from alkstore_core.support.outages import REMINDER_S
 from alkstore_core.tasks._stores import stores
 
 if TYPE_CHECKING:
@@ -185,7 +186,7 @@ class Checkpoint:
         Any other store error stops the task function instead of being raised in it, where it could
         be mistaken for an error of the step.
         """
-        backoff, waited, run = Backoff(), 0.0, self.workflow.run
+        backoff, waited, warn_at, run = Backoff(), 0.0, 0.0, self.workflow.run
         while True:
             try:
                 if self.blocks:
@@ -209,7 +210,8 @@ class Checkpoint:
                     retry = Retry(problem)
                     retry.__cause__ = error
                     self.stop(retry)
-            if not waited:
+            if waited >= warn_at:
+                warn_at = waited + REMINDER_S
                 label, extra = run.route.executor.label, job_event("settling.refused", run.job)
                 _log.warning("%s: job %d: retrying: %s", label, run.job.id, problem, extra=extra)
             self.outages += 1
