@@ -9,6 +9,7 @@ import pytest
 
 from alkstore_core import DatabaseError
 from alkstore_core._process.timers import Retrier
+from alkstore_core._runtime.lifecycle import Runtime
 from alkstore_core.extensions import outage_log
 from alkstore_core.support import outages
 from alkstore_core.support.logs import event
@@ -99,6 +100,18 @@ def test_only_a_lasting_success_of_a_failed_loop_ends_an_outage(rig):
     rig.run(1, failing=[(save, DOWN)])
     rig.run(30, working=[read])
     assert rig.lines == ["the database is unavailable: cannot chore: refused"]
+
+
+def test_a_call_that_waits_for_the_lock_keeps_an_outage_open(rig):
+    """Each write waits 20 s before it fails, and a chore has nothing to write. Nothing ends."""
+    store = Runtime(SimpleNamespace(busy_timeout=20)).outages
+    chore, save = rig.loop("chore", store), rig.loop("save", store)
+    for _ in range(2):
+        rig.run(1, failing=[(chore, DOWN), (save, DOWN)])
+        rig.run(24, working=[chore])
+    assert rig.lines == ["the database is unavailable: cannot chore: refused"]
+    rig.run(7, working=[chore, save])
+    assert rig.lines[1:] == ["the database is available again after 26 s and 4 failures"]
 
 
 def test_another_error_and_an_outage_do_not_hide_each_other(rig):

@@ -54,7 +54,9 @@ class Runtime:
 
     def __init__(self, engine: Engine) -> None:
         self.engine = engine
-        self.outages: Outages = engine.outages if isinstance(engine, LogsOutages) else Outages()
+        self.outages: Outages = (
+            engine.outages if isinstance(engine, LogsOutages) else Outages(engine.busy_timeout)
+        )
         self.adapter: Callable[[Any], Any] | None = None
         """Wraps each session of an older engine or schema. It is chosen by `open`."""
         self.slot: WriterSlot = WriterSlot(engine.busy_timeout)

@@ -59,7 +59,9 @@ class _Incident:
 class Outages:
     """The open incidents of one store. Safe to use from any thread."""
 
-    def __init__(self) -> None:
+    def __init__(self, timeout: float = 0) -> None:
+        self.timeout = timeout
+        """Seconds that a call can wait before it fails. Until then, silence proves nothing."""
         self.shard: str | None = None
         """The store's name in the log, if its App has shards."""
         self.incidents: dict[str | None, _Incident] = {}
@@ -215,7 +217,7 @@ class OutageLog:
         else:
             incident.recovered_at = recovered_at
             quiet = QUIET_S if incident.is_down else REJECTED_QUIET_S
-            loop.call_later(quiet, self._end, incident, recovered_at)
+            loop.call_later(quiet + self._outages.timeout, self._end, incident, recovered_at)
 
     def _end(self, incident: _Incident, recovered_at: float) -> None:
         with self._outages.lock:
