@@ -91,6 +91,7 @@ async def test_traceback_of_a_death_that_is_not_saved(store, runs, caplog):
     await until(lambda: "came too late" in caplog.text)
 
     assert told(caplog, "job.failed").exc_info
+    assert [1] == told(caplog, "settling.late").job_ids
 
 
 async def test_a_timeout_is_told_as_one(scenes, caplog):

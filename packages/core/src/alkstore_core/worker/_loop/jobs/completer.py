@@ -230,7 +230,7 @@ class Completer:
             run.handle.mark_settled()
         late = len(runs) - live
         self._committed(Committed(runs, [] if late else runs, (), late))
-        self._log_late(late)
+        self._log_late(late, runs)
 
     async def _save_all(self, waiting: Batch) -> None:
         """Commit outcomes one batch at a time, to limit how much result data is sent at once."""
@@ -270,7 +270,7 @@ class Completer:
         deleted = acked if live == len(unsettled) else []
         late, is_retry = len(batch) - live, next(iter(batch)) in self._unsaved
         self._finish(Committed(list(batch), deleted, _records_of(unsettled), late))
-        self._log_late(late, is_retry=is_retry)
+        self._log_late(late, batch, is_retry=is_retry)
 
     async def _release(self, batch: Batch) -> None:
         runs, ids, runtime = list(batch), [run.job.id for run in batch], self._records.runtime
@@ -368,13 +368,15 @@ class Completer:
         self._resting = False
         self._ready()
 
-    def _log_late(self, count: int, *, is_retry: bool = False) -> None:
+    def _log_late(self, count: int, batch: Iterable[Run], *, is_retry: bool = False) -> None:
+        """Log the late outcomes of a batch. The engine reports only how many they are."""
         if count:
+            ids = [run.job.id for run in batch]
             _log.warning(
-                "%s: %d outcomes came too late: the claims had expired or the jobs were cancelled"
-                "%s",
-                *(self.label, count, ", or an earlier try had saved them" if is_retry else ""),
-                extra=self._event("settling.late", count=count),
+                "%s: %d outcomes came too late, among those of jobs %s: the claims had expired or "
+                "the jobs were cancelled%s",
+                *(self.label, count, ids, ", or an earlier try had saved them" if is_retry else ""),
+                extra=self._event("settling.late", count=count, job_ids=ids),
             )
 
 
