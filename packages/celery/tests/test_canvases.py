@@ -14,26 +14,28 @@ from alkstore_core.sync import SyncFleet
 
 
 def test_nested_canvases_get_a_note(rigs, tmp_path, capsys):
-    """An action has one if a chord waits for the task, or for the end of its chain."""
+    """A redrive has one if a chord waits for the task or its chain. A cancel also in any chain."""
     shop = rigs(f"sqlite:///{tmp_path}/app.db")
 
     def task(name="add"):
         return shop.app.tasks[name].si(*(1, 2)[: 1 + (name == "add")])
 
+    none, cancel, both = set(), {"cancel"}, {"cancel", "redrive"}
     cases = [
-        (lambda first: group(first, task()), False),
-        (lambda first: first | task(), False),
-        (lambda first: chain(first, chord([task(), task()], task())), False),
-        (lambda first: group(first, task()) | task(), True),
-        (lambda first: chord([first | task(), task()], task()), True),
-        (lambda first: chord([first | group(task(), task()), task()], task()), True),
-        (lambda first: chord([first | chord([task(), task()], task()), task()], task()), True),
+        (lambda first: group(first, task()), none),
+        (lambda first: chain(first, chord([task(), task()], task())), cancel),
+        (lambda first: group(first, task()) | task(), both),
+        (lambda first: chord([first | task(), task()], task()), both),
+        (lambda first: chord([first | group(task(), task()), task()], task()), both),
+        (lambda first: chord([first | chord([task(), task()], task()), task()], task()), both),
+        (lambda first: first.set(serializer="pickle") | task(), cancel),
+        (lambda first: first | task(), cancel),
     ]
     for canvas, expected in cases:
         canvas(task("echo")).delay()
         (found,) = SyncFleet(shop.store).search(task="echo", limit=1)
         job = shop.queue.get_job(found.id)
-        assert {expected} == {needs_canvas_note(action, job) for action in CANVAS_NOTES}
+        assert expected == {action for action in CANVAS_NOTES if needs_canvas_note(action, job)}
     for words in (f"cancel celery {job.id}", "search --task echo --cancel --yes"):
         with contextlib.suppress(SystemExit):
             root([*words.split(), "--url", shop.url])

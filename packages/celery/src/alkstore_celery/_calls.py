@@ -55,8 +55,9 @@ def call_of(message: Message) -> TaskCall | None:
             match json.loads(data := body_of(message), parse_constant=str):
                 case [args, kwargs, canvas]:
                     fields.update(args=args, kwargs=kwargs, chord=_counts_for_chord(canvas))
+                    fields["chain"] = isinstance(canvas, dict) and canvas.get("chain")
                 case dict(body):  # Message protocol 1.
-                    fields |= body
+                    fields |= body | {"chain": body.get("callbacks")}
     if not isinstance(task := fields.get("task"), str) or not (id_ := task_id_of(message)):
         return None
     properties, retries = message["properties"], fields.get("retries")
@@ -70,7 +71,8 @@ def call_of(message: Message) -> TaskCall | None:
     # This text is stored in a column, which rejects NUL and lone surrogates.
     error = re.sub("[\0\ud800-\udfff]", "?", str(properties.get(ERROR, ""))) or None
     chord = bool(fields.get("chord", fields.get("group")))  # Only a readable body tells which.
-    return TaskCall(task, id_, arguments, CANCELLED in properties, may_hide, retries, error, chord)
+    chain, is_cancelled = bool(fields.get("chain", True)), CANCELLED in properties
+    return TaskCall(task, id_, arguments, is_cancelled, may_hide, retries, error, chord, chain)
 
 
 def note_retry_error(message: Message) -> None:

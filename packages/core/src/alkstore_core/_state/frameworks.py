@@ -34,7 +34,7 @@ CANVAS_NOTES: Final = {
         "its result is a ChordError, so check that before you send it again"
     ),
 }
-"""What to tell an operator about an action on a task that a chord waits for.
+"""What to tell an operator about an action on a task of a chain or chord.
 
 The effects depend on the result backend and on the chord's other tasks, which tools cannot see.
 """
@@ -60,6 +60,8 @@ class TaskCall(NamedTuple):
     """The error that caused the last retry."""
     is_in_chord: bool = False
     """Whether a chord waits for this call, or for the end of its chain."""
+    may_have_chain: bool = False
+    """Whether other tasks follow this call in a chain, or the message does not tell."""
 
     def with_retries(self, job: Job) -> Job:
         """Return this call's job for display, with the attempts and error of its earlier ones."""

@@ -269,6 +269,8 @@ def needs_canvas_note(action: str, job: Job) -> bool:
     """Return whether an action on a job calls for its text in `CANVAS_NOTES`."""
     if action not in CANVAS_NOTES or (call := call_in(job.payload)) is None:
         return False
+    if action == "cancel":
+        return call.is_in_chord or call.may_have_chain
     # A lost task's chord still waits for it, so its redrive needs no note.
     return call.is_in_chord and job.last_error != LOST
 

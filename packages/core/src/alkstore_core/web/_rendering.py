@@ -16,6 +16,7 @@ from alkstore_core._display.formatting import attempts, percent, run_time, since
 from alkstore_core._display.states import COUNTS, count_by_label, event_label, state_label
 from alkstore_core._job_records.ids import new_id
 from alkstore_core._state.frameworks import CANVAS_NOTES, call_in
+from alkstore_core._state.messages import needs_canvas_note
 from alkstore_core.fleet._reasons import due_time, shown_state
 from alkstore_core.web import _filters as shown
 from alkstore_core.web._places import Place
@@ -153,6 +154,7 @@ def _environment() -> Environment:
         COUNTS=COUNTS,
         count_by_label=count_by_label,
         event_label=event_label,
+        needs_canvas_note=needs_canvas_note,
         state_label=state_label,
         distance=shown.distance,
         url=shown.url,

@@ -574,3 +574,14 @@ async def test_celery_tasks_have_counts_and_retries(store, page, monkeypatch):
     assert "retry 2, 0 deliveries" in await page.get(page.urls(r"^jobs\?task")[0])
     assert re.search("<b>pay .* retry 2, 0 of 3 deliveries HTTP 503", await page.get("/retries"))
     assert "Deliveries 0 of 3 Retries 2" in await page.get(page.urls(r"^job\?")[0])
+
+
+@pytest.mark.parametrize("has_chain", [False, True])
+async def test_a_cancel_says_what_becomes_of_a_chain(store, page, monkeypatch, has_chain):
+    """The job's page and the bulk confirmation both have the note, but only for a chain."""
+    call = frameworks.TaskCall("pay", "id", {}, may_have_chain=has_chain)
+    framework = SimpleNamespace(read=lambda _: call, rewrite=lambda job, _: job.payload)
+    monkeypatch.setattr(frameworks, "_load", lambda _: framework)
+    job_id = await store.queue("q").enqueue({"body": "", "properties": {"delivery_info": {}}})
+    for url in (f"/job?queue=q&id={job_id}", "/jobs?queue=q&action=cancel"):
+        assert has_chain == ("the rest of its chain" in await page.get(url))
