@@ -605,7 +605,7 @@ def test_find_and_rerun(served, visit):
     assert "waiting for" in text(browser, "#reason")
     browser.get(found)
     press(browser, "#bulk a")
-    assert "Cancel 1 job of any task?" == text(browser, "#confirm h2")
+    assert "Cancel 1 job of invoice?" == text(browser, "#confirm h2")
     press(browser, "#confirm button")
     assert "1 job was cancelled." == text(browser, "#done")
     assert f"note={NASTY}" == browser.find_element(By.NAME, "arg").get_attribute("value")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import sys
+from collections import Counter
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple, Self, TypeVar
 
 from attrs import evolve, field, frozen
@@ -92,6 +93,8 @@ class _Target(NamedTuple):
     size: int
     is_message: bool
     is_in_chord: bool
+    task: str
+    """The job's task, or else its queue or outbox."""
     is_descendant: bool = False
     """Whether the job descends from another target, which must be cancelled first."""
 
@@ -158,6 +161,11 @@ class Plan:
     def dead(self) -> int:
         """How many of the jobs have failed."""
         return sum(each.state == "failed" for each in self._targets)
+
+    @property
+    def tasks(self) -> list[str]:
+        """The jobs' tasks, or the queues of those that have none, starting with the most common."""
+        return [name for name, _ in Counter(each.task for each in self._targets).most_common()]
 
     @property
     def has_chords(self) -> bool:
@@ -275,7 +283,8 @@ async def _pages(
             ref, run_at = job.ref or "", row.run_at if row else None
             facts = (job.state, ended_at, parent, run_at, found.size, bool(job.task_id))
             in_chord = job.task_id and needs_canvas_note(action, _job_of(found.row))
-            page[_Target(queue, job.id, ref, *facts, bool(in_chord))] = row
+            task = sys.intern(job.task or outbox_behind(queue) or queue)
+            page[_Target(queue, job.id, ref, *facts, bool(in_chord), task)] = row
             size += found.size
         if len(page) == BATCH or size > RECORD_BATCH_BYTES:
             yield page

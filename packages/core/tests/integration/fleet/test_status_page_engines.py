@@ -209,7 +209,7 @@ async def test_acting_on_no_more_than_was_counted(store, page):
     queue = store.queue("q")
     await fail(queue, ["boom", "other"])
     await queue.enqueue_many(["boom"] * 2)
-    assert "Redrive 1 job of any task?" in await page.get("/jobs?text=boom&action=redrive")
+    assert "Redrive 1 job of q?" in await page.get("/jobs?text=boom&action=redrive")
     (redrive,) = page.urls("^act-on-jobs")
     await (await queue.claim_one("w")).fail("boom")
     assert "More jobs match now" in await page.post(redrive.replace("last_", "no_"))
@@ -487,8 +487,21 @@ async def test_confirmations_name_their_task(store, page):
     """A search by a short name is confirmed with the full name, and a job's buttons name it."""
     ref = await App(store).task(lambda: None, name="shop.<b>.pay", queue="bank").enqueue()
     assert "Cancel 1 job of shop.<b>.pay?" in await page.get("/jobs?task=pay&action=cancel")
-    assert "Cancel 1 job in bank?" in await page.get("/jobs?queue=bank&action=cancel")
+    assert "1 job of shop.<b>.pay in bank?" in await page.get("/jobs?queue=bank&action=cancel")
     assert "Cancel job 1 of shop.<b>.pay" in await page.get(f"/job?ref={ref.id}")
+
+
+async def test_a_confirmation_without_a_task_filter_names_the_tasks(store, page):
+    """It names the three with most jobs and counts the others. A plain queue is named once."""
+    app = App(store)
+    for name, count in (("a", 1), ("<b>", 4), ("c", 3), ("d", 1)):
+        task = app.task(lambda: None, name=name)
+        for _ in range(count):
+            await task.enqueue()
+    await store.queue("q").enqueue_many([1, 2])
+    shown = await page.get("/jobs?state=pending&action=cancel")
+    assert "Cancel 11 jobs of <b>, c, q and 2 more?" in shown
+    assert "Cancel 2 jobs in q?" in await page.get("/jobs?queue=q&action=cancel")
 
 
 async def test_charts_without_a_worker(store, page):
