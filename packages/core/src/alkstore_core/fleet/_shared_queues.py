@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Final
 from attrs import Factory, define
 
 from alkstore_core._state.frameworks import envelope, task_and_retries
+from alkstore_core._state.messages import Activity
 from alkstore_core._state.raised import MOST_COUNTED, raised_pages
 from alkstore_core._state.serving import read_servers
 from alkstore_core.values import QueueStats
@@ -18,7 +19,6 @@ from alkstore_core.values import QueueStats
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Collection
 
-    from alkstore_core._state.messages import Activity
     from alkstore_core._store.records import Records
     from alkstore_core.queues import JobSource
     from alkstore_core.store import Store
@@ -104,6 +104,15 @@ async def shared_queues(records: Records, activity: Activity, stored: Collection
         served = {queue for each in servers if each.shared_tasks for queue in each.queues}
         found |= {queue for queue in stored if queue in served or queue not in samples}
     return found | activity.queues
+
+
+async def tasks_of_dead(source: JobSource) -> dict[int, str]:
+    """Return the task of each dead message by its id, or nothing if there are too many to read."""
+    if not any(envelope(job.payload) for job in await source.dead_jobs(1)):
+        return {}
+    jobs = _Pass(Activity(), source, "dead")
+    tasks = {job.id: found[0] async for job in jobs if (found := task_and_retries(job.payload))}
+    return {} if jobs.is_cut else tasks
 
 
 async def find_retries(

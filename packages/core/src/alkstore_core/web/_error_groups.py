@@ -13,6 +13,8 @@ from attrs import frozen
 
 from alkstore_core._state.raised import raised_pages
 from alkstore_core._store.records import Records
+from alkstore_core.fleet._shared_queues import tasks_of_dead
+from alkstore_core.support.names import outbox_behind
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Collection, Sequence
@@ -43,7 +45,7 @@ _VARIABLE: Final = re.compile(rb"\b(?:[0a-fA-F]{8}-[0a-fA-F-]*|[A-Za-z_]*+0\w*)"
 class ErrorGroup:
     """Dead jobs that have the same error.
 
-    Celery's tasks share a queue, so their kept failures are also grouped by `task`.
+    Celery's tasks share a queue, so their messages and kept failures are also grouped by `task`.
 
     If `merged` is set, the errors differ in numbers or ids, which `text` replaces with `#`.
     `codes` has the positions, among those numbers, of the ones that it keeps.
@@ -104,13 +106,14 @@ def _shortened(line: str) -> bytes:
 async def _batches(
     store: Store, queue: str, after: int
 ) -> AsyncIterator[list[tuple[int, str, str, str]]]:
-    """Yield dead jobs and kept failures in order: id, first error line, and a kept ref and task."""
+    """Yield dead jobs and kept failures in order: id, first error line, kept ref and task."""
     pages, dead = raised_pages(store, queue, after), list[tuple[int, str, str, str]]()
     kept = dead[:]
+    tasks = {} if outbox_behind(queue) else await tasks_of_dead(store.queue(queue))
     while True:
         if not dead:
             errors = await Records(store).reader().dead_errors(queue, _BATCH, after)
-            dead = [(n, text, "", "") for n, text in errors]
+            dead = [(n, text, "", tasks.get(n, "")) for n, text in errors]
         if not kept and (page := await anext(pages, None)):
             kept = [(row.job_id, (row.error or "")[:_PREFIX], row.ref, row.task) for row in page]
         if not (dead or kept):

@@ -421,15 +421,13 @@ async def test_kept_failures_are_dead_jobs(store, page, monkeypatch):
     with monkeypatch.context() as patch:
         patch.setattr(messages, "MOST_COUNTED", 1)
         assert "include only 1 failed" in await page.get("/")
-    assert "HTTP 503 pay in a/q 2" in await page.get("/errors")
+    assert "HTTP 503 pay in a/q 3" in await page.get("/errors")
     redrive = page.urls("redrive-group")[0]
-    message = page.urls("redrive-group")[3]
     listed = await page.get(page.urls("queue.*state=dead.*group")[0])
-    assert (listed.count("HTTP 503"), "secret" in listed) == (2, False)
+    assert (listed.count("HTTP 503"), "secret" in listed) == (3, False)
     assert "HTTP 503" in await page.get(page.urls(r"^job\?")[0])
-    assert "2 jobs were redriven" in await page.post(redrive)
-    assert "2 belonged to a chord" in page.html
-    assert "1 job was redriven" in await page.post(message)
+    assert "3 jobs were redriven" in await page.post(redrive)
+    assert "3 belonged to a chord" in page.html
     assert "No job was redriven" in await page.post(redrive)
     await fleet.delete_finished(text="HTTP 404")
     assert (await fleet.stats("a/q")).dead == await fleet.count_matching(state="dead") == 1
@@ -481,6 +479,25 @@ async def test_a_redrive_button_covers_one_celery_task(store, page, monkeypatch)
     assert 'aria-label="Redrive job 3 of refund"' in page.html
     assert "1 job was redriven" in await page.post(redrive)
     assert [job.task for job in await Fleet(store).search(state="dead")] == ["pay", "pay"]
+
+
+async def test_dead_messages_are_grouped_by_task(store, page, monkeypatch):
+    """Two tasks' messages die alike. They get a button each, unless there are too many to read."""
+    framework = SimpleNamespace(
+        read=lambda payload: frameworks.TaskCall(json.loads(payload)["body"], "id", {}),
+        rewrite=lambda job, _: job.payload,
+    )
+    monkeypatch.setattr(frameworks, "_load", lambda _: framework)
+    queue = store.queue("celery")
+    for task in ("pay", "pay", "refund"):
+        await queue.enqueue({"body": task, "properties": {"delivery_info": {}}})
+        await (await queue.claim_one("w")).fail("rejected")
+    with monkeypatch.context() as patch:
+        patch.setattr("alkstore_core.fleet._shared_queues.MOST_READ", 2)
+        assert "rejected celery 3 Redrive 3 of celery" in await page.get("/errors")
+    assert "rejected pay in celery 2 Redrive 2 of pay" in await page.get("/errors")
+    assert "2 jobs were redriven" in await page.post(page.urls("redrive-group")[0])
+    assert [job.task for job in await Fleet(store).search(state="dead")] == ["refund"]
 
 
 async def test_confirmations_name_their_task(store, page):
