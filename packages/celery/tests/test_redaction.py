@@ -3,6 +3,8 @@
 import json
 import uuid
 from datetime import datetime
+from decimal import Decimal
+from http import HTTPStatus
 from zoneinfo import ZoneInfo
 
 import pytest
@@ -53,6 +55,14 @@ def test_values_that_json_changes_hide_no_other_argument(shop, monkeypatch):
             found = fleet.search(arguments={"booking": booking}, limit=1)[0]
             assert (sent.id, shown) == (found.task_id, found.arguments["value"])
             assert ("<Pin>" in str(shown)) == last_call(shop).may_hide
+
+
+def test_a_subclass_of_a_plain_type_keeps_its_text(shop):
+    """JSON has the real value of each, and only the enum shows it."""
+    hidden = [type("Hidden", (Pin, base), {"__str__": Pin.__repr__})(7) for base in (int, Decimal)]
+    shop.app.send_task("pay", [*hidden, HTTPStatus.OK])
+    call = last_call(shop)
+    assert ({"args": ["<Pin>", "<Pin>", 200]}, True) == (call.arguments, call.may_hide)
 
 
 @pytest.mark.parametrize("sender", ["current", "0.5"])

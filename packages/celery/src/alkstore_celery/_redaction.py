@@ -8,8 +8,9 @@ from __future__ import annotations
 
 import contextlib
 import contextvars
+import json
 import uuid
-from datetime import date, time
+from datetime import date, datetime, time
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any, Final
 
@@ -29,7 +30,7 @@ _REPR_LEVELS: Final = 3
 """Celery's default for `task_repr_maxlevels`."""
 _AS_JSON: Final = str.maketrans("()", "[]", ",'")
 """Removes what JSON changes in a text: tuples become lists, and keys become strings."""
-_PLAIN: Final = (str, bytes, int, float, date, time, Decimal, uuid.UUID)
+_PLAIN: Final = (type(None), bool, int, float, date, datetime, time, Decimal, uuid.UUID)
 
 _sending = contextvars.ContextVar[tuple[object, Any]]("sending", default=(None, None))
 """The id and the unserialized body of the task that is being sent."""
@@ -79,7 +80,11 @@ def _object_texts(value: Any) -> Any:
     if isinstance(value, dict | list | tuple):
         items = value.items() if isinstance(value, dict) else enumerate(value)
         return {key: texts for key, item in items if (texts := _object_texts(item)) != {}}
-    return {} if value is None or isinstance(value, _PLAIN) else saferepr(value, REPR_SIZE)
+    if type(value) in _PLAIN or isinstance(value, str | bytes):  # Celery ignores a string's `repr`.
+        return {}
+    text = saferepr(value, REPR_SIZE)
+    is_number = isinstance(value, int | float) and text == json.dumps(value)  # As an `IntEnum` is.
+    return {} if is_number else text
 
 
 def _before_publish(headers: Any, body: Any, properties: Any, **_: object) -> None:
