@@ -84,10 +84,12 @@ def test_each_way_to_redact_hides_the_arguments(shop, monkeypatch, sender):
     shop.app.send_task("by_header", kwargs=deep, headers={"kwargsrepr": "hidden"})
     shop.app.send_task("by_option", kwargs=deep, kwargsrepr=saferepr(deep), other=object())
     shop.app.send_task("signature", [LOCAL, shop.sig("echo", "secret").set(argsrepr="hidden")])
+    shop.app.amqp.argsrepr_maxsize = 0
+    shop.app.send_task("by_size", ["secret"])
     shop.app.amqp.create_task_message = shop.app.amqp.as_task_v1
     shop.app.send_task("protocol_1", kwargs=deep, kwargsrepr="hidden")
     fleet = SyncFleet(shop.store)
-    assert (5, 0) == (len(fleet.search()), fleet.count_matching(text="secret"))
+    assert (6, 0) == (len(fleet.search()), fleet.count_matching(text="secret"))
     assert "secret" not in str([job.arguments for job in fleet.search()])
     assert all(call_in(job.payload).may_hide for job in shop.queue.jobs())
 
