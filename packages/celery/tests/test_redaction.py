@@ -110,3 +110,17 @@ def test_a_retry_is_redacted_only_if_its_task_was(shop, monkeypatch, way):
         task.push_request(**request, args=args, called_directly=False)
         task.retry(throw=False)
         assert {"args": expected[way]} == last_call(shop).arguments
+
+
+def test_a_retry_hides_an_object_beyond_celerys_text(shop, monkeypatch):
+    """The object arrives as its plain value, too deep for the text to show that it has changed."""
+    task = shop.app.tasks["echo"]
+    monkeypatch.setitem(kombu_json._encoders, Pin, (None, lambda _: "secret"))
+    monkeypatch.setattr("alkstore_celery._redaction.current_task", task)
+    shop.app.send_task("echo", [[[[Pin()]]]])
+    message = json.loads(shop.queue.jobs()[-1].payload)
+    request = message["headers"] | {"properties": message["properties"], "kwargs": {}}
+    task.push_request(**request, args=[[[["secret"]]]], called_directly=False)
+    task.retry(throw=False)
+    assert (1, True) == (last_call(shop).retries, last_call(shop).may_hide)
+    assert 0 == SyncFleet(shop.store).count_matching(text="secret")

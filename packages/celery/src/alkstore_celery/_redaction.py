@@ -115,8 +115,10 @@ def _was_redacted(request: Any, name: str, value: Any) -> bool:
     An object that hides a value in its `repr` may have arrived as that plain value.
     """
     properties, text = request.properties or {}, request.get(f"{name}repr")
-    if text is None or properties.get(UNREDACTED, {}).get(name) == {}:
+    if text is None:
         return False
+    if (objects := properties.get(UNREDACTED, {}).get(name)) is not None:
+        return bool(objects) and objects != json.loads(json.dumps(_object_texts(value)))
     return given_text(properties, name) is not None or not is_same(saferepr(value, REPR_SIZE), text)
 
 
