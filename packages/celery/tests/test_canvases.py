@@ -1,6 +1,7 @@
 """What the tools say about the chain or chord of a task that they cancel or redrive."""
 
 import contextlib
+import re
 
 import pytest
 from celery import chain, chord, group
@@ -32,18 +33,21 @@ def test_nested_canvases_get_a_note(rigs, tmp_path, capsys):
         (lambda first: first | task(), cancel),
     ]
     for canvas, expected in cases:
-        canvas(task("echo")).delay()
+        result = canvas(task("echo")).delay()
         (found,) = SyncFleet(shop.store).search(task="echo", limit=1)
         job = shop.queue.get_job(found.id)
         assert expected == {action for action in CANVAS_NOTES if needs_canvas_note(action, job)}
+        body = SyncFleet(shop.store).job("celery", job.id).chord_body
+        assert body == (result.id if expected == both else None)
     for words in (f"cancel celery {job.id}", "search --task echo --cancel --yes"):
         with contextlib.suppress(SystemExit):
             root([*words.split(), "--url", shop.url])
-        assert CANVAS_NOTES["cancel"] in capsys.readouterr().err
+        assert CANVAS_NOTES["cancel"] in (said := capsys.readouterr().err)
+    assert "listed as pending until a worker" in said
 
 
 @pytest.mark.slow
-def test_a_chord_error_tells_whether_the_body_runs(rigs, tmp_path):
+def test_a_chord_error_tells_whether_the_body_runs(rigs, tmp_path, capsys):
     """With Celery's database backend, a redrive saves a chord only if it has not failed yet."""
     settings = {"result_backend": f"db+sqlite:///{tmp_path}/results.db"}
     settings["result_chord_retry_interval"] = 0.1
@@ -61,6 +65,10 @@ def test_a_chord_error_tells_whether_the_body_runs(rigs, tmp_path):
         results[name] = chord(header, task("note", f"{name}-body")).delay()
     shop.start("threads", "--without-mingle", "--without-gossip")
     until(lambda: fleet.count_matching(state="dead") == 2 and results["failed"].ready())
+    (dead,) = fleet.search(state="dead", text="folder/failed")
+    with contextlib.suppress(SystemExit):
+        root(["jobs", "celery", "--id", str(dead.id), "--url", shop.url])
+    assert re.search(f"chord body +{results['failed'].id}", capsys.readouterr().out)
     (tmp_path / "folder").mkdir()
     assert 2 == fleet.redrive_matching(task="note").done
     until(lambda: fleet.count_matching(text="-next", state="succeeded") == 2)

@@ -499,6 +499,14 @@ def test_deliveries_and_retries_are_counted_apart(shop, command, monkeypatch):
         shown = json.loads(command(shop, words := f"jobs celery --id {sent.id} --json"))
         assert (3, 1) == (shown["retries"], shown["deliveries"])
         assert re.search(r"deliveries +1\b.*\nretries +3", command(shop, words[:-7]))
+    as_worker(shop, "put_records", [])
+    assert "retry 3, 1/10 deliveries" in command(shop, "dead list celery")
+    assert (
+        1
+        == json.loads(command(shop, "dead list celery --json").split("\n")[0])["jobs"][0][
+            "deliveries"
+        ]
+    )
 
 
 @pytest.mark.parametrize("state", ["succeeded", "failed"])

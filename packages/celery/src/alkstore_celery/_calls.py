@@ -44,8 +44,8 @@ def body_of(message: Message) -> bytes:
     return b""
 
 
-def call_of(message: Message) -> TaskCall | None:
-    """Return a message's call, or `None` if it names no task."""
+def _fields_of(message: Message) -> tuple[dict[str, Any], bytes]:
+    """Return the fields of a message's headers and body, and the body if it is JSON."""
     headers = message.get("headers")
     fields = dict(headers) if isinstance(headers, dict) else {}
     fields["args"] = fields["kwargs"] = None
@@ -54,10 +54,26 @@ def call_of(message: Message) -> TaskCall | None:
         with contextlib.suppress(ValueError, RecursionError):
             match json.loads(data := body_of(message), parse_constant=str):
                 case [args, kwargs, canvas]:
-                    fields.update(args=args, kwargs=kwargs, chord=_counts_for_chord(canvas))
+                    fields.update(args=args, kwargs=kwargs, chord=_chord_body(canvas))
                     fields["chain"] = isinstance(canvas, dict) and canvas.get("chain")
                 case dict(body):  # Message protocol 1.
                     fields |= body | {"chain": body.get("callbacks")}
+    return fields, data
+
+
+def canvas_of(message: Message) -> tuple[bool, str | None]:
+    """Return whether a chain may follow a message's task, and the id of its chord's body."""
+    fields, _ = _fields_of(message)
+    may_have_chain = bool(fields.get("chain", True))
+    match fields.get("chord"):
+        case {"options": {"task_id": str(body_id)}}:
+            return may_have_chain, body_id
+    return may_have_chain, None
+
+
+def call_of(message: Message) -> TaskCall | None:
+    """Return a message's call, or `None` if it names no task."""
+    fields, data = _fields_of(message)
     if not isinstance(task := fields.get("task"), str) or not (id_ := task_id_of(message)):
         return None
     properties, retries = message["properties"], fields.get("retries")
@@ -71,8 +87,7 @@ def call_of(message: Message) -> TaskCall | None:
     # This text is stored in a column, which rejects NUL and lone surrogates.
     error = re.sub("[\0\ud800-\udfff]", "?", str(properties.get(ERROR, ""))) or None
     chord = bool(fields.get("chord", fields.get("group")))  # Only a readable body tells which.
-    chain, is_cancelled = bool(fields.get("chain", True)), CANCELLED in properties
-    return TaskCall(task, id_, arguments, is_cancelled, may_hide, retries, error, chord, chain)
+    return TaskCall(task, id_, arguments, CANCELLED in properties, may_hide, retries, error, chord)
 
 
 def note_retry_error(message: Message) -> None:
@@ -87,25 +102,25 @@ def note_retry_error(message: Message) -> None:
                 return
 
 
-def _counts_for_chord(options: Any) -> bool:
-    """Return whether a chord waits for a task, or for the end of the task's chain."""
+def _chord_body(options: Any) -> Any:
+    """Return the body of the chord that waits for a task or for the end of its chain, if any."""
     match options:
         case {"chord": chord} if chord:
-            return True
+            return chord
         case {"chain": list(chain)}:
-            return any(map(_ends_header, chain))
-    return False
+            return next(filter(None, map(_body_after, chain)), None)
+    return None
 
 
-def _ends_header(signature: Any) -> bool:
+def _body_after(signature: Any) -> Any:
     match signature:
-        case {"options": options} if _counts_for_chord(options):
-            return True
+        case {"options": options} if body := _chord_body(options):
+            return body
         case {"subtask_type": "chord", "kwargs": {"body": body}}:
-            return _ends_header(body)
+            return _body_after(body)
         case {"subtask_type": "chain" | "group", "kwargs": {"tasks": list(tasks)}}:
-            return any(map(_ends_header, tasks))
-    return False
+            return next(filter(None, map(_body_after, tasks)), None)
+    return None
 
 
 def _shown(name: str, fields: dict[str, Any], properties: dict[str, Any]) -> tuple[Any, bool]:

@@ -10,7 +10,7 @@ import time
 import uuid
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_celery._calls import body_of, call_of
+from alkstore_celery._calls import body_of, call_of, canvas_of
 from alkstore_celery._messages import CANCELLED, ERROR, REDRIVEN, to_payload
 from alkstore_celery._revokes import revoke_in_queue
 from alkstore_core import InvalidArgument, encode_payload
@@ -31,6 +31,11 @@ _OLDER_WORKER: Final = re.compile(r"celery@[^:]*:\d+")
 def read(payload: bytes) -> TaskCall | None:
     """Return a message's call."""
     return call_of(_message(payload))
+
+
+def canvas(payload: bytes) -> tuple[bool, str | None]:
+    """Return whether a chain may follow a message's task, and the id of its chord's body."""
+    return canvas_of(_message(payload))
 
 
 def rewrite(job: Job, action: str) -> bytes:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._state.frameworks import task_and_retries
+from alkstore_core._state.frameworks import deliveries_of, task_and_retries
 from alkstore_core.payload import decode_payload
 
 if TYPE_CHECKING:
@@ -54,10 +54,10 @@ def some(number: int, thing: str) -> str:
 
 def attempts(job: Job, separator: str = " of ") -> str:
     """Format a job's attempts. Those of a message are deliveries, which its retries do not use."""
-    text = f"{job.attempts}{separator}{job.max_attempts}"
     if (found := task_and_retries(job.payload)) is None:
-        return text
-    return f"retry {found[1]}, {text} deliveries" if found[1] else f"{text} deliveries"
+        return f"{job.attempts}{separator}{job.max_attempts}"
+    text = f"{deliveries_of(job, found[1])}{separator}{job.max_attempts} deliveries"
+    return f"retry {found[1]}, {text}" if found[1] else text
 
 
 def run_time(seconds: float | None) -> str | None:

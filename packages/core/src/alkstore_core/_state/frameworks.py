@@ -10,11 +10,12 @@ import contextlib
 import functools
 import json
 from importlib.metadata import entry_points
-from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple, Protocol
+from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple, Protocol, runtime_checkable
 
 from attrs import evolve
 
 from alkstore_core.errors import NotSupported
+from alkstore_core.headers import REF_HEADER
 
 if TYPE_CHECKING:
     from alkstore_core._store.tx_methods import TxOps
@@ -31,7 +32,8 @@ CANVAS_NOTES: Final = {
     ),
     "redrive": (
         "whether a chord's body runs after a redrive of its task is unknown; it will not run if "
-        "its result is a ChordError, so check that before you send it again"
+        "its result is a ChordError, so check that before you send it again (a job's details "
+        "have the body's id)"
     ),
 }
 """What to tell an operator about an action on a task of a chain or chord.
@@ -60,8 +62,6 @@ class TaskCall(NamedTuple):
     """The error that caused the last retry."""
     is_in_chord: bool = False
     """Whether a chord waits for this call, or for the end of its chain."""
-    may_have_chain: bool = False
-    """Whether other tasks follow this call in a chain, or the message does not tell."""
 
     def with_retries(self, job: Job) -> Job:
         """Return this call's job for display, with the attempts and error of its earlier ones."""
@@ -85,6 +85,29 @@ class Framework(Protocol):
 
     async def revoke(self, tx: TxOps, job: Job, *, retries: bool) -> None:
         """Tell workers not to start a job, even a claimed one, and optionally its retries."""
+
+
+class Canvas(NamedTuple):
+    """What follows a message's call."""
+
+    may_have_chain: bool = False
+    """Whether other tasks follow it in a chain, or the message does not tell."""
+    chord_body: str | None = None
+    """The id of its chord's body, if it has one and the message tells."""
+
+
+@runtime_checkable
+class ReadsCanvases(Protocol):
+    """A `Framework` whose calls can be part of chains and chords."""
+
+    def canvas(self, payload: bytes) -> tuple[bool, str | None]:
+        """Return the fields of a message's `Canvas`."""
+
+
+def canvas_of(payload: bytes) -> Canvas:
+    """Return what follows the call in a payload for which `call_in` has found one."""
+    framework: object = _load("celery")
+    return Canvas(*framework.canvas(payload)) if isinstance(framework, ReadsCanvases) else Canvas()
 
 
 def framework_of(payload: bytes) -> Framework | None:
@@ -119,6 +142,11 @@ def task_and_retries(payload: bytes) -> tuple[str, int] | None:
         case {"headers": {"task": str(task), "retries": int(retries)}} if 0 <= retries < 2**30:
             return task, retries
     return (call.task, call.retries) if (call := call_in(payload)) else None
+
+
+def deliveries_of(job: Job, retries: int) -> int:
+    """Return how often a message was delivered. A kept one counts its retries as attempts too."""
+    return job.attempts - retries if REF_HEADER in (job.headers or ()) else job.attempts
 
 
 def shown_payload(payload: bytes) -> bytes:

@@ -12,7 +12,7 @@ from urllib.parse import unquote
 
 from attrs import Factory, evolve, frozen
 
-from alkstore_core._state.frameworks import CANVAS_NOTES, call_in, envelope, framework_of
+from alkstore_core._state.frameworks import CANVAS_NOTES, call_in, canvas_of, envelope, framework_of
 from alkstore_core._state.raised import (
     MOST_COUNTED,
     forget_kept,
@@ -270,7 +270,7 @@ def needs_canvas_note(action: str, job: Job) -> bool:
     if action not in CANVAS_NOTES or (call := call_in(job.payload)) is None:
         return False
     if action == "cancel":
-        return call.is_in_chord or call.may_have_chain
+        return call.is_in_chord or canvas_of(job.payload).may_have_chain
     # A lost task's chord still waits for it, so its redrive needs no note.
     return call.is_in_chord and job.last_error != LOST
 

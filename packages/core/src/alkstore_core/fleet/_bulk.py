@@ -168,6 +168,11 @@ class Plan:
         return [name for name, _ in Counter(each.task for each in self._targets).most_common()]
 
     @property
+    def has_messages(self) -> bool:
+        """Whether any of the jobs is a Celery task."""
+        return any(each.is_message for each in self._targets)
+
+    @property
     def has_chords(self) -> bool:
         """Whether the action's text in `CANVAS_NOTES` applies to any of the jobs."""
         return any(each.is_in_chord for each in self._targets)

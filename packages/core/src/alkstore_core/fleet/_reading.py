@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from attrs import evolve
 
 from alkstore_core._job_records.finished import as_job
-from alkstore_core._state.frameworks import TASK_ID_HEADER, call_in
+from alkstore_core._state.frameworks import TASK_ID_HEADER, call_in, canvas_of
 from alkstore_core._state.statistics.failures import failures_of
 from alkstore_core._state.statistics.history import Totals
 from alkstore_core._state.status import TASK_STATES, AttemptError, TaskStatus, read_status
@@ -96,7 +96,12 @@ async def plain_details(records: Records, job: Job) -> JobDetails:
     if call is None:
         return details
     return evolve(
-        details, task=call.task, task_id=call.id, retries=call.retries, deliveries=job.attempts
+        details,
+        task=call.task,
+        task_id=call.id,
+        retries=call.retries,
+        deliveries=job.attempts,
+        chord_body=canvas_of(job.payload).chord_body,
     )
 
 
@@ -118,7 +123,9 @@ async def task_details(records: Records, ref: str, job: Job | None) -> JobDetail
         ]
         status = dataclasses.replace(status, errors=tuple(errors))
     retries, deliveries = kept_counts(kept) if kept and task_id else (None, None)
+    message = as_job(kept).payload if kept and task_id else b""
     return JobDetails(
+        chord_body=canvas_of(message).chord_body if call_in(message) else None,
         retries=retries,
         deliveries=deliveries,
         task=kept.task if kept and task_id else None,

@@ -167,6 +167,8 @@ class JobDetails:
     """How often Celery has retried the task. Each retry is a new message."""
     deliveries: int | None = None
     """How often this message of a Celery task was delivered. Requeues and crashes add to it."""
+    chord_body: str | None = None
+    """The task id of the body of a Celery task's chord, unless its message is pickled."""
 
 
 @frozen(kw_only=True)

@@ -609,8 +609,9 @@ async def test_celery_tasks_have_counts_and_retries(store, page, monkeypatch):
 @pytest.mark.parametrize("has_chain", [False, True])
 async def test_a_cancel_says_what_becomes_of_a_chain(store, page, monkeypatch, has_chain):
     """The job's page and the bulk confirmation both have the note, but only for a chain."""
-    call = frameworks.TaskCall("pay", "id", {}, may_have_chain=has_chain)
+    call = frameworks.TaskCall("pay", "id", {})
     framework = SimpleNamespace(read=lambda _: call, rewrite=lambda job, _: job.payload)
+    framework.canvas = lambda _: (has_chain, None)
     monkeypatch.setattr(frameworks, "_load", lambda _: framework)
     job_id = await store.queue("q").enqueue({"body": "", "properties": {"delivery_info": {}}})
     for url in (f"/job?queue=q&id={job_id}", "/jobs?queue=q&action=cancel"):

@@ -213,6 +213,7 @@ async def show_one(
         fields.update(progress=status.progress, message=status.message, errors=errors)
         if flow is not None:
             fields["workflow"] = workflow_json(flow)
+        fields |= {"chord_body": details.chord_body} if details.chord_body else {}
         emit(fields | ({"timeline": timeline_json(events)} if details.ref else {}))
         return
     _show_job(details, flow, events, now, with_queue=details.queue != source.name)
@@ -242,7 +243,8 @@ def _show_job(
     if job and with_queue:
         fields.add_row(Text("queue", style="dim"), Text(shown(job.queue)))
     own = _fields(job, details.waiting_for, now) if job else finished_fields(details, now)
-    for title, text in (*own, *(workflow_fields(flow) if flow else ())):
+    chord = [("chord body", shown(details.chord_body))] if details.chord_body else []
+    for title, text in (*own, *chord, *(workflow_fields(flow) if flow else ())):
         fields.add_row(Text(title, style="dim"), Text(text))
     if status.progress is not None:
         progress = shown(f"{status.progress:.0%} {status.message or ''}")
@@ -308,7 +310,7 @@ def _sheet(page: Iterable[tuple[Job, WaitReason | None]], now: int, *, with_queu
             attempts(job, "/"),
             _when(job, reason, standing, now),
             payload_line(job.payload),
-            job.last_error or "-",
+            _last_error(job),
         )
         for job, reason in page
     ]
@@ -323,6 +325,11 @@ def _sheet(page: Iterable[tuple[Job, WaitReason | None]], now: int, *, with_queu
         Column("last error", long=True),
     ]
     return Sheet("", columns, rows)
+
+
+def _last_error(job: Job) -> str:
+    call = call_in(job.payload)
+    return (call.with_retries(job) if call else job).last_error or "-"
 
 
 def _when(job: Job, reason: WaitReason | None, standing: str, now: int) -> str:
@@ -372,4 +379,4 @@ def _fields(job: Job, reason: WaitReason | None, now: int) -> Iterable[tuple[str
     for name, value in (job.headers or {}).items():
         yield "header", shown(f"{name}={value}")
     if state != "held":  # Its last error only repeats the reason.
-        yield "last error", lines((call.with_retries(job) if call else job).last_error or "-")
+        yield "last error", lines(_last_error(job))

@@ -260,6 +260,8 @@ async def _act(fleet: Fleet, where: JobFilter, action: Action, *, yes: bool, as_
     plan = await Plan.read(fleet, action, where)
     if action == "rerun" and plan.dead:
         say(f"this includes {some(plan.dead, 'dead job')}; {_STAYS_DEAD}")
+    if action == "cancel" and plan.has_messages:
+        say("a cancelled Celery task is listed as pending until a worker of its queue discards it")
     if plan.has_chords:
         say(CANVAS_NOTES[action])
     if plan.dead_ends:

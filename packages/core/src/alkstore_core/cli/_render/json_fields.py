@@ -7,7 +7,13 @@ from typing import TYPE_CHECKING, Any, Final
 
 import attrs
 
-from alkstore_core._state.frameworks import call_in, envelope, shown_payload, task_and_retries
+from alkstore_core._state.frameworks import (
+    call_in,
+    deliveries_of,
+    envelope,
+    shown_payload,
+    task_and_retries,
+)
 from alkstore_core._store.records import ref_of
 from alkstore_core.cli._render.escaping import payload_fields
 from alkstore_core.cli._target import ref_id
@@ -42,7 +48,7 @@ def job_fields(
         blocker = reason.blocker and ref_id(reason.blocker)
         fields["waiting_for"] = attrs.asdict(reason) | {"blocker": blocker}
     if found := task_and_retries(job.payload):
-        fields.update(deliveries=job.attempts, retries=found[1])
+        fields.update(deliveries=deliveries_of(job, found[1]), retries=found[1])
     return _with_payload(fields)
 
 
