@@ -7,6 +7,7 @@ import gc
 import logging
 import subprocess
 import sys
+import threading
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
@@ -16,6 +17,7 @@ import pytest
 from flow_rig import engine_independent, on_memory, stored_job
 from strict_rig import Deployment, assert_held
 
+from alkstore_core import StopToken
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import App, CurrentJob, Fail, Snooze, WorkflowHeld, current_job
@@ -172,6 +174,26 @@ class TestAwaits:
 
         await site.start(body)
         assert (await site.result(), site.effects) == (None, ["b"])
+
+    async def test_thread_that_outlives_its_worker(self, store):
+        """The job is going to be replayed, so its function still cannot enqueue outside a step."""
+        app, stop = App(store, grace=0), StopToken()
+        has_exited, has_ended, refs = threading.Event(), threading.Event(), []
+
+        @app.workflow(name="flow")
+        def flow():
+            stop.stop()
+            has_exited.wait(30)
+            try:
+                refs.append(flow.enqueue_sync())
+            finally:
+                has_ended.set()
+
+        await flow.enqueue()
+        await app.run(stop=stop, signals=False)
+        has_exited.set()
+        assert await asyncio.to_thread(has_ended.wait, 30)
+        assert refs == []
 
     async def test_catching_the_rejection_does_not_help(self, site):
         """No step runs after it."""

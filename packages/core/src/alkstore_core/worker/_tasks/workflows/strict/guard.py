@@ -200,8 +200,12 @@ class Guard:
         """Return the call whose own code is running, unless the worker is stopping it."""
         if isinstance(inside.get(), Checkpoint) or is_collecting():
             return None
-        call = self._calls.get(_caller())
-        return None if call is None or self._workflow.is_interrupted() else call
+        if (call := self._calls.get(caller := _caller())) is None:
+            return None
+        if isinstance(caller, threading.Thread):
+            # It goes on after a timeout, a shutdown or a lost claim, and the job is then replayed.
+            return None if self._workflow.context.cancel_requested else call
+        return None if self._workflow.is_interrupted() else call
 
     def _stop_later(self, call: _Call, problem: str) -> None:
         if self.is_watching():
