@@ -67,10 +67,12 @@ class _Events(Events):
         release, is_plain = world.releases[process.version - 1], world.scenario.get("plain", False)
         return source.load(world.folder, "flow", source_of(release, is_plain=is_plain))
 
-    def _held(self):
+    async def _held(self):
         """Return the latest claim of each job that is held."""
+        # A hold that comes after its claim has expired is not saved, and the job may be dead.
+        live = await self._world.stored_jobs()
         claims = (each[-1] for each in self._history.claims.values() if each)
-        return [claim for claim in claims if claim.is_held]
+        return [claim for claim in claims if claim.is_held and claim.ref in live]
 
     def _open_waits(self):
         """Return each job with the name of each signal that it has waited for in vain."""
@@ -95,7 +97,7 @@ class _Events(Events):
                 await self.send_signal(job, name, {})
 
     async def run_now(self, event):
-        if held := self._held():
+        if held := await self._held():
             await self._run_now(held[event.get("nth", 0) % len(held)])
 
     async def _run_now(self, claim):
@@ -112,7 +114,7 @@ class _Events(Events):
         deadline = history.now() + (DEPLOY_S if has_left else KILLED_S)
         while due := [
             claim
-            for claim in self._held()
+            for claim in await self._held()
             if self.code_of(claim.worker) is not current and not awaits_operator(claim)
         ]:
             if history.now() > deadline:
@@ -126,7 +128,7 @@ class _Events(Events):
         world = self._world
         await self.await_retries({})
         await self._help_jobs(is_corrected=False)
-        if self._held() and not self._history.violations:
+        if await self._held() and not self._history.violations:
             world.releases.append(corrected(world.releases[world.version - 1]))
             await self.deploy({"version": len(world.releases)})
             await self.await_retries({})
@@ -139,12 +141,12 @@ class _Events(Events):
         while not history.violations:
             for job, name in self._open_waits():
                 await self.send_signal(job, name, {})
-            for claim in self._held() if is_corrected else ():
+            for claim in await self._held() if is_corrected else ():
                 if awaits_operator(claim):
                     await self._run_now(claim)
             await asyncio.sleep(1)
             live = await self._world.stored_jobs()
-            held = {claim.ref for claim in self._held() if not is_corrected} & live.keys()
+            held = {claim.ref for claim in await self._held() if not is_corrected}
             parents = {ref for ref, row in live.items() if row["queue"] == "parent" and held}
             if not (left := live.keys() - held - parents):
                 return
