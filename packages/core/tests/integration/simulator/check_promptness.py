@@ -1,7 +1,12 @@
 """Every job that is not running has a reason, and starts soon after its last reason has ended.
 
 The check reads snapshots of the jobs table. Each reason yields the seconds that a worker may take
-to notice its end.
+to notice its end. Two rules apply to all reasons:
+
+* A claim counts until the snapshot after its end, whether or not its job has started. limits.md: a
+  job has its lock and its share of a limit while a worker has a claim on it.
+* Any worker may be the one that has to wake a waiting job. If one fails or stops, the others find
+  that job in their periodic check (groups.md, decision 020).
 """
 
 import itertools
@@ -24,7 +29,9 @@ _LOCK_HEADER = "alkstore-lock"
 def check_promptness(history):
     """Find the jobs that have waited without a reason."""
     deadlines = {}
-    ends = [(claim, claim.run.busy_until) for claim in history.all_claims if claim.run]
+    ends = [
+        (claim, claim.run.busy_until if claim.run else claim.began) for claim in history.all_claims
+    ]
     for at, rows in history.snapshots:
         moment = rows and _Moment(history, at, rows, ends)
         for ref, row in rows.items():
@@ -54,6 +61,9 @@ class _Moment:
             claim for claim, ended in ends if claim.began < at < ended + SNAPSHOT_S
         }
         self._workers = [each for each in history.workers if each.began < at < each.ended]
+        self._may_lose_wakes = not history.is_calm(at - POLL_S, at + POLL_S) or any(
+            each.ended < at + POLL_S and at - POLL_S < each.exited for each in history.workers
+        )
 
     def reasons(self, ref, row):
         """Yield a number of seconds for each reason why a job may be in the table."""
@@ -106,20 +116,11 @@ class _Moment:
 
     def _handover(self, ref):
         """Return how long the jobs that wait for this one may take to learn of its end."""
-        history, at = self._history, self._at
-        is_troubled = any(
-            not history.is_calm(claim.began, at + 1, claim.worker) or claim.worker.ended < at + 1
-            for claim in history.claims[ref]
-            if claim.began < at + SNAPSHOT_S and at - 1 < claim.settled
-        )
-        job, row = history.jobs.get(ref), self._rows.get(ref, {})
-        is_silent = row.get("expires_at") or (job and history.may_be_cancelled(job, at + 1))
-        # If its claim has expired, the engine may dead-letter it without telling anyone.
-        # A worker that has left its thread running at a shutdown lets the claim expire too.
-        claim = self._claims.get(ref)
-        is_left = claim in self._valid and claim.worker.exited < at
-        is_lost = row.get("state") == "processing" and (claim not in self._valid or is_left)
-        return RECOVERY_S if is_troubled or is_silent or is_lost else 0
+        job, row = self._history.jobs.get(ref), self._rows.get(ref, {})
+        is_cancelled = job and self._history.may_be_cancelled(job, self._at + POLL_S)
+        # Nothing is notified when a claim expires, even if the job dies of that.
+        is_lost = row.get("state") == "processing" and row["claim_expires_at"] < self._wall
+        return RECOVERY_S if is_cancelled or is_lost or row.get("expires_at") else 0
 
     def _delay(self, ref, row, claim):
         """Yield a reason until a delay, a backoff or one of a workflow's waits has ended."""
@@ -132,7 +133,9 @@ class _Moment:
         run = claim and claim.row.id == row["id"] and claim.run
         if abs(row["run_at"] - self._wall) < SNAPSHOT_S and (run or self._wall < row["run_at"]):
             yield POLL_S
-        if self._wall < row["run_at"] + POLL_S:
+        if (left := row["run_at"] + POLL_S - self._wall) > 0:
+            if self._may_lose_wakes:
+                yield min(left, RECOVERY_S)
             # A thread that has timed out also unwinds at a checkpoint, but then has a backoff.
             is_waiting = run and run.ending == "suspended" and claim.action != "retry"
             if is_waiting and not was_rejected_check(self._history, run):
@@ -230,10 +233,6 @@ class _Moment:
             ]
             if len(ahead) >= int(headers.get(CONCURRENCY_HEADER, 1)):
                 yield from map(self._handover, ahead)
-            # A job ahead may have come and gone since the last snapshot, just before a fault.
-            gone = (claim for claim in self._busy if claim.ref not in rows)
-            refs = (claim.ref for claim in gone if claim.row.headers.get(GROUP_HEADER) == group)
-            yield from filter(None, map(self._handover, refs))
             if row["state"] == "delayed" and self._wall < row["created_at"] + 1:
                 yield POLL_S
             if "alkstore-group-rate" in headers:
@@ -242,9 +241,6 @@ class _Moment:
                 yield from self._rate(
                     "2/3s", lambda job: job.headers.get(GROUP_HEADER) == group, reserved
                 )
-                # groups.md: the worker that has timed the group's next start may have stopped.
-                stops = (at for at in self._history.stops if 0 <= self._at - at < POLL_S)
-                yield from (RECOVERY_S for _ in stops)
 
     def _limits(self, row):
         options, task = self._history.task_options(row["queue"]), row["queue"].partition("@")[0]
