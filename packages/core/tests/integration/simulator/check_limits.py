@@ -132,6 +132,9 @@ def _unique_keys(history, stays):
             if holder.job.options.get("unique_until") == "started":
                 runs = [run for run in runs if run is holder.runs[0] and run.attempt == 1]
                 runs = [run for run in runs if not history.was_touched(run.job, 0, run.began)]
+                claims = (c for c in history.claims[holder.job.id] if c.began < stay.entry.ended)
+                if any(_has_left_its_slot(history, each) for each in claims):
+                    continue  # prefetching.md: its key may already be free.
             is_live = any(run.began > stay.entry.ended + 1 for run in runs)
             if holder.entry.ended < stay.entry.began and is_live:
                 yield "unique key", f"{stay.job} was enqueued while {holder.job} held the key"
@@ -145,6 +148,15 @@ def _unique_keys(history, stays):
             if history.is_sound(run.claim)
         ):
             yield "unique key", f"{job} held its key after it had succeeded"
+
+
+def _has_left_its_slot(history, claim):
+    """Return whether a prefetched job went back to its queue although it may have had a slot."""
+    if not claim.is_ahead or claim.run or claim.action != "release" or claim.settlement.wait:
+        return False
+    runs = (each.run for each in history.all_claims if each.worker is claim.worker and each.run)
+    taken = sum(run.began < claim.began and claim.settled < run.ended for run in runs)
+    return taken < history.scenario.get("concurrency", 10)
 
 
 def _free_since(history, stay, stays):
