@@ -61,8 +61,8 @@ class _Moment:
             claim for claim, ended in ends if claim.began < at < ended + SNAPSHOT_S
         }
         self._workers = [each for each in history.workers if each.began < at < each.ended]
-        self._may_lose_wakes = not history.is_calm(at - POLL_S, at + POLL_S) or any(
-            each.ended < at + POLL_S and at - POLL_S < each.exited for each in history.workers
+        self._may_lose_wakes = not history.is_calm(at, at) or any(
+            each.ended < at < each.exited + POLL_S for each in history.workers
         )
 
     def reasons(self, ref, row):
