@@ -48,11 +48,10 @@ async def check_workers(world):
 async def check_listed_schedules(world):
     """Compare the listed schedules with the saved ones, and their last runs with the jobs."""
     history, fleet = world.history, Fleet(world.client.store)
-    saved = {each.name: each.value for each in history.schedules}
+    began, saved = history.now(), {each.name: each.value for each in history.schedules}
     listed = await fleet.task_schedules() if saved else []
     if {each.name for each in listed} != {name for name in saved if saved[name]}:
         history.violate("schedule list", f"it has {listed} instead of {saved}")
-    began = history.now()
     for each in listed + (await fleet.periodic() if "tick" in world.scenario["tasks"] else []):
         job = each.last_run and history.jobs.get(each.last_run.ref)
         if job and (claim := history.claims[job.id][-1]).is_saved and claim.settled < began:
