@@ -65,7 +65,7 @@ class Outages:
         self.shard: str | None = None
         """The store's name in the log, if its App has shards."""
         self.incidents: dict[str | None, _Incident] = {}
-        self.lock = threading.RLock()
+        self.lock: threading.RLock = threading.RLock()
 
     def explain(self, error: BaseException) -> bool:
         """Return whether there is an outage, and it may be the cause of an error.
