@@ -84,12 +84,15 @@ def test_each_way_to_redact_hides_the_arguments(shop, monkeypatch, sender):
     shop.app.send_task("by_header", kwargs=deep, headers={"kwargsrepr": "hidden"})
     shop.app.send_task("by_option", kwargs=deep, kwargsrepr=saferepr(deep), other=object())
     shop.app.send_task("signature", [LOCAL, shop.sig("echo", "secret").set(argsrepr="hidden")])
+    if has_levels := "task_repr_maxlevels" in shop.app.conf:  # Celery 5.4 lacks the setting.
+        shop.app.conf.task_repr_maxlevels = 1
+        shop.app.send_task("by_levels", [{"pin": "secret"}])
     shop.app.amqp.argsrepr_maxsize = 0
     shop.app.send_task("by_size", ["secret"])
     shop.app.amqp.create_task_message = shop.app.amqp.as_task_v1
     shop.app.send_task("protocol_1", kwargs=deep, kwargsrepr="hidden")
     fleet = SyncFleet(shop.store)
-    assert (6, 0) == (len(fleet.search()), fleet.count_matching(text="secret"))
+    assert (6 + has_levels, 0) == (len(fleet.search()), fleet.count_matching(text="secret"))
     assert "secret" not in str([job.arguments for job in fleet.search()])
     assert all(call_in(job.payload).may_hide for job in shop.queue.jobs())
 
@@ -97,7 +100,7 @@ def test_each_way_to_redact_hides_the_arguments(shop, monkeypatch, sender):
 @pytest.mark.parametrize("way", [None, "option", "object"])
 def test_a_retry_is_redacted_only_if_its_task_was(shop, monkeypatch, way):
     """The worker has only the decoded arguments, so it goes by what the message says."""
-    shop.app.conf.task_repr_maxlevels = 1
+    shop.app.conf.task_repr_maxlevels = 5
     task, args = shop.app.tasks["echo"], [[LOCAL, LONG, "pin"]]
     monkeypatch.setitem(kombu_json._encoders, Pin, ("pin", lambda _: "pin"))
     sent = [Pin()] if way == "object" else args

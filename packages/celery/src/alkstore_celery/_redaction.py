@@ -59,20 +59,22 @@ def note_unredacted(message: Message) -> None:
             name: _object_texts(value)
             for name, value in zip(("args", "kwargs"), body, strict=False)
             if given_text(message["properties"], name) is None
-            and _is_default(headers.get(f"{name}repr"), name, value, least_size=REPR_SIZE)
+            and _is_default(headers.get(f"{name}repr"), name, value, is_complete=True)
         }
 
 
-def _is_default(text: object, name: str, value: Any, least_size: int = 0) -> bool:
+def _is_default(text: object, name: str, value: Any, *, is_complete: bool = False) -> bool:
     """Return whether a text is the one that Celery writes for these arguments.
 
-    A text that was cut below `least_size` is not, because an application can hide them that way.
+    With `is_complete`, a text is not if limits below Celery's defaults have cut it, because an
+    application can hide arguments that way.
     """
     if text == saferepr(value, REPR_SIZE, _REPR_LEVELS):
         return True
     size = getattr(current_app.amqp, f"{name}repr_maxsize")
     levels = current_app.conf.get("task_repr_maxlevels", _REPR_LEVELS)
-    return (size is None or size >= least_size) and bool(text == saferepr(value, size, levels))
+    has_lower_limit = (size is not None and size < REPR_SIZE) or 0 < (levels or 0) < _REPR_LEVELS
+    return not (is_complete and has_lower_limit) and bool(text == saferepr(value, size, levels))
 
 
 def _object_texts(value: Any) -> Any:

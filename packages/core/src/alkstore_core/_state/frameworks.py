@@ -32,8 +32,8 @@ CANVAS_NOTES: Final = {
     ),
     "redrive": (
         "whether a chord's body runs after a redrive of its task is unknown; it will not run if "
-        "its result is a ChordError, so check that before you send it again (a job's details "
-        "have the body's id)"
+        "its result is already an error, such as ChordError, so check that before you send it "
+        "again (a job's details have the body's id)"
     ),
 }
 """What to tell an operator about an action on a task of a chain or chord.
