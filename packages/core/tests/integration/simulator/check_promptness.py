@@ -136,9 +136,7 @@ class _Moment:
         if (left := row["run_at"] + POLL_S - self._wall) > 0:
             if self._may_lose_wakes:
                 yield min(left, RECOVERY_S)
-            # A thread that has timed out also unwinds at a checkpoint, but then has a backoff.
-            is_waiting = run and run.ending == "suspended" and claim.action != "retry"
-            if is_waiting and not was_rejected_check(self._history, run):
+            if run and run.ending == "suspended" and not was_rejected_check(self._history, run):
                 waits = (name for name in self._with_room(run) if not self._has_lost(run, name))
                 waits = (name for name in waits if not self._awaits_turn(run, name))
                 slacks = [self._checkpoint(run, name) for name in waits]

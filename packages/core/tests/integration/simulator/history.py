@@ -265,7 +265,11 @@ class History:
         """Work out which runs may have lost their claim."""
         for job in self.jobs.values():
             for run in job.runs:
-                run.is_disturbed = self._is_disturbed(run, self.options(job))
+                run.is_disturbed = self._is_disturbed(run, options := self.options(job))
+                # A thread that has timed out unwinds at a checkpoint too, but its attempt fails.
+                is_overdue = run.ended - run.began >= options.get("timeout", math.inf) - self.margin
+                if run.ending == "suspended" and run.claim.action == "retry" and is_overdue:
+                    run.ending = "interrupted"
                 error = run.claim.action == "dead" and run.claim.settlement.error
                 if self.may_reject(job, error) or _is_repeated_with_pacing(run):
                     run.ending = "rejected"
