@@ -23,6 +23,8 @@ POLL_S = 1
 """How long a worker may take to notice a due job, a free limit or the end of a pause."""
 RECOVERY_S = 6
 """How long it may take to notice an event of which nothing notified it."""
+SET_BACK_S = 10
+"""workers.md: how much later the periodic checks may be after the clock is set back."""
 _LOCK_HEADER = "alkstore-lock"
 
 
@@ -63,6 +65,9 @@ class _Moment:
         self._workers = [each for each in history.workers if each.began < at < each.ended]
         self._may_lose_wakes = not history.is_calm(at, at) or any(
             each.ended < at < each.exited + POLL_S for each in history.workers
+        )
+        self._may_lose_wakes |= any(
+            seconds < 0 and when < at < when + SET_BACK_S for when, seconds in history.jumps
         )
 
     def reasons(self, ref, row):
