@@ -84,7 +84,7 @@ def test_each_way_to_redact_hides_the_arguments(shop, monkeypatch, sender):
     shop.app.send_task("by_header", kwargs=deep, headers={"kwargsrepr": "hidden"})
     shop.app.send_task("by_option", kwargs=deep, kwargsrepr=saferepr(deep), other=object())
     shop.app.send_task("signature", [LOCAL, shop.sig("echo", "secret").set(argsrepr="hidden")])
-    if has_levels := "task_repr_maxlevels" in shop.app.conf:  # Celery 5.4 lacks the setting.
+    if has_levels := bool(shop.app.conf.get("task_repr_maxlevels")):  # Not in Celery 5.4.
         shop.app.conf.task_repr_maxlevels = 1
         shop.app.send_task("by_levels", [{"pin": "secret"}])
     shop.app.amqp.argsrepr_maxsize = 0
