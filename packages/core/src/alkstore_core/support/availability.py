@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-import sqlite3
 import ssl
+import sys
 from typing import Final
 
 _UNAVAILABLE: Final = ("08", "53300", "57P01", "57P02", "57P03")
@@ -18,10 +18,11 @@ def unavailability(error: BaseException) -> bool | None:
     causes = [error]
     while (cause := causes[-1].__cause__) is not None and cause not in causes:
         causes.append(cause)
+    sqlite3 = sys.modules.get("sqlite3")  # An engine without SQL must not load it.
     for cause in causes:
         if isinstance(cause, (ssl.SSLCertVerificationError, PermissionError)):
             return False
-        if isinstance(cause, sqlite3.Error):
+        if sqlite3 and isinstance(cause, sqlite3.Error):
             return getattr(cause, "sqlite_errorname", "").startswith("SQLITE_BUSY")
         if state := getattr(cause, "sqlstate", None):
             # PgBouncer uses SQLSTATE 08P01 for all its errors, so only the message distinguishes a
