@@ -16,7 +16,7 @@ from alkstore_postgres import PostgresStore
 
 DOCS = Path(__file__).parents[5] / "docs"
 PAGES = ("guides/streams.md", "guides/locks.md", "recipes.md")
-WANTED = re.compile(r"from |import |def |async def |@|[A-Z]+ = |\w+ = App\(")
+WANTED = re.compile(r"from |import |def |async def |@|[A-Z_]+ = |\w+ = App\(")
 
 
 def definitions(**names):
