@@ -6,7 +6,6 @@ from collections.abc import AsyncIterator
 from sqlalchemy import Executable, Integer, bindparam, column, make_url, table, text, update
 from sqlalchemy.ext.asyncio import AsyncConnection, create_async_engine
 
-from alkstore_postgres import PostgresStore
 from benchmarks.harness import Bench, Sample, workload
 from benchmarks.proxy import hosted
 
@@ -28,6 +27,8 @@ async def _write(connection: AsyncConnection, statement: Executable) -> None:
 @workload("own-sql", engines=["postgres"], default=False)
 async def own_sql(bench: Bench) -> AsyncIterator[Sample]:
     """Alternate between the store's transactions and SQLAlchemy's, on a hosted database."""
+    from alkstore_postgres import PostgresStore  # noqa: PLC0415 - The other engines run without it.
+
     count = bench.count(200)
     with bench.database() as direct, hosted(direct) as url:
         plain = make_url(url).set(drivername="postgresql+asyncpg", query={"ssl": "disable"})
