@@ -14,6 +14,7 @@ import math
 
 from alkstore_core._state.flows.layout import CONCURRENCY_HEADER, GROUP_HEADER, PARENT_HEADER
 from alkstore_core._state.keys import KEY_HEADER, SCHEDULED_HEADER, SENT_HEADER
+from alkstore_core._state.limit_usage import UNCONFIRMED_S
 
 from .check_logs import was_rejected_check
 from .history import SNAPSHOT_S
@@ -263,6 +264,9 @@ class _Moment:
                 has_ended = claim.action == "ack" and SENT_HEADER not in claim.row.headers
                 started = claim.unstarted_until if has_ended else claim.started
                 times = started, self._found_in_future(started, counts)
+                # limits.md: a start that is at most five seconds in the future keeps its time.
+                ahead = history.wall_at(started) - self._wall if started < at else -math.inf
+                is_unsure |= history.went_back and -period < ahead <= UNCONFIRMED_S
                 count -= is_unsure or any(at - period < each < at for each in times)
         if count <= reserved:
             yield POLL_S
