@@ -80,6 +80,11 @@ def is_rejected_check(history, job, record):
     is_removed = any(node["do"] in {"sleep", "wait"} for node in waits)
     if is_removed and record.error.startswith("TaskFailed") and history.has_new_code(job):
         return True
+    # Limitation: `App.workflow` does not save the failure of a branch that calls `job.skip()`. If a
+    # deploy changes to `App.task`, the check raises it, and the job goes back to its wait.
+    was_strict = history.scenario["tasks"][job.task].get("strict") == [1]
+    if was_strict and history.has_switched(job) and "scripted failure of skip" in record.error:
+        return True
     return (is_bare and "timed out" in record.error) or history.may_reject(job, record.error)
 
 
