@@ -17,6 +17,14 @@ from alkstore_celery import Backend, _backlog, _outages, using
 from alkstore_celery._database import Database
 from alkstore_core import DatabaseError
 
+# Only the first loop that meets an outage logs a warning. The others log at DEBUG.
+DEBUG_LOG = ("--loglevel=debug", "--logfile=worker.log")
+
+
+def has_logged(rig, text):
+    """Return whether a worker that was started with `DEBUG_LOG` has logged a text."""
+    return text in (rig.home / "worker.log").read_text(errors="replace")
+
 
 @pytest.fixture
 def allow(server_url, postgres_url):
@@ -169,14 +177,14 @@ def test_events_outlast_an_outage(postgres_url, rigs, allow, monkeypatch):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("pool", ["prefork", "threads"])
-def test_a_cold_shutdown_ends_the_wait(postgres_url, rigs, allow, capfd, pool):
+def test_a_cold_shutdown_ends_the_wait(postgres_url, rigs, allow, pool):
     """The worker exits, and the task is not recorded as a failure."""
     rig = rigs(postgres_url)
-    worker, result = rig.start(pool, "--without-mingle"), rig.send("hold", "a")
+    worker, result = rig.start(pool, "--without-mingle", *DEBUG_LOG), rig.send("hold", "a")
     until(lambda: rig.runs("a"))
     allow(False)
     rig.let_finish("a")
-    until(lambda: "waiting for the database" in capfd.readouterr().err)
+    until(lambda: has_logged(rig, "waiting for the database"))
     worker.send_signal(signal.SIGQUIT)
     worker.wait(PATIENCE)
     allow(True)
@@ -184,13 +192,13 @@ def test_a_cold_shutdown_ends_the_wait(postgres_url, rigs, allow, capfd, pool):
 
 
 @pytest.mark.slow
-def test_a_time_limit_starts_with_its_task(postgres_url, rigs, allow, capfd):
+def test_a_time_limit_starts_with_its_task(postgres_url, rigs, allow):
     """In the gevent pool, it does not count the wait for the acknowledgement."""
     rig = rigs(postgres_url)
     rig.app.send_task("occupy", ("a",), ignore_result=True)
     waits = rig.app.send_task("occupy", ("b",), time_limit=1)
-    rig.start("gevent", "--without-mingle", "--include=celery_depot", "-c1", "--loglevel=info")
-    until(lambda: rig.runs("a") and f"{waits.id}] received" in capfd.readouterr().err)
+    rig.start("gevent", "--without-mingle", "--include=celery_depot", "-c1", *DEBUG_LOG)
+    until(lambda: rig.runs("a") and has_logged(rig, f"{waits.id}] received"))
     allow(False)
     rig.let_finish("a")
     time.sleep(2)
@@ -200,16 +208,16 @@ def test_a_time_limit_starts_with_its_task(postgres_url, rigs, allow, capfd):
 
 
 @pytest.mark.slow
-def test_a_cold_shutdown_ends_the_wait_for_an_ack(postgres_url, rigs, allow, capfd):
+def test_a_cold_shutdown_ends_the_wait_for_an_ack(postgres_url, rigs, allow):
     """The worker exits, and the prefetched task stays in its queue."""
     rig = rigs(postgres_url)
-    for name in "ab":
-        rig.app.send_task("occupy", (name,), ignore_result=True)
-    worker = rig.start("threads", "--without-mingle", "--include=celery_depot", "-c1")
-    until(lambda: rig.runs("a") and not rig.queue.stats().ready)
+    rig.app.send_task("occupy", ("a",), ignore_result=True)
+    waits = rig.app.send_task("occupy", ("b",), ignore_result=True)
+    worker = rig.start("threads", "--without-mingle", "--include=celery_depot", "-c1", *DEBUG_LOG)
+    until(lambda: rig.runs("a") and has_logged(rig, f"{waits.id}] received"))
     allow(False)
     rig.let_finish("a")
-    until(lambda: "cannot acknowledge a message" in capfd.readouterr().err)
+    until(lambda: has_logged(rig, "cannot acknowledge a message"))
     worker.send_signal(signal.SIGQUIT)
     worker.wait(PATIENCE)
     allow(True)
