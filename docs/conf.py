@@ -3,12 +3,18 @@
 import inspect
 import logging
 import re
+import sys
 from importlib.metadata import version as installed
+from pathlib import Path
 from typing import Any
 
 from sphinx.application import Sphinx
 
 from alkstore_core.spi import OPTIONAL_GROUPS, Session
+
+sys.path.append(str(Path(__file__).parent))
+
+from contract_tables import with_tables
 
 project = "alkstore"
 author = "alkstore contributors"
@@ -91,9 +97,16 @@ def list_session_methods(_app: Sphinx, _page: str, source: list[str]) -> None:
         source[0] = source[0].replace(marker, f"```{{eval-rst}}\n{text}```")
 
 
+def list_properties(_app: Sphinx, page: str, source: list[str]) -> None:
+    """Insert the tables of the conformance properties."""
+    if page == "reference/properties":
+        source[0] = with_tables(source[0])
+
+
 def setup(app: Sphinx) -> None:
     """Connect the functions above to Sphinx's events."""
     app.connect("source-read", list_session_methods)
+    app.connect("source-read", list_properties)
     app.connect("autodoc-process-signature", qualify)
     app.connect("autodoc-skip-member", skip_member)
     app.connect("autodoc-process-docstring", drop_generated)

@@ -18,7 +18,7 @@ from alkstore_mem import MemStore
 from wheelhouse import ROOT
 
 GIVEN = "ALKSTORE_TEST_PROMTOOL"
-PAGE = (ROOT / "docs/guides/metrics.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs/operations/metrics.md").read_text(encoding="utf-8")
 RULES = re.search(r"```yaml\n(groups:.*?)```", PAGE, re.DOTALL)[1]
 
 JOB = {"shard": "eu", "queue": "charge"}

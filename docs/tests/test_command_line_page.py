@@ -8,7 +8,7 @@ from walks import surroundings, walk
 from alkstore_core.cli._root import root
 from wheelhouse import ROOT
 
-PAGE = ROOT / "docs/guides/command-line.md"
+PAGE = ROOT / "docs/reference/command-line.md"
 
 
 def test_walk(tmp_path):

@@ -3,11 +3,13 @@
 import re
 
 import pytest
+from contract_tables import with_tables
+from verification_backlog import BACKLOG, Item, ids_of
 
 from alkstore_contract import manifest
-from contract_tables import PAGE, with_tables
-from verification_backlog import BACKLOG, Item, ids_of
 from wheelhouse import ROOT
+
+PAGE = ROOT / "docs/reference/properties.md"
 
 
 def headings():
@@ -24,16 +26,17 @@ def headings():
 
 
 def test_tables():
-    """The page lists every property, and what verifies what: `.ci/contract_tables.py` writes it."""
-    text = PAGE.read_text(encoding="utf-8")
-    assert text == with_tables(text)
+    """The built page lists every property and every requirement of the specification."""
+    text = with_tables(PAGE.read_text(encoding="utf-8"))
+    assert [] == [id_ for id_ in manifest() if f"`{id_}`" not in text]
+    assert [] == [item.wanted for item in BACKLOG if item.wanted not in text]
 
 
 def test_decided():
     """Every property was decided in a section of the page, or in a decision that is on record."""
     decisions = {
         f"decision {path.name[:3]}"
-        for path in (ROOT / "docs/architecture/decisions").glob("[0-9]*.md")
+        for path in (ROOT / "docs/internals/decisions").glob("[0-9]*.md")
     }
     known = headings() | decisions
     assert {} == {p.id: p.decided for p in manifest().values() if p.decided not in known}

@@ -13,7 +13,7 @@ from alkstore_mem import MemStore
 from alkstore_mem.testing import drain
 from wheelhouse import ROOT
 
-PAGE = ROOT / "docs/guides/debouncing.md"
+PAGE = ROOT / "docs/tasks/debouncing.md"
 DELAYED, BOUNDED = (body for _, _, body in fences(PAGE, "python") if "def save" in body)
 START = 1_800_000_000  # The start of a minute.
 both_examples = pytest.mark.parametrize(

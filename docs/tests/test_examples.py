@@ -32,7 +32,7 @@ PAGES = sorted(
 )
 
 # One walk through a shell of its own, in `test_custom_engine`.
-WALK = ROOT / "docs/guides/writing-an-engine.md"
+WALK = ROOT / "docs/internals/writing-an-engine.md"
 # Pages that have files to be saved are walked as well, in tests of their own.
 WALKED = [p for p in PAGES if "\n<!-- file: " in p.read_text(encoding="utf-8")]
 

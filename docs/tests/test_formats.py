@@ -33,7 +33,7 @@ def shape(connection) -> dict[str, list]:
 
 def documented(page) -> sqlite3.Connection:
     """A database made by a page's DDL."""
-    text = (ROOT / "docs" / "formats" / page).read_text(encoding="utf-8")
+    text = (ROOT / "docs" / "reference" / page).read_text(encoding="utf-8")
     (ddl,) = re.findall(r"^```sql\n(.*?)^```", text, flags=re.MULTILINE | re.DOTALL)
     connection = sqlite3.connect(":memory:")
     connection.executescript(ddl)
@@ -63,6 +63,6 @@ async def test_the_ddl_is_the_codes(format_, page, adopted, tmp_path):
 @each_format
 def test_a_page_names_its_format_and_file(format_, page):
     """The title is the marker, and the file's name is in it."""
-    text = (ROOT / "docs" / "formats" / page).read_text(encoding="utf-8")
+    text = (ROOT / "docs" / "reference" / page).read_text(encoding="utf-8")
     assert text.startswith(f"# {format_.marker}\n")
     assert format_.file in text

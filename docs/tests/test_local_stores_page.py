@@ -9,8 +9,8 @@ from alkstore_localstores.bindings import queue_binding
 from alkstore_localstores.cli import parser
 from wheelhouse import ROOT
 
-GUIDE = ROOT / "docs/guides/local-stores.md"
-PAGES = (GUIDE, ROOT / "docs/formats/localkv.md", ROOT / "docs/formats/localqueue.md")
+GUIDE = ROOT / "docs/messaging/local-stores.md"
+PAGES = (GUIDE, ROOT / "docs/reference/localkv.md", ROOT / "docs/reference/localqueue.md")
 
 
 def commands():

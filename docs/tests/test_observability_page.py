@@ -12,8 +12,8 @@ from alkstore_core.worker import Outcome
 from alkstore_mem import MemStore
 from wheelhouse import ROOT
 
-PAGE = (ROOT / "docs/guides/observability.md").read_text(encoding="utf-8")
-METRICS = (ROOT / "docs/guides/metrics.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs/operations/logs.md").read_text(encoding="utf-8")
+METRICS = (ROOT / "docs/operations/metrics.md").read_text(encoding="utf-8")
 CORE = Path(inspect.getfile(alkstore_core)).parent
 
 

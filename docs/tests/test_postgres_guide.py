@@ -16,7 +16,7 @@ from test_examples import fences
 from alkstore_postgres import PostgresOpts, PostgresStore
 from wheelhouse import ROOT
 
-PAGE = ROOT / "docs/guides/postgres.md"
+PAGE = ROOT / "docs/databases/postgres.md"
 POOLERS = PAGE.with_name("poolers.md")
 OPERATIONS = PAGE.with_name("postgres-operations.md")
 ENGINE_TESTS = ROOT / "packages/postgres/tests"

@@ -33,7 +33,7 @@ def test_the_files_agree():
 
 def test_included_files_are_linked():
     """A reader of the plain Markdown, where includes are empty, can reach each file."""
-    page = (ROOT / "docs/guides/production.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/operations/going-to-production.md").read_text(encoding="utf-8")
     for path in re.findall(r"\{literalinclude\} (\S+)", page):
         assert f"]({path})" in page
 

@@ -13,7 +13,7 @@ from alkstore_core import App, EnqueueOpts, ManualClock
 from alkstore_mem import MemStore
 from wheelhouse import ROOT
 
-PAGE = ROOT / "docs/recipes.md"
+PAGE = ROOT / "docs/messaging/recipes.md"
 CHANGES = {
     "from alkstore_sqlite import SqliteStore": (
         "import os\nfrom alkstore_postgres import PostgresStore"

@@ -8,7 +8,7 @@ import pytest
 
 from wheelhouse import ROOT
 
-PAGES = sorted((ROOT / "docs").glob("reference*.md"))
+PAGES = sorted((ROOT / "docs/reference/api").glob("*.md"))
 TEXT = "\n".join(page.read_text(encoding="utf-8") for page in PAGES)
 SHOWN = set(re.findall(r"^\.\. (?:auto|py:)\w+:: ([\w.]+)", TEXT, flags=re.MULTILINE))
 # The modules that are shown with all their members, and the names that each excludes.

@@ -8,7 +8,7 @@ from test_examples import fences
 from alkstore_core import App
 from wheelhouse import ROOT
 
-PAGE = ROOT / "docs/guides/sqlite.md"
+PAGE = ROOT / "docs/databases/sqlite.md"
 
 
 def enqueue(path):

@@ -9,7 +9,7 @@ from test_examples import fences
 
 from wheelhouse import ROOT
 
-PAGE = ROOT / "docs/guides/testing.md"
+PAGE = ROOT / "docs/testing/testing.md"
 
 
 @pytest.mark.parametrize(("name", "fewest"), [("testing.md", 6), ("eager.md", 1)])

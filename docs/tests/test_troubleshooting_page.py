@@ -14,7 +14,7 @@ from walks import surroundings
 from alkstore_core.cli._root import root
 from wheelhouse import ROOT
 
-PAGE = ROOT / "docs/troubleshooting.md"
+PAGE = ROOT / "docs/operations/troubleshooting.md"
 SHOP = """
 import time
 from pathlib import Path

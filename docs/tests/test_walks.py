@@ -13,8 +13,13 @@ from walks import blocks, command, installing, surroundings, walk
 
 from wheelhouse import ROOT
 
-TUTORIAL = ROOT / "docs/tutorial.md"
-FRAMEWORKS = sorted((ROOT / "docs/frameworks").glob("*.md"))
+TUTORIAL = ROOT / "docs/start/tutorial.md"
+FRAMEWORKS = [
+    *sorted(
+        set((ROOT / "docs/frameworks").glob("*.md")) - set((ROOT / "docs").glob("*/celery*.md"))
+    ),
+    ROOT / "docs/reference/django-settings.md",
+]
 # The other Django pages continue from django.md.
 INSTALLING = [page for page in FRAMEWORKS if not page.stem.startswith("django-")]
 

@@ -15,7 +15,7 @@ import asyncpg
 from alkstore_postgres import PostgresStore
 
 DOCS = Path(__file__).parents[5] / "docs"
-PAGES = ("guides/streams.md", "guides/locks.md", "recipes.md")
+PAGES = ("messaging/streams.md", "messaging/locks.md", "messaging/recipes.md")
 WANTED = re.compile(r"from |import |def |async def |@|[A-Z_]+ = |\w+ = App\(")
 
 

@@ -3,7 +3,7 @@
 Postgres holds one cluster-wide lock through the commit of every transaction that ran NOTIFY. So
 only the transaction that holds the *notify gate*, an advisory lock that nobody waits for, notifies
 by itself. Every other one hands its transaction id to the `Notifier`, which notifies after the
-commit. See `docs/architecture/decisions/017-one-transaction-notifies-at-a-time.md`.
+commit. See `docs/internals/decisions/017-one-transaction-notifies-at-a-time.md`.
 """
 
 from __future__ import annotations

@@ -9,7 +9,7 @@ the two. Every offset in that range was drawn before step 1, so its note was tak
 the note were still held, the bound would be lower. Its transaction therefore ended before step 3,
 and the event is either visible or rolled back.
 
-Publishers never wait for each other. See "Stream visibility" in `docs/architecture/engines.md`.
+Publishers never wait for each other. See "Stream visibility" in `docs/internals/engines.md`.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Decide which jobs to claim for the slots that are about to become free.
 
-See `docs/architecture/decisions/026-workers-prefetch-quick-jobs.md`.
+See `docs/internals/decisions/026-workers-prefetch-quick-jobs.md`.
 """
 
 from __future__ import annotations

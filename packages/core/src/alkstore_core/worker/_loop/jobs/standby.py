@@ -3,7 +3,7 @@
 The worker on duty claims at once and then reports to the others. They defer each notification (a
 *wake*) for a short time, and drop it when they hear that the queues are empty. Without such a
 report, whatever the reason, they claim as if they were alone. See
-`docs/architecture/decisions/021-idle-workers-take-turns.md`.
+`docs/internals/decisions/021-idle-workers-take-turns.md`.
 """
 
 from __future__ import annotations
