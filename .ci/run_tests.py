@@ -11,7 +11,6 @@ Any other failure is final, so that no race is hidden. ALKSTORE_TEST_RETRY=off d
 
 import argparse
 import os
-import re
 import subprocess
 import sys
 from pathlib import Path
@@ -26,33 +25,35 @@ MOST_RETRIES = 3
 SEPARATE_SUITES = {"browser", "compat", "integration", "windows"}
 
 
-def select(path: Path, pattern: str | None) -> list[Path]:
-    """Return the test files whose name or text matches; collecting the others takes seconds."""
-    if pattern is None:
+def select(path: Path, text: str | None) -> list[Path]:
+    """Return the test files that contain a text; collecting the others takes seconds."""
+    if text is None or path.is_file():
         return [path]
     matches = [
         f
         for f in sorted(path.rglob("*.py"))
         if f.relative_to(path).parts[0] not in SEPARATE_SUITES
-        and re.search(pattern, f"{f.name}\n{f.read_text(encoding='utf-8')}")
+        and text in f"{f.name}\n{f.read_text(encoding='utf-8')}"
     ]
     tests = [f for f in matches if f.name.startswith("test_")]
     # A shared fixture's parameter can carry a marker to tests in any file.
-    return [path] if pattern.startswith("mark") and tests != matches else tests
+    return [path] if text.startswith("mark.") and tests != matches else tests
 
 
-def selection(name: str, pattern: str | None, *, alone: bool) -> tuple[str, str | None]:
-    """Return the marker expression of an environment, and the pattern of its test files."""
-    if name == "repeats":
+def selection(options: argparse.Namespace) -> tuple[str, str | None]:
+    """Return the marker expression of an environment, and a text that its test files contain."""
+    if options.name == "repeats":
         return "repeat", None
-    marks = "alone and not repeat" if alone else "not alone and not repeat"
-    if alone:
-        return marks, r"mark\.alone"
-    if name.endswith("-slow"):
-        return f"{marks} and slow", r"mark\.slow"
-    if pattern is None:
+    if options.alone:
+        return "alone and not repeat", "mark.alone"
+    marks = "not alone and not repeat"
+    if options.name.endswith("-slow"):
+        return f"{marks} and slow", "mark.slow"
+    if not options.with_slow:
         marks += " and not slow"
-    return marks, pattern
+    if options.marked:
+        return f"{marks} and {options.marked}", f"mark.{options.marked}"
+    return marks, options.mentioning
 
 
 def cases(report: Path, element: str) -> set[tuple[str, str]]:
@@ -89,14 +90,16 @@ def main() -> int:
     parser.add_argument("name")
     only = parser.add_mutually_exclusive_group()
     only.add_argument("--alone", action="store_true", help="run the tests marked `alone`")
-    only.add_argument("--matching", metavar="REGEX", help="run matching files, slow tests too")
+    only.add_argument("--marked", metavar="MARKER", help="run only the tests with this marker")
+    only.add_argument("--mentioning", metavar="TEXT", help="collect only files with this text")
+    parser.add_argument("--with-slow", action="store_true", help="run `slow` tests too")
     parser.add_argument("paths", nargs="+", type=Path)
     split = sys.argv.index("--")
     options = parser.parse_args(sys.argv[1:split])
-    marks, pattern = selection(options.name, options.matching, alone=options.alone)
+    marks, text = selection(options)
     statuses = set()
     for path in options.paths:
-        tests = select(ROOT / path, pattern)
+        tests = select(ROOT / path, text)
         if not tests:
             continue
         part = path.parent.name if path.name == "tests" else path.stem

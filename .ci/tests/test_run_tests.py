@@ -1,6 +1,7 @@
 """The runner retries only tests that depend on real time, and never for a release."""
 
 import sys
+from argparse import Namespace
 from pathlib import Path
 
 import pytest
@@ -85,9 +86,9 @@ def test_a_marker_in_a_shared_fixture_selects_every_file(tmp_path):
     """A test that is slow only through a fixture's parameter is not left out."""
     (tmp_path / "test_marked.py").write_text("@pytest.mark.slow")
     (tmp_path / "test_plain.py").touch()
-    assert [tmp_path / "test_marked.py"] == run_tests.select(tmp_path, r"mark\.slow")
+    assert [tmp_path / "test_marked.py"] == run_tests.select(tmp_path, "mark.slow")
     (tmp_path / "rig.py").write_text("pytest.param(1, marks=pytest.mark.slow)")
-    assert [tmp_path] == run_tests.select(tmp_path, r"mark\.slow")
+    assert [tmp_path] == run_tests.select(tmp_path, "mark.slow")
 
 
 @pytest.mark.parametrize(
@@ -96,8 +97,9 @@ def test_a_marker_in_a_shared_fixture_selects_every_file(tmp_path):
 def test_each_test_runs_in_one_environment(marks):
     """Whatever its markers, exactly one of a package's environments selects a test."""
     names = {name: name in marks for name in ("alone", "repeat", "slow")}
+    defaults = {"with_slow": False, "marked": None, "mentioning": None}
     selected = [
-        eval(run_tests.selection(name, None, alone=name == "alone")[0], names)
+        eval(run_tests.selection(Namespace(name=name, alone=name == "alone", **defaults))[0], names)
         for name in ("core", "core-slow", "alone", "repeats")
     ]
     assert selected.count(True) == 1

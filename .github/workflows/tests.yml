@@ -22,25 +22,31 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  checks:
+  # The same environments as `.ci/run`, from the Makefile's list. The job `windows` replaces Wine.
+  all:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - uses: actions/setup-python@v7
         with:
-          python-version: "3.11"
+          # The last one becomes the default.
+          python-version: |
+            3.15
+            3.14
+            3.13
+            3.12
+            3.11
+      - uses: mamba-org/setup-micromamba@v3
       - run: sudo apt-get install -y pgbouncer
       - run: .ci/tools require
-      - run: make lint
-      - run: make types
-      - run: make test LEGS=postgres-slow,celery-slow,celery-lowest,contract-suite-slow,localstores-slow,sqlite-slow,mem-slow,compat-slow,django6
-      - run: make test LEGS=workspace,wheels,runner,docs-examples,docs,alone-extended
+      - run: .ci/oldest install
       # Runners have a Chrome and its driver.
-      - run: make test LEGS=browser ALKSTORE_TEST_CHROMIUM="$(command -v google-chrome)"
+      - run: make pythons test-all ALKSTORE_TEST_CHROMIUM="$(command -v google-chrome)"
 
+  # The other jobs add platforms and combinations for which `.ci/run` has no time.
   packages:
     name: tests on ${{ matrix.python }}, ${{ matrix.os }}
     runs-on: ${{ matrix.os }}
@@ -48,7 +54,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        python: ["3.11", "3.12", "3.13", "3.14", "3.15"]
+        python: ["3.12", "3.13", "3.14", "3.15"]
         os: [ubuntu-latest]
         include:
           - { python: "3.13", os: macos-latest }
@@ -76,7 +82,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # The job `lowest` uses Postgres 15, and `packages` uses 18.
+        # The job `all` uses Postgres 15 and 18.
         postgres: ["19"]
     env:
       ALKSTORE_TEST_POSTGRES_BIN: /usr/lib/postgresql/${{ matrix.postgres }}/bin
@@ -142,11 +148,11 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3
       - run: sudo apt-get install -y pgbouncer
       - run: .ci/oldest install
-      - run: make test LEGS=lowest,postgres-lowest,lowest-others,sqlalchemy20,alone-lowest
+      - run: make test LEGS=lowest-others,alone-lowest
 
   repeats:
     runs-on: ubuntu-latest
-    timeout-minutes: 30
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v7
         with:
@@ -155,7 +161,7 @@ jobs:
         with:
           python-version: "3.12"
       - run: sudo apt-get install -y pgbouncer
-      - run: make test LEGS=repeats,django6-repeats
+      - run: make test LEGS=repeats,django6-repeats,alone-extended
 
   demo:
     runs-on: ubuntu-latest

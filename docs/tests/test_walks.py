@@ -15,9 +15,7 @@ from wheelhouse import ROOT
 
 TUTORIAL = ROOT / "docs/start/tutorial.md"
 FRAMEWORKS = [
-    *sorted(
-        set((ROOT / "docs/frameworks").glob("*.md")) - set((ROOT / "docs").glob("*/celery*.md"))
-    ),
+    *(page for page in sorted(ROOT.glob("docs/frameworks/*.md")) if "celery" not in page.stem),
     ROOT / "docs/reference/django-settings.md",
 ]
 # The other Django pages continue from django.md.

@@ -10,6 +10,8 @@ from celery_rig import PATIENCE, receive, until
 
 from alkstore_celery import using
 
+pytestmark = pytest.mark.interpreter
+
 slow = pytest.mark.slow
 
 

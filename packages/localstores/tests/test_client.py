@@ -13,6 +13,8 @@ from alkstore_localstores import LocalStoreError
 from alkstore_localstores._queue.messages import QueueMessage, QueueStats
 from alkstore_localstores.client import LocalHttpQueue
 
+pytestmark = [pytest.mark.interpreter, pytest.mark.oldest]
+
 TOKEN = "secret-token"
 
 

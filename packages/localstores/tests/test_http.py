@@ -15,6 +15,8 @@ from alkstore_localstores.owner._app import create_app
 from alkstore_localstores.owner.owner import QueueOwner
 from alkstore_localstores.owner.server import serving
 
+pytestmark = pytest.mark.oldest
+
 TEXT = {"type": "text", "data": "x"}
 
 

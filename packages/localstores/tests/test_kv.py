@@ -9,6 +9,8 @@ from sqlalchemy import text
 from alkstore_core.sql.op import Mode
 from alkstore_localstores import KvEntry, LocalKv, LocalStoreError
 
+pytestmark = [pytest.mark.interpreter, pytest.mark.oldest]
+
 
 def code(caught):
     """The code of a caught error."""

@@ -17,6 +17,8 @@ from alkstore_localstores._kv.tokens import (
     version_token,
 )
 
+pytestmark = pytest.mark.interpreter
+
 KEYS = st.text("abcXYZ019-_:.", min_size=1, max_size=30)
 
 

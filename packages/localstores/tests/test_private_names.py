@@ -4,10 +4,13 @@ import asyncio
 import inspect
 from operator import attrgetter
 
+import pytest
 import turso
 import uvicorn
 from turso._turso import PyTursoStatusCode
 from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol, RequestResponseCycle
+
+pytestmark = pytest.mark.oldest
 
 
 def require(owner, names):

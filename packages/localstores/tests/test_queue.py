@@ -16,6 +16,8 @@ from alkstore_localstores._queue import ops as queue_ops
 from alkstore_localstores._queue.local import LocalQueue
 from alkstore_localstores._queue.messages import QueueMessage, QueueStats
 
+pytestmark = pytest.mark.oldest
+
 LEASE = 30_000
 
 

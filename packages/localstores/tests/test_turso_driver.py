@@ -10,6 +10,8 @@ from alkstore_localstores import LocalKv, LocalStoreError
 from alkstore_localstores._storage.guard import is_locked
 from alkstore_localstores._storage.turso_driver import TursoConnection, TursoDbapi, TursoError
 
+pytestmark = pytest.mark.oldest
+
 
 class PanicException(BaseException):
     """What a panic of the engine becomes."""

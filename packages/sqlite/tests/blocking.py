@@ -79,9 +79,9 @@ def _watched(detector):
     return Connection
 
 
-@pytest.fixture(autouse=True)
+@pytest.fixture
 def blocking_calls(monkeypatch):
-    """Every test fails in which the library blocked an event loop."""
+    """Fail the test if the library blocks an event loop."""
     detector = Detector()
     factory = _watched(detector)
     connect, sleep = sqlite3.connect, time.sleep

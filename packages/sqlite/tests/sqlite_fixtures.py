@@ -31,7 +31,7 @@ sys.path.append(str(PROCS))
 
 import receivers  # noqa: E402 - found through the line above
 import ways as ways_module  # noqa: E402
-from blocking import blocking_calls  # noqa: E402, F401 - a fixture of every test
+from blocking import blocking_calls  # noqa: E402, F401 - a fixture
 from wire import Lines, SharedClock  # noqa: E402
 
 
@@ -132,8 +132,8 @@ def _spawning(directory, module):
 
     def spawn(script, *arguments, flags=()) -> Child:
         stderr = directory / f"{len(children)}-{Path(script).stem}.stderr"
-        nearby = module.with_name("procs") / script
-        found = nearby if nearby.exists() else PROCS / script
+        folders = [*(parent / "procs" for parent in module.parents), PROCS]
+        found = next(folder / script for folder in folders if (folder / script).exists())
         children.append(Child(found, arguments, stderr, flags))
         return children[-1]
 

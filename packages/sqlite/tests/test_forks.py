@@ -2,6 +2,8 @@
 
 import pytest
 
+pytestmark = pytest.mark.interpreter
+
 REFUSAL = "was open when this process was forked"
 WAYS = ("store", "symbolic link", "hard link", "engine", "sync engine")
 

@@ -7,6 +7,8 @@ import sys
 import aiosqlite
 import pytest
 
+pytestmark = pytest.mark.interpreter
+
 MODES = [({"isolation_level": None}, True), ({"isolation_level": "IMMEDIATE"}, False)]
 if sys.version_info >= (3, 12):
     MODES += [({"autocommit": True}, True), ({"autocommit": False}, False)]

@@ -1,8 +1,13 @@
-"""Fixtures for testing core's features on the real engines.
+"""Fixtures and markers for testing core's features on the real engines.
 
-`url` and `store` run a test on memory, SQLite, Postgres and Postgres through PgBouncer. `make test`
-runs only some of these; see `pytest_collection_modifyitems`. The server, PgBouncer and proxy are
-those of the Postgres engine's tests.
+The folders are features. A test chooses its engines through its fixtures:
+
+* `url` and `store` run it on memory, SQLite, Postgres and Postgres through PgBouncer.
+* `path`, `sqlite_store` and `sqlite_sql` give it one SQLite file.
+* `postgres_url`, `postgres_store` and `sql` give it one Postgres database.
+
+`make test` runs only some of these cases; see `pytest_collection_modifyitems`. The servers, proxy
+and child processes are those of the engines' own tests.
 """
 
 import re
@@ -12,42 +17,20 @@ from pathlib import Path
 import pytest
 
 from alkstore_core import ManualClock, open_store
+from alkstore_postgres import PostgresStore
+from alkstore_sqlite import SqliteStore
 
 PACKAGES = Path(__file__).parents[3]
 sys.path += [str(PACKAGES / "postgres/tests"), str(PACKAGES / "sqlite/tests")]
 
+import sqlite_fixtures  # noqa: E402
 from postgres_fixtures import *  # noqa: E402, F403
+from sqlite_fixtures import blocking_calls, compiled, integrity, path, scaled  # noqa: E402, F401
 from task_rig import ENGINES, url_for  # noqa: E402
 
-# What a pooler changes: sessions, transactions, prepared statements and the waking of workers.
-POOLER_SENSITIVE = re.compile(
-    r"test_(app_store|claim_many|extensions|flow_processes|settle|task_stores|task_workers)\.py"
-    r"|test_transfers"
-)
-# Tests that start Django or other processes, or repeat a feature on every driver. One Django test
-# stays in `make test`.
-SLOW_GROUPS = re.compile(
-    r"on_postgres/|test_(gunicorn|untraced|shard_workers|flows_on_drivers)\.py"
-    r"|test_django\w*\.py::(?!test_app_under_the_test_runner)"
-    r"|joined_(transactions|connections)\[.*(asyncpg|psycopg|postgres)"
-)
-REPEATS = re.compile(
-    # These run on Postgres here, and on SQLite in the tox environment `django6`.
-    r"test_django\.py::test_(keep_finished|eager|settings|deaths_in_a_worker|backend_ends_\w+"
-    r"|no_job_reaches_the_next_test|connections_of_jobs|worker)\[sqlite"
-    r"|test_backend_under_the_test_runner\[sqlite"
-    r"|test_django_(admin|shards)\.py::\w+\[sqlite"
-    # A second seed, which also runs on Postgres without the pooler.
-    r"|test_claims_match_a_model\[.*pgbouncer-1"
-    # `test_transfers` and `test_orders_under_kills_and_freezes` kill workers behind the pooler.
-    r"|test_keys_and_limits\[pgbouncer"
-    # These two also run through the pooler, and the others kill workers without it.
-    r"|test_(transfers|orders_under_kills_and_freezes)\[postgres"
-    # Each of these ways to start gevent also runs on the other database.
-    r"|test_django_under_gunicorn\[(sqlite-gevent-post_fork|postgres-gevent-patched)"
-    # These run on SQLite and Postgres.
-    r"|test_large_results_are_read_in_batches\[mem"
-)
+# The Postgres fixtures have the short names.
+sqlite_sql = sqlite_fixtures.sql
+spawn_script = sqlite_fixtures.spawn
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -56,10 +39,10 @@ def pytest_collection_modifyitems(items):
     _mark_further_engines(items)
     _mark_pooler_repeats(items)
     for item in items:
-        if SLOW_GROUPS.search(item.nodeid):
-            item.add_marker(pytest.mark.slow)
-        if REPEATS.search(item.nodeid):
-            item.add_marker(pytest.mark.repeat)
+        for name in ("slow", "repeat"):
+            for cases in item.iter_markers(f"{name}_on"):
+                if hasattr(item, "callspec") and re.search(cases.args[0], item.callspec.id):
+                    item.add_marker(name)
 
 
 def _mark_further_engines(items):
@@ -73,11 +56,11 @@ def _mark_further_engines(items):
 
 
 def _mark_pooler_repeats(items):
-    """Mark runs through PgBouncer as repeats, except sensitive ones and the first of each class."""
+    """Mark runs through PgBouncer as repeats, except marked ones and the first of each class."""
     seen = set()
     for item in items:
         if hasattr(item, "callspec") and item.callspec.params.get("url") == "pgbouncer":
-            if item.parent in seen and not POOLER_SENSITIVE.search(item.nodeid):
+            if item.parent in seen and not item.get_closest_marker("pooler"):
                 item.add_marker(pytest.mark.repeat)
             seen.add(item.parent)
 
@@ -104,4 +87,18 @@ def clock():
 async def store(url, clock):
     """An open store on that database."""
     async with open_store(url, clock=clock) as store:
+        yield store
+
+
+@pytest.fixture
+async def sqlite_store(path, clock):  # noqa: F811 - the imported fixture
+    """An open store on the SQLite file `path`."""
+    async with SqliteStore(path, clock=clock) as store:
+        yield store
+
+
+@pytest.fixture
+async def postgres_store(postgres_url):
+    """An open store that uses the Postgres server's clock."""
+    async with PostgresStore(postgres_url) as store:
         yield store

@@ -21,6 +21,8 @@ from alkstore_core.sql.session import SqlSession
 from alkstore_core.worker import App, DeadJob, Fail, current_job
 from alkstore_mem.testing import drain
 
+pytestmark = pytest.mark.drivers
+
 DAY = 86_400
 in_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
 

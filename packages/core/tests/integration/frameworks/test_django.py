@@ -55,38 +55,51 @@ def run(request, tmp_path):
     return run
 
 
+@pytest.mark.drivers
 def test_app_under_the_test_runner(run, tmp_path):
     """The App uses only the test database, which Django can clone and drop."""
     assert "Ran 21 tests" in run("django", "test", "shop.app_cases", "--parallel=2")
     assert [] == list(tmp_path.iterdir())
 
 
+@pytest.mark.drivers
+@pytest.mark.slow
 @pytest.mark.parametrize("run", ["postgres"], indirect=True)
 def test_serial_test_runner(run):
     """A store that a test has opened does not keep Django from dropping the database."""
     assert "Ran 11 tests" in run("django", "test", "shop.app_cases.RolledBack")
 
 
+@pytest.mark.repeat_on("sqlite")
+@pytest.mark.drivers
+@pytest.mark.slow
 def test_backend_under_the_test_runner(run):
     """The backend works in `TestCase` and `TransactionTestCase`."""
     assert "Ran 22 tests" in run("django", "test", "shop.backend_cases")
 
 
+@pytest.mark.repeat_on("sqlite")
+@pytest.mark.slow
 def test_keep_finished(run):
     """The setting applies to `django.tasks`, whose jobs are kept under their real names."""
     assert "Ran 1 test" in run("django", "test", "shop.finished_cases", SHOP_KEEP="7d")
 
 
+@pytest.mark.repeat_on("sqlite")
+@pytest.mark.slow
 def test_eager(run):
     """The setting runs the App's tasks and those of `django.tasks` as they are enqueued."""
     assert "Ran 23 tests" in run("django", "test", "shop.eager_cases")
 
 
+@pytest.mark.repeat_on("sqlite")
+@pytest.mark.slow
 def test_settings(run):
     """The hooks and the time zone apply to every kind of task, and bad values are reported."""
     assert "Ran 7 tests" in run("django", "test", "shop.settings_cases")
 
 
+@pytest.mark.repeat_on("sqlite")
 @pytest.mark.slow
 def test_deaths_in_a_worker(run):
     """A worker runs the hooks, and logs one ERROR with the task's own exception for each death."""
@@ -94,11 +107,15 @@ def test_deaths_in_a_worker(run):
     assert ["shop.jobs.spoil KeyError", "shop.tasks.spoil KeyError"] == lines
 
 
+@pytest.mark.repeat_on("sqlite")
+@pytest.mark.slow
 def test_backend_ends_attempts_like_any_task(run):
     """The table of endings holds for a task of `django.tasks`."""
     assert "" == run("shop.endings")
 
 
+@pytest.mark.repeat_on("sqlite")
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("run", "mirror"),
     [("sqlite", ""), ("postgres", ""), pytest.param("postgres", "mirror", marks=pytest.mark.slow)],
@@ -110,12 +127,14 @@ def test_no_job_reaches_the_next_test(run, mirror):
     assert "Ran 9 tests" in run(*arguments, SHOP_MIRROR=mirror)
 
 
+@pytest.mark.repeat_on("sqlite")
 @pytest.mark.slow
 def test_connections_of_jobs(run):
     """A timeout holds in `sync_to_async`, and no thread hands a dead connection to a job."""
     assert "" == run("shop.connections")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("run", ["sqlite"], indirect=True)
 @pytest.mark.parametrize("threads", ["native", "gevent"])
 def test_state_of_jobs(run, threads):
@@ -130,6 +149,7 @@ def test_tenant_on_the_connection(run):
     run("shop.tenants")
 
 
+@pytest.mark.slow
 def test_pool_after_restart(own_server, tmp_path):
     """Django's own pool gives no job a connection from before a restart."""
     database = {"ENGINE": "django.db.backends.postgresql", "NAME": "postgres", "USER": "postgres"}
@@ -147,6 +167,7 @@ def test_pool_after_restart(own_server, tmp_path):
     assert 0 == worker.returncode
 
 
+@pytest.mark.repeat_on("sqlite")
 @pytest.mark.slow
 def test_worker(run):
     """The worker finds the tasks, joins their transactions and replaces a spoiled connection."""

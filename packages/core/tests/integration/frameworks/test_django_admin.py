@@ -9,6 +9,8 @@ from pathlib import Path
 import pytest
 from psycopg.conninfo import conninfo_to_dict
 
+pytestmark = [pytest.mark.slow, pytest.mark.repeat_on("sqlite")]
+
 
 @pytest.mark.slow
 @pytest.mark.parametrize("engine", ["sqlite", "postgres"])

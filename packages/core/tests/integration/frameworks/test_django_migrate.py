@@ -11,6 +11,8 @@ from psycopg.conninfo import conninfo_to_dict
 from alkstore_postgres.migrations import head, scripts
 from alkstore_sqlite._schema import REVISION
 
+pytestmark = pytest.mark.slow
+
 DEPLOY = """
 import io, json, sys
 

@@ -17,6 +17,8 @@ import pytest
 from alkstore_core import open_store
 from alkstore_core.sync import SyncStore
 
+pytestmark = pytest.mark.slow
+
 PROCS = Path(__file__).parents[1] / "procs"
 # These cover each worker class and each way to load on both engines. The other setups are repeats.
 MARKS = {
@@ -94,7 +96,8 @@ def gunicorn(folder, options, **environment):
 
 
 @pytest.mark.parametrize(("url", "kind", "load", "open_at"), SETUPS, indirect=["url"])
-@pytest.mark.slow
+# Each of these ways to start gevent also runs on the other database.
+@pytest.mark.repeat_on("sqlite-gevent-post_fork|postgres-gevent-patched")
 def test_django_under_gunicorn(tmp_path, url, kind, load, open_at):
     """Concurrent requests all commit, or fail with the remedy if SQLite was open at the fork."""
     config = tmp_path / "config.py"

@@ -18,6 +18,8 @@ from alkstore_core import DatabaseError
 from alkstore_core.worker import App, current_job
 from alkstore_core.worker._loop.jobs import pool
 
+pytestmark = pytest.mark.slow
+
 NAMES = (None, "eu", "us")
 
 

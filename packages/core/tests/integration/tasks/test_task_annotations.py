@@ -21,6 +21,8 @@ from alkstore_core.errors import CodecError
 from alkstore_core.tasks._definition.annotations import codec_of, return_codec
 from alkstore_core.worker import App
 
+pytestmark = pytest.mark.interpreter
+
 UNUSABLE = ["Missing", "json.missing", "not valid(", "1 / 0", "list[Missing]", "len[int]", json]
 
 

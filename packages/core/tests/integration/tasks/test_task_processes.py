@@ -105,6 +105,7 @@ async def _concurrency_limit(fleet):
     assert busy / (3 * (steps[-1][0] - steps[0][0])) >= UTILIZATION
 
 
+@pytest.mark.repeat_on("pgbouncer")
 @pytest.mark.realtime
 async def test_keys_and_limits(fleet):
     """Four workers respect unique keys and limits, and a killed worker's share comes back."""
@@ -145,6 +146,8 @@ async def test_lock_backlog(fleet):
     assert _peak(await fleet.steps("waiter", min(jobs, 300))) == 1
 
 
+@pytest.mark.repeat_on("postgres")
+@pytest.mark.pooler
 async def test_transfers(fleet):
     """Transfers guarded by `once` leave exact balances under kills and freezes."""
     jobs, faults, lease = (10_000, 6, 3) if FULL else (150, 1, 1)

@@ -89,6 +89,7 @@ async def test_cancelling_a_running_job_loads_no_payload(store, records):
     assert await records.get(keys.CANCELS + ref)
 
 
+@pytest.mark.repeat_on("mem")
 @pytest.mark.slow
 @pytest.mark.parametrize("reader", ["scan", "waiters", "copy"])
 async def test_large_results_are_read_in_batches(store, records, reader, tmp_path, clock):

@@ -59,6 +59,7 @@ def test_times_are_kept_for_synchronous_callers(url):
 
 
 @pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.slow_on("asyncpg|psycopg|postgres")
 async def test_times_are_kept_in_joined_transactions(kind, request, monkeypatch):
     """The application's connection makes no difference."""
     monkeypatch.setenv("DJANGO_ALLOW_ASYNC_UNSAFE", "1")

@@ -13,6 +13,8 @@ from alkstore_core._store.records import Records
 from alkstore_core.spi import Session
 from alkstore_core.worker import App, current_job
 
+pytestmark = [pytest.mark.pooler, pytest.mark.interpreter]
+
 
 class TestWorkers(OnEveryEngine):
     """One process."""

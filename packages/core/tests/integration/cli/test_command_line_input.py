@@ -1,0 +1,164 @@
+"""The command line reads input as editors and Windows tools save it, or names the problem."""
+
+import io
+import json
+
+import pytest
+from click.testing import CliRunner
+
+from alkstore_core.cli import _input
+from alkstore_core.cli._root import root
+from alkstore_core.sync import SyncStore
+from alkstore_sqlite import SqliteStore
+
+pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
+
+
+@pytest.fixture
+def enqueue(path):
+    """Run `enqueue` on some input; return the result and the stored payloads."""
+
+    def run(mode, data):
+        arguments = ["enqueue", "q", mode, "--create", "--url", f"sqlite:///{path}"]
+        result = CliRunner().invoke(root, arguments, input=data)
+        with SyncStore(SqliteStore(path)) as store:
+            return result, [job.payload_as(object) for job in store.queue("q").jobs()]
+
+    return run
+
+
+@pytest.mark.parametrize(
+    "encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "utf-32"]
+)
+def test_encodings_and_line_endings(enqueue, encoding):
+    """Text inside a string is never taken for a line ending or a byte order mark."""
+    text = "\ufeffé\u2028\u010a🐙"
+    enqueue("-", f'[\r\n"{text}"\r\n]\r\n'.encode(encoding))
+    result, stored = enqueue("--lines", f'"{text}"\r\n\r\n2\r\ufeff3\n\x1a'.encode(encoding))
+    assert (result.exit_code, result.stderr, stored) == (0, "", [[text], text, 2, 3])
+
+
+@pytest.mark.parametrize(
+    ("mode", "data", "cause"),
+    [
+        ("-", b"", "is empty"),
+        ("-", b"{}\n{}\n", "--lines"),
+        ("-", b'{"a": "//",}', "trailing comma"),
+        ("-", b"// note\n{}", "comments"),
+        ("-", "{“a”: 1}".encode(), "typographic quotes"),
+        ("-", "12".encode("utf-16")[:-1], "not valid utf-16"),
+        ("-", b'{\n"a": [1,\n', "may be truncated"),
+        (
+            "-",
+            b'{"a": "it\'s \\"cut\\',
+            "starting at character 6; an array or object is not closed",
+        ),
+        ("-", '{“a": 1}'.encode(), "typographic quotes"),
+        pytest.param("-", b"[" * 600 + b"]" * 600, "nested too deep", id="deep"),
+        pytest.param("-", b"9" * 5000, "more than 4300 digits", id="digits"),
+        ("--lines", b'{"a": 1}\n{"a": ', "line 2: cannot decode the payload"),
+        ("{a: 1}", b"", "double quotes"),
+        ("--lines", b"[\n1,\n2\n]", "line 1: a JSON array"),
+        ("--lines", b'{\n"a": 1}', "line 1: a JSON object"),
+        ("--lines", '1\n"é"'.encode("cp1252"), "line 2: character 1 is not UTF-8"),
+    ],
+)
+def test_invalid_input_is_explained(enqueue, mode, data, cause):
+    """It is a usage error, and nothing is enqueued."""
+    result, stored = enqueue(mode, data)
+    assert (result.exit_code, stored) == (2, [])
+    assert cause in result.stderr
+
+
+@pytest.mark.parametrize(
+    ("data", "expected", "notice"), [(b"", [], "is empty"), (b"[1,2]\n", [[1, 2]], "one job")]
+)
+def test_valid_but_unlikely_lines_get_a_notice(enqueue, data, expected, notice):
+    """Scripts that rely on them still succeed."""
+    result, stored = enqueue("--lines", data)
+    assert (result.exit_code, stored) == (0, expected)
+    assert notice in result.stderr
+
+
+@pytest.mark.parametrize("form", ["sqlite3:///{}", "sqlite+aiosqlite:///{}?timeout=9"])
+def test_every_url_spelling_names_the_same_file(enqueue, path, form):
+    """A missing file is not created, and an existing one is found."""
+    arguments = ["jobs", "q", "--url", form.format(path)]
+    assert "there is no file" in CliRunner().invoke(root, arguments).stderr
+    assert not path.exists()
+    enqueue('"marker"', b"")
+    assert "marker" in CliRunner().invoke(root, arguments).stdout
+
+
+def test_a_url_from_a_crlf_file_creates_no_second_database(path):
+    """A shell keeps the carriage return when it sources the file."""
+    environment = {"ALKSTORE_URL": f"sqlite:///{path}\r"}
+    result = CliRunner().invoke(root, ["enqueue", "q", "1", "--create"], env=environment)
+    assert "carriage return" in result.stderr
+    assert list(path.parent.iterdir()) == []
+
+
+class Endless(io.RawIOBase):
+    """Text without an end or a newline. Reading a megabyte of it raises `error`."""
+
+    def __init__(self, error):
+        self.error, self.left = error, 2**20
+
+    def readable(self):
+        """Allow reading."""
+        return True
+
+    def readinto(self, buffer):
+        """Fill the buffer."""
+        self.left -= len(buffer)
+        if self.left < 0:
+            raise self.error
+        buffer[:] = b"x" * len(buffer)
+        return len(buffer)
+
+
+@pytest.fixture
+def small_limit(monkeypatch):
+    """Limit standard input to 100 bytes, and read it ten characters at a time."""
+    monkeypatch.setattr(_input, "MAX_PAYLOAD_BYTES", 100)
+    monkeypatch.setattr(_input, "_CHUNK", 10)
+
+
+@pytest.mark.usefixtures("small_limit")
+@pytest.mark.parametrize("mode", ["-", "--lines"])
+def test_reading_stops_at_the_payload_limit(enqueue, mode):
+    """Input that never ends is rejected as too large, without reading on."""
+    result, stored = enqueue(mode, io.BufferedReader(Endless(AssertionError)))
+    assert (result.exit_code, stored) == (2, [])
+    assert "larger than 100 bytes" in result.stderr
+
+
+@pytest.mark.parametrize("mode", ["-", "--lines"])
+def test_input_that_exhausts_memory_is_rejected(enqueue, mode):
+    """If memory runs out before the limit is reached, that is a usage error too."""
+    result, stored = enqueue(mode, io.BufferedReader(Endless(MemoryError)))
+    assert (result.exit_code, stored) == (2, [])
+    assert "does not fit in memory" in result.stderr
+
+
+@pytest.mark.usefixtures("small_limit")
+def test_the_limit_applies_to_each_stored_payload(enqueue):
+    """Indentation, escapes and other lines do not count, and lines of any length stay apart."""
+    numbers = [10**digits for digits in range(25)]
+    enqueue("-", json.dumps(["é" * 20, 1], indent=200))
+    result, stored = enqueue("--lines", "\r\n".join(map(str, numbers)))
+    assert (result.exit_code, stored) == (0, [["é" * 20, 1], *numbers])
+
+
+@pytest.mark.parametrize("end", ["", "\\", "\\\n"])
+def test_a_truncated_string_is_scanned_once(end):
+    """One match covers it. Starting again at each escaped quote would take quadratic time."""
+    assert _input._STRING.sub("S", '{"a": "' + '\\"' * 5 + end).strip() == "{S: S"
+
+
+def test_an_error_shortens_a_long_argument(enqueue):
+    """The message keeps its start and end, and a password at the cut is still masked."""
+    result, _ = enqueue(f"--priority=postgresql://me:{'hunter2' * 99}@host/{'x' * 50_000}", b"")
+    assert (result.exit_code, len(result.stderr) < 1000) == (2, True)
+    assert "--priority" in result.stderr
+    assert "hunter2" not in result.stderr

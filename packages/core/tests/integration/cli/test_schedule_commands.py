@@ -1,0 +1,98 @@
+"""The commands for the schedules that an application saves at run time."""
+
+import json
+import re
+import time
+
+import pytest
+from click.testing import CliRunner
+
+from alkstore_core import ManualClock, open_store
+from alkstore_core._state.task_names import declare_tasks
+from alkstore_core._store.records import Records
+from alkstore_core.cli._root import root
+from alkstore_core.sync import SyncFleet, SyncStore
+from alkstore_core.worker import App
+
+pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
+
+
+def test_list_run_and_remove(tmp_path):
+    """The list is paged, an extra run does not move a schedule, and removing one ends it."""
+    url = f"sqlite:///{tmp_path}/app.db"
+
+    def cli(line, status=0):
+        env = {"ALKSTORE_URL": url, "COLUMNS": "200"}
+        result = CliRunner().invoke(root, line, env=env, catch_exceptions=False)
+        assert result.exit_code == status, result.output
+        return json.loads(result.stdout) if "--json" in line else result.output
+
+    with SyncStore(open_store(url)) as store:
+        task, fleet = App(store).task(name="report")(lambda number: number), SyncFleet(store)
+        saved = [task.bind(n).schedule_sync(f"r-{n}", cron="@yearly") for n in range(3)]
+        first = cli("schedules --limit 2")
+        assert all(text in first for text in ("r-0", "report", "@yearly (UTC)", "--after 'r-1'"))
+        assert "r-2" not in first
+        (last,) = cli("schedules --after r-1 --json")["task_schedules"]
+        assert (last["name"], last["arguments"]) == ("r-2", {"number": 2})
+        assert "there is no schedule" in cli("schedules --prefix x")
+
+        job = store.queue("report").get_job(cli("run-now r-1 --json")["id"])
+        assert job.payload == b'{"number":1}'
+        assert fleet.task_schedules() == saved
+
+        assert cli("schedules remove r-1") == "removed\n"
+        assert "there is no schedule 'r-1'" in cli("schedules remove r-1", 1)
+        assert fleet.run_task_schedule("r-1") is None
+        assert fleet.delete_task_schedule("r-0")
+        assert fleet.task_schedules() == saved[2:]
+
+
+def test_doctor_reports_late_schedules(tmp_path):
+    """One warning names the schedule that is most overdue, and counts the other late ones."""
+    url = f"sqlite:///{tmp_path}/app.db"
+
+    def warnings():
+        output = CliRunner().invoke(root, ["--url", url, "doctor", "--json"]).stdout
+        findings = json.loads(output)["findings"]
+        return [each["message"] for each in findings if each["code"] == "schedule.late"]
+
+    def save(name, every, saved_ago):
+        with SyncStore(open_store(url, clock=ManualClock(int(time.time()) - saved_ago))) as store:
+            App(store).task(lambda: None, name="report").bind().schedule_sync(name, every=every)
+
+    save("on time", 3600, 0)
+    assert warnings() == []
+    for number in range(1, 13):
+        save(f"r-{number}", 60, number * 3600)
+    (warning,) = warnings()
+    assert re.match(r"task schedule 'r-12' was due .* ago \(11 more are late\)", warning)
+
+
+def test_pause_and_warnings(tmp_path):
+    """A paused schedule is not late, and one that no worker can serve is reported."""
+    url = f"sqlite:///{tmp_path}/app.db"
+
+    def cli(line, status=0):
+        env = {"ALKSTORE_URL": url, "COLUMNS": "200"}
+        result = CliRunner().invoke(root, line, env=env, catch_exceptions=False)
+        assert status is None or result.exit_code == status, result.output
+        return result.output
+
+    with SyncStore(open_store(url, clock=ManualClock(int(time.time()) - 3600))) as store:
+        App(store).task(lambda: None, name="report").bind().schedule_sync("r", every=60)
+        store.call(declare_tasks, Records(store._store), {"send": "mail"}, ["mail"])
+    assert "no worker declares the task 'report'" in cli("schedules")
+    assert "schedule.undeclared" in cli("doctor --json", None)
+
+    assert cli("schedules pause r") == "paused\n"
+    assert "already paused" in cli("schedules pause r")
+    assert "paused" in cli("schedules")
+    assert "schedule.late" not in cli("doctor --json", None)
+    assert cli("schedules resume r") == "resumed\n"
+    assert "there is no periodic task or task schedule 'x'" in cli("schedules pause x", 1)
+
+    assert "'mail' is a named queue" in cli("schedules add q '@every 1h' mail", 2)
+    assert "no worker" not in cli("schedules add q '@every 1h' send")
+    assert "no worker declares a task or handler 'sned'" in cli("schedules add q '@every 1h' sned")
+    assert "is a queue schedule" in cli("schedules pause q", 1)

@@ -1,0 +1,95 @@
+"""Commands accept the last part of a task's name."""
+
+import pytest
+from click.testing import CliRunner
+
+from alkstore_core import App, open_store
+from alkstore_core._state.task_names import declare_tasks
+from alkstore_core._store.records import Records, record
+from alkstore_core.cli._root import root
+from alkstore_core.extensions import Deaths
+from alkstore_core.sync import SyncFleet, SyncStore
+from alkstore_core.tasks._enqueuing.sending import _options_of
+
+pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
+
+
+@pytest.fixture
+def store(tmp_path, monkeypatch):
+    """A store whose workers have declared a few tasks."""
+    monkeypatch.setenv("ALKSTORE_URL", url := f"sqlite:///{tmp_path}/app.db")
+    tasks = dict.fromkeys(["shop.invoice", "shop.send", "blog.send", "shop.emails"])
+    with SyncStore(open_store(url)) as store:
+        store.call(declare_tasks, Records(store._store), tasks, ["urgent"])
+        yield store
+
+
+def cli(line, status=0):
+    """Run a command, check its exit status and return its output."""
+    result = CliRunner().invoke(root, line, catch_exceptions=False)
+    assert result.exit_code == status, result.output
+    return result.output
+
+
+def test_pause(store):
+    """A unique name is resolved, an ambiguous one fails, and an unknown one is pointed out."""
+    assert "queue 'shop.invoice' paused" in cli("pause invoice")
+    assert "'blog.send', 'shop.send'" in cli("pause send", 1)
+    assert "stops nothing now" in cli("pause voice")
+    assert list(SyncFleet(store).paused()) == ["shop.invoice", "voice"]
+
+
+def test_pause_stored_under_the_short_name(store):
+    """It is resumed first."""
+    for name in ("invoice", "shop.invoice"):
+        SyncFleet(store).pause(name)
+    assert "'shop.invoice' is still paused" in cli("resume invoice")
+    cli("resume invoice")
+    assert SyncFleet(store).paused() == {}
+
+
+def test_other_commands(store):
+    """Each says which task it used."""
+    cli("enqueue shop.invoice@urgent {} --delay 99")
+    for line in ("jobs invoice", "run-now invoice 1", "cancel invoice 1", "dead list invoice"):
+        assert "using task 'shop.invoice'" in cli(line)
+
+
+def test_scripts_for_an_empty_queue(store):
+    """They add no job to a task with a similar name, and leave its dead jobs alone."""
+    task = store.queue("shop.invoice")
+    task.enqueue({})
+    task.claim_one("worker").fail()
+    for line in ("dead purge invoice --yes", "dead redrive invoice --all"):
+        assert "full name, such as 'shop.invoice'" in cli(line)
+    for line in ("enqueue invoice {}", "schedules add nightly '@every 1h' send {}"):
+        assert "add --exact" in cli(line, 2)
+        cli(f"{line} --exact")
+    assert "using queue 'invoice'" in cli("pause invoice")
+    assert (task.stats().dead, task.stats().ready, store.schedules()[0].queue) == (1, 0, "send")
+
+
+@pytest.mark.parametrize("payload", ["1", '{"order": 1, "pdf": true}'])
+def test_payload_that_is_no_call_of_the_task(store, payload):
+    """It goes to the plain queue, as scripts expect."""
+    options = _options_of(App(store).task(name="shop.invoice")(lambda order: order)._task)
+    writes = [record("options/shop.invoice", options)]
+    store.call(lambda: Records(store._store).reader().put_records(writes))
+    cli("""enqueue invoice '{"order": 1}'""", 2)
+    assert "using queue 'invoice'" in cli(f"enqueue invoice '{payload}'")
+    assert store.queue("invoice").stats().ready == 1
+
+
+def test_queue_with_the_exact_name(store):
+    """It takes precedence, also while it is empty and its workers are down."""
+    store.call(Deaths(store._store, "emails").unreported)
+    assert "queue 'emails' paused" in cli("pause emails")
+    assert "full name" not in cli("enqueue emails {}") + cli("sweep emails")
+
+
+def test_task_that_shares_a_queue(store):
+    """A task of `django.tasks` cannot be paused alone, so the command names its queue."""
+    call = {"task": "shop.receipt", "backend": "default", "args": [], "kwargs": {}}
+    store.queue("default").enqueue({"call": call})
+    assert "shares the queue 'default'" in cli("jobs shop.receipt")
+    assert "pause its queue 'default'" in cli("pause shop.receipt", 1)

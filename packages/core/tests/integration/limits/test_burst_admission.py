@@ -1,0 +1,125 @@
+"""A burst does not end before the jobs that are due have started."""
+
+import asyncio
+
+import pytest
+
+from alkstore_core import ManualClock, StopToken
+from alkstore_core._app.activity import Activity
+from alkstore_core._state.limits import Limiter
+from alkstore_core.worker import App, current_job, run
+from alkstore_core.worker._loop.jobs.isolation import Isolation
+from alkstore_core.worker._tasks import worker
+from alkstore_core.worker._tasks.admission.checks import TaskAdmission
+from alkstore_mem.testing import drain
+from alkstore_sqlite import SqliteStore
+
+pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
+
+
+@pytest.mark.parametrize(("owner", "step"), [(Limiter, "admit"), (Isolation, "before_start")])
+async def test_burst_waits_for_a_claimed_job(owner, step, tmp_path, monkeypatch):
+    """The job runs even if a step before its start is slow."""
+    original, done, stop = getattr(owner, step), [], StopToken()
+
+    async def slow(self, jobs, *more):
+        await asyncio.sleep(0.6 if jobs else 0)
+        return await original(self, jobs, *more)
+
+    monkeypatch.setattr(owner, step, slow)
+    async with SqliteStore(tmp_path / "app.db") as store:
+        app = App(store)
+
+        @app.task(name="mail", rate_limit="10/s")
+        async def mail(item: str) -> None:
+            done.append(item)
+
+        await mail.enqueue("tea")
+        runners = app.runners(store)
+        activity = Activity(runners, None)
+        working = asyncio.create_task(run(*runners, stop=stop, signals=False))
+        await activity.until_idle()
+        stop.stop()
+        await working
+    assert done == ["tea"]
+
+
+@pytest.mark.parametrize("state", ["ready", "lapsed"])
+async def test_burst_waits_for_a_job_that_is_not_claimed_yet(state, tmp_path):
+    """An idle worker does not end the burst while the database has a job for it."""
+    clock = ManualClock()
+    async with SqliteStore(tmp_path / "app.db", clock=clock) as store:
+        app, queue, stop = App(store), store.queue("q"), StopToken()
+        app.handler("q")(lambda: None)
+        runners = app.runners(store)
+        # The worker looks idle, as it does until a wake arrives, but it may start nothing.
+        activity = Activity(runners, None)
+        activity.budget.left = 0
+        job_id = await queue.enqueue(None)
+        if state == "lapsed":
+            await queue.claim_one("crashed")
+            await clock.advance(301)
+        working = asyncio.create_task(run(*runners, stop=stop, signals=False))
+        idle = asyncio.create_task(activity.until_idle())
+        ended_early, _ = await asyncio.wait([idle], timeout=0.4)
+        await queue.cancel(job_id)
+        await idle
+        stop.stop()
+        await working
+    assert not ended_early
+
+
+async def test_burst_finishes_workflows_and_groups(tmp_path, monkeypatch):
+    """Parents and a group's next jobs belong to the burst, however late its worker resumes them."""
+    done, stop = [], StopToken()
+    monkeypatch.setattr(TaskAdmission, "watch", lambda _: asyncio.Event().wait())
+    async with SqliteStore(tmp_path / "app.db") as store:
+        app = App(store)
+        child = app.task(lambda number: number, name="child")
+
+        @app.task
+        async def parent(number: int) -> None:
+            done.append(await current_job().call("child", child.bind(number)))
+            await current_job().wait_for("never")
+
+        await parent.enqueue(0)
+        mail = app.task(lambda number: done.append(number), name="mail")  # noqa: PLW0108
+        await app.enqueue_many(mail.using(group="g").bind(number) for number in (1, 2))
+        runners = app.runners(store)
+        working = asyncio.create_task(run(*runners, stop=stop, signals=False))
+        await Activity(runners, None).until_idle()
+        stop.stop()
+        await working
+    assert sorted(done) == [0, 1, 2]
+
+
+async def test_burst_finishes_a_workflow_at_a_removed_wait(tmp_path, monkeypatch):
+    """That does not depend on how soon its worker notices the new code."""
+    done, stop = [], StopToken()
+    monkeypatch.setattr(worker.Deploys, "run", lambda _: asyncio.sleep(0))
+    async with SqliteStore(tmp_path / "app.db") as store:
+        old, new = App(store), App(store)
+        await old.task(lambda: current_job().wait_for_sync("never"), name="order").enqueue()
+        await drain(old)
+        new.task(lambda: done.append(1), name="order")
+        runners = new.runners(store)
+        working = asyncio.create_task(run(*runners, stop=stop, signals=False))
+        await Activity(runners, None).until_idle()
+        stop.stop()
+        await working
+    assert done == [1]
+
+
+async def test_burst_waits_for_the_rate_limit_of_a_group(tmp_path):
+    """It does so for the limit of a task too."""
+    done, stop = [], StopToken()
+    async with SqliteStore(tmp_path / "app.db") as store:
+        app = App(store)
+        mail = app.task(lambda: done.append(1), name="mail")
+        await app.enqueue_many([mail.using(group="g", group_rate_limit="1/s").bind()] * 2)
+        runners = app.runners(store)
+        working = asyncio.create_task(run(*runners, stop=stop, signals=False))
+        await Activity(runners, None).until_idle()
+        stop.stop()
+        await working
+    assert done == [1, 1]

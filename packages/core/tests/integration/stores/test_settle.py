@@ -1,0 +1,409 @@
+"""The engine methods that end and extend claims across queues."""
+
+import asyncio
+import json
+
+import attrs
+import psycopg
+import pytest
+from join_clients import KINDS, connect, customize
+from old_schemas import old_postgres, old_sqlite
+from opentelemetry.sdk.trace import TracerProvider
+from opentelemetry.sdk.trace.export import SimpleSpanProcessor
+from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
+from psycopg.types.json import JsonDumper
+
+from alkstore_core import EnqueueOpts, JobState, NotSupported, copy_store, open_store, otel
+from alkstore_core._runtime.timed_claim import claim_of
+from alkstore_core._store.records import Records, channel, new_id
+from alkstore_core.headers import REF_HEADER, encode_ref
+from alkstore_core.jobs import JobHandle
+from alkstore_core.jobspec import JobSpec
+from alkstore_core.spi import Claim, FollowUp, PlainFinish, RecordWrite, Session, Settlement, Topic
+from alkstore_core.sql import JoinedSyncTx
+from alkstore_core.sql.session import SqlSession
+from alkstore_mem import MemStore
+from alkstore_postgres import PostgresOpts, PostgresStore
+from alkstore_sqlite import SqliteOpts, SqliteStore
+
+pytestmark = pytest.mark.pooler
+
+TEXT = "100% 'ü' \\ \"{a,b}\" NULL %(x)s $1 \U0001f375"
+SPEC = JobSpec(
+    priority=0,
+    delay=None,
+    run_at=None,
+    expires=None,
+    max_attempts=3,
+    visibility_timeout_s=30,
+    backoff_base_s=0,
+    dead_letter_retention_s=None,
+    headers=None,
+)
+ACTIONS = ("ack", "retry", "dead", "release", "refund")
+
+
+@pytest.fixture
+async def session(store):
+    """The store's auto-commit session."""
+    return Records(store).reader()
+
+
+async def running(session, queue="q", **options):
+    """Enqueue a job and claim it."""
+    await session.insert_jobs(queue, [b"1"], attrs.evolve(SPEC, **options))
+    (job,) = await session.claim(queue, "w", 1)
+    return job
+
+
+def ending(job, action="ack", **rest):
+    """Return a settlement of the job's claim."""
+    return Settlement(job.queue, claim_of(job), action, **rest)
+
+
+async def with_writes(session, job, action):
+    """Return a settlement that puts a record, deletes one and enqueues a job."""
+    await session.put_records([RecordWrite(f"old/{job.id}", "0", "v")])
+    value = json.dumps(TEXT, ensure_ascii=False)
+    return ending(
+        job,
+        action,
+        error=TEXT,
+        records=[RecordWrite(f"new/{job.id}", value, "v", 60, "0" * 32)],
+        deletions=[(f"old/{job.id}", "v")],
+        jobs=[FollowUp("next", value.encode(), attrs.evolve(SPEC, priority=job.id))],
+    )
+
+
+async def written(session):
+    """Return the keys of all records, and the jobs that have a follow-up."""
+    follow_ups = await session.list_jobs("next", None, 100, 0)
+    found = await session.scan_records("", "", 100)
+    assert {json.loads(job.payload) for job in follow_ups} <= {TEXT}
+    assert {json.loads(stored.value) for stored in found} <= {TEXT, 0}
+    return {stored.key for stored in found}, [job.priority for job in follow_ups]
+
+
+async def test_each_action_changes_its_own_job(session, clock):
+    """One call mixes queues, actions, delays and errors."""
+    assert session.settles_atomically
+    now = clock.now()
+    cases = [
+        ("ack", 0, None, None),
+        ("retry", 0, None, (JobState.PENDING, 2, now + 5, None)),
+        ("retry", 9, TEXT, (JobState.PENDING, 2, now + 14, TEXT)),
+        ("retry", 2**63 - 1, "e", (JobState.PENDING, 2, 2**63 - 1, "e")),
+        ("dead", 0, TEXT, (JobState.DEAD, 2, now, TEXT)),
+        ("dead", 0, "other", (JobState.DEAD, 2, now, "other")),
+        ("release", 0, None, (JobState.PENDING, 1, now, "first")),
+        ("release", 0, "e", (JobState.PENDING, 1, now, "e")),
+        ("release", 9, None, (JobState.PENDING, 1, now + 14, "first")),
+        ("refund", 25, None, (JobState.PROCESSING, 1, now, "first")),
+    ]
+    jobs = []
+    for number in range(len(cases)):
+        first = await running(session, f"q {number}")
+        await session.requeue(first.queue, claim_of(first), 0, "first")
+        jobs += await session.claim(first.queue, "w", 1)
+    await clock.advance(5)
+    batch = [
+        ending(job, action, delay=delay, error=error)
+        for job, (action, delay, error, _) in zip(jobs, cases, strict=True)
+    ]
+    assert await session.settle(batch[::-1]) == len(cases)
+    for job, (*_, expected) in zip(jobs, cases, strict=True):
+        found = await session.get_job(job.queue, job.id)
+        assert (found and (found.state, found.attempts, found.run_at, found.last_error)) == expected
+        due = found and found.state is JobState.PENDING and found.run_at <= clock.now()
+        assert len(await session.claim(job.queue, "w", 1)) == bool(due)
+
+
+@pytest.mark.parametrize("alike", [True, False])
+@pytest.mark.parametrize("queues", [1, 3])
+async def test_plain_acks_are_fenced(session, clock, queues, alike):
+    """Only live claims count, under the name of their own queue."""
+    expired = await running(session, "q0", visibility_timeout_s=1)
+    jobs = [await running(session, f"q{number % queues}") for number in range(6)]
+    await clock.advance(2)
+    batch = [ending(job) for job in (expired, *jobs)]
+    kept = {expired.id}
+    if queues > 1:
+        batch[1] = batch[1]._replace(queue="q1")
+        kept.add(jobs[0].id)
+    if not alike:
+        batch[2] = batch[2]._replace(claim=Claim(jobs[1].id, 2))
+        batch[3] = ending(attrs.evolve(jobs[2], claimed_at=1))
+        batch[4] = batch[4]._replace(claim=Claim(jobs[3].id, 1))
+        kept |= {jobs[1].id, jobs[2].id}
+    assert await session.settle(batch[::-1]) == 7 - len(kept)
+    assert kept == {j.id for j in (expired, *jobs) if await session.get_job(j.queue, j.id)}
+    assert await session.settle([]) == 0
+
+
+async def test_plain_finishes_in_any_batch(session):
+    """Each is kept with its own values if its claim is live, whatever else the batch has."""
+    for other in ("plain", "not kept", "row", "retry", "stale", "same ref"):
+        refs, batch = [new_id() for _ in range(4)], []
+        refs[0] = refs[3] if other == "same ref" else refs[0]
+        for n, ref in enumerate(refs):
+            job = await running(session, f"{other}{n}", headers=encode_ref(ref))
+            shared = (f"{TEXT}{n}", "7" if n % 2 else None, 2**63 - 1 - n, json.dumps([TEXT, n]))
+            finish = PlainFinish(ref, job, 1_700_000_000.001 + n, 1_700_000_009.0, shared)
+            batch.append(ending(job, finished=finish))
+        changes = {
+            "not kept": {"finished": None},
+            "row": {"finished": batch[0].finished_job},
+            "retry": {"action": "retry"},
+            "stale": {"claim": Claim(batch[0].claim.id, 2)},
+        }
+        batch[0] = batch[0]._replace(**changes.get(other, {}))
+        batch[1] = batch[1]._replace(queue="wrong")
+        assert await session.settle(batch) == 3 - (other == "stale")
+        kept = batch[2:] + batch[: other in {"plain", "row"}]
+        assert {*await session.get_finished(refs)} == {each.finished_job for each in kept}, other
+
+
+@pytest.mark.parametrize("action", ACTIONS)
+async def test_writes_belong_to_live_claims(session, clock, action):
+    """Records, deletions and follow-up jobs are skipped for a lost claim only."""
+    lost, live = await running(session, visibility_timeout_s=1), await running(session)
+    batch = [await with_writes(session, job, action) for job in (lost, live)]
+    await clock.advance(2)
+    assert await session.settle(batch) == 1
+    assert await written(session) == ({f"old/{lost.id}", f"new/{live.id}"}, [live.id])
+
+
+@pytest.mark.parametrize("size", [1, 100_000])
+async def test_records_are_replaced_and_deleted_by_version(session, clock, size):
+    """A deletion leaves a record that somebody has replaced."""
+    await session.put_records([RecordWrite(key, "0", key) for key in "abc"])
+    write = RecordWrite("a", json.dumps("é" * size, ensure_ascii=False), "new", 7, "f" * 32)
+    batch = [ending(await running(session), records=[write], deletions=[("b", "c"), ("c", "c")])]
+    assert await session.settle(batch) == 1
+    replaced, kept = await session.scan_records("", "", 9)
+    assert replaced[:5] == (*write[:3], clock.now() + 7, write.owner)
+    assert kept.key == "b"
+
+
+async def test_settle_wakes_every_topic(store, session):
+    """The topics may outnumber the jobs."""
+    topics = [Topic("queue", "q"), *(channel(f"c{number}") for number in range(120))]
+    job = await running(session)
+    signals = Records(store).runtime.engine.signals
+    subscriptions = [await signals.subscribe(topic) for topic in topics]
+    assert await session.settle([ending(job, "release")], wake=topics) == 1
+    async with asyncio.timeout(20):
+        for subscription in subscriptions:
+            await subscription.wait()
+            subscription.close()
+
+
+async def test_a_refunded_job_runs_again_after_its_deadline(store, session, clock):
+    """Until then it counts as running, although it has no attempt."""
+    job = await running(session, max_attempts=1)
+    assert await session.settle([ending(job, "refund", delay=30)]) == 1
+    assert await session.settle([ending(job)]) == 0
+    await clock.advance(30)
+    assert await session.claim("q", "w", 1) == []
+    assert not await session.delete_unclaimed("q", job.id)
+    assert (await store.queue("q").stats()).processing == 1
+    await clock.advance(1)
+    (again,) = await session.claim("q", "w", 1)
+    assert again.attempts == 1
+
+
+async def test_a_refund_does_not_revive_the_previous_claim(session, clock):
+    """The job has that claim's attempt number again."""
+    first = await running(session)
+    await clock.advance(31)
+    (second,) = await session.claim("q", "w", 1)
+    assert await session.settle([ending(second, "refund")]) == 1
+    assert await session.extend_many([("q", claim_of(first))], 60) == [False]
+    for action in ACTIONS:
+        assert await session.settle([ending(first, action)]) == 0
+
+
+async def test_a_refunded_job_can_be_copied(store, session, clock):
+    """The copy has its one attempt left."""
+    await session.settle([ending(await running(session, max_attempts=1), "refund")])
+    await clock.advance(31)
+    async with MemStore(clock=clock) as target:
+        assert (await copy_store(store, target)).jobs == 1
+        assert [job.attempts for job in await Records(target).reader().claim("q", "w", 1)] == [1]
+
+
+async def test_follow_up_jobs_are_traced(store, session):
+    """Each has one span, which its headers name and which is no child of the other."""
+    spans, provider = InMemorySpanExporter(), TracerProvider()
+    provider.add_span_processor(SimpleSpanProcessor(spans))
+    job = await running(session)
+    otel.instrument(store, tracer_provider=provider)
+    assert session.settles_atomically
+    assert await session.settle([ending(job, jobs=[FollowUp("next", b"1", SPEC)] * 2)]) == 1
+    sent = spans.get_finished_spans()
+    assert [(span.name, span.parent) for span in sent] == [("enqueue next", None)] * 2
+    stored = await session.list_jobs("next", None, 9, 0)
+    named = {int(each.headers["traceparent"].split("-")[2], 16) for each in stored}
+    assert named == {span.context.span_id for span in sent}
+
+
+async def test_a_supervisor_can_return_a_refunded_job(store, session):
+    """It retries the job that it finds in the database."""
+    await session.settle([ending(await running(session, max_attempts=1), "refund")])
+    (listed,) = await session.list_jobs("q", JobState.PROCESSING, 9, 0)
+    assert await JobHandle(Records(store).runtime, listed).retry("killed", 0)
+    assert [job.attempts for job in await session.claim("q", "w", 1)] == [1]
+
+
+async def test_extend_many_answers_for_each_claim(session, clock):
+    """An expired claim and a live one of the same job have their own answers."""
+    old = await running(session, "a")
+    await clock.advance(31)
+    (new,) = await session.claim("a", "w", 1)
+    other, misnamed = await running(session, "b"), await running(session, "b")
+    claims = [("b", other), ("a", old), ("a", new), ("a", misnamed)]
+    answers = await session.extend_many([(name, claim_of(job)) for name, job in claims], 99)
+    assert answers == [True, False, True, False]
+    found = [await session.get_job(job.queue, job.id) for job in (other, new, misnamed)]
+    assert [job.claim_expires_at - clock.now() for job in found] == [99, 99, 30]
+    assert await session.extend_many([], 1) == []
+
+
+async def test_promote_to_restores_a_place_in_line(session, clock):
+    """A time in the future counts as now, and a job that is due stays as it is."""
+    now = clock.now()
+    (ready,) = await session.insert_jobs("q", [b"1"], SPEC)
+    early, late = await session.insert_jobs("q", [b"1"] * 2, attrs.evolve(SPEC, delay=60))
+    assert not await session.promote_to("q", ready, 0)
+    assert not await session.promote_to("other", early, 0)
+    assert await session.promote_to("q", early, now - 5)
+    assert await session.promote_to("q", late, now + 5)
+    claimed = [(job.id, job.run_at) for job in await session.claim("q", "w", 9)]
+    assert claimed == [(early, now - 5), (ready, now), (late, now)]
+
+
+async def test_sweep_unclaimed_leaves_running_jobs(session, clock):
+    """They do not use up the limit either."""
+    live = await running(session, expires=1)
+    abandoned = await running(session, expires=2, visibility_timeout_s=3)
+    (waiting,) = await session.insert_jobs("q", [b"1"], attrs.evolve(SPEC, expires=2))
+    await clock.advance(5)
+    assert [await session.sweep_unclaimed("q", 1) for _ in range(3)] == [1, 1, 0]
+    dead = {job.id: job.last_error for job in await session.list_dead("q", 9, 0)}
+    assert dead == {abandoned.id: "expired", waiting: "expired"}
+    assert await session.settle([ending(live)]) == 1
+
+
+async def test_jobs_are_found_without_their_payloads(store, session, clock):
+    """Everything else is as in the full job."""
+    refs = [new_id() for _ in range(4)]
+    for ref in refs:
+        await store.queue("q").enqueue("payload", EnqueueOpts(headers={REF_HEADER: ref}))
+    for job in await session.claim("q", "w", 3):
+        await clock.advance(1)
+        await session.settle([ending(job, "dead", error="e")])
+
+    def bare(jobs):
+        return sorted((attrs.evolve(job, payload=b"") for job in jobs), key=lambda job: job.id)
+
+    located = sorted(await session.locate_jobs(refs), key=lambda job: job.id)
+    assert len(located) == 4
+    assert located == bare(await session.find_jobs(refs))
+    since = clock.now() - 1
+    assert await session.list_deaths("q", since, 9, 0) == located[1:3]
+    assert await session.list_deaths("q", since, 1, 0) == located[1:2]
+    assert await session.list_deaths("q", since, 9, located[1].id) == located[2:3]
+
+
+@pytest.mark.parametrize("kind", [k for k in KINDS if k.startswith(("raw", "connection"))])
+@pytest.mark.slow_on("asyncpg|psycopg|postgres")
+async def test_joined_connections(kind, request, tmp_path, monkeypatch):
+    """The writes take part in the application's transaction, whatever its codecs are."""
+    on_sqlite = "sqlite" in kind
+    address = str(tmp_path / "a.db") if on_sqlite else request.getfixturevalue("postgres_url")
+    async with (SqliteStore if on_sqlite else PostgresStore)(address) as store:
+        session = Records(store).reader()
+        plain = await running(session, TEXT)
+        jobs = [await running(session, TEXT) for _ in ACTIONS]
+        batch = [await with_writes(session, *pair) for pair in zip(jobs, ACTIONS, strict=True)]
+
+        async def settle(tx):
+            async with tx._use_session() as joined:
+                assert await joined.extend_many([(TEXT, claim_of(plain))], 99) == [True]
+                assert await joined.settle([ending(plain)]) == 1
+                assert await joined.settle(batch, wake=[Topic("channel", "c")]) == len(batch)
+                assert [job.last_error for job in await joined.list_deaths(TEXT, 0, 9, 0)] == [TEXT]
+                assert await joined.locate_jobs([new_id()]) == []
+                assert await joined.sweep_unclaimed(TEXT, 9) == 0
+                assert not await joined.promote_to(TEXT, plain.id, 0)
+
+        async with connect(kind, address) as client, client.transaction():
+            if kind.startswith("raw"):
+                await customize(client.subject, monkeypatch)
+            if isinstance(client.subject, psycopg.BaseConnection):
+                client.subject.adapters.register_dumper(list, JsonDumper)
+            tx = store.join(client.subject)
+            if isinstance(tx, JoinedSyncTx):
+                tx.call(settle)
+            else:
+                await settle(tx)
+            assert await written(session) == ({f"old/{job.id}" for job in jobs}, [])
+        ids = [job.id for job in jobs]
+        assert await written(session) == ({f"new/{id_}" for id_ in ids}, ids)
+
+
+@pytest.mark.parametrize("engine", ["sqlite", "postgres"])
+async def test_a_schema_without_records(engine, request, tmp_path):
+    """Only a call that has records is rejected, and it changes nothing."""
+    if engine == "sqlite":
+        store = SqliteStore(await old_sqlite(tmp_path / "a.db"), opts=SqliteOpts(migrate=False))
+    else:
+        url = await old_postgres(request.getfixturevalue("postgres_url"))
+        store = PostgresStore(url, opts=PostgresOpts(migrate=False))
+    async with store:
+        session = Records(store).reader()
+        follow_up = FollowUp("next", b"1", SPEC)
+        batch = [ending(await running(session), each, jobs=[follow_up]) for each in ACTIONS]
+        with pytest.raises(NotSupported, match=r"schema of alkstore 0\.2"):
+            await session.settle([*batch[1:], batch[0]._replace(deletions=[("k", "v")])])
+        assert await session.settle(batch) == len(batch)
+
+
+async def blocked(sql, count=1):
+    """Wait until statements wait for a lock."""
+    async with asyncio.timeout(20):
+        while await sql.fetchval("SELECT count(*) FROM pg_locks WHERE NOT granted") < count:  # noqa: ASYNC110
+            await asyncio.sleep(0.01)
+
+
+@pytest.mark.parametrize("action", ["ack", "dead", "retry"])
+@pytest.mark.parametrize(
+    "change", ["DELETE FROM {}", "UPDATE {} SET attempts = 2", "UPDATE {} SET claimed_at = 1"]
+)
+async def test_a_claim_that_is_lost_during_the_call(postgres_url, sql, change, action):
+    """The call waits for the other transaction, holding no later job and no record."""
+    table = "alkstore.__alkstore_jobs"
+    async with open_store(postgres_url) as store:
+        session = Records(store).reader()
+        lost, live = await running(session, "b"), await running(session, "a")
+        batch = [await with_writes(session, job, action) for job in (live, lost)]
+        async with sql.transaction():
+            await sql.execute(f"{change.format(table)} WHERE id = {lost.id}")
+            call = asyncio.create_task(session.settle(batch))
+            await blocked(sql)
+            await sql.execute(f"SELECT FROM {table} FOR UPDATE NOWAIT")
+            await sql.execute("SELECT FROM alkstore.__alkstore_records FOR UPDATE NOWAIT")
+        assert await call == 1
+        assert await written(session) == ({f"old/{lost.id}", f"new/{live.id}"}, [live.id])
+
+
+def test_an_engines_own_methods_are_not_bypassed():
+    """A subclass that overrides an older method gets the defaults that call it."""
+
+    class Older(SqlSession):
+        async def ack(self, queue, claims):
+            return await super().ack(queue, claims)
+
+    assert Older.settle is Session.settle
+    assert not Older.settles_atomically
+    assert Older.extend_many is SqlSession.extend_many

@@ -1,0 +1,541 @@
+"""A call that joins a transaction needs only that transaction's connection, even the first one.
+
+The pooler has one server connection for each database, so a second one would never come.
+"""
+
+import asyncio
+import contextlib
+import os
+import secrets
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from urllib.parse import urlsplit
+
+import psycopg
+import pytest
+from join_clients import KINDS, connect, done
+from old_schemas import old_postgres
+from pgbouncer import PgBouncer
+from server import sqlalchemy_url
+from sqlalchemy.ext.asyncio import create_async_engine
+
+from alkstore_core import App, Closed, DatabaseError, InvalidArgument, QueueOpts, open_store
+from alkstore_core.sync import SyncStore
+from alkstore_postgres import PostgresOpts, PostgresStore
+from alkstore_postgres._connection import second_connection
+from alkstore_postgres.migrations import REVISION_TABLE, VERSION_TABLE
+
+pytestmark = pytest.mark.slow
+
+ONE_CONNECTION = {"default_pool_size": "1", "query_wait_timeout": "60", "server_login_retry": "0"}
+POSTGRES_KINDS = [kind for kind in KINDS if "sqlite" not in kind and "django" not in kind]
+
+
+@pytest.fixture
+def has_tables():
+    """Start with alkstore's tables."""
+    return True
+
+
+@pytest.fixture(scope="module")
+def pooler(server_url):
+    """A pooler with one server connection for each database."""
+    with PgBouncer(server_url, ONE_CONNECTION) as pooler:
+        yield pooler
+
+
+def through(pooler, url):
+    """Return the URL of a database through a pooler."""
+    return urlsplit(pooler.url)._replace(path=urlsplit(url).path).geturl()
+
+
+@pytest.fixture
+def pooled(pooler, postgres_url):
+    """The URL of a database with alkstore's tables, through the pooler."""
+    return through(pooler, postgres_url)
+
+
+@pytest.fixture
+def empty_url(databases):
+    """The URL of a database without alkstore's tables."""
+    with databases.empty() as url:
+        yield url
+
+
+@pytest.fixture
+def short_wait(monkeypatch):
+    """Make callers give up on a second connection sooner."""
+    monkeypatch.setattr(second_connection, "WAIT_SECONDS", 0.3)
+
+
+@pytest.fixture
+def make_app():
+    """Build an App with the task `mail`, and return both."""
+    apps = []
+
+    def make(store, **options):
+        apps.append(app := App(store, **options))
+
+        @app.task(name="mail", priority=7)
+        def mail() -> None: ...
+
+        return app, mail
+
+    yield make
+    for app in apps:
+        app.close_sync()
+
+
+@contextlib.contextmanager
+def transaction(url, *statements):
+    """Provide a connection whose transaction holds a server connection."""
+    with psycopg.connect(url, prepare_threshold=None) as db:
+        for statement in statements or ["SELECT 1"]:
+            db.execute(statement)
+        yield db
+
+
+def query(url, sql):
+    """Run a statement, and return its first column."""
+    with psycopg.connect(url) as db:
+        cursor = db.execute(sql)
+        return [row[0] for row in cursor] if cursor.description else None
+
+
+def queues(url):
+    """Return the queue of each stored job."""
+    return query(url, "SELECT queue FROM alkstore.__alkstore_jobs ORDER BY id")
+
+
+def publish_options(make_app, url):
+    """Run a worker of the task `mail` once, so that `send` can read the task's options."""
+    asyncio.run(make_app(url)[0].run(burst=True, signals=False))
+
+
+@pytest.mark.parametrize("kind", POSTGRES_KINDS)
+async def test_every_driver(kind, pooled, postgres_url, make_app):
+    """Each way to enqueue works as the first call of a new App."""
+    async with connect(kind, pooled) as client, client.transaction():
+        await client.execute("SELECT 1")
+        tx = client.subject
+        await make_app(pooled)[1].using(tx=tx).enqueue()
+        await make_app(pooled)[0].send("remote", tx=tx)
+        store = make_app(pooled)[0].store
+        queue = store.queue("raw", QueueOpts(max_attempts=9)).wrapped
+        await done(store.join(tx).enqueue_tx(queue, 1))
+    assert queues(postgres_url) == ["mail", "remote", "raw"]
+
+
+@pytest.mark.parametrize("level", ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"])
+def test_every_call(level, pooled, postgres_url, make_app):
+    """Synchronous calls work at each isolation level, and `send` applies the task's options."""
+    publish_options(make_app, postgres_url)
+    sender = App(pooled)
+    with contextlib.closing(psycopg.connect(pooled, prepare_threshold=None)) as db:
+        db.execute(f"SET TRANSACTION ISOLATION LEVEL {level}")
+        sent = sender.send_sync("mail", tx=db, unique_key="a")
+        assert make_app(pooled)[0].ref(sent.id).signal_sync("go", tx=db)
+        make_app(pooled)[1].bind().schedule_sync("daily", cron="@daily", tx=db)
+        app, mail = make_app(pooled)
+        app.enqueue_many_sync([mail.using(group="g").bind()], tx=db)
+        db.commit()
+    assert [schedule.name for schedule in sender.schedules_sync()] == ["daily"]
+    sender.close_sync()
+    assert query(postgres_url, "SELECT priority FROM alkstore.__alkstore_jobs") == [7, 7]
+
+
+def test_no_connection_of_its_own(postgres_url, make_app):
+    """A process that enqueues only in its transactions connects when it first needs to."""
+    app, mail = make_app(postgres_url)
+    own = "SELECT pid FROM pg_stat_activity WHERE application_name = 'alkstore'"
+    own += " AND datname = current_database()"
+    with transaction(postgres_url) as db:
+        ref = mail.using(tx=db).enqueue_sync()
+        app.send_sync("remote", tx=db)
+    assert query(postgres_url, own) == []
+    assert ref.status_sync().state == "pending"
+    assert len(query(postgres_url, own)) == 1
+
+
+def test_beside_an_open_that_waits(pooled, postgres_url, make_app):
+    """A call without a transaction waits for the pooler, and does not hold up a joined one."""
+    _, mail = make_app(pooled)
+    with ThreadPoolExecutor(1) as threads:
+        with transaction(pooled) as db:
+            waiting = threads.submit(mail.enqueue_sync)
+            with pytest.raises(TimeoutError):
+                waiting.result(0.5)
+            mail.using(tx=db).enqueue_sync()
+        waiting.result()
+    assert queues(postgres_url) == ["mail", "mail"]
+
+
+async def test_on_the_applications_engine(postgres_url):
+    """A store that shares a pool of one opens through the transaction that has its connection."""
+    engine = create_async_engine(sqlalchemy_url(postgres_url), pool_size=1, max_overflow=0)
+    app = App(PostgresStore(engine))
+    async with engine.begin() as tx:
+        await app.send("remote", tx=tx)
+    await app.close()
+    await engine.dispose()
+    assert queues(postgres_url) == ["remote"]
+
+
+@pytest.mark.parametrize(
+    ("store_host", "own_host"),
+    [("localhost", "127.0.0.1"), ("127.0.0.1", "localhost"), ("LOCALHOST", "localhost")],
+)
+@pytest.mark.parametrize("kind", ["raw-psycopg", "raw-psycopg2", "connection-asyncpg"])
+async def test_two_spellings_of_one_address(kind, store_host, own_host, pooled, make_app):
+    """A host name and its address are the same server."""
+    _, mail = make_app(pooled.replace("127.0.0.1", store_host))
+    async with connect(kind, pooled.replace("127.0.0.1", own_host)) as client, client.transaction():
+        await client.execute("SELECT 1")
+        await mail.using(tx=client.subject).enqueue()
+    assert queues(pooled) == ["mail"]
+
+
+@pytest.mark.parametrize("kind", ["raw-psycopg", "raw-psycopg2", "raw-asyncpg"])
+async def test_a_schema_name_that_needs_quoting(kind, pooled, empty_url, pooler):
+    """The schema's name stays text in the statements that read its revision."""
+    opts, url = PostgresOpts(schema="a\"%s'b"), through(pooler, empty_url)
+    async with PostgresStore(empty_url, opts=opts) as reader:
+        app = App(PostgresStore(url, opts=opts))
+        async with connect(kind, url) as client, client.transaction():
+            await client.execute("SELECT 1")
+            await app.send("remote", tx=client.subject)
+        await app.close()
+        assert await reader.queues() == ["remote"]
+
+
+def test_a_compatible_newer_schema(pooled, postgres_url, make_app):
+    """During a deploy, a process of the older release starts without a second connection."""
+    query(postgres_url, f"UPDATE alkstore.{REVISION_TABLE} SET version_num = '0099'")
+    with transaction(pooled) as db:
+        make_app(pooled)[1].using(tx=db).enqueue_sync()
+    assert queues(postgres_url) == ["mail"]
+
+
+def test_an_incompatible_newer_schema(postgres_url, make_app):
+    """A schema that needs a newer release is still rejected, and the transaction stays usable."""
+    for table in (REVISION_TABLE, VERSION_TABLE):
+        query(postgres_url, f"UPDATE alkstore.{table} SET version_num = '0099'")
+    with transaction(postgres_url) as db:
+        with pytest.raises(DatabaseError, match="upgrade the package"):
+            make_app(postgres_url)[1].using(tx=db).enqueue_sync()
+        db.execute("SELECT 1")
+    assert queues(postgres_url) == []
+
+
+@pytest.mark.parametrize(("migrate", "revision"), [(True, "0004"), (False, "0003")])
+def test_an_older_schema(migrate, revision, pooler, empty_url, make_app):
+    """The first call upgrades the schema if it may. Otherwise it needs no second connection."""
+    asyncio.run(old_postgres(empty_url, to="0003"))
+    url = empty_url if migrate else through(pooler, empty_url)
+    with transaction(url) as db:
+        _, mail = make_app(PostgresStore(url, opts=PostgresOpts(migrate=migrate)))
+        mail.using(tx=db).enqueue_sync()
+    assert query(empty_url, f"SELECT version_num FROM alkstore.{REVISION_TABLE}") == [revision]
+    assert queues(empty_url) == ["mail"]
+
+
+@pytest.mark.usefixtures("short_wait")
+@pytest.mark.parametrize("sharded", [False, True])
+def test_a_missing_schema(sharded, pooler, empty_url, pooled, make_app):
+    """Callers fail with the remedy, and succeed once the store has had its turn at the pooler."""
+    url = through(pooler, empty_url)
+    _, mail = make_app(pooled, shards={"eu": url}) if sharded else make_app(url)
+
+    def request_until_served(_):
+        errors = []
+        while len(errors) < 500:
+            try:
+                with transaction(url) as db:
+                    mail.using(tx=db).enqueue_sync()
+                break
+            except DatabaseError as error:
+                errors.append(str(error))
+        return errors
+
+    with ThreadPoolExecutor(4) as threads:
+        errors = [text for each in threads.map(request_until_served, range(4)) for text in each]
+    assert errors
+    assert all("run `alkstore-postgres upgrade`" in text for text in errors)
+    assert queues(empty_url) == ["mail"] * 4
+
+
+@pytest.mark.usefixtures("short_wait")
+async def test_a_missing_schema_does_not_block_the_event_loop(pooler, empty_url, make_app):
+    """An async caller waits for the store without stopping other tasks."""
+    url = through(pooler, empty_url)
+    async with connect("connection-asyncpg", url) as client, client.transaction():
+        await client.execute("SELECT 1")
+        app, mail = make_app(url)
+        handle = app.store.join(client.subject)
+        call = asyncio.create_task(handle.enqueue_tx("raw", 1))
+        assert not (await asyncio.wait([call], timeout=0.1))[0]
+        with pytest.raises(DatabaseError, match="tables are missing") as raised:
+            await call
+    assert raised.value.not_written
+    await mail.enqueue()
+    assert queues(empty_url) == ["mail"]
+
+
+@pytest.mark.parametrize("kind", ["raw-psycopg", "raw-psycopg2", "raw-asyncpg", "scoped-asyncpg"])
+@pytest.mark.parametrize("url", ["empty_url", "pooled"])
+async def test_as_the_first_query_of_a_snapshot(kind, url, request, make_app):
+    """The transaction's snapshot includes the tables, even if the call has to create them."""
+    url = request.getfixturevalue(url)
+    async with connect(kind, url) as client, client.transaction():
+        await client.execute("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ")
+        await make_app(url)[1].using(tx=client.subject).enqueue()
+    assert queues(url) == ["mail"]
+
+
+def test_a_blocking_call_on_the_background_loop(postgres_url, make_app):
+    """The store cannot open on an event loop that its caller blocks, and says so."""
+    app, mail = make_app(postgres_url)
+
+    async def blocking(call):
+        with pytest.raises(DatabaseError, match="would deadlock"):
+            call()
+
+    with SyncStore(open_store(postgres_url)) as other, transaction(postgres_url) as db:
+        other.call(blocking, mail.using(tx=db).enqueue_sync)
+        other.call(blocking, lambda store=app.store: store.join(db).enqueue_tx("raw", 1))
+
+
+def test_use_store_with_an_unopened_store(pooled, postgres_url, make_app):
+    """`use_store` accepts a joined transaction of the App's own store before its first call."""
+    app, mail = make_app(pooled)
+    with transaction(pooled) as db, app.use_store(app.store.join(db)):
+        app.store.open()
+        assert mail.enqueue_sync().status_sync().state == "pending"
+        assert queues(postgres_url) == []
+
+
+def test_another_database_is_rejected(postgres_url, databases, migrated, make_app):
+    """A first call on another database writes nothing, and does not mislead the store."""
+    _, mail = make_app(postgres_url)
+    with databases.empty(migrated) as other:
+        with transaction(other) as db, pytest.raises(InvalidArgument, match="another database"):
+            mail.using(tx=db).enqueue_sync()
+        assert queues(other) == []
+    with transaction(postgres_url) as db:
+        mail.using(tx=db).enqueue_sync()
+    assert queues(postgres_url) == ["mail"]
+
+
+def test_another_server_is_rejected(own_server, postgres_url, make_app):
+    """A database of the same name and user on another port is another database."""
+    name = urlsplit(postgres_url).path
+    with psycopg.connect(own_server.url, autocommit=True) as admin:
+        admin.execute(f"CREATE DATABASE {name[1:]}")
+    make_app(other := urlsplit(own_server.url)._replace(path=name).geturl())[0].open_sync()
+    with transaction(other) as db, pytest.raises(InvalidArgument, match="another database"):
+        make_app(postgres_url)[1].using(tx=db).enqueue_sync()
+
+
+def test_shards_before_and_after_a_restart(own_server, make_app):
+    """A transaction finds its shard without the other shards, and after its identity changed."""
+    with psycopg.connect(own_server.url, autocommit=True) as admin:
+        admin.execute("CREATE DATABASE eu")
+    direct = urlsplit(own_server.url)._replace(path="/eu").geturl()
+    with SyncStore(open_store(direct)), PgBouncer(own_server.url, ONE_CONNECTION) as pooler:
+        url, missing = through(pooler, direct), through(pooler, "postgresql:///missing")
+        _, mail = make_app(missing, shards={"eu": url})
+
+        async def enqueue():
+            async with await psycopg.AsyncConnection.connect(url) as db:
+                await db.execute("SELECT 1")
+                return await mail.using(tx=db).enqueue()
+
+        refs = [asyncio.run(enqueue())]
+        own_server.restart()
+        with transaction(url) as db:
+            refs.append(mail.using(tx=db).enqueue_sync())
+        own_server.restart()
+        refs.append(asyncio.run(enqueue()))
+    assert all(ref.id.startswith("eu") for ref in refs)
+    assert queues(direct) == ["mail"] * 3
+
+
+def test_shards_after_a_failover(own_server, pooled, make_app):
+    """A promoted standby is the same shard, even if it has been running for longer."""
+    make_app(own_server.url)[0].open_sync()
+    standby = own_server.standby()
+    try:
+        own_server.restart()
+        with PgBouncer(standby.url, ONE_CONNECTION) as second:
+            with PgBouncer(own_server.url, ONE_CONNECTION) as first:
+                both = f"{first.url.rpartition('/')[0]},{second.url.rpartition('@')[2]}"
+                app, mail = make_app(pooled, shards={"eu": both})
+                app.open_sync()
+            standby.promote()
+            with transaction(second.url) as db:
+                assert mail.using(tx=db).enqueue_sync().id.startswith("eu")
+    finally:
+        standby.stop()
+
+
+def test_after_a_restore_and_a_restart(own_server, make_app):
+    """A database with new tables on a restarted server is still the store's."""
+    make_app(own_server.url)[0].open_sync()
+    with PgBouncer(own_server.url, ONE_CONNECTION) as pooler:
+        app, mail = make_app(pooler.url)
+        app.open_sync()
+        query(own_server.url, "DROP SCHEMA alkstore CASCADE")
+        own_server.restart()
+        make_app(own_server.url)[0].open_sync()
+        with transaction(pooler.url) as db:
+            mail.using(tx=db).enqueue_sync()
+    assert queues(own_server.url) == ["mail"]
+
+
+FORKING = """
+import os, sys, psycopg
+from alkstore_core import App, open_store
+from alkstore_core.sync import SyncStore
+
+url = sys.argv[1]
+store = SyncStore(open_store(url))
+store.open()
+apps = [App(url), App(open_store(url)), App(SyncStore(open_store(url)))]
+for app in apps:
+    app.open_sync()
+if not os.fork():
+    with psycopg.connect(url, prepare_threshold=None) as db:
+        db.execute("SELECT 1")
+        store.join(db).enqueue_tx("raw", 1)
+        for app in apps:
+            app.send_sync("remote", tx=db)
+    os._exit(0)
+sys.exit(os.wait()[1] != 0)
+"""
+
+
+def test_after_a_fork(pooled, postgres_url):
+    """A store that was open before the fork needs no second connection in the child."""
+    environment = os.environ | {"PYTHONWARNINGS": "ignore"}
+    subprocess.run([sys.executable, "-c", FORKING, pooled], env=environment, check=True, timeout=50)
+    assert queues(postgres_url) == ["raw"] + ["remote"] * 3
+
+
+DJANGO = """
+import sys
+from urllib.parse import urlsplit
+
+import django.core.wsgi
+from django.conf import settings
+from django.db import connections, transaction
+
+def alias(url):
+    parts = urlsplit(url)
+    return {"ENGINE": "django.db.backends.postgresql", "NAME": parts.path[1:],
+            "HOST": parts.hostname, "PORT": parts.port, "USER": parts.username,
+            "PASSWORD": parts.password or ""}
+
+settings.configure(
+    INSTALLED_APPS=["alkstore_core.django"],
+    DATABASES={"default": alias(sys.argv[1]), "eu": alias(sys.argv[2])},
+    ALKSTORE={"SHARDS": ["eu"]},
+)
+django.core.wsgi.get_wsgi_application()
+assert "alkstore_postgres" in sys.modules
+from alkstore_core.django import app
+
+@app.task(name="mail")
+def mail() -> None: ...
+
+for name in ("default", "eu"):
+    connection = connections[name]
+    for call in (
+        mail.enqueue_sync,
+        lambda: app.send_sync("remote", tx=connection),
+        lambda: app.store.join(connection).enqueue_tx("raw", 1),
+        lambda: mail.using(tx=connection.connection).enqueue_sync(),
+    ):
+        with transaction.atomic(name), app.use_shard(name):
+            connection.cursor().execute("SELECT 1")
+            call()
+        app.close_sync()
+"""
+
+
+SECOND_ALIAS = """
+with transaction.atomic("audit"):
+    connections["audit"].cursor().execute("SELECT 1")
+    mail.using(tx=connections["audit"]).enqueue_sync()
+"""
+
+
+def test_django_with_a_second_alias_of_the_database(pooled):
+    """A transaction on another alias of the store's database needs no connection of the first."""
+    script = DJANGO.partition("for name in")[0].replace('["eu"]', "[]").replace('"eu"', '"audit"')
+    command = [sys.executable, "-c", script + SECOND_ALIAS, pooled, pooled]
+    subprocess.run(command, check=True, timeout=50)
+    assert queues(pooled) == ["mail"]
+
+
+def test_django(pooler, pooled, databases, migrated):
+    """Django needs no request hook, and a server imports the engine when it starts."""
+    with databases.empty(migrated) as shard:
+        command = [sys.executable, "-c", DJANGO, pooled, through(pooler, shard)]
+        subprocess.run(command, check=True, timeout=50)
+        assert queues(pooled) == queues(shard) == ["mail", "remote", "raw", "mail"]
+
+
+@pytest.fixture
+def inserting_role(postgres_url):
+    """A role that can insert jobs, but cannot read the records or the schema's revision."""
+    role = f"inserter_{secrets.token_hex(4)}"
+    query(
+        postgres_url,
+        f"CREATE ROLE {role}; GRANT USAGE ON SCHEMA alkstore TO {role}; "
+        f"GRANT SELECT, INSERT ON alkstore.__alkstore_jobs TO {role}; "
+        f"GRANT USAGE ON ALL SEQUENCES IN SCHEMA alkstore TO {role}",
+    )
+    yield role
+    query(postgres_url, f"DROP OWNED BY {role}; DROP ROLE {role}")
+
+
+def test_send_with_a_role_that_cannot_read_records(inserting_role, postgres_url, make_app):
+    """The store's own connection reads the task's options for such a role."""
+    publish_options(make_app, postgres_url)
+    sender = App(postgres_url)
+    with transaction(postgres_url, f"SET ROLE {inserting_role}") as db:
+        sender.send_sync("mail", tx=db)
+    sender.close_sync()
+    assert query(postgres_url, "SELECT priority FROM alkstore.__alkstore_jobs") == [7]
+
+
+def test_serializable_sends_do_not_conflict(postgres_url, make_app):
+    """Reading a task's options does not make two transactions with different keys conflict."""
+    app, _ = make_app(postgres_url)
+    app.open_sync()
+    level = "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE"
+    with transaction(postgres_url, level) as first, transaction(postgres_url, level) as second:
+        for key, db in enumerate([first, second, first, second]):
+            app.send_sync("remote", tx=db, unique_key=key)
+    assert queues(postgres_url) == ["remote"] * 4
+
+
+def test_a_signal_for_a_job_outside_the_snapshot(pooled, make_app):
+    """If no second connection can look for the job, the signal counts as stored."""
+    app, mail = make_app(pooled)
+    (ref := mail.enqueue_sync()).cancel_sync()
+    with transaction(pooled, "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ") as db:
+        assert app.ref(ref.id).signal_sync("go", tx=db)
+
+
+def test_the_apps_store_opens_for_any_other_call(empty_url, make_app):
+    """`app.store` creates the tables on its first call, and is closed with the App."""
+    app, _ = make_app(empty_url)
+    store = app.store
+    assert store.is_open
+    assert store.queue("raw").enqueue(1) == 1
+    app.close_sync()
+    assert not store.is_open
+    with pytest.raises(Closed):
+        store.queues()

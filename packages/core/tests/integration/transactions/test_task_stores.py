@@ -1,0 +1,132 @@
+"""Tasks reach their store from any thread, process or application transaction."""
+
+import asyncio
+import contextlib
+import sqlite3
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from join_clients import KINDS, connect
+from task_rig import ENGINES, counts, running, url_for
+
+from alkstore_core import DatabaseError, InvalidArgument, open_store
+from alkstore_core.sync import SyncStore
+from alkstore_core.worker import App, current_job
+from alkstore_sqlite import SqliteOpts, SqliteStore
+
+pytestmark = pytest.mark.pooler
+
+
+@pytest.fixture
+def url(request, kind):
+    """The URL of an empty database for a kind of client."""
+    engine = next((name for name in ("mem", "sqlite", "pgbouncer") if name in kind), "postgres")
+    return url_for(engine, request)
+
+
+@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.slow_on("asyncpg|psycopg|postgres")
+async def test_joined_transactions(kind, url, monkeypatch):
+    """Unique enqueues and `once` commit and roll back with the application's transaction."""
+    monkeypatch.setenv("DJANGO_ALLOW_ASYNC_UNSAFE", "1")
+    app, jobs, seen = App(url, grace=0), asyncio.Queue(), []
+
+    @app.task
+    async def held():
+        jobs.put_nowait(current_job())
+        await asyncio.Event().wait()
+
+    await held.enqueue()
+    async with running(app), connect(kind, url.removeprefix("sqlite:///")) as client:
+        job = await jobs.get()
+        unique = held.using(tx=client.subject, unique_key=1, delay=99)
+        for commits in (False, True, True):
+            with contextlib.suppress(KeyError):
+                async with client.transaction():
+                    ref = await unique.enqueue()
+                    await job.progress(0.5)
+                    seen.append((ref.duplicate, await job.once(client.subject)))
+                    if not commits:
+                        raise KeyError
+        await counts(job.store.queue(held.name), delayed=1)
+    await app.close()
+    assert seen == [(False, True), (False, True), (True, False)]
+
+
+async def test_once_needs_a_transaction(tmp_path):
+    """In autocommit mode the marker would commit without the effect."""
+    app = App(f"sqlite:///{tmp_path}/a.db")
+
+    @app.task(keep_result=60, max_attempts=1)
+    def credit() -> bool:
+        with contextlib.closing(sqlite3.connect(tmp_path / "a.db", isolation_level=None)) as db:
+            with pytest.raises(InvalidArgument, match="autocommit"):
+                current_job().once_sync(db)
+            db.execute("BEGIN IMMEDIATE")
+            current_job().progress_sync(1)
+            return current_job().once_sync(db)
+
+    async with running(app):
+        assert await (await credit.enqueue()).result() is True
+    await app.close()
+
+
+@pytest.mark.parametrize("first", ["async", "sync"])
+@pytest.mark.parametrize("given", [str, open_store])
+@pytest.mark.parametrize("kind", ENGINES)
+async def test_first_use_from_everywhere(url, given, first):
+    """Threads and event loops that race to open the store all use the same one."""
+    app = App(given(url))
+    echo = app.task(lambda n: n, keep_result=60)
+    if first == "sync":
+        await asyncio.to_thread(app.open_sync)
+    refs = await asyncio.gather(
+        echo.enqueue(0),
+        echo.enqueue(1),
+        asyncio.to_thread(echo.enqueue_sync, 2),
+        asyncio.to_thread(asyncio.run, echo.enqueue(3)),
+    )
+    async with running(app):
+        assert [await asyncio.to_thread(ref.result_sync, 30) for ref in refs] == [0, 1, 2, 3]
+    await app.close()
+
+
+def test_first_use_under_the_write_lock(tmp_path):
+    """If the caller's lock keeps the tables from being created, the error says what to do."""
+    app = App(SqliteStore(tmp_path / "a.db", opts=SqliteOpts(busy_timeout=0.1)))
+    task = app.task(lambda: None)
+    with contextlib.closing(sqlite3.connect(tmp_path / "a.db")) as db:
+        db.execute("BEGIN IMMEDIATE")
+        with pytest.raises(DatabaseError, match=r"app\.open\(\)"):
+            task.using(tx=db).enqueue_sync()
+    assert task.enqueue_sync().status_sync().state == "pending"
+    app.close_sync()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("mode", ["threads", "gevent"])
+@pytest.mark.parametrize("kind", ["sqlite", "postgres"])
+def test_after_fork(url, mode):
+    """A preloaded App works in a forked child, also if gevent patches it afterwards."""
+    command = [sys.executable, Path(__file__).parents[1] / "procs/task_forking.py", url, mode]
+    assert subprocess.check_output(command, text=True, timeout=90).split() == ["pending"] * 15
+
+
+@pytest.mark.parametrize("joined", [False, True])
+def test_tx_is_advised_only_where_it_can_help(tmp_path, joined):
+    """An App on the application's connection, as in Django, is in its transaction already."""
+    path = tmp_path / "a.db"
+    with (
+        SyncStore(SqliteStore(path, opts=SqliteOpts(busy_timeout=0.1))) as store,
+        contextlib.closing(sqlite3.connect(path, timeout=0)) as ours,
+        contextlib.closing(sqlite3.connect(path)) as other,
+    ):
+        app = App(store.join(ours) if joined else store)
+        call = app.task(lambda: None, name="t").bind()
+        other.execute("BEGIN IMMEDIATE")
+        for write in (call.enqueue_sync, lambda: app.enqueue_many_sync([call])):
+            with pytest.raises(DatabaseError, match="locked") as caught:
+                write()
+            assert ("tx=" in "".join(getattr(caught.value, "__notes__", ()))) is not joined

@@ -1,0 +1,146 @@
+"""Calls that wait for another transaction leave the pool's connections to unrelated calls."""
+
+import asyncio
+from urllib.parse import urlsplit
+
+import asyncpg
+import pytest
+from pgbouncer import PgBouncer
+
+from alkstore_core import App, DatabaseError
+from alkstore_postgres import PostgresOpts, PostgresStore
+from alkstore_postgres._ops import stale_plans
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture
+def has_tables():
+    """Start with alkstore's tables."""
+    return True
+
+
+@pytest.fixture
+async def make_app():
+    """Build an App with the task `index`, and return both."""
+    apps = []
+
+    async def make(url, **opts):
+        apps.append(app := App(PostgresStore(url, opts=PostgresOpts(**opts))))
+
+        @app.task(name="index")
+        async def index(version: int = 0) -> None: ...
+
+        await app.open()
+        return app, index
+
+    yield make
+    for app in apps:
+        await app.close()
+
+
+CALLS = {
+    "unique": lambda _, task, key: task.using(unique_key=key).enqueue(),
+    "replace": lambda _, task, key: task.using(unique_key=key, replace=True).enqueue(1),
+    "group": lambda _, task, key: task.using(unique_key=key, group="g").enqueue(),
+    "many": lambda app, task, key: app.enqueue_many([task.using(unique_key=key).bind()]),
+}
+
+
+@pytest.mark.parametrize("call", CALLS)
+@pytest.mark.parametrize(("url", "pool_size"), [("postgres_url", 1), ("pgbouncer_url", 2)])
+async def test_unrelated_calls_go_on(call, url, pool_size, request, sql, make_app):
+    """While more duplicates wait than the pool has connections, other keys can be enqueued."""
+    app, index = await make_app(request.getfixturevalue(url), pool_size=pool_size)
+    async with sql.transaction():
+        for key in range(4):
+            await index.using(unique_key=key, unique_until="started", tx=sql).enqueue()
+        waiting = [asyncio.create_task(CALLS[call](app, index, key)) for key in range(4)]
+        await asyncio.sleep(0.2)
+        await index.enqueue()
+        await CALLS[call](app, index, "other")
+        assert not any(each.done() for each in waiting)
+    refs = [each[0] if call == "many" else each for each in await asyncio.gather(*waiting)]
+    assert all(ref.duplicate for ref in refs)
+    assert await sql.fetchval("SELECT count(*) FROM alkstore.__alkstore_jobs") == 6
+
+
+async def test_a_pooler_keeps_a_connection(server_url, postgres_url, sql, make_app):
+    """Behind a pooler, no waiting call keeps the only server connection."""
+    with PgBouncer(server_url, {"default_pool_size": "1"}) as pooler:
+        url = urlsplit(pooler.url)._replace(path=urlsplit(postgres_url).path).geturl()
+        app, index = await make_app(url)
+        async with sql.transaction():
+            await index.using(unique_key=1, tx=sql).enqueue()
+            waiting = asyncio.gather(*(index.using(unique_key=1).enqueue() for _ in range(3)))
+            await asyncio.sleep(1)
+            await index.enqueue()
+            assert not waiting.done()
+        assert all(ref.duplicate for ref in await waiting)
+        await app.close()
+
+
+@pytest.mark.parametrize("url", ["postgres_url", "pgbouncer_url"])
+async def test_a_check_of_the_plan_does_not_end_the_wait(url, request, sql, make_app, monkeypatch):
+    """The query that checks a slow statement's plan commits, but does not count as a write."""
+    monkeypatch.setattr(stale_plans, "CHECK_SECONDS", 0)
+    _, index = await make_app(request.getfixturevalue(url))
+    async with sql.transaction():
+        await index.using(unique_key=1, tx=sql).enqueue()
+        waiting = asyncio.create_task(index.using(unique_key=1).enqueue())
+        await asyncio.sleep(0.5)
+    assert (await waiting).duplicate
+
+
+async def test_a_rollback_frees_the_key(postgres_url, sql, make_app):
+    """After the holder rolls back, exactly one of the waiting calls enqueues its job."""
+    _, index = await make_app(postgres_url)
+    await (transaction := sql.transaction()).start()
+    await index.using(unique_key=1, tx=sql).enqueue()
+    waiting = asyncio.gather(*(index.using(unique_key=1).enqueue() for _ in range(12)))
+    await asyncio.sleep(0.5)
+    await transaction.rollback()
+    refs = await waiting
+    assert sorted(ref.duplicate for ref in refs) == [False] + [True] * 11
+    assert len({ref.id for ref in refs}) == 1
+
+
+async def test_cancels_and_signals_wait_too(postgres_url, sql, make_app):
+    """A cancellation or signal that a transaction blocks leaves a pool of one usable."""
+    _, index = await make_app(postgres_url, pool_size=1)
+    locked, signalled = await index.enqueue(), await index.enqueue()
+    async with sql.transaction():
+        await sql.execute("SELECT FROM alkstore.__alkstore_jobs WHERE id = 1 FOR UPDATE")
+        await signalled.signal("go", tx=sql)
+        waiting = asyncio.gather(locked.cancel(), signalled.signal("go"))
+        await asyncio.sleep(0.2)
+        await index.enqueue()
+    assert await waiting == [True, False]
+
+
+@pytest.mark.parametrize(("statement_timeout", "lock_timeout"), [(1, "0"), (600, "1s")])
+async def test_the_wait_is_limited(statement_timeout, lock_timeout, postgres_url, sql, make_app):
+    """After either timeout, each waiting call fails with the cause and has written nothing."""
+    name = await sql.fetchval("SELECT current_database()")
+    await sql.execute(f"ALTER DATABASE {name} SET lock_timeout = '{lock_timeout}'")
+    _, index = await make_app(postgres_url, statement_timeout=statement_timeout)
+    async with sql.transaction():
+        await index.using(unique_key=1, tx=sql).enqueue()
+        calls = [index.using(unique_key=1).enqueue() for _ in range(3)]
+        errors = await asyncio.gather(*calls, return_exceptions=True)
+    assert all(isinstance(error, DatabaseError) and error.not_written for error in errors)
+    assert all("1 s for a lock of another transaction" in str(error) for error in errors)
+
+
+async def test_a_joined_call_keeps_its_lock_timeout(postgres_url, sql, make_app):
+    """A call in the application's transaction waits in the database, and changes no setting."""
+    _, index = await make_app(postgres_url)
+    other = await asyncpg.connect(postgres_url)
+    async with other.transaction():
+        async with sql.transaction():
+            await index.using(unique_key=1, tx=sql).enqueue()
+            waiting = asyncio.create_task(index.using(unique_key=1, tx=other).enqueue())
+            await asyncio.sleep(0.3)
+        assert (await waiting).duplicate
+        assert await other.fetchval("SHOW lock_timeout") == "0"
+    await other.close()

@@ -1,0 +1,259 @@
+"""Groups, signals and `transaction` on every driver, isolation level and autocommit mode."""
+
+import contextlib
+import secrets
+import sqlite3
+from types import SimpleNamespace
+
+import asyncpg
+import psycopg
+import pytest
+import pytest_asyncio
+from flow_rig import settle, slow
+from join_clients import DRIVERS, KINDS, connect, done
+from sqlalchemy import text
+
+from alkstore_core import ManualClock
+from alkstore_core.worker import App, current_job
+from alkstore_mem.testing import drain, eager
+from alkstore_postgres import PostgresStore
+from alkstore_sqlite import SqliteOpts, SqliteStore
+
+pytestmark = [pytest.mark.asyncio(loop_scope="module"), pytest.mark.slow, pytest.mark.drivers]
+
+LEVELS = ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"]
+
+
+@pytest_asyncio.fixture(scope="module", loop_scope="module")
+async def sites(databases, tmp_path_factory):
+    """A store with a ledger and its address, for each engine."""
+    path = str(tmp_path_factory.mktemp("flows") / "app.db")
+    sqlite = SqliteStore(path, opts=SqliteOpts(synchronous="NORMAL"), clock=ManualClock())
+    with databases.empty() as url:
+        async with PostgresStore(url, clock=ManualClock()) as postgres, sqlite:
+            for store in (postgres, sqlite):
+                async with store.transaction() as tx:
+                    await tx.connection.execute(text("CREATE TABLE ledger (entry TEXT)"))
+            yield {
+                "postgres": SimpleNamespace(store=postgres, address=url),
+                "sqlite": SimpleNamespace(store=sqlite, address=path),
+            }
+
+
+@pytest.fixture(autouse=True)
+def _django_in_the_loop(monkeypatch):
+    monkeypatch.setenv("DJANGO_ALLOW_ASYNC_UNSAFE", "1")
+
+
+def _site(sites, kind):
+    return sites["sqlite" if "sqlite" in kind else "postgres"]
+
+
+def _method(site, owner, name, tx):
+    return getattr(owner, f"{name}_sync" if hasattr(site.store.join(tx), "call") else name)
+
+
+async def _booked(site, entry):
+    async with site.store.transaction() as tx:
+        return await tx.connection.scalar(
+            text("SELECT count(*) FROM ledger WHERE entry = :entry"), {"entry": entry}
+        )
+
+
+async def _check_level(site, client, level):
+    app, name, calls = App(site.store), secrets.token_hex(6), []
+
+    @contextlib.asynccontextmanager
+    async def begin():
+        async with client.transaction():
+            if level:
+                await client.execute(f"SET TRANSACTION ISOLATION LEVEL {level}")
+            yield client.subject
+
+    async def book(_, number: int) -> None:
+        await client.execute(f"INSERT INTO ledger VALUES ('{name}')")
+        calls.append(number)
+        if len(calls) == 1:
+            raise ConnectionError
+
+    @app.task(name=name)
+    async def order(number: int) -> None:
+        await current_job().transaction("book", begin, book, number)
+        calls.append(await current_job().wait_for("go"))
+
+    async def write(tx, value):
+        grouped = order.using(group=name, tx=tx)
+        refs = [await done(_method(site, grouped, "enqueue", tx)(number)) for number in (1, 2)]
+        assert await done(_method(site, refs[1], "signal", tx)("go", value, tx=tx))
+        return refs[0]
+
+    with contextlib.suppress(KeyError):
+        async with begin() as tx:
+            await write(tx, "rolled back")
+            raise KeyError
+    async with begin() as tx:
+        first = await write(tx, "second")
+    await settle(app)
+    async with begin() as tx:
+        signal = _method(site, first, "signal", tx)
+        assert [await done(signal("go", each, tx=tx)) for each in ("first", "no")] == [True, False]
+    assert await settle(app) == []
+    assert (calls, await _booked(site, name)) == ([1, 1, "first", 2, "second"], 2)
+
+
+@pytest.mark.parametrize(
+    "kind",
+    [k if k in {"raw-asyncpg", "raw-sqlite3", "django-psycopg"} else slow(k) for k in KINDS],
+)
+async def test_every_isolation_level(sites, kind):
+    """Places, signals and saved values commit and roll back with the caller's transaction."""
+    site = _site(sites, kind)
+    async with connect(kind, site.address) as client:
+        for level in [None] if "sqlite" in kind else LEVELS:
+            await _check_level(site, client, level)
+
+
+@pytest.mark.parametrize("kind", KINDS)
+async def test_eager_waits_for_the_commit(sites, kind):
+    """An eager job sees the rows of its transaction, and does not run after a rollback."""
+    site, name, seen = _site(sites, kind), secrets.token_hex(6), []
+    app = App(f"sqlite:///{site.address}" if "sqlite" in kind else site.address)
+    await app.open()
+
+    @app.task(name=name)
+    async def check(label: str) -> None:
+        seen.append((label, await _booked(current_job(), name)))
+
+    async def write(label):
+        await client.execute(f"INSERT INTO ledger VALUES ('{name}')")
+        await done(_method(site, check.using(tx=client.subject), "enqueue", client.subject)(label))
+
+    async with contextlib.AsyncExitStack() as stack:
+        stack.push_async_callback(app.close)
+        client = await stack.enter_async_context(connect(kind, site.address))
+        async with eager(app):
+            with contextlib.suppress(KeyError):
+                async with client.transaction():
+                    await write("rolled back")
+                    raise KeyError
+            async with client.transaction():
+                await write("committed")
+                assert seen == []
+            assert bool(seen) == kind.startswith(("connection", "scoped", "prepared"))
+    assert seen == [("committed", 1)]
+
+
+@pytest.mark.parametrize("driver", DRIVERS)
+async def test_autocommit(sites, driver):
+    """A group's job and a signal are complete without a transaction of the caller."""
+    site, name = _site(sites, driver), secrets.token_hex(6)
+    app = App(site.store)
+    order = app.task(lambda: current_job().wait_for_sync("go"), name=name, keep_result=60)
+    async with connect(f"raw-{driver}", site.address, autocommit=True) as client:
+        tx = client.subject
+        ref = await done(_method(site, order.using(group=name, tx=tx), "enqueue", tx)())
+        await drain(app)
+        assert await done(_method(site, ref, "signal", tx)("go", 7, tx=tx))
+        await drain(app)
+    assert await ref.result() == 7
+
+
+@pytest.mark.parametrize(
+    "kind", ["sqlite3", "psycopg connect", "psycopg block", "psycopg async", "asyncpg"]
+)
+async def test_factories_of_drivers(sites, kind):
+    """The function gets the connection behind a driver's own context manager."""
+    site, name, opened = _site(sites, kind), secrets.token_hex(6), []
+    app, address = App(site.store), site.address
+
+    def new_sqlite():
+        opened.append(sqlite3.connect(address, check_same_thread=False))
+        return opened[-1]
+
+    if kind == "psycopg block":
+        opened.append(psycopg.connect(address))
+    elif kind == "psycopg async":
+        opened.append(await psycopg.AsyncConnection.connect(address))
+    elif kind == "asyncpg":
+        opened.append(await asyncpg.connect(address))
+    factories = {"sqlite3": new_sqlite, "psycopg connect": lambda: psycopg.connect(address)}
+    factory = factories.get(kind) or opened[0].transaction
+
+    def book(connection):
+        result = connection.execute(f"INSERT INTO ledger VALUES ('{name}')")
+        return finish(result) if "async" in kind else None
+
+    async def finish(result):
+        await result
+
+    @app.task(name=name)
+    async def order() -> None:
+        await current_job().transaction("book", factory, book)
+        await current_job().sleep("pause", 1)
+
+    await order.enqueue()
+    errors = await settle(app)
+    for connection in opened:
+        await done(connection.close())
+    assert (errors, await _booked(site, name)) == ([], 1)
+
+
+class TestOpenTransactions:
+    """On Postgres, a transaction that stays open holds up nothing else."""
+
+    async def test_group_enqueue(self, sites):
+        """Later jobs of the group run meanwhile, and its own job never overlaps with them."""
+        site, name, calls = sites["postgres"], secrets.token_hex(6), []
+        app = App(site.store)
+
+        @app.task(name=name)
+        async def work(label: str) -> None:
+            calls.append(label)
+            if label == "later":
+                await current_job().wait_for("go")
+
+        async with connect("raw-asyncpg", site.address) as client, client.transaction():
+            await work.using(group=name, tx=client.subject).enqueue("open")
+            later = await work.using(group=name).enqueue("later")
+            await drain(app)
+        await drain(app)
+        assert calls == ["later"]
+        await later.signal("go")
+        await drain(app)
+        assert calls == ["later", "later", "open"]
+
+    @pytest.mark.parametrize("commits", [True, False])
+    async def test_signal_across_the_timeout(self, sites, commits):
+        """The sender was told that the job took the signal, so only a rollback lets it time out."""
+        site = sites["postgres"]
+        app = App(site.store)
+
+        @app.task(name=secrets.token_hex(6), keep_result=600)
+        async def order() -> str:
+            with contextlib.suppress(TimeoutError):
+                return await current_job().wait_for("go", str, timeout=5)
+            return "timed out"
+
+        ref = await order.enqueue()
+        with contextlib.suppress(KeyError):
+            async with connect("raw-asyncpg", site.address) as client, client.transaction():
+                assert await ref.signal("go", "signalled", tx=client.subject)
+                await drain(app, advance=10)
+                assert (await ref.status()).state == "pending"
+                if not commits:
+                    raise KeyError
+        await drain(app, advance=True)
+        assert await ref.result() == ("signalled" if commits else "timed out")
+
+    async def test_signal_from_an_old_snapshot(self, sites):
+        """A job that was enqueued after the sender's snapshot is not taken for gone."""
+        site = sites["postgres"]
+        app, name = App(site.store), secrets.token_hex(6)
+        order = app.task(lambda: current_job().wait_for_sync("go"), name=name, keep_result=60)
+        async with connect("raw-asyncpg", site.address) as client, client.transaction():
+            await client.execute("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT 1")
+            ref = await order.enqueue()
+            await drain(app)
+            assert await ref.signal("go", 7, tx=client.subject)
+        await drain(app)
+        assert await ref.result() == 7

@@ -1,0 +1,532 @@
+"""An `App.workflow` awaits only checkpoints, and keeps the work of its branches in steps."""
+
+import asyncio
+import contextlib
+import functools
+import gc
+import logging
+import subprocess
+import sys
+import threading
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
+from pathlib import Path
+from unittest.mock import create_autospec
+
+import pytest
+from flow_rig import engine_independent, on_memory, stored_job
+from strict_rig import Deployment, assert_held
+
+from alkstore_core import StopToken
+from alkstore_core._store.records import Records
+from alkstore_core.fleet import Fleet
+from alkstore_core.worker import App, CurrentJob, Fail, Snooze, WorkflowHeld, current_job
+from alkstore_mem.testing import drain, eager
+
+pytestmark = pytest.mark.interpreter
+
+
+@pytest.fixture
+def site(store):
+    """A workflow whose code the test can replace."""
+    return Deployment(store)
+
+
+@pytest.fixture
+def dropped_coroutines(site):
+    """Collect the coroutines that a test has not awaited, so that they warn in no other test."""
+    yield
+    site.handled.clear()
+    gc.collect()
+
+
+async def _answer():
+    """Await a future, as for the answer to a request. A quick thread might not block at all."""
+    future = asyncio.get_running_loop().create_future()
+    asyncio.get_running_loop().call_soon(lambda: future.done() or future.set_result(None))
+    await future
+
+
+async def _sleeps(_site, _job):
+    await asyncio.sleep(1)
+
+
+async def _awaits_a_function(site, _job):
+    await site.do_async("x")
+
+
+async def _sleeps_in_a_branch(_site, job):
+    await job.map("m", lambda _: asyncio.sleep(1), [1, 2])
+
+
+async def _gathers(site, job):
+    await asyncio.gather(job.step("a", site.do, "a"))
+
+
+async def _starts_a_task(site, _job):
+    _tasks = [asyncio.create_task(site.do_async(each)) for each in "xy"]
+
+
+async def _starts_a_timeout(_site, job):
+    async with asyncio.timeout(60):
+        await job.wait_for("go")
+
+
+async def _enqueues(site, _job):
+    await site.child.enqueue("x")
+
+
+async def _enqueues_many(site, _job):
+    await site.app.enqueue_many([site.child.bind("x")])
+
+
+async def _sends(site, _job):
+    await site.app.send("child", {"effect": "x"})
+
+
+def _enqueues_sync(site, _job):
+    site.child.enqueue_sync("x")
+
+
+def _starts_a_thread(site, job):
+    ThreadPoolExecutor(1).submit(lambda: job.step_sync("a", site.do, "a")).result()
+
+
+async def _blocks_in_a_branch(site, job):
+    await job.parallel("p", lambda: job.step_sync("a", site.do, "a"))
+
+
+async def _blocks(site, job):
+    job.step_sync("a", site.do, "a")
+
+
+async def _maps_a_set(site, job):
+    await job.map("m", lambda each: job.step("a", site.do, each), {"a", "b"})
+
+
+@on_memory
+class TestAwaits:
+    """The function's own code awaits only checkpoints."""
+
+    @pytest.mark.parametrize(
+        "body",
+        [
+            *(_sleeps, _awaits_a_function, _sleeps_in_a_branch, _gathers, _starts_a_task),
+            *(_starts_a_timeout, _enqueues, _enqueues_many, _sends, _enqueues_sync),
+            *(_starts_a_thread, _blocks_in_a_branch, _blocks, _maps_a_set),
+        ],
+    )
+    async def test_violation_names_its_line(self, site, body):
+        """The job is held before any effect, and the next deploy runs it again."""
+        status = await site.start(functools.partial(body, site))
+        assert_held(status, f"{Path(__file__).name}:{body.__code__.co_firstlineno + 1}: ")
+        assert (site.effects, len(site.handled)) == ([], 1)
+        await site.redeploy(lambda job: job.changed("*") or job.step_sync("b", site.do, "b"))
+        assert await site.result() == "b"
+
+    @pytest.mark.usefixtures("dropped_coroutines")
+    @pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
+    @pytest.mark.parametrize("mistake", ["plain", "async", "last", "returned", "refund"])
+    async def test_checkpoint_that_is_never_awaited(self, site, mistake):
+        """The job does not go on as if it had finished."""
+
+        def plain(job):
+            if job.wait_for("approval"):
+                job.step_sync("ship", site.do, "ship")
+
+        async def forgets(job):
+            job.step("pay", site.do, "pay")
+            await job.step("ship", site.do, "ship")
+
+        async def last(job):
+            _paid = job.step("pay", site.do, "pay")
+
+        async def returned(job):
+            async def pay(item):
+                await job.step("check", int, item)
+                return forgets(job)
+
+            await job.map("m", pay, [1])
+
+        async def refund(job):
+            try:
+                await job.wait_for("approval", timeout=5)
+            except TimeoutError:  # Its traceback keeps the variable alive.
+                _refunded = job.step("refund", site.do, "refund")
+
+        bodies = {"plain": plain, "async": forgets, "last": last, "returned": returned}
+        assert_held(await site.start(bodies.get(mistake, refund)), "await it")
+        assert site.effects == []
+
+    @pytest.mark.usefixtures("dropped_coroutines")
+    @pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
+    async def test_checkpoints_may_be_awaited_later(self, site):
+        """A suspension, an exception or a lost race may drop those that are left."""
+
+        async def in_turn(job, limit):
+            step = functools.partial(job.step, "a", site.do)
+            for each in [job.sleep("s", 5), job.wait_for("go", timeout=limit), step("skipped")]:
+                await each
+
+        async def body(job):
+            await job.race("r", slow=lambda: in_turn(job, None), fast=lambda: job.sleep("s", 9))
+            with contextlib.suppress(TimeoutError):
+                await in_turn(job, 5)
+            await job.step("b", site.do, "b")
+
+        await site.start(body)
+        assert (await site.result(), site.effects) == (None, ["b"])
+
+    async def test_thread_that_outlives_its_worker(self, store):
+        """The job is going to be replayed, so its function still cannot enqueue outside a step."""
+        app, stop = App(store, grace=0), StopToken()
+        has_exited, has_ended, refs = threading.Event(), threading.Event(), []
+
+        @app.workflow(name="flow")
+        def flow():
+            stop.stop()
+            has_exited.wait(30)
+            try:
+                refs.append(flow.enqueue_sync())
+            finally:
+                has_ended.set()
+
+        await flow.enqueue()
+        await app.run(stop=stop, signals=False)
+        has_exited.set()
+        assert await asyncio.to_thread(has_ended.wait, 30)
+        assert refs == []
+
+    async def test_catching_the_rejection_does_not_help(self, site):
+        """No step runs after it."""
+
+        async def body(job):
+            with contextlib.suppress(BaseException):
+                await asyncio.sleep(1)
+            await job.step("a", site.do, "a")
+
+        assert_held(await site.start(body), "job.sleep")
+        assert site.effects == []
+
+    @pytest.mark.parametrize("shape", ["future", "request", "finally"])
+    async def test_await_that_may_have_begun_its_effect(self, site, shape):
+        """A deploy does not repeat what may already have been sent. Run now does run the job."""
+
+        async def body(job):
+            if shape == "request":  # A client sends, and then limits its wait for the answer.
+                await asyncio.wait_for(asyncio.Future(), 60)
+            try:
+                await (asyncio.sleep(1) if shape == "finally" else _answer())
+            finally:
+                await _answer()
+
+        assert_held(await site.start(body), "job.step", "Run now")
+        assert_held(await site.redeploy(lambda job: job.step_sync("a", site.do, "a")))
+        assert (site.handled, site.effects) == ([], [])
+        await site.run_now()
+        assert await site.result() == "a"
+
+    async def test_finalizers_are_not_the_workflow_s_code(self, site):
+        """Some clients start a task when they are collected, which can happen in any job."""
+
+        class Client:
+            def __del__(self):
+                site.closing = asyncio.get_running_loop().create_task(site.do_async("closed"))
+
+        async def body(_job):
+            client = Client()
+            client.cycle, client = client, None
+            gc.collect(0)
+
+        assert (await site.start(body)).state == "succeeded"
+        assert await site.closing == "closed"
+
+    async def test_decorators_are_covered(self, site):
+        """A plain wrapper that returns the coroutine does not hide an `await`."""
+        assert_held(await site.start(lambda job: _sleeps(site, job)), "job.step")
+
+    async def test_hooks_steps_and_progress_may_await(self, site):
+        """They are not the function's own code. `progress` still lets other tasks run."""
+        turns = []
+
+        @contextlib.asynccontextmanager
+        async def hook(_job):
+            await asyncio.sleep(0.001)
+            try:
+                yield
+            finally:
+                await asyncio.sleep(0.001)
+
+        async def work():
+            async with asyncio.timeout(9):
+                await asyncio.gather(site.do_async("a"), site.child.enqueue("b"))
+
+        async def branch(job):
+            await job.progress(0.7)
+            await job.using(timeout=9).step("work", work)
+
+        async def body(job):
+            asyncio.get_running_loop().call_soon(turns.append, "other")
+            await job.progress(0.5)
+            turns.append("own")
+            await job.parallel("p", lambda: branch(job))
+            await job.sleep("s", "1h")
+
+        await site.start(body, around=[hook], replay=None)
+        assert (await site.result(), sorted(site.effects)) == (None, ["a", "b"])
+        assert turns[:2] == ["other", "own"]
+
+    async def test_await_after_progress_is_rejected(self, site):
+        """The permission for `progress` covers that one call."""
+
+        async def body(job):
+            await job.step("a", job.progress, 0.1)
+            await job.progress(0.5)
+            await asyncio.sleep(0)
+
+        assert_held(await site.start(body), "job.step")
+
+
+@dataclass
+class Line:
+    """An item that a branch changes."""
+
+    price: int
+    tax: int = 0
+
+
+@on_memory
+class TestBranches:
+    """Branches follow the same rules, and are always replayed."""
+
+    @pytest.mark.parametrize("method", ["do", "do_async"])
+    async def test_function_without_steps(self, site, method):
+        """It is held before its effect, and a deploy that adds the step finishes the job."""
+        send = getattr(site, method)
+
+        async def bare(job):
+            return await job.map("mail", send, ["a", "b"])
+
+        async def stepped(job):
+            return await job.map("mail", lambda user: job.step("send", send, user), ["a", "b"])
+
+        assert_held(await site.start(bare), "job.step")
+        assert site.effects == []
+        await site.redeploy(stepped)
+        assert await site.result() == sorted(site.effects) == ["a", "b"]
+
+    async def test_blocking_effect_is_not_repeated_by_deploys(self, site):
+        """Only its return shows that an async function has no checkpoint."""
+
+        async def blocking(user):
+            site.do(user)
+
+        async def body(job):
+            await job.map("mail", blocking, ["a", "b"])
+
+        assert_held(await site.start(body), "job.step", "job.skip", "Run now")
+        assert_held(await site.redeploy(body))
+        assert site.effects == ["a"]
+
+    @pytest.mark.parametrize("decorator", ["workflow", "task"])
+    async def test_skipped_items_are_replayed(self, site, decorator):
+        """Every run has what a branch that called `job.skip` did to shared variables."""
+
+        async def body(job):
+            bad = []
+
+            async def one(price):
+                job.skip()
+                bad.append(price)
+
+            await job.map("check", one, [-1, -2])
+            await job.sleep("s", "1h")
+            return bad
+
+        await site.start(body, decorator)
+        assert await site.result() == [-1, -2]
+
+    async def test_branches_get_the_given_items(self, site):
+        """A branch changes the caller's objects in every run, as it would in a loop."""
+
+        async def body(job):
+            async def one(line):
+                line.tax = await job.step("tax", site.do, 2)
+
+            await job.map("tax", one, lines := [Line(10)])
+            await job.sleep("s", "1h")
+            return lines[0].tax
+
+        await site.start(body, replay=None)
+        assert (await site.result(), site.effects) == (2, [2])
+
+    async def test_branch_may_raise_before_a_checkpoint(self, site):
+        """Rejecting an item is not a missing step."""
+
+        async def reject(item):
+            raise ValueError(item)
+
+        async def body(job):
+            errors = await job.map("m", reject, [7], return_exceptions=True)
+            await job.sleep("s", "1h")
+            return repr(errors)
+
+        await site.start(body, replay=None)
+        assert await site.result() == "[ValueError(7)]"
+
+    async def test_clean_up_in_a_loser(self, site):
+        """Its step cannot run, so the job is held instead of going on without it."""
+
+        async def body(job):
+            async def loser():
+                try:
+                    await job.wait_for("never")
+                finally:
+                    await job.step("undo", site.do, "undo")
+
+            await job.race("r", slow=loser, fast=lambda: job.step("a", site.do, "a"))
+
+        assert_held(await site.start(body), "'undo'", "after the race")
+        assert site.effects == ["a"]
+
+
+@engine_independent
+class TestHolds:
+    """A held job is neither failed nor finished."""
+
+    async def test_is_logged_once(self, site, caplog):
+        """Another try with the same reason logs nothing."""
+        body = functools.partial(_sleeps, site)
+        await site.start(body)
+        await site.redeploy(body)
+        await site.run_now()
+        errors = [each for each in caplog.records if each.levelno >= logging.ERROR]
+        assert [each.event_name for each in errors] == ["alkstore.workflow.held"]
+
+    async def test_ends_without_a_trace(self, site, store):
+        """A job that has gone on is not listed as held, and its last error says so."""
+
+        def snoozes(_job):
+            raise Snooze(10**10)
+
+        await site.start(functools.partial(_sleeps, site))
+        assert len([each async for each in Records(store).scan("held/")]) == 1
+        site.deploy(snoozes)
+        await drain(site.app)
+        assert (await site.ref.status()).last_error.startswith("no longer held: ")
+        assert [each async for each in Records(store).scan("held/")] == []
+
+    async def test_finished_job_is_not_shown_as_held(self, site, store):
+        """That is so even if it finishes in the run that ends its hold."""
+        await site.start(functools.partial(_sleeps, site))
+        await site.redeploy(lambda _: None, keep_finished="1d")
+        (found,) = await Fleet(store).search(task="flow")
+        assert (found.state, found.error[:14]) == ("succeeded", "no longer held")
+
+    async def test_corrected_job_can_die(self, site, store):
+        """A failure in code that no run has passed is the job's own."""
+
+        def fails(_job):
+            raise Fail("declined")
+
+        await site.start(functools.partial(_sleeps, site))
+        await site.redeploy(fails)
+        assert (await stored_job(store, site.ref)).last_error == "declined"
+        assert site.effects == ["on_dead"]
+
+    async def test_shared_client_stays_usable(self, site, store):
+        """A hold in the middle of a call does not break the store for the other jobs."""
+
+        async def body(job):
+            await job.store.queue("other").enqueue(1)
+            await asyncio.sleep(0)
+
+        assert_held(await site.start(body))
+        async with asyncio.timeout(20):
+            assert await store.queue("other").enqueue(2)
+
+    async def test_can_be_cancelled(self, site):
+        """It ends like any pending job."""
+        await site.start(functools.partial(_sleeps, site))
+        assert await site.ref.cancel()
+        assert (await site.ref.status()).state == "cancelled"
+
+    async def test_drain_raises(self, site):
+        """A test sees the reason without asking for it."""
+        site.deploy(functools.partial(_sleeps, site))
+        await site.flow.enqueue()
+        with pytest.raises(WorkflowHeld, match="awaits something other than a checkpoint"):
+            await drain(site.app)
+
+    @pytest.mark.parametrize("task", ["flow", "parent"])
+    async def test_eager_mode_raises(self, site, task):
+        """The enqueue raises the hold of its job, or of that job's child."""
+        site.deploy(functools.partial(_sleeps, site))
+        async with eager(site.app):
+            with pytest.raises(WorkflowHeld, match=r"job\.step"):
+                await getattr(site, task).enqueue()
+
+
+@on_memory
+async def test_schedule(store):
+    """The decorator takes the options of a task, such as `every`."""
+    app, times = App(store), []
+
+    @app.workflow(every="1h")
+    def report() -> None:
+        current_job().sleep_sync("pause", 5)
+        current_job().step_sync("note", times.append, current_job().scheduled_at)
+
+    await drain(app, advance=2 * 3600 + 10)
+    assert len(times) == len(set(times)) == 2
+
+
+async def test_job_can_be_mocked():
+    """The methods of `CurrentJob` are ordinary ones, whose signatures a mock can copy."""
+    job = create_autospec(CurrentJob, instance=True)
+    await job.step("a", int)
+    job.step.assert_awaited_once_with("a", int)
+
+
+async def test_direct_call():
+    """`skip` and `changed` need no job, and `changed` takes only names."""
+
+    @App().workflow
+    async def flow(*names: str) -> list[None]:
+        job = current_job()
+        job.changed(*names)
+        return await job.map("m", lambda _: job.skip(), [1])
+
+    assert await flow("a") == [None]
+    with pytest.raises(TypeError, match="takes names"):
+        await flow(["a"])
+
+
+WITHOUT_LENIENT = """
+import sys
+from alkstore_core import App, ManualClock, current_job
+from alkstore_core.sync import SyncStore
+from alkstore_mem import MemStore
+from alkstore_mem.testing import drain
+
+with SyncStore(MemStore(clock=ManualClock())) as store:
+    app = App(store)
+
+    @app.workflow(name="flow", keep_result=60)
+    async def flow() -> list[str]:
+        job = current_job()
+        await job.race("r", a=lambda: job.sleep("s", 5), b=lambda: job.wait_for("never"))
+        return await job.map("m", lambda n: job.step("s", str, n), [1])
+
+    ref = flow.enqueue_sync()
+    drain(app, advance=True)
+    print(ref.result_sync(), [name for name in sys.modules if ".lenient" in name])
+"""
+
+
+@pytest.mark.slow
+def test_lenient_code_is_not_loaded():
+    """A process that has only `App.workflow` jobs runs none of the inference of `App.task`."""
+    command = [sys.executable, "-c", WITHOUT_LENIENT]
+    output = subprocess.check_output(command, text=True)
+    assert output == "['1'] []\n"

@@ -1,0 +1,418 @@
+"""The `transaction` checkpoint on the application's own connections."""
+
+import asyncio
+import contextlib
+import sqlite3
+import subprocess
+import sys
+from pathlib import Path
+
+import psycopg
+import psycopg2
+import pytest
+from flow_rig import redrive, settle, slow
+from join_clients import done
+from sqlalchemy import create_engine, select, text
+from sqlalchemy.ext.asyncio import async_sessionmaker, create_async_engine
+from sqlalchemy.orm import DeclarativeBase, Mapped, Session, mapped_column, sessionmaker
+from task_rig import url_for
+
+from alkstore_core import DatabaseError
+from alkstore_core.worker import App, current_job
+from alkstore_mem.testing import drain
+
+pytestmark = pytest.mark.drivers
+
+BOOK = text("INSERT INTO ledger VALUES (1)")
+
+
+class _Base(DeclarativeBase):
+    pass
+
+
+class Entry(_Base):
+    """A row of the ledger."""
+
+    __tablename__ = "ledger"
+    amount: Mapped[int] = mapped_column(primary_key=True)
+
+
+@pytest.fixture(params=["sqlite", "postgres"])
+def url(request):
+    """An empty SQL database."""
+    return url_for(request.param, request)
+
+
+@pytest.fixture
+def engine(url):
+    """A blocking engine on it, with a ledger."""
+    engine = create_engine(url.replace("postgresql:", "postgresql+psycopg:"))
+    with engine.begin() as connection:
+        connection.execute(text("CREATE TABLE ledger (amount INTEGER)"))
+    yield engine
+    engine.dispose()
+
+
+@pytest.fixture
+async def async_engine(url):
+    """An async engine on it."""
+    named = url.replace("postgresql:", "postgresql+asyncpg:").replace(
+        "sqlite:", "sqlite+aiosqlite:"
+    )
+    engine = create_async_engine(named)
+    yield engine
+    await engine.dispose()
+
+
+def _booked(engine):
+    with engine.connect() as connection:
+        return connection.scalar(text("SELECT count(*) FROM ledger"))
+
+
+@pytest.mark.parametrize("kind", ["engine", "session", "store", "objects", "returned"])
+async def test_plain_function_in_an_async_transaction(store, engine, async_engine, kind):
+    """The checkpoint is saved only with its write. A dropped statement fails the job."""
+    app, session = App(store), async_sessionmaker(async_engine).begin
+
+    def drops(tx):
+        (tx.connection if kind == "store" else tx).execute(BOOK)
+
+    factory, function = {
+        "engine": (async_engine.begin, drops),
+        "session": (session, drops),
+        "store": (store.transaction, drops),
+        "objects": (session, lambda tx: tx.add(Entry(amount=1))),
+        "returned": (async_engine.begin, lambda tx: _book_later(tx)),  # noqa: PLW0108
+    }[kind]
+
+    @app.task(keep_result="1h")
+    async def pay() -> None:
+        await current_job().transaction("book", factory, function)
+
+    ref = await pay.enqueue()
+    await settle(app)
+    status = await ref.status()
+    if function is drops:
+        assert (status.state, _booked(engine)) == ("failed", 0)
+        assert "async def" in status.last_error
+    else:
+        assert (status.state, _booked(engine)) == ("succeeded", 1)
+
+
+async def _book_later(connection):
+    await connection.execute(BOOK)
+
+
+@pytest.mark.parametrize(
+    "kind", ["engine", slow("session"), slow("async engine"), "async session", slow("store")]
+)
+async def test_effect_commits_once(store, engine, async_engine, kind):
+    """A failed attempt leaves nothing, and a replay does not repeat the one that committed."""
+    app, calls = App(store), []
+    factory = {
+        "engine": engine.begin,
+        "session": sessionmaker(engine).begin,
+        "async engine": async_engine.begin,
+        "async session": async_sessionmaker(async_engine).begin,
+        "store": store.transaction,
+    }[kind]
+
+    def book(tx, amount) -> int:
+        tx.execute(BOOK)
+        return finish(amount)
+
+    async def book_async(tx, amount) -> int:
+        await (tx.connection if kind == "store" else tx).execute(BOOK)
+        return finish(amount)
+
+    def finish(amount):
+        calls.append(amount)
+        if len(calls) == 1:
+            raise ConnectionError
+        return amount
+
+    @app.task(keep_result=600)
+    async def order() -> int:
+        function = book if kind in {"engine", "session"} else book_async
+        amount = await current_job().transaction("book", factory, function, 5)
+        await current_job().sleep("pause", 5)
+        return amount
+
+    ref = await order.enqueue()
+    await settle(app)
+    assert (await ref.result(), calls, _booked(engine)) == (5, [5, 5], 1)
+
+
+@pytest.mark.parametrize("finished", [False, True])
+async def test_overtaken_delivery_has_no_effect(store, clock, engine, async_engine, finished):
+    """That holds even if the job has finished and its records are pruned meanwhile."""
+    app, began, proceed = App(store), asyncio.Event(), asyncio.Event()
+
+    @contextlib.asynccontextmanager
+    async def begin():
+        if not began.is_set():
+            began.set()
+            await proceed.wait()
+        async with async_engine.begin() as connection:
+            yield connection
+
+    async def book(tx):
+        await tx.execute(BOOK)
+
+    @app.task(visibility_timeout=10)
+    async def order() -> None:
+        await current_job().transaction("book", begin, book)
+
+    await order.enqueue()
+    frozen = asyncio.create_task(drain(store, app, collect_errors=True))
+    await began.wait()
+    await clock.advance(12)
+    await drain(store, app)
+    if finished:
+        await clock.advance(10**6)
+        await store._runtime.session().prune_records(100)
+    proceed.set()
+    await frozen
+    assert _booked(engine) == 1
+
+
+@pytest.mark.parametrize(
+    ("mistake", "message", "rows"),
+    [
+        ("no commit", "was not committed", 0),
+        slow("autocommit", "autocommit mode", 0),
+        slow("commits", "remove the commit", 1),
+    ],
+)
+async def test_mistake_fails_the_job(store, engine, mistake, message, rows):
+    """A transaction that cannot commit exactly once is neither taken for done nor repeated."""
+    app = App(store)
+    autocommit = engine.execution_options(isolation_level="AUTOCOMMIT")
+
+    def book(tx):
+        tx.execute(BOOK)
+        if mistake == "commits":
+            tx.commit()
+            raise ConnectionError
+
+    @app.task
+    def order() -> None:
+        factory = autocommit.begin if mistake == "autocommit" else engine.connect
+        current_job().transaction_sync("book", factory, book)
+
+    ref = await order.enqueue()
+    await settle(app)
+    assert message in (await ref.status()).last_error
+    assert _booked(engine) == rows
+
+
+@pytest.mark.parametrize(
+    "kind", ["core", slow("unflushed"), slow("async"), "driver", slow("store")]
+)
+async def test_step_in_an_open_transaction(store, engine, async_engine, kind):
+    """The job dies with the reason. The step is not saved, so it runs again after a redrive."""
+    app, held, commits = App(store), {}, []
+
+    async def write(*_):
+        tx = held["tx"]
+        if kind == "unflushed":
+            tx.add(Entry(amount=1))
+        elif kind == "driver":
+            tx.cursor().execute(BOOK.text)
+        else:
+            await done((tx.connection if kind == "store" else tx).execute(BOOK))
+        if commits:
+            await done(tx.commit())
+
+    @app.task(keep_result=60)
+    async def order() -> None:
+        async with contextlib.AsyncExitStack() as stack:
+            if kind in {"async", "store"}:
+                manager = async_engine.connect() if kind == "async" else store.transaction()
+                tx = await stack.enter_async_context(manager)
+            else:
+                tx = stack.enter_context(
+                    Session(engine) if kind == "unflushed" else engine.connect()
+                )
+            held["tx"] = tx = tx.connection.driver_connection if kind == "driver" else tx
+            await current_job().step("book", write, tx if kind in {"driver", "store"} else None)
+            await current_job().sleep("pause", 5)
+
+    ref = await order.enqueue()
+    await settle(app)
+    assert (
+        "step 'book': it returned with a transaction still open" in (await ref.status()).last_error
+    )
+    assert _booked(engine) == 0
+    commits.append(True)
+    await redrive(store, ref)
+    await settle(app)
+    assert ((await ref.status()).state, _booked(engine)) == ("succeeded", 1)
+
+
+async def test_steps_that_leave_nothing_to_undo(store, engine):
+    """A step may read, write in autocommit mode, or commit a session that a test rolls back."""
+    app, other = App(store), create_engine("sqlite://")
+
+    def commit(session):
+        session.add(Entry(amount=2))
+        session.commit()
+
+    @app.task(keep_result=60)
+    def order() -> None:
+        with engine.execution_options(isolation_level="AUTOCOMMIT").connect() as connection:
+            current_job().step_sync("write", lambda: connection.execute(BOOK).rowcount)
+        with Session(engine) as session:
+            current_job().step_sync("read", session.scalar, select(Entry.amount))
+        with other.connect() as connection:
+            Entry.metadata.create_all(connection)
+            current_job().step_sync("commit", commit, Session(connection))
+        other.dispose()
+
+    ref = await order.enqueue()
+    await drain(app)
+    assert ((await ref.status()).last_error, _booked(engine)) == (None, 1)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("url", ["postgres"], indirect=True)
+@pytest.mark.parametrize(
+    "connect", [psycopg.connect, psycopg.AsyncConnection.connect, psycopg2.connect]
+)
+@pytest.mark.usefixtures("engine")
+async def test_read_on_psycopg(store, url, connect):
+    """A read begins a transaction too, but only a write fails the step."""
+    app, connection = App(store), await done(connect(url))
+
+    async def execute(given, statement) -> None:
+        await done(given.cursor().execute(statement))
+
+    @app.task(keep_result=60)
+    async def order() -> None:
+        await current_job().step("read", execute, connection, "SELECT * FROM ledger")
+        await current_job().step("book", execute, connection, BOOK.text)
+
+    ref = await order.enqueue()
+    try:
+        await settle(app)
+    finally:
+        await done(connection.close())
+    assert "step 'book': it returned with a transaction" in (await ref.status()).last_error
+
+
+@pytest.mark.parametrize("url", ["postgres"], indirect=True)
+async def test_plain_workflow_with_connections_that_stay_in_a_transaction(store, url):
+    """After a read on psycopg, and after a commit on sqlite3 with `autocommit=False`."""
+    app = App(store)
+
+    class Manual(sqlite3.Connection):
+        autocommit = False  # Python 3.11 lacks the mode.
+
+    @app.task(keep_result=60)
+    def order() -> None:
+        with psycopg.connect(url) as remote:
+            current_job().step_sync("read", lambda: remote.execute("SELECT 1").rowcount)
+        with contextlib.closing(Manual(":memory:")) as local:
+            current_job().step_sync("begin", lambda: local.execute("BEGIN").rowcount)
+
+    ref = await order.enqueue()
+    await settle(app)
+    assert (await ref.status()).state == "succeeded"
+
+
+def test_checkpoint_inside_django_atomic(tmp_path):
+    """It fails, because a wait would undo a saved step. A `TestCase`'s own block is allowed."""
+    script = Path(__file__).parents[1] / "procs" / "workflow_in_atomic.py"
+    command = [sys.executable, script, tmp_path / "a.db"]
+    outside, inside = subprocess.check_output(command, text=True).splitlines()
+    assert outside == "succeeded: None"
+    assert inside.startswith("failed: step 'charge' is inside atomic()")
+
+
+@pytest.mark.parametrize("url", ["sqlite"], indirect=True)
+@pytest.mark.parametrize("loaded", ["in the step", "before"])
+async def test_step_that_changes_a_loaded_row(store, engine, loaded):
+    """The session has sent nothing to the database yet, but a wait would lose the change."""
+    app, held = App(store), {}
+    with engine.begin() as connection:
+        connection.execute(BOOK)
+
+    def change() -> None:
+        (held.get("entry") or held["session"].get(Entry, 1)).amount = 2
+
+    @app.task
+    def order() -> None:
+        with Session(engine) as held["session"]:
+            held["entry"] = held["session"].get(Entry, 1) if loaded == "before" else None
+            current_job().step_sync("change", change)
+
+    ref = await order.enqueue()
+    await settle(app)
+    assert "transaction still open" in (await ref.status()).last_error
+
+
+@pytest.mark.parametrize("url", ["mem"], indirect=True)
+@pytest.mark.parametrize("commits", [False, True])
+async def test_lost_commit_uses_no_attempt(store, commits):
+    """The transaction is repeated only if it has not committed."""
+    app, calls = App(store), []
+
+    @contextlib.asynccontextmanager
+    async def begin():
+        async with store.transaction() as tx:
+            yield tx
+            if len(calls) == 1 and not commits:
+                raise DatabaseError("the connection was lost")
+        if len(calls) == 1:
+            raise ConnectionError
+
+    @app.task(max_attempts=1, keep_result=60)
+    async def order() -> None:
+        await current_job().transaction("book", begin, calls.append)
+
+    ref = await order.enqueue()
+    await drain(app)
+    assert (await ref.result(), len(calls)) == (None, 1 if commits else 2)
+
+
+def test_step_runs_in_the_context_of_its_task(tmp_path):
+    """A plain step works under gevent, and sees Django's language and time zone."""
+    script = Path(__file__).parents[1] / "procs" / "step_in_context.py"
+    output = subprocess.check_output([sys.executable, script, tmp_path / "a.db"], text=True)
+    assert output.splitlines() == ["de Europe/Berlin", "plain"]
+
+
+@pytest.mark.parametrize("url", ["sqlite"], indirect=True)
+@pytest.mark.parametrize("owner", ["sibling", "parent"])
+async def test_step_is_not_blamed_for_another_branch(store, engine, owner):
+    """That branch has a pending change when the step ends, and commits it later."""
+    app, used, added, charged = App(store), asyncio.Event(), asyncio.Event(), asyncio.Event()
+
+    async def book(session):
+        await used.wait()
+        session.add(Entry(amount=1))
+        added.set()
+        await charged.wait()
+        session.commit()
+
+    async def charge():
+        used.set()
+        await added.wait()
+
+    async def pay():
+        await current_job().step("charge", charge)
+        charged.set()
+
+    async def sibling(session):
+        session.begin() if owner == "sibling" else None
+        await current_job().step("book", book, session)
+
+    @app.task(keep_result=60, timeout=20)
+    async def order() -> None:
+        with Session(engine) as session:
+            session.begin() if owner == "parent" else None
+            await asyncio.gather(sibling(session), pay())
+
+    ref = await order.enqueue()
+    await drain(app)
+    assert (await ref.result(), _booked(engine)) == (None, 1)
