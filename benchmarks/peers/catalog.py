@@ -89,11 +89,8 @@ _busy_row = partial(_hosted_mix, peers=(), unit="% of slots busy")
 ROWS += [
     _hosted_mix("hosted-mixed", "Mixed, 0 to 20 ms, hosted Postgres"),
     _hosted_mix("hosted-options", "Every job has an option, 0 to 20 ms, hosted Postgres"),
-    _hosted_mix("hosted-plain", "Plain, 0 to 20 ms, hosted Postgres"),
     _mixed_row("postgres", "mixed-empty", "Mixed and empty, local Postgres"),
     _mixed_row("sqlite", "mixed-empty", "Mixed and empty, SQLite"),
-    _mixed_row("postgres", "plain-empty", "Plain and empty, local Postgres"),
-    _mixed_row("sqlite", "plain-empty", "Plain and empty, SQLite"),
     _busy_row("hosted-retries", "5 % retries, 0 to 20 ms, hosted Postgres"),
     _busy_row("hosted-slow", "One task of 0.5 s, the others 0 to 20 ms, hosted Postgres"),
     _hosted_row("hosted-sleep", "Hosted Postgres, jobs of 0 to 20 ms"),

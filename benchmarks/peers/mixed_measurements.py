@@ -112,9 +112,7 @@ async def drain(mix: Mix, trial: Trial) -> float:
 MEASUREMENTS = {
     "hosted-mixed": partial(drain, Mix(option_every=20)),
     "hosted-options": partial(drain, Mix(option_every=1)),
-    "hosted-plain": partial(drain, Mix()),
     "hosted-retries": partial(drain, Mix(retries=0.05)),
     "hosted-slow": partial(drain, Mix(slow=True)),
     "mixed-empty": partial(drain, Mix(sleep=0, option_every=20)),
-    "plain-empty": partial(drain, Mix(sleep=0)),
 }

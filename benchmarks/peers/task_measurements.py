@@ -52,8 +52,7 @@ def _consume(trial: Trial, tasks: int, result: Connection, *, sleep: float) -> N
         starts.append(now := time.perf_counter())
         over = len(starts) > 2 * WARM_UP and now - starts[0] > DRAIN_SECONDS * trial.scale
         if (over or len(starts) >= jobs) and once.acquire(blocking=False):
-            # The first jobs wait for threads, connections and compiled statements.
-            timed = starts[len(starts) // 10 :]
+            timed = starts.copy()  # Other threads still append.
             result.send((len(timed) - 1) / (max(timed) - min(timed)))
         if sleep:
             time.sleep(random.uniform(0, sleep))
