@@ -68,7 +68,7 @@ from alkstore_postgres._ops.queues import SPEC_FIELDS, new_job
 from alkstore_postgres._ops.queues import ack as ack_in_queue
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Callable, Sequence
 
     from sqlalchemy import CTE, Delete, Insert, Select, Subquery, Update
     from sqlalchemy.sql.elements import ColumnElement
@@ -137,6 +137,7 @@ class _Builder:
             unlapsed,
         )
         self.is_live = among(jobs.c.id, self.live)
+        self.ack = delete(jobs).where(self.is_live)
 
     def array(self, group: str, field: str) -> ColumnElement[Any]:
         kind = ARRAY(_TYPES.get(field, BigInteger))
@@ -160,7 +161,7 @@ class _Builder:
         columns = (func.unnest(self.array(group, field)).label(field) for field in fields)
         return select(*columns).subquery(f"given_{group}")
 
-    def endings(self, *, waits: bool) -> tuple[Delete, list[CTE]]:
+    def endings(self, waits: bool) -> tuple[Delete, list[CTE]]:
         """Return the deletion of the acknowledged jobs, and the writes for other outcomes."""
         action, delay, error = (self.item("ending", field) for field in _ENDING)
         ack, dead, retry, refund = (
@@ -239,6 +240,15 @@ class _Builder:
         return finished.keep_rows(rows.where(gone.c.sent.is_not(None)))
 
 
+_builder = functools.cache(_Builder)
+
+
+@functools.cache
+def _part(method: Callable[..., Any], build: _Builder, *args: Any) -> Any:
+    """Build a part once for all shapes. With its own parts, each shape would keep 300 KB."""
+    return method(build, *args)
+
+
 @functools.cache
 def statement(shape: Shape) -> Select[Any] | Delete:
     """Build the statement that saves job outcomes, with the optional parts that `shape` names.
@@ -247,25 +257,23 @@ def statement(shape: Shape) -> Select[Any] | Delete:
     does the writes in CTEs, and returns the number of valid claims and the result of
     `shape.notify`.
     """
-    build = _Builder(as_text=shape.as_text)
-    ack = delete(jobs).where(build.is_live)
+    build = _builder(as_text=shape.as_text)
     if shape == Shape(as_text=shape.as_text):
-        return ack
-    ack, writes = build.endings(waits=shape.waits) if shape.endings else (ack, [])
-    if not shape.copies:
-        writes.insert(0, ack.cte("acked"))
+        return build.ack
+    ack, ended = _part(_Builder.endings, build, shape.waits) if shape.endings else (build.ack, [])
+    writes = [*ended] if shape.copies else [ack.cte("acked"), *ended]
     if shape.waits:
-        writes.append(build.waits())
+        writes.append(_part(_Builder.waits, build))
     if shape.records:
-        writes.append(build.records())
+        writes.append(_part(_Builder.records, build))
     if shape.deletions:
-        writes.append(build.deletions())
+        writes.append(_part(_Builder.deletions, build))
     if shape.follow_ups:
-        writes.append(build.follow_ups())
+        writes.append(_part(_Builder.follow_ups, build))
     if shape.finished:
-        writes.append(build.finished())
+        writes.append(_part(_Builder.finished, build))
     if shape.copies:
-        writes.append(build.copies(ack).cte("copied"))
+        writes.append(_part(_Builder.copies, build, ack).cte("copied"))
     count = func.count()
     woken = ZERO if shape.notify is None else case((count > ZERO, shape.notify.scalar_subquery()))
     return select(count, woken).select_from(build.live).add_cte(*writes)
@@ -278,7 +286,7 @@ def _extend() -> Update:
 
 EXTEND = _extend()
 _alike = _Builder(alike=True)
-ACK_ALIKE = delete(jobs).where(_alike.is_live)
+ACK_ALIKE = _alike.ack
 KEEP_ALIKE = _alike.copies(ACK_ALIKE)
 
 # The common variants of the statement, and one with every optional part. They are named here for
