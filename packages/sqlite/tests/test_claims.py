@@ -1,8 +1,12 @@
 """Claims: who gets what in which order, and what a claim that has lapsed is worth."""
 
-import pytest
+import asyncio
 
-from alkstore_core import EnqueueOpts, QueueOpts
+import pytest
+from bounded_wait import soon
+
+from alkstore_core import EnqueueOpts, JobState, QueueOpts
+from alkstore_sqlite import SqliteStore
 
 FIRST = -(2**63)
 LAST = 2**63 - 1
@@ -122,14 +126,38 @@ async def test_a_stale_handle_of_the_same_worker_does_nothing(store, clock, call
     assert await fresh.ack()
 
 
-async def test_a_stale_lock_does_nothing(store, clock):
-    """A lapsed lease of the same owner cannot renew or release the newer one."""
-    stale = await store.try_lock("x", "me", 60)
-    await clock.advance(61)
-    fresh = await store.try_lock("x", "me", 60)
+async def test_nothing_happens_without_a_caller(store, clock):
+    """While nobody claims or sweeps, a lapsed job stays `processing`, whoever listens."""
+    queue = store.queue("x", QueueOpts(visibility_timeout_s=60))
+    job_id = await queue.enqueue(1)
+    await queue.claim_one("vanished")
+    async with queue.wakes() as wakes:
+        await clock.advance(61)
+        await soon(wakes.recv())
 
-    assert fresh.token > stale.token
-    assert await stale.renew(60) is False
-    assert await stale.release() is False
-    assert await store.try_lock("x", "other", 60) is None
-    assert await fresh.release()
+        assert JobState.PROCESSING == (await queue.get_job(job_id)).state
+        stats = await queue.stats()
+    assert (0, 0, 1) == (stats.ready, stats.processing, stats.lapsed)
+
+
+async def test_batches_and_sweeps_do_not_lock_each_other_out(path, clock):
+    """Acks of the same jobs in opposite order, from two stores, beside sweeps: all end, each
+    job is counted once.
+    """
+    async with SqliteStore(path, clock=clock) as one, SqliteStore(path, clock=clock) as two:
+        queue = one.queue("x")
+        await queue.enqueue_many(list(range(3_000)))
+        ids = [handle.job.id for handle in await queue.claim_batch("me", 3_000)]
+        counts = await asyncio.wait_for(
+            asyncio.gather(
+                queue.ack_batch(ids, "me"),
+                two.queue("x").ack_batch(ids[::-1], "me"),
+                queue.sweep_expired(),
+                two.queue("x").sweep_expired(),
+            ),
+            60,
+        )
+
+        assert 3_000 == counts[0] + counts[1]
+        assert [0, 0] == counts[2:]
+        assert [] == await queue.jobs()

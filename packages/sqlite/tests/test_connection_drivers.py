@@ -1,6 +1,7 @@
 """Ops on aiosqlite through SQLAlchemy: the same values, whole whatever becomes of the caller."""
 
 import asyncio
+import gc
 
 import pytest
 from sqlalchemy.ext.asyncio import create_async_engine
@@ -8,6 +9,8 @@ from sqlalchemy.ext.asyncio import create_async_engine
 from alkstore_core import DatabaseError
 from alkstore_core.jobspec import JobSpec
 from alkstore_core.spi import Claim, Entry
+from alkstore_core.sql.drivers import connections as connection_drivers
+from alkstore_core.sql.drivers.compile import Compiler
 from alkstore_core.sql.drivers.connections import AsyncConnectionDriver
 from alkstore_core.sql.op import Mode
 from alkstore_core.sql.ops import claims, dead_letters, locks, queues, streams, transfer
@@ -91,3 +94,25 @@ async def test_a_refusal_is_opaque(connection, run):
     with pytest.raises(DatabaseError, match="no such table") as caught:
         await run(queues.get_job, "q", 1)
     assert "OperationalError" == type(caught.value.__cause__).__name__
+
+
+async def test_joined_engines_leave_no_compiler(store, path, ways):
+    """However many engines are joined and dropped, their dialects and statements are not kept."""
+
+    def compilers() -> int:
+        gc.collect()
+        return sum(isinstance(thing, Compiler) for thing in gc.get_objects())
+
+    async def join_each() -> None:
+        for kind in ways.JOINED:
+            async with ways.owner_of(kind, path) as owner:
+                await ways.settled(store.join(owner).enqueue_tx("x", 1))
+
+    await join_each()
+    alive, kept = compilers(), len(connection_drivers._compilers)
+    for _ in range(3):
+        await join_each()
+
+    assert kept == len(connection_drivers._compilers)
+    # Fewer is no leak: stores of tests before this one may go meanwhile.
+    assert compilers() <= alive

@@ -1,16 +1,12 @@
 """Options, URLs, prepared engines and findings: what reaches SQLite, and what is refused."""
 
 import asyncio
-import contextlib
-import os
 import time
 
 import pytest
-from sqlalchemy import create_engine, event
-from sqlalchemy.ext.asyncio import create_async_engine
+from sqlalchemy import create_engine
 
-from alkstore_core import DatabaseError, open_store
-from alkstore_sqlite import SqliteOpts, SqliteStore, engine_from_url, prepare_engine
+from alkstore_sqlite import SqliteOpts, SqliteStore, prepare_engine
 
 LEVELS = {"NORMAL": 1, "FULL": 2}
 
@@ -100,127 +96,3 @@ async def test_poll_interval_is_the_watchers_nap(path, opts, seconds, monkeypatc
     monkeypatch.setattr("alkstore_sqlite._watcher.time.sleep", nap)
     async with SqliteStore(path, opts=opts) as store, store.listen("x"):
         assert {seconds} == {await naps.get() for _ in range(3)}
-
-
-@pytest.mark.parametrize("make", [create_engine, create_async_engine])
-def test_preparing_twice_is_preparing_once(make, path):
-    """A second `prepare_engine` returns the engine and adds no listener."""
-    driver = "sqlite" if make is create_engine else "sqlite+aiosqlite"
-    engine = make(f"{driver}:///{path}")
-    target = engine if make is create_engine else engine.sync_engine
-    assert engine is prepare_engine(engine)
-    before = [len(list(getattr(target.dispatch, name))) for name in ("begin", "commit")]
-
-    assert engine is prepare_engine(engine)
-    assert before == [len(list(getattr(target.dispatch, name))) for name in ("begin", "commit")]
-    assert all(before)
-
-
-async def test_an_engine_prepared_twice_can_be_joined(store, path, ways):
-    """A twice prepared engine begins once and carries the store's rows."""
-    engine = prepare_engine(ways.make_engine("AsyncConnection", path))
-    async with engine.begin() as connection:
-        await store.join(connection).enqueue_tx("x", 1)
-    await engine.dispose()
-
-    assert 1 == len(await store.queue("x").jobs())
-
-
-def test_an_engine_of_another_database_is_refused():
-    """`prepare_engine` takes SQLite engines; the error names the dialect it was given."""
-
-    class Driver:
-        paramstyle = "pyformat"
-        version_info = (99, 0)
-        __version__ = "99.0.0"
-
-    engine = create_engine("mysql+pymysql://", module=Driver)
-    with pytest.raises(ValueError, match="mysql"):
-        prepare_engine(engine)
-    assert not event.contains(engine, "begin", prepare_engine)
-
-
-ODD = ["app.db", "my app.db", "50%25.db", "a?mode=ro.db", "a#b.db", "ä☃.db", "file:x.db"]
-
-
-@pytest.mark.parametrize("name", ODD)
-@pytest.mark.parametrize("make", [engine_from_url, open_store])
-async def test_a_url_holds_a_path_verbatim(tmp_path, monkeypatch, make, name):
-    """What comes after `sqlite:///` is the path, whatever signs are in it."""
-    monkeypatch.chdir(tmp_path)
-    async with make(f"sqlite:///{name}") as store:
-        await store.queue("x").enqueue(1)
-
-    assert [name] == [file.name for file in tmp_path.iterdir()]
-
-
-async def test_a_url_with_four_slashes_is_absolute(path):
-    """`sqlite:////…` names a file from the root."""
-    async with engine_from_url(f"sqlite:///{path}") as store:
-        await store.queue("x").enqueue(1)
-
-    assert path.exists()
-
-
-@pytest.mark.parametrize("scheme", ["SQLITE", "Sqlite"])
-async def test_a_urls_scheme_is_in_any_case(path, scheme):
-    """The scheme is not case-sensitive, as in every URL."""
-    async with engine_from_url(f"{scheme}:///{path}") as store:
-        assert 1 == await store.queue("x").enqueue(1)
-
-
-async def test_a_url_takes_a_clock(path, clock):
-    """A store made from a URL goes by the clock it was given."""
-    async with engine_from_url(f"sqlite:///{path}", clock=clock) as store:
-        await store.queue("x").enqueue(1)
-        assert [1_000_000] == [job.created_at for job in await store.queue("x").jobs()]
-
-
-@pytest.mark.parametrize(
-    "url",
-    [
-        "sqlite://",
-        "sqlite:///",
-        "sqlite:app.db",
-        "sqlite://host/app.db",
-        "sqlite:/app.db",
-        "postgresql:///app.db",
-        "app.db",
-        "",
-    ],
-)
-def test_a_url_of_another_shape_is_refused(url):
-    """A URL without a path, or with a host, is an error that shows how one looks."""
-    with pytest.raises(DatabaseError, match=r"sqlite:///app\.db"):
-        engine_from_url(url)
-
-
-async def test_a_second_name_of_the_file_is_a_finding(store, path):
-    """SQLite keeps a log for each name: `diagnose` tells it, and what to do."""
-    other = path.with_name("link.db")
-    os.link(path, other)
-
-    [finding] = await store.diagnose()
-
-    assert ("sqlite.file.names", "warning") == (finding.code, finding.severity)
-    assert f"{path} is one of 2 hard links" in finding.message
-    assert "remove the other links" in finding.message
-    other.unlink()
-    assert [] == await store.diagnose()
-
-
-async def test_busy_timeout_reaches_prepared_engines(path, ways, sql):
-    """A prepared engine waits for the lock as long as it was told, and no longer."""
-    sql("CREATE TABLE t (x)")
-    engine = ways.make_engine("AsyncConnection", path, prepared=False)
-    prepare_engine(engine, busy_timeout=0.05)
-    holder = ways.make_engine("AsyncConnection", path)
-    async with contextlib.AsyncExitStack() as stack:
-        held = await stack.enter_async_context(holder.connect())
-        await held.begin()
-        waiting = await stack.enter_async_context(engine.connect())
-        async with asyncio.timeout(30):
-            with pytest.raises(Exception, match="database is locked"):
-                await waiting.begin()
-    await engine.dispose()
-    await holder.dispose()

@@ -2,33 +2,14 @@
 
 import asyncio
 import contextlib
-import gc
-import statistics
 import threading
-import time
-import weakref
-from types import SimpleNamespace
 
-import psutil
 import pytest
+from bounded_wait import soon
 
-from alkstore_core import DatabaseError, EnqueueOpts, ManualClock, QueueOpts, StopToken
-from alkstore_core.sql.ops.signals import CHANNELS_SINCE
+from alkstore_core import EnqueueOpts, QueueOpts, StopToken
 from alkstore_sqlite import SqliteStore
-from alkstore_sqlite import _watcher as watcher_module
-from alkstore_sqlite._probe import TableProbe
-
-
-async def soon(awaitable):
-    """What must come comes in time; the bound is for failures only."""
-    async with asyncio.timeout(10):
-        return await awaitable
-
-
-def live_objects() -> int:
-    """Count objects, except the up to 200 weak references to cursors that each connection keeps."""
-    gc.collect()
-    return sum(type(each) is not weakref.ref for each in gc.get_objects())
+from alkstore_sqlite._signals import SqliteSignals
 
 
 async def nothing(receiver, fence) -> bool:
@@ -275,27 +256,6 @@ async def test_receivers_end(path, tmp_path, kind, end):
     await store.close()
 
 
-@pytest.mark.parametrize("fate", ["delete", "replace"])
-async def test_a_file_that_is_gone_takes_no_more_writes(store, path, tmp_path, ways, fate):
-    """Once the path names another file or none, writes are refused instead of lost."""
-    async with SqliteStore(tmp_path / "another.db") as another:
-        await another.notify("x", 1)
-    async with ways.owner_of("AsyncSession", path) as owner:
-        if fate == "delete":
-            path.unlink()
-        else:
-            (tmp_path / "another.db").replace(path)
-
-        for call in (
-            lambda: store.queue("x").enqueue(1),
-            lambda: store.queue("x").claim_one("me"),
-            lambda: store.with_tx(lambda tx: tx.publish_tx("x", 1)),
-            lambda: store.join(owner).enqueue_tx("x", 1),
-        ):
-            with pytest.raises(DatabaseError):
-                await soon(call())
-
-
 async def test_a_subscription_misses_nothing_between_read_and_wait(store, path):
     """Events published while a subscriber reads are delivered, in order, without a gap."""
     async with SqliteStore(path) as other:
@@ -315,203 +275,54 @@ async def test_a_subscription_misses_nothing_between_read_and_wait(store, path):
     assert list(range(300)) == received
 
 
-@pytest.mark.alone
-async def test_an_idle_store_takes_no_lock_and_writes_nothing(store, path, spawn):
-    """A hundred receivers of every kind leave lock and file to others, for seconds."""
-    async with contextlib.AsyncExitStack() as stack:
-        queue, stream = store.queue("x"), store.stream("x")
-        await queue.enqueue("later", EnqueueOpts(delay=500))
-        for number in range(34):
-            await stack.enter_async_context(store.listen(f"channel-{number}"))
-            await stack.enter_async_context(store.stream(f"stream-{number}").subscribe("me"))
-            await stack.enter_async_context(store.queue(f"queue-{number}").wakes())
-        receivers = [
-            await stack.enter_async_context(queue.wakes()),
-            await stack.enter_async_context(stream.subscribe("me")),
-        ]
-        waiting = [asyncio.ensure_future(receiver.recv()) for receiver in receivers]
-        await asyncio.wait(waiting, timeout=0.3)
-        child = spawn("lock_probe.py", path)
-        await child.expect("probing")
-
-        busy, changes, probes = map(int, (await child.expect("probed", 15)).split())
-
-        assert 0 == busy
-        assert 0 == changes
-        assert probes > 100
-        for task in waiting:
-            task.cancel()
-        await asyncio.gather(*waiting, return_exceptions=True)
+async def rolled_back_savepoint(store, call, *args) -> None:
+    """Commit a transaction with a savepoint that was rolled back, with three calls in it."""
+    async with store.transaction() as tx:
+        savepoint = await tx.connection.begin_nested()
+        for _ in range(3):
+            await getattr(tx, call)(*args)
+        await savepoint.rollback()
 
 
-async def test_receivers_come_and_go_without_a_trace(store, descriptors, receiver_for):
-    """Subscribing and cancelling 300 times leaves threads, descriptors and memory as before."""
+async def test_a_rolled_back_savepoint_hides_no_event(store):
+    """A subscriber gets the event that has an offset of a savepoint that was rolled back."""
+    stream = store.stream("x")
+    async with stream.subscribe("me") as events:
+        await rolled_back_savepoint(store, "publish_tx", "x", "undone")
+        waiting = asyncio.create_task(events.recv())
+        await asyncio.sleep(0)
+        assert 1 == await stream.publish("real")
 
-    async def churn(times) -> None:
-        for number in range(times):
-            name = f"x{number % 7}"
-            receiver = await receiver_for(["notify", "publish", "enqueue"][number % 3], store, name)
-            waiting = asyncio.create_task(receiver.recv())
-            await asyncio.sleep(0)
-            if number % 2:
-                await store.notify(name, 1)
-            waiting.cancel()
-            await asyncio.wait([waiting])
-            if number % 5:
-                await receiver.close()  # the others are dropped
-            del receiver, waiting
-
-    async def weigh() -> tuple[int, int, int]:
-        gc.collect()
-        await asyncio.sleep(0.05)
-        objects = live_objects()
-        return threading.active_count(), descriptors(), objects
-
-    await churn(60)
-    threads, fds, objects = await weigh()
-    await churn(300)
-    threads_after, fds_after, objects_after = await weigh()
-
-    assert threads_after <= threads
-    assert fds_after <= fds + 1  # The watcher opens its inotify descriptor after a delay.
-    assert objects_after - objects < 300  # fewer than one per round
+        assert b'"real"' == (await soon(waiting)).payload
 
 
-@pytest.mark.alone
-async def test_an_unread_receiver_costs_constant_memory(store, sql, scaled):
-    """A receiver nobody reads, and the file, are no larger after very many notifies."""
-    notifies = scaled(40_000, 200_000)
-
-    async def flood(times) -> None:
-        for _ in range(0, times, 200):
-            await asyncio.gather(*(store.notify("x", "tea") for _ in range(200)))
-        # The writer thread may still hold its last batch, so end with a small one.
-        await store.notify("x", "tea")
-
-    def resident() -> int:
-        gc.collect()
-        return psutil.Process().memory_info().rss
-
-    async with store.listen("x") as unread, store.listen("x"):
-        await flood(notifies // 10)
-        objects, before = live_objects(), resident()
-        await flood(notifies)
-        after, objects_after = resident(), live_objects()
-        assert await soon(unread.recv()) is not None
-
-    assert after - before < 4_000_000
-    assert objects_after - objects < 1000
-    assert [(1,)] == sql("SELECT count(*) FROM __alkstore_channels")
+async def test_a_rolled_back_savepoint_hides_no_notify(store):
+    """A listener hears the notify that has a number of a savepoint that was rolled back."""
+    async with store.listen("x") as wakes:
+        await rolled_back_savepoint(store, "notify_tx", "x", None)
+        await soon(wakes.recv())  # of the outer commit
+        for _ in range(3):
+            await store.notify("x", None)
+            assert "x" == (await soon(wakes.recv())).channel
 
 
-@pytest.mark.alone
-@pytest.mark.realtime
-async def test_unread_receivers_do_not_slow_a_writer(path):
-    """With a hundred receivers that nobody reads a writer keeps its order of magnitude."""
+@pytest.mark.parametrize("way", ["publish", "publish_tx"])
+async def test_a_wake_of_ones_own_commit_never_precedes_its_sight(path, sql, monkeypatch, way):
+    """When a stream's receivers are woken, any connection can read the event already."""
+    seen = []
+    fire = SqliteSignals.fire
 
-    async def pace(store) -> float:
-        began = time.perf_counter()
-        for _ in range(10):
-            await asyncio.gather(*(store.notify("x", "tea") for _ in range(100)))
-        return time.perf_counter() - began
+    def look_and_fire(signals, topic, mark=None):
+        [(tail,)] = sql("SELECT coalesce(max(offset), 0) FROM __alkstore_events")
+        seen.append((mark, tail))
+        fire(signals, topic, mark)
 
-    async with SqliteStore(path) as store, contextlib.AsyncExitStack() as stack:
-        await pace(store)
-        free = min([await pace(store) for _ in range(3)])
-        for _ in range(100):
-            await stack.enter_async_context(store.listen("x"))
-        loaded = min([await pace(store) for _ in range(3)])
-
-    assert loaded < 15 * free
-
-
-@pytest.mark.alone
-@pytest.mark.realtime
-async def test_other_processes_commits_are_noticed_in_milliseconds(path, spawn):
-    """At the default cadence half of all wakes come within 5 ms of another process's commit."""
-    async with SqliteStore(path) as store, store.listen("x") as receiver:
-        child = spawn("notifier.py", path)
-        await child.expect("ready")
-        delays = []
-        for _ in range(60):
-            child.tell("notify")
-            await soon(receiver.recv())
-            woken_at = time.monotonic()
-            delays.append(woken_at - float(await child.expect("committed")))
-
-    # `make bench` measures it; here a poll each 50 ms, or none, would show.
-    assert statistics.median(delays) < 0.025
-
-
-@pytest.mark.alone
-@pytest.mark.parametrize(("receivers", "share"), [(100, 0.25), (0, 0.02)])
-@pytest.mark.realtime
-async def test_waiting_costs_little(path, spawn, receivers, share):
-    """A hundred waiting receivers cost one look at a time, not a hundred; none cost nothing.
-
-    `make bench` measures the few per cent; looks of each receiver's own would take a core.
-    """
-    child = spawn("idler.py", path, receivers)
-
-    assert float(await child.expect("used")) < share
-    assert [] == await child.succeed()
-
-
-async def test_who_attaches_while_the_watcher_looks_misses_nothing(path, monkeypatch):
-    """A look that was begun for others passes the signals of who came since, and tells them."""
-    looking, go_on = threading.Event(), threading.Event()
-    read = TableProbe._rows
-
-    def held(probe, connection, statement, **given):
-        if statement is CHANNELS_SINCE:
-            looking.set()
-            assert go_on.wait(10)
-        return read(probe, connection, statement, **given)
-
-    monkeypatch.setattr(TableProbe, "_rows", held)
-    async with SqliteStore(path) as store, SqliteStore(path) as other, other.listen("early"):
-        await store.notify("early")
-        assert await asyncio.to_thread(looking.wait, 10)
-        async with other.listen("late") as late:
-            await store.notify("late")
-            go_on.set()
-            assert "late" == (await soon(late.recv())).channel
-
-
-@pytest.mark.parametrize("which", ["monotonic", "time"])
-@pytest.mark.parametrize("where", ["_nap", "_data_version", "_probe"])
-@pytest.mark.parametrize("first", [True, False], ids=["before", "after"])
-async def test_who_was_away_for_an_hour_misses_nothing(path, sql, monkeypatch, which, where, first):
-    """The row of a channel may be gone by then: a process stood still, or a clock was set."""
-    stopped, go_on = threading.Event(), threading.Event()
-    passed = 0.0
-    times = {name: getattr(time, name) for name in ("monotonic", "time", "sleep")}
-    times[which] = lambda: getattr(time, which)() + passed
-    clock = ManualClock(int(time.time()))
-    async with SqliteStore(path) as store, SqliteStore(path, clock=clock) as other:
-        watcher = store._runtime.engine.signals._watcher
-        subject = watcher if hasattr(watcher, where) else watcher_module
-        real = getattr(subject, where)
-
-        def stand_still(*args):
-            found = None if first else real(*args)
-            stopped.set()
-            assert go_on.wait(10)
-            return real(*args) if first else found
-
-        async with store.listen("news") as news, store.listen("weather") as weather:
-            await other.notify("news")
-            await soon(news.recv())
-            monkeypatch.setattr(watcher_module, "time", SimpleNamespace(**times))
-            monkeypatch.setattr(subject, where, stand_still)
-            if where == "_probe":  # Which is asked when something has changed.
-                await other.notify("news")
-            assert await asyncio.to_thread(stopped.wait, 10)
-            await other.notify("weather")
-            await clock.advance(3_601)
-            await other.notify("elsewhere")
-            assert [("elsewhere",)] == sql("SELECT channel FROM __alkstore_channels")
-            passed = 3_601.0
-            go_on.set()
-
-            assert "weather" == (await soon(weather.recv())).channel
+    monkeypatch.setattr(SqliteSignals, "fire", look_and_fire)
+    async with SqliteStore(path) as store:
+        for number in range(1, 21):
+            if way == "publish":
+                assert number == await store.stream("x").publish(1)
+            else:
+                await store.with_tx(lambda tx: tx.publish_tx("x", 1))
+            assert (number if way == "publish" else None, number) == seen[-1]
+    assert 20 == len(seen)

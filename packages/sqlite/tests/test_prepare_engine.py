@@ -1,10 +1,12 @@
 """Isolation levels on an application's own prepared engine."""
 
+import asyncio
+import contextlib
+
 import pytest
-from sqlalchemy import create_engine, text
+from sqlalchemy import create_engine, event, text
 from sqlalchemy.ext.asyncio import create_async_engine
 
-from alkstore_core import DatabaseError
 from alkstore_sqlite import prepare_engine
 
 AUTOCOMMIT = {"isolation_level": "AUTOCOMMIT"}
@@ -70,24 +72,56 @@ def test_the_drivers_own_transactions_stay_off(engine, sql, level):
     assert [] == sql("SELECT x FROM t")
 
 
-async def test_no_store_joins_another_name_of_its_file(store, path):
-    """SQLite would keep a log for each hard link."""
-    other = path.with_name("link.db")
-    other.hardlink_to(path)
-    engine = prepare_engine(create_async_engine(f"sqlite+aiosqlite:///{other}"))
-    async with engine.connect() as connection:
-        with pytest.raises(DatabaseError, match=r"link\.db, a hard link to"):
-            await store.join(connection).enqueue_tx("q", 1)
-    await engine.dispose()
+@pytest.mark.parametrize("make", [create_engine, create_async_engine])
+def test_preparing_twice_is_preparing_once(make, path):
+    """A second `prepare_engine` returns the engine and adds no listener."""
+    driver = "sqlite" if make is create_engine else "sqlite+aiosqlite"
+    engine = make(f"{driver}:///{path}")
+    target = engine if make is create_engine else engine.sync_engine
+    assert engine is prepare_engine(engine)
+    before = [len(list(getattr(target.dispatch, name))) for name in ("begin", "commit")]
+
+    assert engine is prepare_engine(engine)
+    assert before == [len(list(getattr(target.dispatch, name))) for name in ("begin", "commit")]
+    assert all(before)
 
 
-async def test_a_store_joins_by_a_symbolic_link(store, path):
-    """That is one name for SQLite, whatever it is called."""
-    other = path.with_name("link.db")
-    other.symlink_to(path)
-    engine = prepare_engine(create_async_engine(f"sqlite+aiosqlite:///{other}"))
+async def test_an_engine_prepared_twice_can_be_joined(store, path, ways):
+    """A twice prepared engine begins once and carries the store's rows."""
+    engine = prepare_engine(ways.make_engine("AsyncConnection", path))
     async with engine.begin() as connection:
-        await store.join(connection).enqueue_tx("q", 1)
+        await store.join(connection).enqueue_tx("x", 1)
     await engine.dispose()
 
-    assert ["q"] == await store.queues()
+    assert 1 == len(await store.queue("x").jobs())
+
+
+def test_an_engine_of_another_database_is_refused():
+    """`prepare_engine` takes SQLite engines; the error names the dialect it was given."""
+
+    class Driver:
+        paramstyle = "pyformat"
+        version_info = (99, 0)
+        __version__ = "99.0.0"
+
+    engine = create_engine("mysql+pymysql://", module=Driver)
+    with pytest.raises(ValueError, match="mysql"):
+        prepare_engine(engine)
+    assert not event.contains(engine, "begin", prepare_engine)
+
+
+async def test_busy_timeout_reaches_prepared_engines(path, ways, sql):
+    """A prepared engine waits for the lock as long as it was told, and no longer."""
+    sql("CREATE TABLE t (x)")
+    engine = ways.make_engine("AsyncConnection", path, prepared=False)
+    prepare_engine(engine, busy_timeout=0.05)
+    holder = ways.make_engine("AsyncConnection", path)
+    async with contextlib.AsyncExitStack() as stack:
+        held = await stack.enter_async_context(holder.connect())
+        await held.begin()
+        waiting = await stack.enter_async_context(engine.connect())
+        async with asyncio.timeout(30):
+            with pytest.raises(Exception, match="database is locked"):
+                await waiting.begin()
+    await engine.dispose()
+    await holder.dispose()

@@ -3,6 +3,7 @@
 import collections
 
 import attrs
+import pytest
 
 from alkstore_core import EnqueueOpts, QueueOpts
 
@@ -44,3 +45,55 @@ async def test_standing_is_what_stats_count(store, clock):
     now = await store.now()
     assert {"expired"} == {(await queue.get_job(each)).standing(now) for each in held}
     assert 11 == (await queue.stats()).ready
+
+
+HEADERS = {"trace": "7", "ä": "☃"}
+
+
+async def claimed(queue):
+    """The job that is there, claimed."""
+    handle = await queue.claim_one("me")
+    assert HEADERS == handle.job.headers
+    return handle
+
+
+@pytest.mark.parametrize("way", ["retry", "release", "release_batch", "lapse", "redrive", "fail"])
+async def test_headers_stay_with_a_job(store, clock, way):
+    """A job that is retried, given back, taken over, buried or redriven keeps its headers."""
+    queue = store.queue("x", QueueOpts(visibility_timeout_s=60))
+    job_id = await queue.enqueue(1, EnqueueOpts(headers=HEADERS))
+    handle = await claimed(queue)
+    match way:
+        case "retry":
+            await handle.retry("again", 0)
+        case "release":
+            await handle.release()
+        case "release_batch":
+            await queue.release_batch([handle])
+        case "lapse":
+            await clock.advance(61)
+        case "redrive":
+            await handle.fail("no")
+            await queue.redrive(job_id)
+        case "fail":
+            await handle.fail("no")
+            [dead] = await queue.dead_jobs()
+            assert HEADERS == dead.headers
+            return
+
+    await claimed(queue)
+
+
+@pytest.mark.parametrize("state", ["live", "dead"])
+async def test_a_job_is_seen_by_its_own_queue_only(store, state):
+    """`get_job` finds live and dead jobs of its queue, and neither of another."""
+    queue, other = store.queue("x"), store.queue("y")
+    job_id = await queue.enqueue("tea")
+    if state == "dead":
+        await (await queue.claim_one("me")).fail("no")
+
+    assert b'"tea"' == (await queue.get_job(job_id)).payload
+    assert None is await other.get_job(job_id)
+    async with store.begin_tx() as tx:
+        assert b'"tea"' == (await tx.get_job_tx("x", job_id)).payload
+        assert None is await tx.get_job_tx("y", job_id)

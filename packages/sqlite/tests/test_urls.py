@@ -1,14 +1,11 @@
 """A store shares the application's database URL and survives its migrations."""
 
 import pytest
-from alembic.autogenerate import compare_metadata
-from alembic.runtime.migration import MigrationContext
-from sqlalchemy import MetaData, create_engine
+from sqlalchemy import create_engine
 
-from alkstore_core import InvalidArgument, open_store
-from alkstore_sqlite import SqliteStore
+from alkstore_core import DatabaseError, InvalidArgument, open_store
+from alkstore_sqlite import SqliteStore, engine_from_url
 from alkstore_sqlite._urls import parse
-from alkstore_sqlite.migrations import leave_out
 
 
 @pytest.mark.parametrize(
@@ -79,19 +76,6 @@ def test_a_url_that_cannot_be_honoured_is_rejected(url, cause):
         open_store(url)
 
 
-@pytest.mark.usefixtures("store")
-async def test_autogenerate_sees_only_the_applications_tables(path, sql):
-    """`leave_out` hides every table and index of the store."""
-    sql("CREATE TABLE obsolete (n INTEGER)")
-    engine = create_engine(f"sqlite:///{path}")
-    with engine.connect() as connection:
-        context = MigrationContext.configure(connection, opts={"include_name": leave_out()})
-        changes = compare_metadata(context, MetaData())
-    engine.dispose()
-
-    assert [("remove_table", "obsolete")] == [(kind, table.name) for kind, table in changes]
-
-
 def test_two_possible_files_cause_a_warning(path, caplog):
     """If an earlier release has created the second file, the log names both."""
     (literal := path.with_name(f"{path.name}?cache=shared")).touch()
@@ -99,3 +83,58 @@ def test_two_possible_files_cause_a_warning(path, caplog):
     path.touch()
     assert parse(f"sqlite:///{literal}")[0] == str(literal)
     assert f"{str(path)!r} exists too" in caplog.text
+
+
+ODD = ["app.db", "my app.db", "50%25.db", "a?mode=ro.db", "a#b.db", "ä☃.db", "file:x.db"]
+
+
+@pytest.mark.parametrize("name", ODD)
+@pytest.mark.parametrize("make", [engine_from_url, open_store])
+async def test_a_url_holds_a_path_verbatim(tmp_path, monkeypatch, make, name):
+    """What comes after `sqlite:///` is the path, whatever signs are in it."""
+    monkeypatch.chdir(tmp_path)
+    async with make(f"sqlite:///{name}") as store:
+        await store.queue("x").enqueue(1)
+
+    assert [name] == [file.name for file in tmp_path.iterdir()]
+
+
+async def test_a_url_with_four_slashes_is_absolute(path):
+    """`sqlite:////…` names a file from the root."""
+    async with engine_from_url(f"sqlite:///{path}") as store:
+        await store.queue("x").enqueue(1)
+
+    assert path.exists()
+
+
+@pytest.mark.parametrize("scheme", ["SQLITE", "Sqlite"])
+async def test_a_urls_scheme_is_in_any_case(path, scheme):
+    """The scheme is not case-sensitive, as in every URL."""
+    async with engine_from_url(f"{scheme}:///{path}") as store:
+        assert 1 == await store.queue("x").enqueue(1)
+
+
+async def test_a_url_takes_a_clock(path, clock):
+    """A store made from a URL goes by the clock it was given."""
+    async with engine_from_url(f"sqlite:///{path}", clock=clock) as store:
+        await store.queue("x").enqueue(1)
+        assert [1_000_000] == [job.created_at for job in await store.queue("x").jobs()]
+
+
+@pytest.mark.parametrize(
+    "url",
+    [
+        "sqlite://",
+        "sqlite:///",
+        "sqlite:app.db",
+        "sqlite://host/app.db",
+        "sqlite:/app.db",
+        "postgresql:///app.db",
+        "app.db",
+        "",
+    ],
+)
+def test_a_url_of_another_shape_is_refused(url):
+    """A URL without a path, or with a host, is an error that shows how one looks."""
+    with pytest.raises(DatabaseError, match=r"sqlite:///app\.db"):
+        engine_from_url(url)

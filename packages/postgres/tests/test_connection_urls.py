@@ -229,3 +229,24 @@ def test_a_misplaced_password(rest):
 def test_messages_name_the_port(host, shown):
     """Under Django, the host and port are parameters."""
     assert f"Postgres database d at {shown}" == describe(f"postgres:///d?host={host}&port=7")
+
+
+@pytest.mark.parametrize("target", ["mysql://x", "postgres:x", "nonsense", 7, None])
+def test_targets(target):
+    """What leads to no Postgres is refused when the store is made, and is not repeated."""
+    with pytest.raises(DatabaseError, match=r"postgresql://|Postgres URL"):
+        PostgresStore(target)
+
+
+@pytest.mark.parametrize(
+    "url", ["postgresql://me:hush@127.0.0.1:1/x", "postgresql://me:hu:sh@h:o:st/x"]
+)
+async def test_no_password_in_errors(url):
+    """Neither in the message nor in what caused it."""
+    with pytest.raises(DatabaseError) as caught:
+        await PostgresStore(url, opts=PostgresOpts(connect_timeout=1)).open()
+    error = caught.value
+    while error is not None:
+        assert "hush" not in f"{error!r} {error}"
+        assert "hu:sh" not in f"{error!r} {error}"
+        error = error.__cause__ or error.__context__

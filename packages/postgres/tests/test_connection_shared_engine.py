@@ -2,11 +2,12 @@
 
 import asyncio
 
+import asyncpg
 import pytest
 from proxy import Proxy
 from server import sqlalchemy_url
 from sqlalchemy import event, text
-from sqlalchemy.ext.asyncio import create_async_engine
+from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
 
 from alkstore_core import DatabaseError
 from alkstore_postgres import PostgresStore
@@ -184,3 +185,45 @@ async def test_an_engine_with_an_isolation_level_option(engine):
     for each, expected in ((engine, "read committed"), (strict, "serializable")):
         async with each.begin() as connection:
             assert expected == await connection.scalar(level)
+
+
+async def test_the_application_s_engine_is_not_ours(postgres_url, sql):
+    """A store on an `AsyncEngine` uses its pool, joins its sessions and does not dispose it."""
+    engine = create_async_engine(sqlalchemy_url(postgres_url), pool_size=2, max_overflow=0)
+    async with PostgresStore(engine) as store:
+        await store.queue("q").enqueue(1)
+        async with AsyncSession(engine) as session, session.begin():
+            await store.join(session).enqueue_tx("q", 2)
+            await store.join(session).publish_tx("s", 2)
+        async with store.transaction() as tx:
+            await tx.enqueue_tx("q", 3)
+        assert 3 == (await store.queue("q").stats()).ready
+    async with engine.connect() as connection:
+        assert 3 == await connection.scalar(text("SELECT count(*) FROM alkstore.__alkstore_jobs"))
+        assert "READ COMMITTED" == await connection.get_isolation_level()
+    assert engine.pool.checkedout() == 0
+    await engine.dispose()
+
+
+async def test_an_engine_on_another_driver_is_refused(postgres_url):
+    """Only asyncpg: the ops run on its connections."""
+    engine = create_async_engine(sqlalchemy_url(postgres_url, "psycopg"))
+    with pytest.raises(DatabaseError, match="asyncpg"):
+        PostgresStore(engine)
+    await engine.dispose()
+
+
+async def test_an_abandoned_transaction_of_the_application_s(postgres_url):
+    """A connection that comes to `begin_tx` in somebody's open transaction is cleaned first."""
+    engine = create_async_engine(sqlalchemy_url(postgres_url), pool_size=1, max_overflow=0)
+    async with PostgresStore(engine) as store:
+        async with engine.connect() as connection:
+            raw = (await connection.get_raw_connection()).driver_connection
+            assert isinstance(raw, asyncpg.Connection)
+            await raw.execute("BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT 1; SELECT 1")
+        async with store.transaction() as tx:
+            await tx.enqueue_tx("q", 1)
+            level = await tx.connection.scalar(text("SHOW transaction_isolation"))
+            assert "read committed" == level
+        assert 1 == (await store.queue("q").stats()).ready
+    await engine.dispose()

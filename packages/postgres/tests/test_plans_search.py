@@ -5,8 +5,8 @@ from collections import defaultdict
 
 import pytest
 from sqlalchemy import CompoundSelect, Select
-from test_plans import PLANNER_SETTINGS, literal
-from test_record_plans import ANALYZE, ROWS, TABLES, compiler, fill, most_rows
+from test_plans_queues import PLANNER_SETTINGS, literal
+from test_plans_records import ANALYZE, ROWS, TABLES, compiler, fill, most_rows
 
 from alkstore_core.sql.ops import dead_letters, inspection, search
 

@@ -2,17 +2,11 @@
 
 import asyncio
 import contextlib
-import sqlite3
 
 import psycopg
-import pytest
 from join_clients import connect, done
 
-from alkstore_core import EnqueueOpts, ManualClock
-from alkstore_core.sync import SyncStore
-from alkstore_mem.testing import assert_enqueued, drain
 from alkstore_postgres import PostgresOpts, PostgresStore
-from alkstore_sqlite import SqliteStore
 
 
 async def recreate_tables(url):
@@ -49,23 +43,3 @@ async def test_join_and_listen_after_a_restore_and_restart(own_server):
                 await asyncio.to_thread(threaded.join(connection).notify_tx, "news")
             assert "news" == (await news.recv()).channel
         assert 2 == len(await raw.queue("mail").jobs())
-
-
-def test_drain_a_blocking_join_with_an_async_handler(tmp_path):
-    """The handler and the clock run on the store's loop, the statements in the test's thread."""
-
-    async def handler(number: int, store: SqliteStore):
-        await asyncio.sleep(0)
-        return number, store
-
-    path = tmp_path / "app.db"
-    with (
-        SyncStore(SqliteStore(path, clock=ManualClock())) as store,
-        contextlib.closing(sqlite3.connect(path)) as connection,
-    ):
-        tx = store.join(connection)
-        tx.enqueue_tx("mail", 7, EnqueueOpts(delay=60))
-        [handled] = drain(tx, "mail", handler, advance=True)
-        assert ("acked", (7, store.wrapped)) == (handled.outcome, handled.result)
-        with pytest.raises(TypeError, match=r"store\.join\(\), not Connection"):
-            assert_enqueued(connection, "mail")

@@ -33,6 +33,7 @@ from alkstore_core.sql.tables import (
     waiting_jobs,
 )
 from alkstore_core.sql.tables import metadata as tables
+from alkstore_postgres import migrations
 from alkstore_postgres._schema import ensure_schema, revision_of
 from alkstore_postgres.cli import main
 from alkstore_postgres.migrations import (
@@ -325,3 +326,24 @@ async def test_errors_hold_no_password(postgres_url):
         await ensure_schema(engine, "alkstore", migrate=True)
     assert "secret" not in str(caught.value)
     await engine.dispose()
+
+
+async def test_opening_a_current_schema_does_not_import_alembic(store, postgres_url):
+    """Only a migration needs it."""
+    script = f"""
+import sys
+from alkstore_core.sync import SyncStore
+from alkstore_postgres import PostgresStore
+with SyncStore(PostgresStore({postgres_url!r})):
+    sys.exit("alembic" in sys.modules)
+"""
+    child = await asyncio.create_subprocess_exec(sys.executable, "-c", script)
+    assert await child.wait() == 0
+
+
+def test_the_shortcut_agrees_with_alembic():
+    """Revision files must sort in the order of their revisions."""
+    known = migrations.scripts()
+    current = [s.revision for s in known.walk_revisions() if migrations.is_current(s.revision)]
+    assert current == [migrations.head(known)]
+    assert migrations.added_indexes() == migrations.added_indexes(known)

@@ -330,3 +330,18 @@ async def test_statistics_of_an_almost_empty_file_are_forgotten(path):
             "WHERE id IN (SELECT value FROM json_each('[1, 2]'))"
         ).fetchall()
     assert "USING INTEGER PRIMARY KEY" in plan[0][3]
+
+
+@pytest.mark.parametrize("encoding", ["UTF-16le", "UTF-16be"])
+async def test_a_file_in_another_encoding_is_refused_untouched(path, encoding):
+    """A database in UTF-16 is refused by name; not a byte of it is changed."""
+    with contextlib.closing(sqlite3.connect(path)) as connection:
+        connection.execute(f"PRAGMA encoding='{encoding}'")
+        connection.execute("CREATE TABLE mine (x)")
+    before = contents(path)
+
+    with pytest.raises(DatabaseError, match=encoding):
+        await SqliteStore(path).open()
+
+    assert before == contents(path)
+    assert ["app.db"] == [file.name for file in path.parent.iterdir()]

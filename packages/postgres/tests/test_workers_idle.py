@@ -1,7 +1,5 @@
 """Idle workers and starting processes do little work, and miss nothing because of it."""
 
-import asyncio
-import sys
 from types import SimpleNamespace
 from unittest.mock import Mock
 
@@ -9,7 +7,6 @@ import pytest
 from waiting import until
 
 from alkstore_core.spi import Topic
-from alkstore_postgres import migrations
 from alkstore_postgres._connection import driver
 from alkstore_postgres._notify import cooldown
 
@@ -66,24 +63,3 @@ async def test_an_empty_claim_is_one_statement(store, sql, monkeypatch):
         await sql.execute("SELECT FROM alkstore.__alkstore_jobs FOR UPDATE")
         assert await queue.claim_one("w") is None
     assert execute.call_count == 1
-
-
-async def test_opening_a_current_schema_does_not_import_alembic(store, postgres_url):
-    """Only a migration needs it."""
-    script = f"""
-import sys
-from alkstore_core.sync import SyncStore
-from alkstore_postgres import PostgresStore
-with SyncStore(PostgresStore({postgres_url!r})):
-    sys.exit("alembic" in sys.modules)
-"""
-    child = await asyncio.create_subprocess_exec(sys.executable, "-c", script)
-    assert await child.wait() == 0
-
-
-def test_the_shortcut_agrees_with_alembic():
-    """Revision files must sort in the order of their revisions."""
-    known = migrations.scripts()
-    current = [s.revision for s in known.walk_revisions() if migrations.is_current(s.revision)]
-    assert current == [migrations.head(known)]
-    assert migrations.added_indexes() == migrations.added_indexes(known)

@@ -94,3 +94,22 @@ async def test_a_page_is_bounded_by_bytes_and_by_the_watermark(store):
         for max_bytes, count in [(1, 1), (100, 1), (101, 2), (300, 3), (9999, 4)]:
             page = await store._runtime.session().read_page("s", 0, 9, max_bytes)
             assert offsets(page) == published[:count]
+
+
+@pytest.mark.parametrize("joined", [False, True])
+async def test_a_consumer_never_passes_what_others_may_commit(store, postgres_url, joined):
+    """A transaction that publishes to the stream that it consumes is not shown its own event while
+    a lower one can still commit: the offset saved behind it would skip that one.
+    """
+    other = await store.begin_tx()
+    lower = await other.publish_tx("s", "lower")
+    engine = create_async_engine(sqlalchemy_url(postgres_url))
+    async with engine.begin() as connection, store.begin_tx() as own:
+        tx = store.join(connection) if joined else own
+        higher = await tx.publish_tx("s", "higher")
+        assert [] == await tx.read_from_consumer_tx("s", "c", 9)
+        assert [higher] == [event.offset for event in await tx.read_since_tx("s", 0, 9)]
+        await other.commit()
+        events = await tx.read_from_consumer_tx("s", "c", 9)
+        assert [lower, higher] == [event.offset for event in events]
+    await engine.dispose()

@@ -2,13 +2,8 @@
 
 import asyncio
 
-import pytest
-from sqlalchemy import Column, Integer, MetaData, Table, insert, literal_column
-
 from alkstore_core import DatabaseError
 from alkstore_core.spi import Topic
-from alkstore_core.sql.op import Mode
-from alkstore_postgres import PostgresOpts, PostgresStore
 from alkstore_postgres._notify.channels import channel_of
 
 PICKY = """
@@ -100,22 +95,6 @@ async def test_a_statement_notifies_once_and_only_if_it_did_something(store, sql
     assert [channel] == heard
 
 
-async def test_a_pool_that_is_taken_is_an_error_in_time(postgres_url):
-    """When open transactions hold every connection, each call ends with a `DatabaseError`."""
-    opts = PostgresOpts(pool_size=2, pool_timeout=0.3)
-    async with PostgresStore(postgres_url, opts=opts) as store:
-        async with store.begin_tx(), store.begin_tx(), asyncio.timeout(5):
-            outcomes = await asyncio.gather(
-                *(store.queue("q").enqueue(n) for n in range(20)),
-                store.queue("q").stats(),
-                store.begin_tx().__aenter__(),
-                return_exceptions=True,
-            )
-        assert {DatabaseError} == {type(outcome) for outcome in outcomes}
-        assert all("pool_size" in str(outcome) for outcome in outcomes)
-        assert 1 == len(await store.queue("q").enqueue_many([1]))
-
-
 async def test_deadlocks_are_nobody_s_business(store):
     """Batches that settle the same jobs in every order, sweeps between: no error, each once."""
     queue = store.queue("q")
@@ -127,63 +106,3 @@ async def test_deadlocks_are_nobody_s_business(store):
         *(queue.sweep_expired() for _ in range(5)),
     )
     assert 200 == sum(counts)
-
-
-async def test_a_changed_table_under_running_workers(store, sql):
-    """A column more, seen by nobody's prepared statement, in or out of a transaction of ours."""
-    queue = store.queue("q")
-    stop = asyncio.Event()
-
-    async def work():
-        done = 0
-        while not stop.is_set():
-            await queue.enqueue_many([1, 2])
-            for handle in await queue.claim_batch("w", 2):
-                done += await handle.ack()
-            await store.schedule("name", "@every 1h", "q", 1)
-            await queue.get_job(1)
-        return done
-
-    workers = [asyncio.create_task(work()) for _ in range(3)]
-    for n in range(6):
-        await asyncio.sleep(0.05)
-        await sql.execute(f"ALTER TABLE alkstore.__alkstore_jobs ADD COLUMN extra{n} int")
-        await sql.execute("ALTER TABLE alkstore.__alkstore_dead_jobs ADD COLUMN e int DEFAULT 1")
-        await sql.execute("ALTER TABLE alkstore.__alkstore_dead_jobs DROP COLUMN e")
-    stop.set()
-    assert all(await asyncio.gather(*workers))
-
-
-async def test_what_is_done_and_cannot_be_read_is_not_done_again(store, sql):
-    """A statement alone is committed before its rows are read; one unread is not repeated."""
-    await sql.execute("CREATE TABLE alkstore.log (n int)")
-    log = Table("log", MetaData(), Column("n", Integer))
-    # The whole row: once the table has a column more, asyncpg cannot read it.
-    one = literal_column("1", Integer)
-    statement = insert(log).values(n=one).returning(literal_column("log"))
-
-    def write():
-        return (yield statement, {}).count
-
-    driver = store._runtime.engine._driver
-    driver._stepwise |= {write}
-    # All on one connection, which remembers what the row looked like.
-    assert 1 == await driver.run(Mode.WRITE, write)
-    await sql.execute("ALTER TABLE alkstore.log ADD COLUMN more int")
-    with pytest.raises(DatabaseError, match="unknown"):
-        await driver.run(Mode.WRITE, write)
-    assert 2 == await sql.fetchval("SELECT count(*) FROM alkstore.log")
-
-
-async def test_our_statements_wait_no_longer_than_they_may(postgres_url, sql):
-    """A row that somebody else's transaction holds is a `DatabaseError` after the time-out."""
-    opts = PostgresOpts(statement_timeout=0.3)
-    async with PostgresStore(postgres_url, opts=opts) as store:
-        await store.queue("q").enqueue(1)
-        handle = await store.queue("q").claim_one("w")
-        async with sql.transaction():
-            await sql.execute("SELECT FROM alkstore.__alkstore_jobs FOR UPDATE")
-            async with asyncio.timeout(5):
-                with pytest.raises(DatabaseError, match="timeout"):
-                    await handle.ack()
-        assert await handle.ack()

@@ -3,8 +3,10 @@
 import asyncio
 
 import pytest
+from sqlalchemy import text
 
 from alkstore_core import DatabaseError
+from alkstore_sqlite import SqliteStore
 
 
 @pytest.mark.parametrize("verdict", ["ABORT", "FAIL", "ROLLBACK"])
@@ -45,24 +47,6 @@ async def test_a_bulk_call_that_fails_half_way_leaves_nothing(store, sql):
     assert ids == [job.id for job in await store.queue("x").jobs()]
 
 
-async def test_a_failed_statement_spoils_its_transaction(store, sql):
-    """After a statement that the database refused nothing of its transaction can be committed."""
-    sql(
-        "CREATE TRIGGER picky BEFORE INSERT ON __alkstore_jobs "
-        "WHEN NEW.payload = CAST('13' AS BLOB) BEGIN SELECT RAISE(ABORT, 'unlucky'); END"
-    )
-
-    tx = await store.begin_tx()
-    await tx.enqueue_tx("x", 12)
-    with pytest.raises(DatabaseError):
-        await tx.enqueue_tx("x", 13)
-    with pytest.raises(DatabaseError, match="nothing was committed"):
-        await tx.commit()
-    await store.queue("x").enqueue(14)
-
-    assert [b"14"] == [job.payload for job in await store.queue("x").jobs()]
-
-
 async def test_calls_of_one_group_get_their_own_answers(store):
     """Of hundreds of calls of all kinds made at once each gets what it alone would have got."""
     queue, stream = store.queue("x"), store.stream("x")
@@ -93,3 +77,24 @@ async def test_calls_of_one_group_get_their_own_answers(store):
         assert 0 == answers["again", number]
     owners = [number for number in range(100) if answers["lock", number] is not None]
     assert list(range(10)) == sorted(number % 10 for number in owners)
+
+
+async def test_rows_that_a_trigger_keeps_out_are_an_error(path):
+    """A row that somebody's trigger ignores is reported to its caller, and to no other."""
+    async with SqliteStore(path) as store:
+        async with store.transaction() as tx:
+            await tx.connection.execute(
+                text(
+                    "CREATE TRIGGER keep_out BEFORE INSERT ON __alkstore_jobs "
+                    "WHEN new.payload = CAST('13' AS BLOB) BEGIN SELECT RAISE(IGNORE); END"
+                )
+            )
+
+        queue = store.queue("work")
+        answers = await asyncio.gather(
+            *(queue.enqueue(number) for number in (12, 13, 14)), return_exceptions=True
+        )
+
+        assert isinstance(answers[1], DatabaseError)
+        jobs = {job.id: job.payload for job in await queue.jobs()}
+        assert {answers[0]: b"12", answers[2]: b"14"} == jobs

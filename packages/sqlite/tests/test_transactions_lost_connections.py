@@ -107,27 +107,6 @@ async def test_the_next_transaction_begins_whatever_became_of_the_last(path):
         assert list(range(30)) == [job.payload_as(int) for job in jobs]
 
 
-async def test_rows_that_a_trigger_keeps_out_are_an_error(path):
-    """A row that somebody's trigger ignores is reported to its caller, and to no other."""
-    async with SqliteStore(path) as store:
-        async with store.transaction() as tx:
-            await tx.connection.execute(
-                text(
-                    "CREATE TRIGGER keep_out BEFORE INSERT ON __alkstore_jobs "
-                    "WHEN new.payload = CAST('13' AS BLOB) BEGIN SELECT RAISE(IGNORE); END"
-                )
-            )
-
-        queue = store.queue("work")
-        answers = await asyncio.gather(
-            *(queue.enqueue(number) for number in (12, 13, 14)), return_exceptions=True
-        )
-
-        assert isinstance(answers[1], DatabaseError)
-        jobs = {job.id: job.payload for job in await queue.jobs()}
-        assert {answers[0]: b"12", answers[2]: b"14"} == jobs
-
-
 async def test_a_cancelled_statement_is_no_failed_clean_up(path, caplog):
     """SQLAlchemy closes the connection meanwhile, and that is all there was to do."""
     begun = asyncio.Event()

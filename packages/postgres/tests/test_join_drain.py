@@ -1,0 +1,32 @@
+"""The `drain` and `assert_enqueued` test helpers on a synchronous joined transaction."""
+
+import asyncio
+import contextlib
+import sqlite3
+
+import pytest
+
+from alkstore_core import EnqueueOpts, ManualClock
+from alkstore_core.sync import SyncStore
+from alkstore_mem.testing import assert_enqueued, drain
+from alkstore_sqlite import SqliteStore
+
+
+def test_drain_a_blocking_join_with_an_async_handler(tmp_path):
+    """The handler and the clock run on the store's loop, the statements in the test's thread."""
+
+    async def handler(number: int, store: SqliteStore):
+        await asyncio.sleep(0)
+        return number, store
+
+    path = tmp_path / "app.db"
+    with (
+        SyncStore(SqliteStore(path, clock=ManualClock())) as store,
+        contextlib.closing(sqlite3.connect(path)) as connection,
+    ):
+        tx = store.join(connection)
+        tx.enqueue_tx("mail", 7, EnqueueOpts(delay=60))
+        [handled] = drain(tx, "mail", handler, advance=True)
+        assert ("acked", (7, store.wrapped)) == (handled.outcome, handled.result)
+        with pytest.raises(TypeError, match=r"store\.join\(\), not Connection"):
+            assert_enqueued(connection, "mail")

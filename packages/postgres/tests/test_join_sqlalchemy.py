@@ -1,0 +1,48 @@
+"""`store.join` with SQLAlchemy connections and sessions on Postgres."""
+
+import asyncio
+
+import pytest
+from server import sqlalchemy_url
+from sqlalchemy import create_engine
+from sqlalchemy.ext.asyncio import create_async_engine
+from sqlalchemy.orm import Session
+
+from alkstore_core import DatabaseError
+from alkstore_postgres import PostgresStore
+
+
+async def test_joined_to_another_database_is_refused(store, databases):
+    """A joined connection has to lead to this store's own tables."""
+    with databases.empty() as elsewhere:
+        engine = create_async_engine(sqlalchemy_url(elsewhere))
+        async with PostgresStore(elsewhere), engine.connect() as connection:
+            with pytest.raises(DatabaseError, match="another database"):
+                await store.join(connection).enqueue_tx("q", 1)
+        await engine.dispose()
+    sqlite = create_engine("sqlite://")
+    with sqlite.connect() as connection, pytest.raises(DatabaseError, match="sqlite"):
+        store.join(connection).enqueue_tx("q", 1)
+    sqlite.dispose()
+
+
+async def test_joined_sessions_of_psycopg(store, postgres_url):
+    """A blocking `Session` carries calls as well, and its rollback takes them along."""
+
+    def business():
+        engine = create_engine(sqlalchemy_url(postgres_url, "psycopg"))
+        with Session(engine) as session:
+            joined = store.join(session)
+            ids = joined.enqueue_many_tx("q", ["100%", {"ü": None}])
+            assert ids[0] == joined.get_job_tx("q", ids[0]).id
+            session.commit()
+            store.join(session).enqueue_tx("q", "never")
+            session.rollback()
+        engine.dispose()
+
+    async with store.queue("q").wakes() as wakes:
+        await asyncio.to_thread(business)
+        async with asyncio.timeout(5):
+            await wakes.recv()
+    payloads = [job.payload for job in await store.queue("q").jobs()]
+    assert [b'"100%"', '{"ü":null}'.encode()] == payloads

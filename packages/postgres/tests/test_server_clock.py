@@ -1,0 +1,14 @@
+"""Deadlines are measured by the server's clock, not by the client's."""
+
+
+async def test_clocks_of_hosts_do_not_count(store, monkeypatch):
+    """A process whose clock is ten minutes ahead steals no claim and no lock."""
+    await store.queue("q").enqueue(1)
+    handle = await store.queue("q").claim_one("slow")
+    lock = await store.try_lock("l", "slow", 60)
+    real = __import__("time").time
+    monkeypatch.setattr("time.time", lambda: real() + 600)
+    assert await store.queue("q").claim_one("fast") is None
+    assert await store.try_lock("l", "fast", 60) is None
+    assert await lock.renew(60)
+    assert await handle.ack()

@@ -1,0 +1,64 @@
+"""Calls raise DatabaseError, and the store recovers, when no thread can be started."""
+
+import contextlib
+import threading
+
+import pytest
+from bounded_wait import soon
+
+from alkstore_core import DatabaseError
+from alkstore_sqlite import SqliteStore
+
+
+@pytest.fixture
+def no_threads(monkeypatch):
+    """A context in which no thread of some names can be started."""
+
+    @contextlib.contextmanager
+    def forbid(*names):
+        start = threading.Thread.start
+
+        def refuse(thread):
+            if not names or thread.name.startswith(names):
+                raise RuntimeError("can't start new thread")
+            start(thread)
+
+        with monkeypatch.context() as patch:
+            patch.setattr(threading.Thread, "start", refuse)
+            yield
+
+    return forbid
+
+
+async def test_without_threads_a_store_does_not_open(path, no_threads):
+    """`open` raises when no thread can be started, `close` ends, and a later open works."""
+    store = SqliteStore(path)
+    with no_threads(), pytest.raises(DatabaseError, match="can't start new thread"):
+        await soon(store.open())
+    await soon(store.open())
+    assert 1 == await store.queue("x").enqueue(1)
+    await soon(store.close())
+
+
+@pytest.mark.parametrize("kind", ["listen", "subscribe", "wakes"])
+async def test_without_threads_a_receiver_does_not_attach(store, no_threads, kind):
+    """Attaching raises when no thread can be started; the next attach and `close` work."""
+    attach = {
+        "listen": lambda: store.listen("x"),
+        "subscribe": lambda: store.stream("x").subscribe("me"),
+        "wakes": store.queue("x").wakes,
+    }[kind]
+    with no_threads("alkstore-watcher"), pytest.raises(DatabaseError, match="new thread"):
+        await soon(attach())
+    async with await soon(attach()):
+        pass
+    await soon(store.close())
+
+
+async def test_without_threads_no_transaction_begins(store, no_threads):
+    """`begin_tx` raises when its driver gets no thread; the turn is free again."""
+    with no_threads(), pytest.raises(DatabaseError):
+        await soon(store.begin_tx())
+    await soon(store.queue("x").enqueue(1))
+    await soon(store.with_tx(lambda tx: tx.enqueue_tx("x", 2)))
+    assert 2 == len(await store.queue("x").jobs())

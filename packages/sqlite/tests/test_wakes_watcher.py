@@ -1,0 +1,153 @@
+"""The watcher thread misses no commit when a poll is slow, fails or is suspended."""
+
+import asyncio
+import contextlib
+import sqlite3
+import threading
+import time
+from types import SimpleNamespace
+
+import pytest
+from bounded_wait import soon
+from sqlalchemy.dialects import sqlite
+
+from alkstore_core import ManualClock
+from alkstore_core.spi import Topic
+from alkstore_core.sql.drivers.compile import Compiler
+from alkstore_core.sql.ops.signals import CHANNELS_SINCE
+from alkstore_sqlite import SqliteStore
+from alkstore_sqlite import _watcher as watcher
+from alkstore_sqlite import _watcher as watcher_module
+from alkstore_sqlite._connections import open_plain
+from alkstore_sqlite._probe import TableProbe
+
+
+async def test_no_subscriber_relies_on_a_look_that_was_not_yet_taken(store, path, monkeypatch):
+    """A second subscription, made while the first still starts the watcher, is attached only
+    when commits of others are seen.
+    """
+    gate = threading.Event()
+
+    def slowly(name):
+        assert gate.wait(30)
+        return open_plain(name)
+
+    monkeypatch.setattr(watcher, "open_plain", slowly)
+    try:
+        first = asyncio.ensure_future(_received(store.stream("x").subscribe("me")))
+        second = asyncio.ensure_future(_received(store.stream("x").subscribe("you")))
+        for _ in range(5):  # reads behind which the second's own would have come to its end
+            await store.stream("x").bounds()
+        assert [False, False] == [first.done(), second.done()]
+    finally:
+        gate.set()
+    receivers = [await soon(first), await soon(second)]
+    waiting = [asyncio.create_task(receiver.recv()) for receiver in receivers]
+    await asyncio.sleep(0)
+    async with SqliteStore(path) as other:
+        await other.stream("x").publish(1)
+
+    assert [b"1", b"1"] == [(await soon(task)).payload for task in waiting]
+
+
+async def _received(attaching):
+    return await attaching
+
+
+class FailsOnce:
+    """A connection on which the first question about a table finds the database busy."""
+
+    def __init__(self, connection, table) -> None:
+        self._connection = connection
+        self._table = table
+
+    def execute(self, sql, parameters=()):
+        """Ask."""
+        if self._table is not None and self._table in sql:
+            self._table = None
+            raise sqlite3.OperationalError("database is locked")
+        return self._connection.execute(sql, parameters)
+
+
+@pytest.mark.parametrize("table", ["__alkstore_events", "__alkstore_jobs", "__alkstore_schedules"])
+async def test_a_look_that_failed_half_way_has_seen_nothing(store, path, table):
+    """News found before a later question met a busy database are found by the next look."""
+    topics = [
+        Topic("channel", "x"),
+        Topic("stream", "x"),
+        Topic("queue", "x"),
+        Topic("schedules", ""),
+    ]
+    await store.notify("x", None)
+    await store.stream("x").publish(1)
+    await store.queue("x").enqueue(1)
+    await store.schedule("s", "@every 1s", "x", 1)
+    probe = TableProbe(Compiler(sqlite.dialect(paramstyle="qmark")))
+    with contextlib.closing(sqlite3.connect(path)) as plain:
+        connection = FailsOnce(plain, table)
+        with pytest.raises(sqlite3.OperationalError):
+            probe(connection, lambda: topics)
+
+        assert [(topic, mark) for topic, mark in zip(topics, [1, 1, None, None], strict=True)] == (
+            probe(connection, lambda: topics)
+        )
+
+
+async def test_who_attaches_while_the_watcher_looks_misses_nothing(path, monkeypatch):
+    """A look that was begun for others passes the signals of who came since, and tells them."""
+    looking, go_on = threading.Event(), threading.Event()
+    read = TableProbe._rows
+
+    def held(probe, connection, statement, **given):
+        if statement is CHANNELS_SINCE:
+            looking.set()
+            assert go_on.wait(10)
+        return read(probe, connection, statement, **given)
+
+    monkeypatch.setattr(TableProbe, "_rows", held)
+    async with SqliteStore(path) as store, SqliteStore(path) as other, other.listen("early"):
+        await store.notify("early")
+        assert await asyncio.to_thread(looking.wait, 10)
+        async with other.listen("late") as late:
+            await store.notify("late")
+            go_on.set()
+            assert "late" == (await soon(late.recv())).channel
+
+
+@pytest.mark.parametrize("which", ["monotonic", "time"])
+@pytest.mark.parametrize("where", ["_nap", "_data_version", "_probe"])
+@pytest.mark.parametrize("first", [True, False], ids=["before", "after"])
+async def test_who_was_away_for_an_hour_misses_nothing(path, sql, monkeypatch, which, where, first):
+    """The row of a channel may be gone by then: a process stood still, or a clock was set."""
+    stopped, go_on = threading.Event(), threading.Event()
+    passed = 0.0
+    times = {name: getattr(time, name) for name in ("monotonic", "time", "sleep")}
+    times[which] = lambda: getattr(time, which)() + passed
+    clock = ManualClock(int(time.time()))
+    async with SqliteStore(path) as store, SqliteStore(path, clock=clock) as other:
+        watcher = store._runtime.engine.signals._watcher
+        subject = watcher if hasattr(watcher, where) else watcher_module
+        real = getattr(subject, where)
+
+        def stand_still(*args):
+            found = None if first else real(*args)
+            stopped.set()
+            assert go_on.wait(10)
+            return real(*args) if first else found
+
+        async with store.listen("news") as news, store.listen("weather") as weather:
+            await other.notify("news")
+            await soon(news.recv())
+            monkeypatch.setattr(watcher_module, "time", SimpleNamespace(**times))
+            monkeypatch.setattr(subject, where, stand_still)
+            if where == "_probe":  # Which is asked when something has changed.
+                await other.notify("news")
+            assert await asyncio.to_thread(stopped.wait, 10)
+            await other.notify("weather")
+            await clock.advance(3_601)
+            await other.notify("elsewhere")
+            assert [("elsewhere",)] == sql("SELECT channel FROM __alkstore_channels")
+            passed = 3_601.0
+            go_on.set()
+
+            assert "weather" == (await soon(weather.recv())).channel
