@@ -25,9 +25,10 @@ async def store(postgres_url):
 
 @pytest.fixture
 async def signals_on():
-    """Make `Signals` that listen where a URL leads; `bounds` are the listener's.
+    """Return a factory of `PostgresSignals` that listen at a URL.
 
-    Test notifications are sent to `pool`, by default the same URL.
+    `bounds` are the listener's timeouts. Test notifications are sent through `pool`, which is the
+    same URL by default.
     """
     made = []
 

@@ -1,7 +1,7 @@
-"""A PgBouncer in transaction mode, in front of a server, for the tests.
+"""A PgBouncer in transaction mode in front of a test server.
 
-It is the system's package. `ALKSTORE_TEST_PGBOUNCER` names another program, or says `off`: then the
-tests that need it are left out, and pytest says so.
+It runs the system's `pgbouncer`. Set `ALKSTORE_TEST_PGBOUNCER` to another executable, or to `off`
+to skip the tests that need it.
 """
 
 import os
@@ -19,7 +19,7 @@ from server import PATIENCE, other_user, wait_ready
 GIVEN = "ALKSTORE_TEST_PGBOUNCER"
 SERVER_CONNECTIONS = 3
 
-# The guide shows the same.
+# The manual shows the same settings.
 SETTINGS = {
     "pool_mode": "transaction",
     "max_client_conn": "500",
@@ -28,10 +28,10 @@ SETTINGS = {
 
 
 def program() -> str:
-    """Where PgBouncer is.
+    """Return the path of the PgBouncer executable.
 
     Raises:
-        LookupError: it is not installed, and nobody said that it need not be.
+        LookupError: PgBouncer is not installed, and `ALKSTORE_TEST_PGBOUNCER` is not `off`.
 
     """
     given = os.environ.get(GIVEN, "")
@@ -49,9 +49,9 @@ def program() -> str:
 
 
 class PgBouncer:
-    """Clients share a few connections to the server, each for one transaction at a time.
+    """A PgBouncer process whose clients share a few server connections in transaction mode.
 
-    `settings` say otherwise; `files` are laid beside its configuration, where it runs.
+    `settings` override the defaults, and `files` are written to its working directory.
     """
 
     def __init__(
@@ -69,7 +69,7 @@ class PgBouncer:
 
     @property
     def url(self) -> str:
-        """The server's URL, by way of the pooler."""
+        """The URL that reaches the server through the pooler."""
         login = self._server.netloc.rpartition("@")[0]
         return self._server._replace(netloc=f"{login}@127.0.0.1:{self._port}").geturl()
 

@@ -20,7 +20,7 @@ from alkstore_core.sync import SyncStore
 
 @pytest.fixture(scope="session")
 def cluster():
-    """A data directory from which servers are started in a moment."""
+    """An initialized data directory, from copies of which servers start quickly."""
     cluster = Cluster()
     yield cluster
     cluster.close()
@@ -28,19 +28,19 @@ def cluster():
 
 @pytest.fixture(scope="session")
 def server_url(request):
-    """A server for all tests that restart none: the one that is given, or one of our own."""
+    """The URL of the shared server: `ALKSTORE_TEST_POSTGRES`, or one started for the session."""
     given = os.environ.get(GIVEN_SERVER)
     if given:
         yield given
         return
     server = request.getfixturevalue("cluster").server()
     yield server.url
-    server.stop(signal.SIGQUIT)  # Nobody needs its checkpoint.
+    server.stop(signal.SIGQUIT)  # Skip the shutdown checkpoint.
 
 
 @pytest.fixture(scope="session")
 def databases(server_url):
-    """Makes empty databases."""
+    """A factory of empty databases on the shared server."""
     databases = Databases(server_url)
     yield databases
     databases.close()
@@ -63,7 +63,7 @@ def has_tables():
 
 @pytest.fixture
 def postgres_url(databases, has_tables, request):
-    """The URL of a database that is this test's alone, and empty."""
+    """The URL of an empty database that only this test uses."""
     with databases.empty(request.getfixturevalue("migrated") if has_tables else "template1") as url:
         yield url
 
@@ -87,7 +87,7 @@ def own_server(cluster):
     """A server that a test may stop, crash and restart."""
     server = cluster.server()
     yield server
-    server.stop(signal.SIGQUIT)  # Nobody needs its checkpoint.
+    server.stop(signal.SIGQUIT)  # Skip the shutdown checkpoint.
     shutil.rmtree(server.data)
 
 

@@ -1,4 +1,4 @@
-"""A TCP proxy in front of a server, to do to connections what networks do."""
+"""A TCP proxy that simulates network faults between a client and a server."""
 
 import asyncio
 import contextlib
@@ -6,7 +6,7 @@ from urllib.parse import urlsplit
 
 
 class Proxy:
-    """Forwards connections until it is told otherwise; ends with its `async with` block."""
+    """Forwards connections for the length of its `async with` block, with faults on request."""
 
     def __init__(self, url) -> None:
         self._target = urlsplit(url)
@@ -16,32 +16,32 @@ class Proxy:
         self._flowing.set()
         self._refusing = False
         self.connections = 0
-        """How many were made so far."""
+        """The number of connections accepted so far."""
         self.delay = 0.0
-        """Seconds by which everything arrives later."""
+        """Seconds by which all forwarded data is delayed."""
 
     @property
     def url(self) -> str:
-        """The server's URL, by way of the proxy."""
+        """The URL that reaches the server through the proxy."""
         user = self._target.netloc.rpartition("@")[0]
         host = f"127.0.0.1:{self._port}"
         return self._target._replace(netloc=f"{user}@{host}" if user else host).geturl()
 
     def lead_to(self, url) -> None:
-        """Later connections go to another server; those that are there stay."""
+        """Send new connections to another server, and keep the existing ones."""
         self._target = urlsplit(url)
 
     def stall(self) -> None:
-        """Say nothing any more, to nobody, without closing anything: a cable was pulled."""
+        """Stop forwarding without closing any connection, as if a cable had been pulled."""
         self._flowing.clear()
 
     def resume(self) -> None:
-        """Forward later connections again; what was silent stays so and is cut."""
+        """Close the stalled connections, and forward new ones again."""
         self.cut()
         self._flowing.set()
 
     def refuse(self, *, refusing=True) -> None:
-        """Hang up on whoever connects from now on."""
+        """Close every new connection at once."""
         self._refusing = refusing
 
     def cut(self) -> None:
@@ -81,7 +81,7 @@ class Proxy:
                 group.create_task(self._pump(reader, other))
                 group.create_task(self._pump(other_reader, writer))
         except (asyncio.CancelledError, OSError, ExceptionGroup):
-            # Cut, or one side hung up: either way it is over for both.
+            # The connection was cut or one side closed it, so close both sides.
             pass
         finally:
             for end in (writer, other):
@@ -101,7 +101,7 @@ class Proxy:
 
 
 class Deaf(Proxy):
-    """Swallows what has `deaf_to` in it, and what comes after it on the same connection."""
+    """Stops forwarding on a connection as soon as its data contains `deaf_to`."""
 
     deaf_to = b"\0nothing"
     swallowed = 0

@@ -33,7 +33,9 @@ def inserts(monkeypatch):
 
 
 async def test_a_mixed_batch_stores_what_single_calls_store(postgres_url, sql):
-    """Jobs of different queues, options and headers share one commit and keep their values."""
+    """Concurrent enqueues with different queues, options and headers share one commit, and store
+    the same rows as separate calls do.
+    """
     pick = random.Random(3).choice
     async with PostgresStore(postgres_url, clock=ManualClock(1000)) as store:
         tuned = QueueOpts(visibility_timeout_s=7, backoff_base_s=8, dead_letter_retention_s=9)
@@ -69,7 +71,9 @@ async def test_a_mixed_batch_stores_what_single_calls_store(postgres_url, sql):
 
 
 async def test_traced_calls_share_commits(store, sql):
-    """Each job and event keeps its own trace context."""
+    """With tracing on, concurrent enqueues and publishes still share a commit, and each job or
+    event keeps its own trace context.
+    """
     instrument(store, tracer_provider=TracerProvider())
     for write, table in ((store.queue("q").enqueue, JOBS), (store.stream("s").publish, EVENTS)):
         await asyncio.gather(*map(write, range(15)))
@@ -98,7 +102,9 @@ async def test_statements_are_bounded_by_bytes(store, sql, inserts, monkeypatch)
 
 @pytest.mark.usefixtures("store")
 async def test_statement_timeouts_do_not_add_up(postgres_url, sql, inserts, monkeypatch):
-    """Calls that waited through a timeout fail with it instead of each waiting for another."""
+    """When the jobs table is locked, 30 concurrent enqueues all fail with the first statement
+    timeout, instead of each batch waiting for its own.
+    """
     monkeypatch.setattr(coalescing, "MOST", 3)
     async with PostgresStore(postgres_url, opts=PostgresOpts(statement_timeout=0.5)) as store:
         async with sql.transaction():
@@ -111,7 +117,9 @@ async def test_statement_timeouts_do_not_add_up(postgres_url, sql, inserts, monk
 
 
 async def test_pool_timeouts_do_not_add_up(postgres_url, monkeypatch):
-    """Every wait for a connection starts before the first one has timed out."""
+    """When the pool is exhausted, concurrent publishes wait for a connection at the same time, so
+    all fail after a single `pool_timeout`.
+    """
     events, take = [], Connections.take
 
     async def record(self):
@@ -134,7 +142,9 @@ async def test_pool_timeouts_do_not_add_up(postgres_url, monkeypatch):
 
 @pytest.mark.usefixtures("store")
 async def test_a_locked_job_fails_only_its_own_ack(postgres_url, sql):
-    """After a shared ack times out, the acks of other jobs succeed."""
+    """When a batch of concurrent acks times out on one locked job, only that job's ack raises and
+    the others succeed.
+    """
     async with PostgresStore(postgres_url, opts=PostgresOpts(statement_timeout=0.7)) as store:
         ids = await store.queue("q").enqueue_many(range(3))
         handles = await store.queue("q").claim_batch("w", 3)

@@ -1,4 +1,4 @@
-"""Concurrent calls are one statement, and each caller is as if alone."""
+"""Concurrent calls share a statement, and each caller gets its own result."""
 
 import asyncio
 
@@ -26,8 +26,10 @@ CREATE TRIGGER counted AFTER INSERT OR DELETE ON alkstore.__alkstore_jobs
 """
 
 
-async def test_one_caller_s_error_is_never_another_s(store, sql):
-    """Of fifty concurrent enqueues and publishes exactly those fail whose row is refused."""
+async def test_a_rejected_row_fails_only_its_own_call(store, sql):
+    """Of fifty concurrent enqueues or publishes, exactly those whose row a trigger rejects raise,
+    and the rest are stored.
+    """
     await sql.execute(PICKY)
     payloads = [f"bad {n}" if n % 10 == 0 else f"good {n}" for n in range(50)]
     for call in (store.queue("q").enqueue, store.stream("s").publish):
@@ -41,7 +43,9 @@ async def test_one_caller_s_error_is_never_another_s(store, sql):
 
 
 async def test_fifty_calls_are_a_few_statements(store, sql):
-    """Fifty concurrent enqueues are one statement, then fifty acks one or two that share them."""
+    """Fifty concurrent enqueues are sent as one statement, and fifty concurrent acks as one
+    or two.
+    """
     await sql.execute(COUNT)
     queue = store.queue("q")
     ids = await asyncio.gather(*(queue.enqueue(n) for n in range(50)))
@@ -64,8 +68,8 @@ async def test_ids_belong_to_their_callers(store):
     assert list(range(100)) == [events[offset] for offset in offsets]
 
 
-async def test_two_acks_of_one_claim(store):
-    """Of several concurrent acks of one claim exactly one has done it."""
+async def test_only_one_concurrent_ack_of_a_claim_succeeds(store):
+    """When six calls acknowledge the same claim concurrently, exactly one reports success."""
     await store.queue("q").enqueue(1)
     handle = await store.queue("q").claim_one("w")
     other = await store.queue("q").claim_one("w")
@@ -78,7 +82,9 @@ async def test_two_acks_of_one_claim(store):
 
 
 async def test_a_statement_notifies_once_and_only_if_it_did_something(store, sql):
-    """Many jobs are one notification, and a retry that comes too late is none."""
+    """`enqueue_many` sends one notification for five jobs, and a `retry` of a job that is already
+    acknowledged sends none.
+    """
     queue = store.queue("q")
     await queue.enqueue(1)
     handle = await queue.claim_one("w")
@@ -95,8 +101,10 @@ async def test_a_statement_notifies_once_and_only_if_it_did_something(store, sql
     assert [channel] == heard
 
 
-async def test_deadlocks_are_nobody_s_business(store):
-    """Batches that settle the same jobs in every order, sweeps between: no error, each once."""
+async def test_acks_in_different_orders_do_not_deadlock(store):
+    """Concurrent `ack_batch` calls for the same jobs in different orders, beside sweeps, raise no
+    error and count each job once.
+    """
     queue = store.queue("q")
     ids = await queue.enqueue_many(range(200))
     assert 200 == len(await queue.claim_batch("w", 200))

@@ -1,4 +1,4 @@
-"""How many calls a statement carries, which depends on what takes the time."""
+"""When concurrent calls are sent as one statement, and when they are split over two."""
 
 import asyncio
 from types import SimpleNamespace
@@ -16,18 +16,18 @@ def op(key, value):
 
 
 def together(calls):
-    """Many of them."""
+    """The batch form of `op`."""
 
 
 class Lease:
-    """A connection that is never missed."""
+    """A stand-in for a pooled connection."""
 
     async def give_back(self):
         pass
 
 
 class Server:
-    """Statements under way, each of which ends when it is told to, as late as it is told to."""
+    """A fake server whose statements end when the test says so, after a chosen duration."""
 
     def __init__(self, monkeypatch):
         self.now = 0.0
@@ -55,7 +55,7 @@ class Server:
         return asyncio.gather(*(self.coalescer.call(op, (key, n)) for n in range(count)))
 
     async def sizes(self):
-        """Of the statements under way, once no more are about to start."""
+        """Return the number of calls in each running statement, once all have started."""
         for _ in range(20):
             await asyncio.sleep(0)
         return [size for size, _ in self.under_way]
@@ -74,7 +74,7 @@ def server(monkeypatch):
 
 
 async def after(server, seconds):
-    """Perform many calls in so many seconds for each, then the same calls again."""
+    """Run a batch that takes `seconds` per call, then start the same calls again."""
     first = server.call(MANY)
     assert [MANY] == await server.sizes()
     server.end(seconds * MANY)
@@ -82,24 +82,30 @@ async def after(server, seconds):
     return server.call(MANY)
 
 
-async def test_two_statements_share_what_is_swift(server):
-    """Where the calls take longer than the disk, one half is prepared while the other runs."""
+async def test_calls_are_split_over_two_statements_after_a_fast_batch(server):
+    """After a batch that took little time per call, the next concurrent calls are sent as two
+    statements of equal size.
+    """
     second = await after(server, SWIFT / 2)
     assert [MANY / 2, MANY / 2] == await server.sizes()
     server.end(0)
     assert list(range(MANY)) == await second
 
 
-async def test_one_statement_carries_all_that_is_slow(server):
-    """Where the disk takes the time, there is one commit for all, not two."""
+async def test_calls_share_one_statement_after_a_slow_batch(server):
+    """After a batch that took long per call, as on a slow disk, the next concurrent calls are sent
+    as one statement.
+    """
     second = await after(server, SWIFT * 2)
     assert [MANY] == await server.sizes()
     server.end(0)
     assert list(range(MANY)) == await second
 
 
-async def test_halves_are_as_swift_as_the_whole(server):
-    """What two statements take is reckoned for the calls of both."""
+async def test_a_split_batch_is_timed_over_the_calls_of_both_halves(server):
+    """The time per call of a split batch is computed from the calls of both statements, so the next
+    batch is split too.
+    """
     second = await after(server, SWIFT / 2)
     assert [MANY / 2, MANY / 2] == await server.sizes()
     (_, one), (_, other) = server.under_way
@@ -116,7 +122,7 @@ async def test_halves_are_as_swift_as_the_whole(server):
 
 
 async def test_few_calls_are_one_statement(server):
-    """A second statement for a handful of calls costs more than it gains."""
+    """Fewer than `SHARED` concurrent calls are sent as one statement, even after a fast batch."""
     first = await after(server, SWIFT / 2)
     await server.sizes()
     server.end(0)
@@ -127,8 +133,10 @@ async def test_few_calls_are_one_statement(server):
     await few
 
 
-async def test_other_calls_have_the_second_statement(server):
-    """Calls that cannot be merged with the first ones need it more than half of those."""
+async def test_calls_are_not_split_while_other_calls_are_waiting(server):
+    """When concurrent calls have two different batch keys, each key gets one statement and neither
+    is split.
+    """
     second = await after(server, SWIFT / 2)
     others = server.call(MANY, "other")
     assert [MANY, MANY] == await server.sizes()

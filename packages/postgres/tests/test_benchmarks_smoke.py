@@ -23,7 +23,9 @@ def _workloads(engine):
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("also_on_sqlite", [False, pytest.param(True, marks=pytest.mark.repeat)])
 def test_every_workload_is_measured(tmp_path, server_url, monkeypatch, also_on_sqlite):
-    """Each workload reports a figure. The conformance suite tests its own workloads."""
+    """Run at a tiny scale, each Postgres benchmark workload except `contract` reports a positive
+    figure.
+    """
     monkeypatch.setenv("ALKSTORE_TEST_POSTGRES", server_url)
     shared = _workloads("sqlite")
     names = {n for n in _workloads("postgres") - {"contract"} if (n in shared) == also_on_sqlite}

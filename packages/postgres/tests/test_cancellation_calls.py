@@ -1,4 +1,4 @@
-"""Cancelled calls are whole or absent, strand no job and leave no session behind."""
+"""Cancelled calls leave no claimed job, open transaction or extra session behind."""
 
 import asyncio
 import contextlib
@@ -19,14 +19,14 @@ WHERE datname = current_database() AND state LIKE 'idle in transaction%'
 
 
 async def transact(store):
-    """A transaction of two statements."""
+    """Run a transaction of two statements."""
     async with store.transaction() as tx:
         await tx.enqueue_tx("t", 1)
         await tx.publish_tx("s", 1)
 
 
 def calls(store):
-    """One call of each kind that waits for the server."""
+    """Return one call of each kind that waits for the server."""
     queue, stream = store.queue("q"), store.stream("s")
     return (
         lambda: queue.enqueue(1),
@@ -42,8 +42,10 @@ def calls(store):
 
 
 @pytest.mark.slow
-async def test_three_hundred_cancelled_calls(postgres_url, sql):
-    """On a pool of 5: sessions stay within pool and listener, all jobs can be claimed after it."""
+async def test_cancelled_calls_leak_no_sessions_or_claims(postgres_url, sql):
+    """After 300 calls are cancelled at random moments, the store has stayed within its pool size,
+    no transaction is open, and the jobs of cancelled claims can be claimed again.
+    """
     chance = random.Random(3)
     async with PostgresStore(postgres_url, opts=PostgresOpts(pool_size=5)) as store:
         await store.queue("q").enqueue_many(range(200))
@@ -65,7 +67,7 @@ async def test_three_hundred_cancelled_calls(postgres_url, sql):
                     kept += 1
             assert await sql.fetchval(SESSIONS) <= 5 + 1
         await asyncio.wait_for(store.queue("q").enqueue(1), 10)
-        # What was cancelled is given back in the background; nothing else holds a job.
+        # Jobs of cancelled claims are released in the background.
         async with asyncio.timeout(10):
             while (await store.queue("q").stats()).processing != kept:  # noqa: ASYNC110 - no event
                 await asyncio.sleep(0.01)
@@ -77,8 +79,10 @@ async def test_three_hundred_cancelled_calls(postgres_url, sql):
     assert 0 == await sql.fetchval(SESSIONS)
 
 
-async def test_a_call_that_has_not_started_is_never_made(postgres_url, sql):
-    """While the pool is taken, a cancelled enqueue that waits for its turn never happens."""
+async def test_an_enqueue_cancelled_while_waiting_for_the_pool_stores_nothing(postgres_url, sql):
+    """An enqueue that is cancelled while the pool is exhausted is never sent, and the other waiting
+    enqueues succeed.
+    """
     async with PostgresStore(postgres_url, opts=PostgresOpts(pool_size=1)) as store:
         async with store.begin_tx():
             calls = [asyncio.create_task(store.queue("q").enqueue(n)) for n in range(3)]

@@ -12,7 +12,7 @@ from alkstore_postgres._connection.pool import own_engine
 
 
 async def test_a_cancelled_setup_closes_the_connection(postgres_url):
-    """Closing a store cancels the connections that its pool is opening."""
+    """Cancelling a new connection while its "connect" event handler runs closes the connection."""
     engine, opened = own_engine(postgres_url, PostgresOpts()), asyncio.Queue()
 
     @event.listens_for(engine.sync_engine, "connect")
@@ -30,7 +30,9 @@ async def test_a_cancelled_setup_closes_the_connection(postgres_url):
 
 
 async def test_terminate_ends_an_unfinished_close(postgres_url):
-    """A graceful close first waits for the server to cancel the running statement."""
+    """`terminate` closes the socket even while a graceful `close` is still waiting for a running
+    statement to be cancelled.
+    """
     engine = own_engine(postgres_url, PostgresOpts())
     raw = await connect_like(engine)
     running = asyncio.create_task(raw.execute("SELECT pg_sleep(60)"))

@@ -40,8 +40,10 @@ async def store(request, postgres_url):
 
 
 @pytest.mark.parametrize("how", ["once", "twice", "longer than the rollback waits"])
-async def test_the_next_transaction_is_not_leaked(store, sql, how, monkeypatch):
-    """It must not get the pool entry while SQLAlchemy is still closing the cancelled connection."""
+async def test_cancelling_consecutive_transactions_leaks_no_lock(store, sql, how, monkeypatch):
+    """When two transactions on a pool of one connection are each cancelled during a statement, both
+    roll back and release their locks.
+    """
     await sql.execute("CREATE TABLE bank AS SELECT 0 AS balance")
     started = []
     if how == "longer than the rollback waits":
@@ -77,7 +79,9 @@ async def test_the_next_transaction_is_not_leaked(store, sql, how, monkeypatch):
 
 
 async def test_a_lost_connection_does_not_reconnect(store, sql):
-    """Statements after the loss would run in a new transaction that nothing ends."""
+    """After a cancelled statement has invalidated `tx.connection`, further statements raise instead
+    of opening a new transaction that would keep its locks.
+    """
     await sql.execute("CREATE TABLE bank AS SELECT 0 AS balance")
     tx = await store.begin_tx()
     connection = tx.connection
@@ -93,7 +97,9 @@ async def test_a_lost_connection_does_not_reconnect(store, sql):
 
 @pytest.mark.realtime
 async def test_a_call_that_times_out_releases_its_locks(postgres_url, sql, monkeypatch):
-    """A blocked backend does not notice a closed socket, so it needs the cancel request."""
+    """When `enqueue_tx` times out behind a table lock, the row locks that its transaction held are
+    released.
+    """
     monkeypatch.setattr("alkstore_postgres._transactions.GRACE", 0)
     await sql.execute("CREATE TABLE bank AS SELECT 0 AS balance")
     engine = create_async_engine(postgres_url.replace("postgresql://", "postgresql+asyncpg://"))

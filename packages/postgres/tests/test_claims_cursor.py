@@ -1,4 +1,4 @@
-"""Claims that go on where the last one arrived, beside an old snapshot."""
+"""Claims that resume from a cursor, so that they skip the dead rows an old snapshot keeps."""
 
 import contextlib
 import random
@@ -26,14 +26,14 @@ ORDER BY priority DESC, run_at, id LIMIT 1
 
 @pytest.fixture
 def always(monkeypatch):
-    """Each search was slow, and a front stays."""
+    """Make every claim count as slow, and keep cursors from expiring."""
     monkeypatch.setattr(claims, "SLOW_SECONDS", -1)
     monkeypatch.setattr(fronts, "LIFE_SECONDS", 1e9)
 
 
 @pytest.fixture
 def behind(monkeypatch):
-    """What claims found behind a front, claim by claim."""
+    """The number of jobs that each claim found after its cursor."""
     counts = []
     claim_behind = claims._claim_behind
 
@@ -48,7 +48,7 @@ def behind(monkeypatch):
 
 @contextlib.asynccontextmanager
 async def another(url):
-    """A connection of somebody else's."""
+    """Open a separate connection."""
     connection = await asyncpg.connect(url)
     try:
         yield connection
@@ -57,12 +57,14 @@ async def another(url):
 
 
 async def claimed(queue, n=1):
-    """The payloads of the next jobs."""
+    """Claim the next jobs, and return their payloads."""
     return [handle.job.payload_as(Any) for handle in await queue.claim_batch("w", n)]
 
 
-async def test_goes_on_behind(always, behind, store):
-    """From the second claim on nothing before the front is looked at."""
+async def test_later_claims_resume_from_the_cursor(always, behind, store):
+    """After a slow claim has set a cursor, later claims find their jobs after the cursor,
+    in order.
+    """
     queue = store.queue("q")
     await queue.enqueue_many(range(6))
 
@@ -72,8 +74,10 @@ async def test_goes_on_behind(always, behind, store):
 
 
 @pytest.mark.parametrize("opts", [EnqueueOpts(priority=1), EnqueueOpts(run_at=1)])
-async def test_newcomer(always, behind, store, opts):
-    """A job that belongs before the front is the next, whenever it came."""
+async def test_a_new_job_that_sorts_before_the_cursor_is_claimed_next(always, behind, store, opts):
+    """A job with a higher priority or an earlier run time, enqueued after the claim cursor was set,
+    is claimed next.
+    """
     queue = store.queue("q")
     await queue.enqueue_many(range(4))
     await claimed(queue)
@@ -84,14 +88,18 @@ async def test_newcomer(always, behind, store, opts):
     assert [0, 0] == behind[:2]
 
 
-async def test_newcomer_of_a_long_transaction(always, store, postgres_url):
-    """What an older transaction enqueued is before the front, and was not there when it was set."""
+async def test_a_job_committed_late_by_an_older_transaction_is_claimed_next(
+    always, store, postgres_url
+):
+    """A job from a long transaction is claimed as soon as it commits, although the claim cursor has
+    moved past its position.
+    """
     queue = store.queue("q")
     async with store.begin_tx() as tx:
         await tx.enqueue_tx("q", "early")
         await queue.enqueue_many(range(9))
         async with another(postgres_url) as busy:
-            # Other transactions come and go, so that its number is far from the newest.
+            # Run other transactions, so that the open one's id is far from the newest.
             for _ in range(5):
                 assert 1 == len(await claimed(queue))
                 await busy.execute("SELECT pg_current_xact_id()")
@@ -100,8 +108,10 @@ async def test_newcomer_of_a_long_transaction(always, store, postgres_url):
     assert ["early"] == await claimed(queue)
 
 
-async def test_given_back_before_the_front(always, postgres_url):
-    """A job that is claimable again is before the front, and the next one."""
+async def test_a_released_or_retried_job_before_the_cursor_is_claimed_next(always, postgres_url):
+    """A job that is released or retried after the claim cursor has passed it is claimed before the
+    jobs after the cursor.
+    """
     async with PostgresStore(postgres_url, clock=ManualClock(1_700_000_000)) as store:
         queue = store.queue("q")
         await queue.enqueue_many(range(5))
@@ -112,8 +122,10 @@ async def test_given_back_before_the_front(always, postgres_url):
         assert [[1], [2]] == [await claimed(queue) for _ in range(2)]
 
 
-async def test_lapsed_before_the_front(always, postgres_url):
-    """A claim that lapsed is before the front as well."""
+async def test_expired_claims_before_the_cursor_are_claimed_first(always, postgres_url):
+    """Jobs whose claims expire after the claim cursor has passed them are claimed again before the
+    jobs after the cursor.
+    """
     clock = ManualClock(1_700_000_000)
     async with PostgresStore(postgres_url, clock=clock) as store:
         queue = store.queue("q")
@@ -124,8 +136,12 @@ async def test_lapsed_before_the_front(always, postgres_url):
         assert [0, 1, 2] == await claimed(queue, 3)
 
 
-async def test_claim_that_came_to_nothing(always, store, postgres_url):
-    """What another claim held and did not take is found when nothing else is left."""
+async def test_a_job_skipped_while_locked_is_claimed_when_no_others_remain(
+    always, store, postgres_url
+):
+    """A job that was locked when the claim cursor passed it is claimed once no jobs are left after
+    the cursor.
+    """
     queue = store.queue("q")
     await queue.enqueue_many(range(4))
     async with another(postgres_url) as other:
@@ -138,9 +154,11 @@ async def test_claim_that_came_to_nothing(always, store, postgres_url):
     assert [[2], [3], [0], []] == [await claimed(queue) for _ in range(4)]
 
 
-async def test_what_was_claimed_is_handed_out_when_the_rest_fails(always, monkeypatch, store):
-    """A claim that took some jobs behind the front, and then fails at the beginning, gives those:
-    nobody else could, before they lapse. One that has none tells of the failure.
+async def test_jobs_claimed_after_the_cursor_are_returned_if_the_rescan_fails(
+    always, monkeypatch, store
+):
+    """If the scan from the start of the queue fails, a claim returns the jobs that it already took
+    after the cursor. If it took none, it raises.
     """
     queue = store.queue("q")
     await queue.enqueue_many(range(3))
@@ -159,8 +177,10 @@ async def test_what_was_claimed_is_handed_out_when_the_rest_fails(always, monkey
     assert ["low"] == await claimed(queue, 3)
 
 
-async def test_a_claim_that_is_undone_half_way_goes_on(always, monkeypatch, store):
-    """What it took before the server undid a step for others' sake is in the answer, once."""
+async def test_a_deadlock_in_the_middle_of_a_claim_is_retried(always, monkeypatch, store):
+    """When a claim's second statement is aborted by a deadlock, it is retried, and the jobs from
+    both statements are returned once each.
+    """
     queue = store.queue("q")
     await queue.enqueue_many(range(3))
     await queue.enqueue("low", EnqueueOpts(priority=-1))
@@ -179,8 +199,10 @@ async def test_a_claim_that_is_undone_half_way_goes_on(always, monkeypatch, stor
     assert undone
 
 
-async def test_a_front_grows_old(always, monkeypatch, store, postgres_url):
-    """After a second a claim begins at the beginning."""
+async def test_an_expired_cursor_is_ignored(always, monkeypatch, store, postgres_url):
+    """Once the claim cursor has expired, a claim scans from the start and finds a job that was
+    skipped while it was locked.
+    """
     queue = store.queue("q")
     await queue.enqueue_many(range(4))
     async with another(postgres_url) as other:
@@ -196,7 +218,9 @@ async def test_a_front_grows_old(always, monkeypatch, store, postgres_url):
 
 @pytest.mark.parametrize("seed", range(6))
 async def test_each_claim_takes_the_best(always, behind, postgres_url, seed):
-    """Whatever happened to jobs before: a claim takes the one that SQL says is the best."""
+    """During random enqueues, releases, retries and acks by two stores with claim cursors, every
+    claim returns the first job by priority, run time and id.
+    """
     chance = random.Random(seed)
     clock = ManualClock(1_700_000_000)
     opts = PostgresOpts(pool_size=3)
@@ -234,8 +258,10 @@ async def test_each_claim_takes_the_best(always, behind, postgres_url, seed):
     assert any(behind)
 
 
-async def test_search_behind_is_short(store, sql, postgres_url):
-    """Beside an old snapshot a claim from the front reads few pages; from the beginning, many."""
+async def test_a_claim_from_the_cursor_reads_few_pages(store, sql, postgres_url):
+    """While an old snapshot keeps 10,000 finished jobs, a claim from the cursor reads less than a
+    quarter of the pages that a claim from the start does.
+    """
     queue = store.queue("q")
     await queue.enqueue("x")
     async with another(postgres_url) as reader, reader.transaction(isolation="repeatable_read"):
@@ -263,16 +289,20 @@ async def test_search_behind_is_short(store, sql, postgres_url):
     assert from_front * 4 < from_beginning
 
 
-async def test_a_job_that_changed_its_place_marks_no_front(always, store, sql, postgres_url):
-    """What was made ready again while a claim waited for it stands elsewhere than was looked at."""
+async def test_a_job_rescheduled_during_the_claim_does_not_set_the_cursor(
+    always, store, sql, postgres_url
+):
+    """The claim statement returns no cursor position for a job that was updated after its snapshot,
+    and returns one for each other job.
+    """
     queue = store.queue("q")
     await queue.enqueue_many(range(4))
     row = {"queue": "q", "worker_id": "w", "limit": 4, "now": None, "slow": -1}
     text, arguments, _ = (
         Compiler(dialect.dialect()).for_schema("alkstore").request(claims.CLAIM, row)
     )
-    # As if between the look and the lock: in the claim's own transaction, so not in its snapshot's
-    # past.
+    # Simulate an update between the claim's scan and its lock, by making it in the claim's own
+    # transaction.
     async with sql.transaction():
         await sql.execute(f"UPDATE {JOBS} SET run_at = run_at + 60, state = 'ready' WHERE id = 2")
         rows = await sql.fetch(text, *arguments)
@@ -281,8 +311,10 @@ async def test_a_job_that_changed_its_place_marks_no_front(always, store, sql, p
     assert [False, True, False, False] == [marks[number] is None for number in (1, 2, 3, 4)]
 
 
-async def test_a_front_is_the_last_job_that_was_seen(store):
-    """Jobs without a mark move no front."""
+async def test_the_cursor_is_the_last_job_that_has_a_position(store):
+    """`ClaimCursors.put` sets the cursor to the last claimed job that came with a cursor position,
+    and leaves it unchanged if none did.
+    """
     queue = store.queue("q")
     await queue.enqueue_many(range(3))
     first, second, third = [handle.job for handle in await queue.claim_batch("w", 3)]
@@ -297,8 +329,8 @@ async def test_a_front_is_the_last_job_that_was_seen(store):
     assert front is known.get("q")
 
 
-async def test_a_front_keeps_no_payload(store):
-    """The jobs that it was made of are let go, however large they are."""
+async def test_a_cursor_keeps_no_payload(store):
+    """A claim cursor holds only numbers, so it does not keep a job's payload in memory."""
     queue = store.queue("q")
     await queue.enqueue("x")
     (handle,) = await queue.claim_batch("w", 1)

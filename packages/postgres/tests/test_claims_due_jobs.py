@@ -60,7 +60,9 @@ async def claim(store, shares):
 
 @shapes
 async def test_a_burst_is_promoted_in_steps_and_sorted_once(store, sql, clock, shares, used):
-    """No claim updates more than two steps' worth, and only the first reads all due jobs."""
+    """When 120 delayed jobs come due at once, claims mark them ready a few at a time, sort all due
+    jobs only once, and return them in order.
+    """
     ids = await store.queue("a").enqueue_many([1] * 120, EnqueueOpts(delay=1))
     await clock.advance(1)
     found = []
@@ -75,7 +77,9 @@ async def test_a_burst_is_promoted_in_steps_and_sorted_once(store, sql, clock, s
 
 @shapes
 async def test_claim_order_holds_throughout_a_burst(store, sql, clock, shares):
-    """That includes jobs that are enqueued or come due meanwhile."""
+    """While many delayed jobs come due and more are enqueued, every claim returns the best jobs by
+    priority, run time and id.
+    """
     rng, queue = random.Random(1), store.queue("a")
     for _ in range(25):
         opts = EnqueueOpts(delay=rng.randint(1, 8), priority=rng.randint(0, 2))
@@ -95,7 +99,9 @@ async def test_claim_order_holds_throughout_a_burst(store, sql, clock, shares):
 
 
 async def test_locked_jobs_hide_no_others(store, sql, clock):
-    """An open transaction may hold more of the best due jobs than a step has."""
+    """When another transaction has locked the first 50 of 100 due jobs, a claim returns the next
+    three.
+    """
     ids = await store.queue("a").enqueue_many([1] * 100, EnqueueOpts(delay=1))
     await clock.advance(1)
     async with sql.transaction():
@@ -104,7 +110,9 @@ async def test_locked_jobs_hide_no_others(store, sql, clock):
 
 
 async def test_a_claim_that_waited_for_a_promotion_takes_the_best(store, sql, clock):
-    """A claim whose oldest jobs another has promoted still looks for those of higher priority."""
+    """A claim that waited while another transaction marked the oldest due jobs ready still returns
+    a due job of higher priority first.
+    """
     oldest = await store.queue("a").enqueue_many([1] * 50, EnqueueOpts(delay=1))
     urgent = await store.queue("a").enqueue_many([1] * 4, EnqueueOpts(delay=2, priority=1))
     await clock.advance(2)
@@ -138,7 +146,9 @@ async def test_many_queues_are_promoted_together(store, clock, used):
 
 
 async def test_a_burst_among_many_queues_keeps_the_order(store, sql, clock, monkeypatch):
-    """Neither a burst, a locked job nor the limit on queues per statement hides a better job."""
+    """With jobs coming due in eight queues, a claim keeps priority order despite a burst in one
+    queue, a locked job and the limit on queues per statement.
+    """
     monkeypatch.setattr(promotion, "MOST_QUEUES", 3)
     (held, *ids), shares = await spread(store, 8, 30)
     await store.queue('q"1').enqueue_many([1] * 200, EnqueueOpts(delay=1))
@@ -151,7 +161,9 @@ async def test_a_burst_among_many_queues_keeps_the_order(store, sql, clock, monk
 
 @pytest.mark.parametrize("promotes", [True, False])
 async def test_a_claim_holds_no_queue_while_it_waits_for_one(store, sql, clock, used, promotes):
-    """It waits once for a promotion of many queues, and misses none of their jobs."""
+    """While a claim from 20 queues waits for another transaction's lock on one, it holds no queue's
+    lock itself, and afterwards it returns every due job.
+    """
     ids, shares = await spread(store, 20, 30)
     await clock.advance(1)
     names = list(shares[0].queues)

@@ -71,8 +71,10 @@ def explain(sql, statement, given):
     return sql.fetch(f"EXPLAIN (ANALYZE, BUFFERS) {request.sql}", *request.arguments)
 
 
-async def test_locked_jobs_do_not_let_a_low_priority_in(store, sql):
-    """The next best priority comes from another queue, not from behind the locked jobs."""
+async def test_locked_jobs_do_not_break_priority_order_across_queues(store, sql):
+    """When a queue's best jobs are locked, `claim_many` takes another queue's medium-priority jobs
+    before the first queue's low-priority ones.
+    """
     held = await store.queue("a").enqueue_many(["held"] * 3, EnqueueOpts(priority=9))
     await store.queue("a").enqueue_many(["low"] * 3)
     await store.queue("b").enqueue_many(["middle"] * 2, EnqueueOpts(priority=5))
@@ -81,8 +83,10 @@ async def test_locked_jobs_do_not_let_a_low_priority_in(store, sql):
 
 
 @shapes
-async def test_a_queue_of_locked_jobs_is_empty(store, sql, shares):
-    """Otherwise the worker would claim in a loop for as long as the locks are held."""
+async def test_a_queue_whose_jobs_are_all_locked_is_reported_empty(store, sql, shares):
+    """`claim_many` reports a queue as empty if all its jobs are locked, so that a worker does not
+    claim in a busy loop.
+    """
     held = [await store.queue("a").enqueue("held", EnqueueOpts(priority=n // 4)) for n in range(9)]
     async with holding(sql, *held):
         found, empty = await claim(store, shares)
@@ -92,7 +96,9 @@ async def test_a_queue_of_locked_jobs_is_empty(store, sql, shares):
 @shapes
 @pytest.mark.parametrize("state", ["due", "lapsed", "expired"])
 async def test_an_open_transaction_delays_only_its_own_job(store, sql, clock, shares, state):
-    """A locked job that a claim would have to update first does not block the claim."""
+    """When another transaction has locked a job that is due, expired or has an expired claim,
+    `claim_many` skips that job and returns the other one.
+    """
     queue = store.queue("a")
     opts = {"due": EnqueueOpts(delay=1), "expired": EnqueueOpts(expires=1)}.get(state)
     held = await queue.enqueue("held", opts)
@@ -107,7 +113,9 @@ async def test_an_open_transaction_delays_only_its_own_job(store, sql, clock, sh
 
 @shapes
 async def test_a_claim_waits_for_one_that_makes_jobs_ready(store, sql, clock, shares):
-    """It would otherwise report the queue as empty, and nothing would wake its worker."""
+    """While another transaction is marking a due job as ready, `claim_many` waits for it and
+    returns the job instead of reporting an empty queue.
+    """
     await store.queue("a").enqueue("due", EnqueueOpts(delay=1))
     await clock.advance(1)
     async with sql.transaction():
@@ -121,8 +129,10 @@ async def test_a_claim_waits_for_one_that_makes_jobs_ready(store, sql, clock, sh
 
 @pytest.mark.parametrize("merged", [False, True])
 @pytest.mark.parametrize("resumed", [False, True])
-async def test_concurrent_claims_strand_nothing(request, store, clock, merged, resumed):
-    """Workers that never ask an empty queue again take each job once, and no call is futile."""
+async def test_concurrent_workers_claim_every_job_once(request, store, clock, merged, resumed):
+    """Five workers that stop asking a queue once `claim_many` reports it empty still claim every
+    job exactly once.
+    """
     if resumed:
         request.getfixturevalue("cursors")
     rng, names, ids = random.Random(1), [f"q{n}" for n in range(6)], []
@@ -148,7 +158,9 @@ async def test_concurrent_claims_strand_nothing(request, store, clock, merged, r
 
 @shapes
 async def test_the_byte_limit_wakes_other_workers(store, monkeypatch, shares):
-    """They may have skipped the jobs that this claim locked and left."""
+    """A claim that leaves jobs behind because of its byte limit schedules a wake for the queue,
+    since other workers may have skipped those jobs while they were locked.
+    """
     await store.queue("a").enqueue_many(["xxxx"] * 2)
     deferred = []
     monkeypatch.setattr(store._runtime.session(), "defer", lambda _, some: deferred.extend(some))
@@ -158,8 +170,10 @@ async def test_the_byte_limit_wakes_other_workers(store, monkeypatch, shares):
 
 
 @shapes
-async def test_jobs_without_attempts_are_replaced(store, sql, shares):
-    """An imported job that is out of attempts is dead-lettered and takes no place."""
+async def test_a_job_out_of_attempts_is_dead_lettered_and_replaced(store, sql, shares):
+    """`claim_many` dead-letters a ready job that has no attempts left, and returns the next job in
+    its place.
+    """
     spent, *_ = await store.queue("a").enqueue_many(list("0123"))
     await sql.execute(f"UPDATE {JOBS} SET attempts = max_attempts WHERE id = $1", spent)
     assert (await claim(store, shares))[0] == list("123")
@@ -167,7 +181,9 @@ async def test_jobs_without_attempts_are_replaced(store, sql, shares):
 
 
 async def test_claimed_jobs_survive_a_later_failure(store, sql, monkeypatch):
-    """They are returned, and the queue that was not read to its end is not reported as empty."""
+    """If a later statement of `claim_many` fails, the jobs claimed so far are returned and their
+    queue is not reported empty. If none were claimed, the error is raised.
+    """
     spent, *_ = await store.queue("a").enqueue_many(list("0123"))
     await sql.execute(f"UPDATE {JOBS} SET attempts = max_attempts WHERE id = $1", spent)
     monkeypatch.setattr(claims, "BURY_OVERDRAWN", text("SELECT 1 / 0"))
@@ -179,7 +195,9 @@ async def test_claimed_jobs_survive_a_later_failure(store, sql, monkeypatch):
 
 
 async def test_a_cursor_misses_no_job(cursors, store, sql):
-    """Neither one of an older transaction, nor one that was locked while the cursor moved."""
+    """A claim that resumes from a cursor still finds a job that an older transaction commits late,
+    and a job that was locked when the cursor passed it.
+    """
     shares = [Share({"a": 1, "b": 1}, 1)]
     async with store.begin_tx() as tx:
         await tx.enqueue_tx("a", "early")
@@ -193,7 +211,9 @@ async def test_a_cursor_misses_no_job(cursors, store, sql):
 
 @pytest.mark.parametrize("shape", ["a share each", "one share"])
 async def test_cursors_skip_what_an_old_snapshot_keeps(cursors, store, sql, postgres_url, shape):
-    """With cursors a claim reads a fraction of the pages."""
+    """While an old snapshot keeps deleted jobs from being vacuumed, a claim with cursors reads less
+    than a third of the pages that one without them does.
+    """
     session, shares = store._runtime.session(), SHAPES[shape]
     for name in "ab":
         await store.queue(name).enqueue_many(["x" * 500] * 3000)
@@ -215,7 +235,9 @@ async def test_cursors_skip_what_an_old_snapshot_keeps(cursors, store, sql, post
 
 
 async def test_only_repeated_slow_claims_start_cursors(store, monkeypatch):
-    """Cursors cost time too, so claims that are slow now and then go without them."""
+    """`claim_many` starts using cursors only after four slow claims in a row, and one fast claim
+    resets the count.
+    """
     monkeypatch.setattr(claim_cursor, "LIFE_SECONDS", 1e9)
     await store.queue("a").enqueue_many(["x"] * 30)
     started = []
@@ -227,14 +249,18 @@ async def test_only_repeated_slow_claims_start_cursors(store, monkeypatch):
 
 
 def test_statements_fit_the_cache_of_asyncpg():
-    """It prepares a statement of over 15 KiB again for each execution."""
+    """Every `claim_many` statement is under 15 KiB, the size above which asyncpg prepares a
+    statement again for each execution.
+    """
     compiler = Compiler(dialect.dialect()).for_schema("s" * 63)
     for statement in claim_shares._STATEMENTS.values():
         assert len(compiler._compiled(statement).sql) < 15 * 1024
 
 
-async def test_through_pgbouncer(cursors, pgbouncer_url, postgres_url):
-    """Every statement works without a session of its own."""
+async def test_claim_many_works_through_pgbouncer(cursors, pgbouncer_url, postgres_url):
+    """Through PgBouncer in transaction mode, `claim_many` with cursors returns all jobs
+    in order.
+    """
     opts = PostgresOpts(pgbouncer=True, listen_url=postgres_url)
     async with PostgresStore(pgbouncer_url, opts=opts) as store:
         await store.queue("a").enqueue_many(list("abcdefghi"))
@@ -245,8 +271,12 @@ async def test_through_pgbouncer(cursors, pgbouncer_url, postgres_url):
 @pytest.mark.parametrize(
     "kind", [kind for kind in KINDS if kind.startswith("raw") and "sqlite" not in kind]
 )
-async def test_on_a_joined_connection(store, postgres_url, clock, monkeypatch, kind):
-    """The statements work on each driver, whatever it does with lists and JSON."""
+async def test_claim_many_works_on_a_joined_connection(
+    store, postgres_url, clock, monkeypatch, kind
+):
+    """`claim_many` returns the right jobs on a joined connection of each driver, even with the
+    application's own codecs and row factories installed.
+    """
     await store.queue("a").enqueue_many(list("0123"), EnqueueOpts(delay=1))
     await clock.advance(1)
 

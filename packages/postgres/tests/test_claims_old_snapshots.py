@@ -1,4 +1,4 @@
-"""An old snapshot keeps the claims of finished jobs, whose deadlines then pass."""
+"""Finding expired claims while an old snapshot keeps the deadlines of finished jobs."""
 
 import time
 
@@ -36,8 +36,12 @@ async def claim(store, queues):
     return job.payload_as(int)
 
 
-async def test_claims_skip_them(store, sql, postgres_url, queues):
-    """Only the claim that places the cursor reads them."""
+async def test_claims_do_not_rescan_the_deadlines_of_finished_jobs(
+    store, sql, postgres_url, queues
+):
+    """While an old snapshot keeps the expired claim deadlines of 500 finished jobs, only the claim
+    that sets the cursor reads those index entries.
+    """
 
     async def entries_read():
         async with store.transaction() as tx:
@@ -61,7 +65,9 @@ async def test_claims_skip_them(store, sql, postgres_url, queues):
 
 
 async def test_a_claim_that_expires_later_is_found(store, queues):
-    """That includes one whose deadline is the second of the last check."""
+    """With a claim cursor, a job is claimed again once its claim expires, even if the deadline was
+    the very second of the previous check.
+    """
     clock = store._runtime.engine.clock
     await store.queue("a", OPTS).enqueue_many(range(5))
     found = []
@@ -74,8 +80,12 @@ async def test_a_claim_that_expires_later_is_found(store, queues):
 @pytest.mark.parametrize(
     ("scan", "age", "expired"), [(0, 2, True), (1, 2, False), (1000, 11, True)]
 )
-def test_a_costly_scan_is_repeated_later(queues, monkeypatch, scan, age, expired):
-    """But not so late that a job which a failed claim left behind waits for long."""
+def test_a_cursor_lives_longer_after_a_slow_scan_up_to_a_limit(
+    queues, monkeypatch, scan, age, expired
+):
+    """A claim cursor that took a slow scan to find outlives the usual lifetime, but expires after
+    about ten lifetimes however slow the scan was.
+    """
     monkeypatch.setattr(claim_cursor, "LIFE_SECONDS", 1000)
     cursors, found_at = claim_cursor.ClaimCursors(), time.monotonic() - 1000 * age
     for queue in queues:

@@ -1,4 +1,4 @@
-"""`alkstore-postgres`, as the person sees it who may change schemas."""
+"""The `alkstore-postgres` command, which creates, upgrades and checks the schema."""
 
 import asyncio
 import shlex
@@ -34,8 +34,10 @@ def run(postgres_url, monkeypatch, capsys):
     return run
 
 
-def test_upgrade_current_check(run):
-    """The schema is missing, is made, and is at the newest revision; exit statuses follow."""
+def test_check_and_current_report_the_schema_before_and_after_upgrade(run):
+    """On an empty database `check` exits with 1 and `current` reports no schema. After `upgrade`,
+    both report the newest revision and `check` exits with 0.
+    """
     before = run("check")
     assert (1, "schema 'alkstore' is at no revision, the newest is 0004\n") == (
         before.returncode,
@@ -54,21 +56,27 @@ def test_upgrade_current_check(run):
 
 @pytest.mark.slow
 def test_installed_command(postgres_url):
-    """The script exits with the command's status and prints no warnings."""
+    """The installed `alkstore-postgres check` script exits with 1 on an empty database, and prints
+    nothing to stderr.
+    """
     command = [Path(sys.executable).with_name("alkstore-postgres"), "check", "--url", postgres_url]
     done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=60)
     assert (1, "") == (done.returncode, done.stderr)
 
 
-def test_other_schema(run):
-    """`--schema` takes any name."""
+def test_schema_option_accepts_a_quoted_name(run):
+    """`upgrade --schema` creates a schema whose name has spaces and quotes, and does not create the
+    default schema.
+    """
     assert 0 == run("upgrade", "--schema", 'My "queues"').returncode
     assert 0 == run("check", "--schema", 'My "queues"').returncode
     assert 1 == run("check").returncode
 
 
-async def test_refusal_names_the_command_that_helps(run, postgres_url):
-    """What a store without its schema says to run makes just that schema."""
+async def test_missing_schema_error_names_a_working_command(run, postgres_url):
+    """When a store with `migrate=False` finds no schema, running the command quoted in its error
+    lets the store open.
+    """
     store = PostgresStore(postgres_url, opts=PostgresOpts(schema="My queues", migrate=False))
     with pytest.raises(DatabaseError) as refused:
         await store.open()
@@ -79,8 +87,10 @@ async def test_refusal_names_the_command_that_helps(run, postgres_url):
         assert [] == await store.queues()
 
 
-async def test_a_silent_server_is_given_up(run, postgres_url):
-    """A server that takes us in and then says nothing costs a command its time-out, and no more."""
+async def test_upgrade_times_out_on_a_silent_server(run, postgres_url):
+    """When the server accepts the connection and then stops answering, `upgrade --timeout` exits
+    with 2 and reports the timeout.
+    """
     async with Deaf(postgres_url) as proxy:
         proxy.deaf_to = b"SELECT"
         ended = await asyncio.to_thread(run, "upgrade", "--timeout", "0.5", url=proxy.url)
@@ -88,8 +98,12 @@ async def test_a_silent_server_is_given_up(run, postgres_url):
         assert "timed out" in ended.stderr
 
 
-async def test_a_migration_elsewhere_is_named(postgres_url, sql, capsys, monkeypatch):
-    """Whoever holds the lock of a schema's migrations is waited for, and then told of."""
+async def test_upgrade_names_the_backend_that_holds_the_migration_lock(
+    postgres_url, sql, capsys, monkeypatch
+):
+    """When another session holds the migration lock for too long, `upgrade` exits with 2 and prints
+    that session's process id.
+    """
     monkeypatch.setattr(schema, "LOCK_TIMEOUT", 0.1)
     await sql.execute("SELECT pg_advisory_lock($1)", schema.lock_key("alkstore"))
     assert 2 == await asyncio.to_thread(main, ["upgrade", "--url", postgres_url])
@@ -98,8 +112,10 @@ async def test_a_migration_elsewhere_is_named(postgres_url, sql, capsys, monkeyp
     assert "has been migrating it for more than 0.1 s" in said
 
 
-async def test_sql_is_the_upgrade(run, postgres_url):
-    """What `sql` prints makes the schema when a person runs it, without a connection of ours."""
+async def test_sql_prints_a_script_that_creates_the_schema(run, postgres_url):
+    """`sql` needs no database, and running its output creates a schema that passes `check`. From
+    the newest revision, the script is an empty transaction.
+    """
     schema = """It's "printed" 100% \\"""
     printed = run("sql", "--schema", schema, url=None)
     assert 0 == printed.returncode, printed.stderr
@@ -128,8 +144,10 @@ async def test_sql_is_the_upgrade(run, postgres_url):
         (["check", "--schema", ""], "postgresql://x/y", "must be a name of 1 to 63 bytes"),
     ],
 )
-def test_refusals(run, arguments, url, told):
-    """What cannot be done is one sentence, status 2, and no password."""
+def test_errors_exit_with_2_and_hide_the_password(run, arguments, url, told):
+    """With a missing or invalid URL, revision or schema name, the command exits with 2 and prints
+    the reason, without a traceback or the password.
+    """
     result = run(*arguments, url=url)
     assert 2 == result.returncode
     assert told in result.stderr

@@ -1,4 +1,4 @@
-"""What rates are divided by: plain asyncpg has really done the work, on the same tables."""
+"""The plain asyncpg baseline against which the conformance suite measures the engine's speed."""
 
 from typing import get_args
 
@@ -16,7 +16,9 @@ BY_NAME = {workload.name: workload for workload in WORKLOADS}
 @pytest.mark.slow
 @pytest.mark.parametrize("workload", get_args(RawWorkload))
 def test_plain_asyncpg_does_every_workload(workload, postgres_url, monkeypatch):
-    """The kit counts after each call what it left in the tables, and there is a ratio."""
+    """Sampling each conformance workload gives a positive rate for both the plain asyncpg baseline
+    and the engine.
+    """
     monkeypatch.setenv(SERVER, postgres_url)
     found = sample(PostgresHarness(), BY_NAME[workload], TINY)
     assert found.raw > 0
@@ -24,7 +26,9 @@ def test_plain_asyncpg_does_every_workload(workload, postgres_url, monkeypatch):
 
 
 async def test_producers_share_a_pool_of_ten(store, postgres_url, sql):
-    """Not fewer connections, which would flatter us, and not more than were promised."""
+    """The baseline's `raw_pool` opens exactly `POOL` connections, and its enqueue stores a job that
+    the store sees as ready.
+    """
     count = "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database()"
     before = await sql.fetchval(count)
     async with raw_pool(postgres_url, "alkstore", b"1") as pool:
@@ -34,7 +38,9 @@ async def test_producers_share_a_pool_of_ten(store, postgres_url, sql):
 
 
 async def test_a_raw_claim_takes_the_jobs_that_a_claim_would_take(store, postgres_url):
-    """In the same order, so many as it should, and a deleted job is gone."""
+    """The plain asyncpg baseline claims the requested number of jobs in the store's order, and its
+    deletes remove them.
+    """
     queue = store.queue("bench")
     ids = await queue.enqueue_many(range(5))
     async with raw_rows(postgres_url, "alkstore", b"1") as [rows]:

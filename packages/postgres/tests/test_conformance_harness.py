@@ -1,4 +1,4 @@
-"""The kit's harness: processes that try properties side by side do not hear of each other."""
+"""The conformance harness isolates processes that run the suite at the same time."""
 
 import asyncio
 
@@ -10,14 +10,16 @@ from alkstore_postgres.contract import SERVER, PostgresHarness
 
 @pytest.fixture
 def harnesses(postgres_url, monkeypatch):
-    """Two, as two processes have them."""
+    """Two harnesses, as two processes would have."""
     monkeypatch.setenv(SERVER, postgres_url)
     return PostgresHarness(), PostgresHarness()
 
 
 @pytest.mark.slow
 async def test_two_processes_have_two_databases(harnesses):
-    """What one notifies wakes nobody of the other, and what one cuts off is its own."""
+    """A notification or a severed connection in one harness's database does not wake a listener in
+    another harness's database.
+    """
     mine, other = harnesses
     async with (
         mine.home() as here,
@@ -42,7 +44,9 @@ async def test_two_processes_have_two_databases(harnesses):
 
 
 async def test_homes_of_one_process_are_in_one_database(harnesses):
-    """Making a database takes long, so each process makes one, and finds it again."""
+    """Two calls of `home` on one harness return different locations in the same database, because
+    creating a database is slow.
+    """
     async with harnesses[0].home() as one, harnesses[0].home() as two:
         assert one != two
         assert one.partition("/")[0] == two.partition("/")[0]

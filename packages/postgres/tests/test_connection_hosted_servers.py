@@ -1,4 +1,4 @@
-"""The store suits the proxies, timeouts and platforms that servers come with."""
+"""Compatibility with the proxies, timeouts and platforms of hosted Postgres servers."""
 
 import asyncio
 from unittest.mock import AsyncMock
@@ -34,7 +34,9 @@ class Recorder(Proxy):
 @pytest.mark.slow
 @pytest.mark.usefixtures("store")
 async def test_jobs_need_no_set_config(postgres_url):
-    """Neither running jobs nor looking up types pins a session in RDS Proxy."""
+    """In pooler mode, running jobs and looking up types never sends `set_config`, which would pin a
+    session in RDS Proxy.
+    """
     async with Recorder(postgres_url) as proxy, PostgresStore(proxy.url, opts=POOLED) as store:
         app, stop = App(store), StopToken()
         task = app.task(name="one", keep_result=60)(lambda: 1)
@@ -50,8 +52,10 @@ async def test_jobs_need_no_set_config(postgres_url):
 
 
 @pytest.mark.parametrize("platform", ["x86_64-pc-linux-gnu", "aarch64-apple-darwin24.2.0"])
-async def test_tcp_user_timeout_only_where_it_exists(postgres_url, monkeypatch, platform):
-    """Another server would log a line for each transaction."""
+async def test_tcp_user_timeout_is_set_only_on_linux_servers(postgres_url, monkeypatch, platform):
+    """The store sends `tcp_user_timeout` to a Linux server but not to a macOS one, which would log
+    a line for each transaction.
+    """
     version = f"PostgreSQL 17.2 on {platform}, compiled by clang, 64-bit"
     monkeypatch.setattr(_engine, "check_server", lambda *_: asyncio.sleep(0, version))
     async with Recorder(postgres_url) as proxy, PostgresStore(proxy.url, opts=POOLED) as store:
@@ -61,7 +65,9 @@ async def test_tcp_user_timeout_only_where_it_exists(postgres_url, monkeypatch, 
 
 @pytest.mark.slow
 async def test_a_quiet_listener_keeps_its_session_busy(postgres_url, sql, monkeypatch):
-    """Behind a session pooler, it queries between its tests if the server ends idle sessions."""
+    """Behind a session pooler, on a server with `idle_session_timeout`, an idle listener keeps
+    sending `SELECT 1` so that its session is not ended.
+    """
     monkeypatch.setattr(listener, "POLL_INTERVAL", 0.01)
     database = urlsplit(postgres_url).path[1:]
     await sql.execute(f"ALTER DATABASE \"{database}\" SET idle_session_timeout = '1h'")
@@ -76,7 +82,9 @@ async def test_a_quiet_listener_keeps_its_session_busy(postgres_url, sql, monkey
 
 
 async def test_a_lost_sender_keeps_the_listener(store, monkeypatch):
-    """The pool's session may time out just as it sends the test notification."""
+    """When the pooled connection that sends the listener's test notification is terminated, the
+    listener is not marked as failing.
+    """
     store._runtime.engine.signals._listener._liveness = 0.01
     holds, senders = probe.holds, []
 
@@ -91,8 +99,10 @@ async def test_a_lost_sender_keeps_the_listener(store, monkeypatch):
         assert not store._runtime.engine.signals._listener.is_failing
 
 
-async def test_a_required_upgrade_tolerates_forbidden_indexes(caplog):
-    """A role that does not own the tables can run Django's `migrate`. A lock still fails it."""
+async def test_index_build_warns_without_privileges_but_raises_on_a_lock(caplog):
+    """`build_or_warn` only logs a warning if the role does not own the tables, so Django's
+    `migrate` can go on. A lock timeout raises.
+    """
     errors = asyncpg.InsufficientPrivilegeError("no owner"), asyncpg.LockNotAvailableError("busy")
     connect = AsyncMock(side_effect=errors)
     await _indexes.build_or_warn(connect, "alkstore", "head", 1)

@@ -64,7 +64,9 @@ async def burst(store):
 
 
 async def test_idle_connections_close(store, has_sessions, monkeypatch):
-    """After a burst a producer keeps one connection, and closing the store ends that one."""
+    """After a burst of calls, the store closes all idle connections but one, and `close` ends that
+    one.
+    """
     monkeypatch.setattr(own_pool, "IDLE_SECONDS", 0.05)
     async with store.begin_tx(), store.begin_tx():
         await burst(store)
@@ -74,7 +76,9 @@ async def test_idle_connections_close(store, has_sessions, monkeypatch):
 
 
 async def test_light_load_shares_one_connection(postgres_url, proxy_to, monkeypatch):
-    """Concurrent short calls wait for each other, even if one caller gives up."""
+    """Nine concurrent short calls use a single connection, even if another waiting caller is
+    cancelled.
+    """
     monkeypatch.setattr(own_pool, "WAIT_SECONDS", 600)
     monkeypatch.setattr(own_pool, "DISTANT_SECONDS", 600)
     monkeypatch.setattr(own_pool, "BUSY_RATE", 1e9)
@@ -89,7 +93,7 @@ async def test_light_load_shares_one_connection(postgres_url, proxy_to, monkeypa
 
 
 async def test_steady_load_reuses_its_connections(postgres_url, proxy_to, monkeypatch):
-    """`pool_size` in the URL limits the connections, and none of them is opened twice."""
+    """With `pool_size=3` in the URL, repeated bursts of calls open three connections in total."""
     monkeypatch.setattr(own_pool, "IDLE_SECONDS", 600)
     proxy = await proxy_to(postgres_url)
     async with PostgresStore(f"{proxy.url}?pool_size=3") as store:
@@ -101,8 +105,10 @@ async def test_steady_load_reuses_its_connections(postgres_url, proxy_to, monkey
 
 
 @pytest.mark.parametrize("size", ["0", "-1", "2.5", "many"])
-def test_invalid_pool_size(size):
-    """The error names the parameter."""
+def test_invalid_pool_size_in_the_url_is_rejected(size):
+    """A `pool_size` in the URL that is not a positive integer raises InvalidArgument, which names
+    the parameter.
+    """
     with pytest.raises(InvalidArgument, match="pool_size is"):
         PostgresStore(f"postgresql://localhost/shop?pool_size={size}")
 
@@ -117,8 +123,10 @@ async def test_a_blocked_call_does_not_block_others(store, sql):
     assert 1 == await blocked
 
 
-async def test_a_worker_with_one_connection(limited_to, postgres_url, caplog):
-    """It cannot listen, but runs jobs and periodic tasks, and logs that once."""
+async def test_a_worker_limited_to_one_connection_polls(limited_to, postgres_url, caplog):
+    """When its role may open only one connection, a worker still runs jobs and periodic tasks, and
+    logs once that it polls instead of listening.
+    """
     async with PostgresStore(await limited_to(1)) as limited:
         app, stop, ran = App(limited), StopToken(), set()
         app.task(lambda: ran.add("mail"), name="mail")
@@ -135,7 +143,9 @@ async def test_a_worker_with_one_connection(limited_to, postgres_url, caplog):
 
 
 async def test_transactions_leave_a_connection_for_heartbeats(limited_to):
-    """At the server's limit, the transaction that would take the last connection waits."""
+    """At the role's connection limit, `begin_tx` raises instead of taking the last connection, so a
+    heartbeat still succeeds.
+    """
     opts = PostgresOpts(pool_timeout=0.2)
     async with PostgresStore(await limited_to(3), opts=opts) as store:
         await store.queue("q").enqueue(1)
@@ -146,8 +156,10 @@ async def test_transactions_leave_a_connection_for_heartbeats(limited_to):
             assert await handle.heartbeat(60)
 
 
-async def test_the_listener_leaves_its_place_to_heartbeats(limited_to, caplog):
-    """With two connections, a transaction would otherwise block every call of a worker."""
+async def test_the_listener_gives_up_its_connection_for_heartbeats(limited_to, caplog):
+    """With a limit of two connections and an open transaction, the listener closes its connection
+    and polls, so that a heartbeat succeeds.
+    """
     async with PostgresStore(await limited_to(2), opts=PostgresOpts(pool_timeout=60)) as store:
         queue = store.queue("q")
         await queue.enqueue(1)
@@ -158,7 +170,9 @@ async def test_the_listener_leaves_its_place_to_heartbeats(limited_to, caplog):
 
 
 async def test_own_transactions_use_the_spare_connection(limited_to):
-    """A unique enqueue needs a brief transaction, which does not wait for the application's."""
+    """With a limit of two connections and an open transaction, an enqueue with a unique key uses
+    the spare connection and still deduplicates.
+    """
     async with PostgresStore(await limited_to(2), opts=PostgresOpts(pool_timeout=2)) as store:
         mail = App(store).task(lambda: None, name="mail").using(unique_key="ada")
         async with store.begin_tx():
@@ -166,8 +180,10 @@ async def test_own_transactions_use_the_spare_connection(limited_to):
         assert first.id == second.id
 
 
-async def test_an_applications_engine_at_the_limit(limited_to):
-    """Calls and transactions wait for the connections that its pool already has."""
+async def test_an_applications_engine_works_at_the_connection_limit(limited_to):
+    """On an application's engine whose role may open only two connections, 20 concurrent
+    transactions and claims all succeed.
+    """
     engine = create_async_engine(sqlalchemy_url(await limited_to(2)))
     async with PostgresStore(engine) as store:
         await burst(store)
@@ -179,8 +195,10 @@ async def test_an_applications_engine_at_the_limit(limited_to):
     [{"max_client_conn": "3"}, {"pool_mode": "session", "default_pool_size": "2"}],
     ids=["refuses clients", "keeps clients waiting"],
 )
-async def test_a_full_pooler(postgres_url, settings):
-    """The connections that it serves do all the work."""
+async def test_calls_succeed_when_the_pooler_is_full(postgres_url, settings):
+    """When PgBouncer rejects or queues further clients, 20 concurrent transactions and claims
+    succeed on the connections that the store already has.
+    """
     with PgBouncer(postgres_url, settings) as pooler:
         async with PostgresStore(f"{pooler.url}?pgbouncer=true") as store:
             await burst(store)

@@ -20,7 +20,9 @@ async def engine(postgres_url):
 
 
 async def test_concurrent_calls_reuse_a_connection(engine, monkeypatch):
-    """Bursts of short calls open no connection, even if one caller gives up."""
+    """On an application's engine, bursts of short calls open no overflow connection, even if a
+    waiting caller is cancelled.
+    """
     monkeypatch.setattr(overflow, "WAIT_SECONDS", 600)
     opened = []
     async with PostgresStore(engine) as store:
@@ -48,7 +50,9 @@ async def test_blocked_call_does_not_block_others(engine, sql):
 
 
 async def test_reconnecting_is_reported_once(engine, monkeypatch, caplog):
-    """A pool that is too small for the application's own work causes one warning."""
+    """When the application's pool is so small that overflow connections keep being opened, the
+    store logs one warning that suggests a larger `pool_size`.
+    """
     monkeypatch.setattr(overflow, "CHURN", 6)
     async with PostgresStore(engine) as store:
         for _ in range(20):

@@ -1,4 +1,4 @@
-"""Calls while the server goes away and comes back."""
+"""Calls while the server shuts down and restarts."""
 
 import asyncio
 
@@ -10,9 +10,9 @@ from alkstore_postgres import PostgresStore
 pytestmark = pytest.mark.slow
 
 
-async def test_calls_fail_as_promised_and_work_again(own_server):
-    """While a server shuts down, is away and starts, calls and transactions give `DatabaseError`
-    and nothing else; afterwards they work without anybody's help.
+async def test_calls_raise_database_error_during_a_restart_and_then_recover(own_server):
+    """While the server restarts, reads, writes and transactions raise only DatabaseError, and
+    afterwards they work again on the same store.
     """
 
     async def transaction(store):

@@ -1,4 +1,4 @@
-"""When the way that a connection was made proves that it reaches a URL's database."""
+"""Deciding from a connection's address and login whether it reaches the database of a URL."""
 
 import pytest
 
@@ -39,20 +39,26 @@ def no_defaults(monkeypatch):
         ("postgresql://ada@/shop", False),
     ],
 )
-def test_urls(url, is_same):
-    """The host, port, database, user and options must all be the connection's."""
+def test_a_url_matches_only_if_every_connection_parameter_does(url, is_same):
+    """A URL matches a connection's route only if the host, port, database, user and options are all
+    the same.
+    """
     assert any(is_same_name(ROUTE, host) for host in hosts_for(ROUTE, url)) is is_same
 
 
 def test_the_environment_supplies_defaults(monkeypatch):
-    """What the URL leaves out comes from libpq's variables."""
+    """`hosts_for` takes the host, user and database that a URL omits from PGHOST, PGUSER and
+    PGDATABASE.
+    """
     for name, value in {"PGHOST": "db.test", "PGUSER": "ada", "PGDATABASE": "shop"}.items():
         monkeypatch.setenv(name, value)
     assert hosts_for(ROUTE, "postgresql://") == ["db.test"]
 
 
 def test_two_names_with_tls_may_be_two_databases():
-    """A proxy can choose the database by the name in the TLS handshake."""
+    """Two host names with one address match without TLS but not with it, because a proxy can choose
+    the database by the name in the handshake.
+    """
     encrypted = ROUTE._replace(is_encrypted=True)
     assert resolves_to_peer(ROUTE, "localhost")
     assert not resolves_to_peer(encrypted, "localhost")

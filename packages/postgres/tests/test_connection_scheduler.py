@@ -15,8 +15,10 @@ WHERE datname = current_database() AND application_name LIKE 'alkstore%'
 """
 
 
-async def test_held_transactions_do_not_starve_it(postgres_url, sql):
-    """While open transactions hold the whole pool it takes the lead, fires and renews."""
+async def test_scheduler_runs_while_transactions_hold_the_whole_pool(postgres_url, sql):
+    """With every pooled connection in an open transaction, `run_schedules` still fires schedules on
+    a connection of its own, and leaves no lock or session behind.
+    """
     opts = PostgresOpts(pool_size=2, pool_timeout=0.2)
     stop = StopToken()
     async with PostgresStore(postgres_url, opts=opts) as store:

@@ -1,4 +1,4 @@
-"""Opening refuses, each with one sentence, what a store cannot keep its promises on."""
+"""Opening a store fails on a database that is not UTF-8, is read-only or is a standby."""
 
 import asyncio
 
@@ -40,15 +40,17 @@ async def latin_url(sql, postgres_url):
 
 
 async def refusal(store):
-    """What opening says, in one line."""
+    """Check that opening fails with a one-line error, and return its message."""
     with pytest.raises(DatabaseError) as refused:
         await store.open()
     assert "\n" not in str(refused.value)
     return str(refused.value)
 
 
-async def test_another_encoding(latin_url, store_on, sql):
-    """A database that is not in UTF8 is refused by name, and nothing is made in it."""
+async def test_open_rejects_a_database_that_is_not_utf8(latin_url, store_on, sql):
+    """Opening a LATIN1 database raises an error that names the encoding and the remedy, and creates
+    no tables.
+    """
     told = await refusal(store_on(latin_url))
     assert "its encoding is LATIN1" in told
     assert "ENCODING 'UTF8'" in told
@@ -57,8 +59,8 @@ async def test_another_encoding(latin_url, store_on, sql):
     await connection.close()
 
 
-async def test_another_encoding_is_not_migrated(latin_url, capsys):
-    """Nor does the command make tables in one."""
+async def test_upgrade_rejects_a_database_that_is_not_utf8(latin_url, capsys):
+    """On a LATIN1 database, `alkstore-postgres upgrade` exits with 2 and names the encoding."""
     assert 2 == await run_command("upgrade", "--url", latin_url)
     assert "its encoding is LATIN1" in capsys.readouterr().err
 
@@ -68,8 +70,10 @@ async def run_command(*arguments):
     return await asyncio.to_thread(main, arguments)
 
 
-async def test_read_only_by_default(postgres_url, store_on, sql):
-    """A database on which nothing can be written unless one insists is refused, old or new."""
+async def test_open_rejects_a_database_that_is_read_only_by_default(postgres_url, store_on, sql):
+    """With `default_transaction_read_only` on, opening raises an error that says so, whether or not
+    the tables exist.
+    """
     database = await sql.fetchval("SELECT current_database()")
     switch = f"ALTER DATABASE {database} SET default_transaction_read_only ="
     await sql.execute(f"{switch} on")
@@ -85,8 +89,8 @@ async def test_read_only_by_default(postgres_url, store_on, sql):
 
 
 @pytest.mark.slow
-async def test_a_standby(own_server, store_on):
-    """A server in recovery is refused, migrated or not."""
+async def test_open_rejects_a_standby(own_server, store_on):
+    """Opening a store on a standby raises an error that says so, with or without `migrate`."""
     standby = own_server.standby()
     try:
         told = await refusal(store_on(standby.url))

@@ -1,4 +1,4 @@
-"""A store on the application's own engine: nobody leaves anything of his for the other."""
+"""A store that shares the application's SQLAlchemy engine and connection pool."""
 
 import asyncio
 
@@ -16,7 +16,7 @@ JOBS = "SELECT count(*) FROM alkstore.__alkstore_jobs"
 
 
 class Cutting(Proxy):
-    """Passes on what has `cuts` in it, and hangs up."""
+    """Forwards the data that contains `cuts`, and then closes the connection."""
 
     cuts = b"\0nothing"
 
@@ -31,7 +31,7 @@ class Cutting(Proxy):
 
 @pytest.fixture
 async def engine(postgres_url):
-    """An application's engine, whose "connect" event says something to the server."""
+    """An application's engine whose "connect" event handler runs a statement."""
     engine = create_async_engine(sqlalchemy_url(postgres_url), pool_size=4, max_overflow=0)
 
     @event.listens_for(engine.sync_engine, "connect")
@@ -44,9 +44,9 @@ async def engine(postgres_url):
     await engine.dispose()
 
 
-async def test_acknowledged_is_committed_on_a_new_connection(engine, sql):
-    """What the application does on "connect" begins a transaction; a call of ours that comes
-    next on that connection is committed all the same, and the application's setting stays.
+async def test_an_enqueue_commits_after_a_connect_handler_began_a_transaction(engine, sql):
+    """When the application's "connect" handler has run SET on a new connection, an enqueue on it is
+    committed, and the setting is kept.
     """
     async with PostgresStore(engine) as store, store.begin_tx(), store.begin_tx():
         assert 1 == await store.queue("q").enqueue(1)
@@ -56,9 +56,9 @@ async def test_acknowledged_is_committed_on_a_new_connection(engine, sql):
             assert "7MB" == await connection.scalar(text("SHOW work_mem"))
 
 
-async def test_a_transaction_left_behind_is_not_ours(engine, sql):
-    """A transaction that somebody left open on a pooled connection, past SQLAlchemy, neither
-    swallows what we acknowledge nor is committed by it.
+async def test_a_transaction_left_open_in_the_pool_is_rolled_back(engine, sql):
+    """When the application leaves raw transactions open on pooled connections, the store's enqueues
+    are committed and the application's rows are not.
     """
     await sql.execute("CREATE TABLE theirs (value int)")
     async with PostgresStore(engine) as store:
@@ -74,9 +74,9 @@ async def test_a_transaction_left_behind_is_not_ours(engine, sql):
     assert 0 == await sql.fetchval("SELECT count(*) FROM theirs")
 
 
-async def test_a_listener_that_fails_undoes_nothing(engine, sql, caplog):
-    """What the application's "checkin" event raises is told of; the call that is done succeeds
-    once, and so do calls that rode together and a transaction.
+async def test_a_failing_checkin_handler_does_not_fail_the_call(engine, sql, caplog):
+    """When the application's "checkin" handler raises, the error is logged, and single, batched and
+    transactional enqueues each succeed once.
     """
     async with PostgresStore(engine) as store:
         queue = store.queue("q")
@@ -103,9 +103,11 @@ async def test_a_listener_that_fails_undoes_nothing(engine, sql, caplog):
     assert 3 == sum("cannot return a connection" in record.message for record in caplog.records)
 
 
-async def test_a_listener_that_fails_hides_no_outcome(postgres_url, store, sql, caplog):
-    """What the application's "invalidate" event raises changes nothing about what a caller hears
-    of a connection that is lost: not that of a commit in doubt, nor an answer that has arrived.
+async def test_a_failing_invalidate_handler_does_not_hide_the_outcome(
+    postgres_url, store, sql, caplog
+):
+    """When the application's "invalidate" handler raises, an enqueue on a lost connection still
+    reports an unknown outcome, and no connection stays checked out.
     """
     async with Cutting(postgres_url) as proxy:
         engine = create_async_engine(sqlalchemy_url(proxy.url), pool_size=1, max_overflow=0)
@@ -127,8 +129,10 @@ async def test_a_listener_that_fails_hides_no_outcome(postgres_url, store, sql, 
     assert sum("cannot remove a connection" in record.message for record in caplog.records)
 
 
-async def test_a_connection_that_died_in_the_pool(engine, sql):
-    """What was cut while nobody used it is replaced: for a call and for a transaction alike."""
+async def test_connections_that_died_in_the_pool_are_replaced(engine, sql):
+    """After all idle connections in the application's pool have been terminated, both a transaction
+    and a plain enqueue succeed.
+    """
     async with PostgresStore(engine) as store:
         for n in range(2):
             connections = [await engine.connect() for _ in range(4)]
@@ -145,9 +149,9 @@ async def test_a_connection_that_died_in_the_pool(engine, sql):
     assert 0 == engine.pool.checkedout()
 
 
-async def test_two_stores_on_one_engine(engine):
-    """The one that is closed first takes nothing from the other, which hears of a transaction
-    that the engine gave up and closes as ever; nor does an engine that was disposed meanwhile.
+async def test_closing_one_store_does_not_affect_another_on_the_same_engine(engine):
+    """After a second store on the engine has closed, the first still notices an invalidated
+    transaction, and closes cleanly after `engine.dispose`.
     """
     async with PostgresStore(engine) as store:
         async with PostgresStore(engine):
@@ -167,7 +171,7 @@ async def test_two_stores_on_one_engine(engine):
     [{"isolation_level": "AUTOCOMMIT"}, {"execution_options": {"isolation_level": "AUTOCOMMIT"}}],
 )
 async def test_an_autocommit_engine_migrates_in_a_transaction(postgres_url, sql, options):
-    """A migration that fails half way leaves no tables behind."""
+    """On an AUTOCOMMIT engine, a migration that fails halfway leaves no tables behind."""
     await sql.execute("CREATE SCHEMA alkstore; CREATE TYPE alkstore.__alkstore_records AS ENUM ()")
     engine = create_async_engine(sqlalchemy_url(postgres_url), **options)
     with pytest.raises(DatabaseError, match="already exists"):
@@ -177,7 +181,9 @@ async def test_an_autocommit_engine_migrates_in_a_transaction(postgres_url, sql,
 
 
 async def test_an_engine_with_an_isolation_level_option(engine):
-    """The store's transaction is READ COMMITTED, and the application's keeps its own level."""
+    """On a SERIALIZABLE engine, the store's transaction is READ COMMITTED, and the application's
+    transactions keep their own level.
+    """
     strict = engine.execution_options(isolation_level="SERIALIZABLE")
     level = text("SHOW transaction_isolation")
     async with PostgresStore(strict) as store, store.transaction() as tx:
@@ -187,8 +193,10 @@ async def test_an_engine_with_an_isolation_level_option(engine):
             assert expected == await connection.scalar(level)
 
 
-async def test_the_application_s_engine_is_not_ours(postgres_url, sql):
-    """A store on an `AsyncEngine` uses its pool, joins its sessions and does not dispose it."""
+async def test_a_store_works_on_the_applications_engine_and_leaves_it_usable(postgres_url, sql):
+    """A store on an `AsyncEngine` enqueues directly, in joined sessions and in transactions. After
+    it closes, the engine works and no connection is checked out.
+    """
     engine = create_async_engine(sqlalchemy_url(postgres_url), pool_size=2, max_overflow=0)
     async with PostgresStore(engine) as store:
         await store.queue("q").enqueue(1)
@@ -206,15 +214,19 @@ async def test_the_application_s_engine_is_not_ours(postgres_url, sql):
 
 
 async def test_an_engine_on_another_driver_is_refused(postgres_url):
-    """Only asyncpg: the ops run on its connections."""
+    """`PostgresStore` raises DatabaseError for an `AsyncEngine` that uses psycopg instead of
+    asyncpg.
+    """
     engine = create_async_engine(sqlalchemy_url(postgres_url, "psycopg"))
     with pytest.raises(DatabaseError, match="asyncpg"):
         PostgresStore(engine)
     await engine.dispose()
 
 
-async def test_an_abandoned_transaction_of_the_application_s(postgres_url):
-    """A connection that comes to `begin_tx` in somebody's open transaction is cleaned first."""
+async def test_a_transaction_left_open_in_the_pool_is_reset_before_use(postgres_url):
+    """When the application returns a connection to its pool inside a SERIALIZABLE transaction,
+    `store.transaction` on that connection starts a new READ COMMITTED one.
+    """
     engine = create_async_engine(sqlalchemy_url(postgres_url), pool_size=1, max_overflow=0)
     async with PostgresStore(engine) as store:
         async with engine.connect() as connection:

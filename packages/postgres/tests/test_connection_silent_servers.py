@@ -1,4 +1,4 @@
-"""Servers that say nothing, or goodbye without hanging up."""
+"""Servers that stop answering, or end a session without closing the socket."""
 
 import asyncio
 
@@ -25,11 +25,11 @@ BRIEF = PostgresOpts(
     pool_size=1, pool_timeout=0.2, connect_timeout=2, statement_timeout=1, migrate=False
 )
 BOUND = 20.0
-"""Seconds: more than all of these time-outs together, and a polite end."""
+"""Seconds that exceed all these timeouts together, plus a graceful close."""
 
 
 class Mute(Proxy):
-    """Lets anybody in, and swallows the first question and what comes after it once told to."""
+    """Accepts logins, but forwards no queries while `silent` is set."""
 
     silent = False
 
@@ -43,7 +43,7 @@ class Mute(Proxy):
 
 
 class HalfOpen(Proxy):
-    """Does not tell that the other side hung up."""
+    """Keeps one side open after the other side has closed the connection."""
 
     async def _pump(self, reader, writer):
         while data := await reader.read(65536):
@@ -53,7 +53,7 @@ class HalfOpen(Proxy):
 
 
 class Fatal(Proxy):
-    """Once told to, lets anybody in whose session ends with its first BEGIN, as a pooler may."""
+    """While `deadly` is set, terminates a session at its first BEGIN, as a pooler may."""
 
     deadly = False
     begun = 0
@@ -71,13 +71,15 @@ class Fatal(Proxy):
 
 @pytest.fixture
 def hasty(monkeypatch):
-    """Little grace for those that say nothing."""
+    """Shorten the grace period that is added to timeouts."""
     for module in (driver, engine, transactions):
         monkeypatch.setattr(module, "GRACE", 0.2)
 
 
-async def test_opening_ends(hasty, postgres_url):
-    """A server that takes us in and then falls silent keeps nobody from hearing of it."""
+async def test_open_times_out_on_a_silent_server(hasty, postgres_url):
+    """When the server accepts the login and then answers no query, `open` raises a
+    timeout error.
+    """
     async with Mute(postgres_url) as proxy:
         proxy.silent = True
         store = PostgresStore(proxy.url, opts=BRIEF)
@@ -86,15 +88,17 @@ async def test_opening_ends(hasty, postgres_url):
                 await store.open()
 
 
-async def test_calls_on_a_new_connection_end(hasty, store, postgres_url):
-    """So do calls and begins that need another connection, and after them the store closes."""
+async def test_calls_fail_when_new_connections_are_silent(hasty, store, postgres_url):
+    """When the server answers no query on new connections, reads and `begin_tx` raise DatabaseError
+    instead of hanging, and the store still closes.
+    """
     async with Mute(postgres_url) as proxy:
         other = PostgresStore(proxy.url, opts=BRIEF)
         await other.open()
         proxy.cut()
         proxy.silent = True
         async with asyncio.timeout(BOUND * 4):
-            # The connection that was cut may take the first of them with it.
+            # The first call may fail on the old connection that was cut.
             for _ in range(2):
                 with pytest.raises(DatabaseError):
                     await other.queue("q").stats()
@@ -103,8 +107,10 @@ async def test_calls_on_a_new_connection_end(hasty, store, postgres_url):
             await other.close()
 
 
-async def test_a_silent_read_is_not_asked_again(hasty, store, postgres_url):
-    """Who reads from a server that does not answer waits for its time-out once."""
+async def test_a_read_that_times_out_is_not_retried(hasty, store, postgres_url):
+    """When the server never answers a read, the call raises a timeout error after sending its
+    statement once.
+    """
     opts = attrs.evolve(BRIEF, statement_timeout=0.3)
     async with Deaf(postgres_url) as proxy, PostgresStore(proxy.url, opts=opts) as other:
         proxy.deaf_to = b"__alkstore_jobs"
@@ -115,7 +121,9 @@ async def test_a_silent_read_is_not_asked_again(hasty, store, postgres_url):
 
 
 async def test_an_engine_keeps_no_silent_connection(hasty, store, postgres_url):
-    """A store that cannot be opened for silence leaves the application a pool that answers."""
+    """When `open` times out on an application's engine, the stalled connection is removed, so the
+    application's next query succeeds.
+    """
     async with Deaf(postgres_url) as proxy:
         engine = create_async_engine(sqlalchemy_url(proxy.url), pool_size=1, max_overflow=0)
         proxy.deaf_to = b"__alkstore_jobs"
@@ -128,8 +136,10 @@ async def test_an_engine_keeps_no_silent_connection(hasty, store, postgres_url):
         await engine.dispose()
 
 
-async def test_a_begin_that_ends_its_connection(postgres_url):
-    """Whoever begins where each BEGIN is answered by the connection's end hears of it."""
+async def test_begin_tx_raises_when_every_begin_ends_the_session(postgres_url):
+    """When each BEGIN terminates the session, `begin_tx` raises after a fixed number of attempts,
+    and transactions work again once that stops.
+    """
     async with (
         Fatal(postgres_url) as proxy,
         PostgresStore(proxy.url, opts=PostgresOpts(pool_size=1)) as store,
@@ -145,8 +155,10 @@ async def test_a_begin_that_ends_its_connection(postgres_url):
         assert 1 == (await store.queue("q").stats()).ready
 
 
-async def test_goodbye_without_hanging_up(store, sql, postgres_url):
-    """What was not even sent on a connection whose server has said goodbye is done on another."""
+async def test_a_terminated_session_with_an_open_socket_is_replaced(store, sql, postgres_url):
+    """When the server has terminated an idle session but its socket stays open, the next enqueue or
+    transaction succeeds on another connection.
+    """
     async with HalfOpen(postgres_url) as proxy, PostgresStore(proxy.url) as other:
         await other.queue("q").enqueue(1)
         await sql.fetch(KILL)

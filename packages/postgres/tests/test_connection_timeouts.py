@@ -8,8 +8,10 @@ from alkstore_core import DatabaseError
 from alkstore_postgres import PostgresOpts, PostgresStore
 
 
-async def test_a_pool_that_is_taken_is_an_error_in_time(postgres_url):
-    """When open transactions hold every connection, each call ends with a `DatabaseError`."""
+async def test_calls_time_out_when_transactions_hold_the_whole_pool(postgres_url):
+    """When open transactions hold every connection, each call raises a DatabaseError that mentions
+    `pool_size`, and calls work again afterwards.
+    """
     opts = PostgresOpts(pool_size=2, pool_timeout=0.3)
     async with PostgresStore(postgres_url, opts=opts) as store:
         async with store.begin_tx(), store.begin_tx(), asyncio.timeout(5):
@@ -24,8 +26,10 @@ async def test_a_pool_that_is_taken_is_an_error_in_time(postgres_url):
         assert 1 == len(await store.queue("q").enqueue_many([1]))
 
 
-async def test_our_statements_wait_no_longer_than_they_may(postgres_url, sql):
-    """A row that somebody else's transaction holds is a `DatabaseError` after the time-out."""
+async def test_a_call_blocked_by_a_row_lock_times_out(postgres_url, sql):
+    """An ack of a job that another transaction has locked raises after `statement_timeout`, and
+    succeeds once the lock is released.
+    """
     opts = PostgresOpts(statement_timeout=0.3)
     async with PostgresStore(postgres_url, opts=opts) as store:
         await store.queue("q").enqueue(1)

@@ -1,4 +1,4 @@
-"""TLS as the URL asks for it, with a server that takes nothing else."""
+"""The URL's TLS parameters, tested against a server that accepts only TLS."""
 
 import subprocess
 
@@ -12,7 +12,9 @@ pytestmark = pytest.mark.slow
 
 
 def self_signed(home):
-    """A certificate for `localhost` that nobody else has signed, and its key."""
+    """Create a self-signed certificate and key for `localhost`, and return the
+    certificate's path.
+    """
     command = ["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2"]
     names = ["-subj", "/CN=localhost", "-addext", "subjectAltName=DNS:localhost"]
     files = ["-keyout", home / "key.pem", "-out", home / "cert.pem"]
@@ -31,7 +33,7 @@ def certificate(tmp_path_factory):
 def secured(postgres_url, certificate):
     """The URL of a PgBouncer that speaks TLS only: not every Postgres is built with it."""
     settings = {
-        "pool_mode": "session",  # Listening goes the same way.
+        "pool_mode": "session",  # The listener connects through the pooler too.
         "client_tls_sslmode": "require",
         "client_tls_key_file": "key.pem",
         "client_tls_cert_file": "cert.pem",
@@ -42,7 +44,7 @@ def secured(postgres_url, certificate):
 
 
 async def use(url):
-    """Calls, and a listener: each has connections of its own."""
+    """Enqueue and listen, which opens both pooled and listener connections."""
     opts = PostgresOpts(pgbouncer=True, listen_url=url)
     async with PostgresStore(url, opts=opts) as store:
         await store.queue("jobs").enqueue({})
@@ -51,40 +53,50 @@ async def use(url):
 
 
 @pytest.mark.parametrize("query", ["", "?sslmode=prefer", "?sslmode=require"])
-async def test_encrypted(secured, query):
-    """Encrypted where the server offers it, and where nothing else is asked for."""
+async def test_tls_is_used_by_default_and_on_request(secured, query):
+    """With no `sslmode`, `prefer` or `require`, the store can enqueue and listen on a server that
+    accepts only TLS.
+    """
     await use(secured + query)
 
 
 @pytest.mark.parametrize("mode", ["verify-ca", "verify-full"])
-async def test_verified(secured, certificate, mode):
-    """A server whose certificate is known is taken."""
+async def test_a_trusted_certificate_is_accepted(secured, certificate, mode):
+    """With `verify-ca` or `verify-full` and the server's certificate as `sslrootcert`, the store
+    can enqueue and listen.
+    """
     await use(f"{secured}?sslmode={mode}&sslrootcert={certificate}")
 
 
-async def test_plain_is_refused(secured):
-    """With `disable` nothing is encrypted, so this server refuses."""
+async def test_sslmode_disable_fails_on_a_server_that_requires_tls(secured):
+    """With `sslmode=disable` the store does not use TLS, so a server that requires it rejects the
+    connection.
+    """
     with pytest.raises(DatabaseError, match="SSL required"):
         await use(f"{secured}?sslmode=disable")
 
 
-async def test_unknown_certificate(secured, tmp_path):
-    """A certificate that nobody trusted has signed is refused, and the error says so."""
+async def test_an_untrusted_certificate_is_rejected(secured, tmp_path):
+    """With `verify-ca` and a different `sslrootcert`, connecting raises "certificate verify
+    failed".
+    """
     another = self_signed(tmp_path)
     with pytest.raises(DatabaseError, match="certificate verify failed"):
         await use(f"{secured}?sslmode=verify-ca&sslrootcert={another}")
 
 
-async def test_other_name(secured, certificate):
-    """With `verify-full` the certificate has to be for the host of the URL."""
+async def test_only_verify_full_checks_the_host_name(secured, certificate):
+    """A trusted certificate for another host name is accepted with `verify-ca` and rejected with
+    `verify-full`.
+    """
     elsewhere = secured.replace("localhost", "127.0.0.1")
     await use(f"{elsewhere}?sslmode=verify-ca&sslrootcert={certificate}")
     with pytest.raises(DatabaseError, match="certificate verify failed"):
         await use(f"{elsewhere}?sslmode=verify-full&sslrootcert={certificate}")
 
 
-async def test_server_without(postgres_url):
-    """With `require` a server that does not encrypt is refused rather than trusted."""
+async def test_sslmode_require_fails_on_a_server_without_tls(postgres_url):
+    """With `sslmode=require`, opening raises if the server does not offer TLS."""
     with pytest.raises(DatabaseError, match="rejected SSL upgrade"):
         async with PostgresStore(f"{postgres_url}?sslmode=require"):
             pass

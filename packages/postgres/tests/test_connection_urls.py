@@ -30,7 +30,9 @@ async def setting(url, name):
 
 
 async def test_provider_url(postgres_url):
-    """A store works and listens with another driver's scheme and client parameters."""
+    """A URL with another driver's scheme and a hosting provider's extra parameters gives a store
+    that enqueues and listens.
+    """
     url = postgres_url.replace("postgresql:", "postgres+psycopg2:") + (
         "?connect_timeout=30&keepalives=1&channel_binding=prefer&gssencmode=disable&schema=public"
         "&supa=base-pooler.x&prepared_statement_cache_size=0&client_encoding=LATIN1"
@@ -42,8 +44,10 @@ async def test_provider_url(postgres_url):
 
 
 @pytest.mark.parametrize("scheme", ["postgres", "POSTGRESQL+pg8000", "postgis", "psql", "pgsql"])
-async def test_schemes(server_url, scheme):
-    """Each usual scheme connects, also with the newline of a secrets file."""
+async def test_common_url_schemes_connect(server_url, scheme):
+    """A URL with any common Postgres scheme connects, even with a trailing newline from a secrets
+    file.
+    """
     url = server_url.replace("postgresql", scheme, 1) + "?application_name=shop\n"
     assert "shop" == await setting(url, "application_name")
 
@@ -60,13 +64,15 @@ async def test_schemes(server_url, scheme):
         ("client_encoding=LATIN1", "client_encoding", "UTF8"),
     ],
 )
-async def test_server_settings(server_url, query, name, expected):
-    """Settings reach the session."""
+async def test_url_parameters_become_session_settings(server_url, query, name, expected):
+    """Server settings, `options`, `schema` and application names in the URL are applied to the
+    session, but the client encoding stays UTF8.
+    """
     assert expected == await setting(f"{server_url}?{query}", name)
 
 
 async def test_libpq_defaults(server_url):
-    """Every parameter of the installed libpq is accepted with its default value."""
+    """A URL that lists every parameter of the installed libpq with its default value connects."""
     defaults = [option for option in pq.Conninfo.get_defaults() if option.compiled]
     query = b"&".join(option.keyword + b"=" + option.compiled for option in defaults).decode()
     assert "sslsni=1" in query
@@ -74,7 +80,7 @@ async def test_libpq_defaults(server_url):
 
 
 async def test_keepalives(server_url):
-    """Keepalive parameters are set on the client's socket."""
+    """`keepalives_interval` and `keepalives_count` in the URL are set on the client's socket."""
     url = f"{server_url}?keepalives_interval=7&keepalives_count=4"
     connection = await Servers(url, timeout=30).connect()
     try:
@@ -87,7 +93,7 @@ async def test_keepalives(server_url):
 
 
 async def test_connect_timeout():
-    """A silent server gets the URL's timeout."""
+    """When the server never answers, `open` raises after the `connect_timeout` given in the URL."""
     with socket.create_server(("127.0.0.1", 0)) as silent:
         query = f"hostaddr=127.0.0.1&port={silent.getsockname()[1]}&connect_timeout=0.05"
         with pytest.raises(DatabaseError, match=r"timed out after 0\.05 s"):
@@ -95,7 +101,9 @@ async def test_connect_timeout():
 
 
 def test_polling_and_listening_options():
-    """The URL sets them, unless the options already choose between the two."""
+    """`poll_interval` and `listen_url` in the URL are applied, unless `PostgresOpts` already sets
+    either one.
+    """
     url = f"{UNOPENED}?poll_interval=0.1&listen_url=postgres%3A%2F%2Fdirect%2Fd%3Fsslmode%3Dallow"
     expected = PostgresOpts(poll_interval=0.1, listen_url="postgres://direct/d?sslmode=allow")
     assert expected == apply_url_options(url, PostgresOpts())
@@ -105,13 +113,17 @@ def test_polling_and_listening_options():
 
 @pytest.mark.parametrize("value", ["0", "-1", "nan", "inf", "1M"])
 def test_invalid_poll_interval(value):
-    """The error names the value."""
+    """A `poll_interval` in the URL that is not a positive, finite duration raises InvalidArgument,
+    which quotes the value.
+    """
     with pytest.raises(InvalidArgument, match=f"poll_interval is '{value}'"):
         apply_url_options(f"{UNOPENED}?poll_interval={value}", PostgresOpts())
 
 
-def test_options():
-    """The URL sets options that are at their default."""
+def test_url_parameters_set_only_options_left_at_their_default():
+    """`connect_timeout` and `pgbouncer` in the URL are applied, but a value given in `PostgresOpts`
+    takes precedence.
+    """
     url = f"{UNOPENED}?connect_timeout=60&pgbouncer=true"
     expected = PostgresOpts(connect_timeout=60, pgbouncer=True)
     assert expected == apply_url_options(url, PostgresOpts())
@@ -130,13 +142,17 @@ def test_options():
     ],
 )
 def test_addresses(rest, expected):
-    """`host`, `hostaddr` and `port` complete the address."""
+    """`places` combines the URL's address with its `host`, `hostaddr` and `port` parameters,
+    including socket directories.
+    """
     assert expected == list(places(f"postgres://{rest}"))
 
 
 @pytest.mark.parametrize("password", ["a#b", "a@b", "[a]:b", "a%2Fb", "a+b"])
 def test_credentials(password):
-    """Special characters in a password reach the driver and no message."""
+    """A password with special characters is passed to asyncpg intact, and is left out of the
+    database's description in messages.
+    """
     url = f"postgres://me@tenant:{password}@db.invalid/shop"
     credentials = urlsplit(for_asyncpg(url)[0]).netloc.partition("@")[0]
     assert f"me@tenant:{unquote(password)}" == unquote(credentials)
@@ -181,8 +197,10 @@ async def test_no_fallback_to_plain_text(server_url, query, message, tmp_path, m
         ("connect_timeout=soon", "must be a number"),
     ],
 )
-def test_rejected(query, message):
-    """A parameter that cannot be applied is an error before any connection is made."""
+def test_unsupported_url_parameters_are_rejected(query, message):
+    """A URL parameter that is invalid or cannot be applied raises InvalidArgument before
+    connecting, without revealing a secret.
+    """
     with pytest.raises(InvalidArgument, match=message) as raised:
         PostgresStore(f"{UNOPENED}?{query}")
     assert "secret" not in str(raised.value).replace("oauth_client_secret", "")
@@ -190,14 +208,18 @@ def test_rejected(query, message):
 
 @pytest.mark.parametrize("password", ["secret/secret", "secret?secret"])
 def test_unescaped_password(password):
-    """The error explains how to escape a password and does not quote it."""
+    """A password with an unescaped `/` or `?` raises an error that explains the escaping and does
+    not quote the password.
+    """
     with pytest.raises(InvalidArgument, match="%2F") as raised:
         PostgresStore(f"postgres://me:{password}@db.invalid/shop")
     assert "secret" not in str(raised.value)
 
 
 def test_ineffective_settings_are_logged(monkeypatch, tmp_path, caplog):
-    """Settings from the environment or a service file are not dropped silently."""
+    """Connection settings that have no effect, whether from the URL, the environment or a service
+    file, are each named in the log.
+    """
     (tmp_path / "services").write_text("[shop]\ngssencmode=require\n")
     monkeypatch.setenv("PGSERVICEFILE", str(tmp_path / "services"))
     monkeypatch.setenv("PGCHANNELBINDING", "require")
@@ -207,7 +229,9 @@ def test_ineffective_settings_are_logged(monkeypatch, tmp_path, caplog):
 
 
 async def test_invalid_listen_url(postgres_url, caplog):
-    """A bad `listen_url` is logged at once and fails only a process that listens."""
+    """An invalid `listen_url` is logged when the store opens. Enqueueing still works, and `listen`
+    raises.
+    """
     opts = PostgresOpts(listen_url=f"{postgres_url}?channel_binding=require")
     async with PostgresStore(postgres_url, opts=opts) as store:
         assert "listen_url is invalid" in caplog.text
@@ -220,20 +244,26 @@ async def test_invalid_listen_url(postgres_url, caplog):
     "rest", ["db/a&password=MARK", "db/a?user=me?password=MARK", "/a?host=postgres://me:MARK@db"]
 )
 def test_a_misplaced_password(rest):
-    """It is rejected before the server or the driver can quote it."""
+    """A URL with a password inside its database name, user or host raises InvalidArgument before a
+    server or driver could quote it.
+    """
     with pytest.raises(InvalidArgument, match="has a password or another URL in its"):
         PostgresStore(f"postgres://{rest}")
 
 
 @pytest.mark.parametrize(("host", "shown"), [("a", "a:7"), ("a:8", "a:8"), ("a,b", "a,b (port 7)")])
 def test_messages_name_the_port(host, shown):
-    """Under Django, the host and port are parameters."""
+    """When the host and port are query parameters, as under Django, the database's description in
+    messages includes the port.
+    """
     assert f"Postgres database d at {shown}" == describe(f"postgres:///d?host={host}&port=7")
 
 
 @pytest.mark.parametrize("target", ["mysql://x", "postgres:x", "nonsense", 7, None])
-def test_targets(target):
-    """What leads to no Postgres is refused when the store is made, and is not repeated."""
+def test_a_target_that_is_not_a_postgres_url_is_rejected(target):
+    """`PostgresStore` raises DatabaseError at once for another scheme, a malformed URL or a value
+    that is not a string.
+    """
     with pytest.raises(DatabaseError, match=r"postgresql://|Postgres URL"):
         PostgresStore(target)
 
@@ -242,7 +272,9 @@ def test_targets(target):
     "url", ["postgresql://me:hush@127.0.0.1:1/x", "postgresql://me:hu:sh@h:o:st/x"]
 )
 async def test_no_password_in_errors(url):
-    """Neither in the message nor in what caused it."""
+    """When a store cannot connect or parse its URL, the password appears neither in the error nor
+    in its chain of causes.
+    """
     with pytest.raises(DatabaseError) as caught:
         await PostgresStore(url, opts=PostgresOpts(connect_timeout=1)).open()
     error = caught.value

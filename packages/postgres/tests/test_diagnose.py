@@ -1,10 +1,12 @@
-"""What `diagnose` tells an operator."""
+"""`diagnose` reports the sessions that hold back stream readers or vacuum."""
 
 from alkstore_postgres import _diagnosis as diagnosis
 
 
-async def test_a_forgotten_publisher_is_named(store, sql, monkeypatch):
-    """Whoever holds readers of a stream back is told with its backend, and only then."""
+async def test_diagnose_names_the_open_transaction_that_blocks_a_stream(store, sql, monkeypatch):
+    """While a transaction that has published stays open, `diagnose` reports `postgres.stream.held`
+    with the stream and the backend to terminate.
+    """
     assert [] == await store.diagnose()
     monkeypatch.setattr(diagnosis, "NOTES", _at_once(diagnosis.NOTES))
     await store.stream("s").publish(1)
@@ -21,8 +23,10 @@ async def test_a_forgotten_publisher_is_named(store, sql, monkeypatch):
     assert f"pg_terminate_backend({pid})" in finding.message
 
 
-async def test_an_old_snapshot_is_named(store, sql, monkeypatch):
-    """A session whose snapshot keeps dead rows alive is told."""
+async def test_diagnose_names_the_session_with_an_old_snapshot(store, sql, monkeypatch):
+    """While a REPEATABLE READ transaction stays open, `diagnose` reports `postgres.snapshot.old`
+    with its backend's process id.
+    """
     monkeypatch.setattr(diagnosis, "SNAPSHOTS", _at_once(diagnosis.SNAPSHOTS))
     async with sql.transaction(isolation="repeatable_read"):
         await sql.fetch("SELECT 1")
@@ -34,7 +38,7 @@ async def test_an_old_snapshot_is_named(store, sql, monkeypatch):
 
 
 def _at_once(statement):
-    """The statement without its last condition: the time that has to pass before it tells."""
+    """Return the statement without its last condition, which is the minimum age of a finding."""
     bare = statement._generate()
     bare._where_criteria = statement._where_criteria[:-1]
     return bare

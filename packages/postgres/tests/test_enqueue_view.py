@@ -1,4 +1,4 @@
-"""What is particular to Postgres about the view `__alkstore_enqueue`."""
+"""Enqueueing with plain SQL through the `__alkstore_enqueue` view on Postgres."""
 
 import secrets
 import subprocess
@@ -35,8 +35,10 @@ async def role(sql):
     await sql.execute(f"RESET ROLE; DROP OWNED BY {name} CASCADE; DROP ROLE {name}")
 
 
-async def test_psql(store, postgres_url):
-    """A trigger and COPY enqueue, and the arguments can be json, jsonb or text."""
+async def test_psql_enqueues_by_insert_trigger_and_copy(store, postgres_url):
+    """From psql, an INSERT, a trigger with json or jsonb arguments, and COPY each enqueue jobs
+    through the view, and the returned ref finds its job.
+    """
     script = f"""
         CREATE TABLE orders (id integer);
         CREATE FUNCTION invoice() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
@@ -53,8 +55,10 @@ async def test_psql(store, postgres_url):
     assert [b'{"id":7}', b'{"id": 7}', b"{}", b"{}"] == payloads
 
 
-async def test_privileges(postgres_url, sql, role):
-    """Default privileges do not apply. With INSERT, a role gets refs and reads no job."""
+async def test_enqueueing_through_the_view_needs_an_explicit_grant(postgres_url, sql, role):
+    """Default privileges do not let a role insert into the enqueue view. Once granted INSERT, the
+    role can enqueue and get a ref, but cannot read jobs.
+    """
     await old_postgres(postgres_url, to="0003")
     await sql.execute(f"""
         GRANT USAGE ON SCHEMA alkstore TO {role};
@@ -73,8 +77,12 @@ async def test_privileges(postgres_url, sql, role):
         await sql.execute("SELECT FROM alkstore.__alkstore_jobs")
 
 
-async def test_upgrade_beside_a_writer(postgres_url, sql, role):
-    """The upgrade waits for no transaction, and the function runs as the tables' owner."""
+async def test_adding_the_view_waits_for_no_writer_and_uses_the_tables_owner(
+    postgres_url, sql, role
+):
+    """The upgrade that adds the enqueue view completes while a write transaction is open. The
+    view's function belongs to the tables' owner, and raises if the view's owner differs.
+    """
     await old_postgres(postgres_url, to="0003")
     for table in "jobs", "records":
         await sql.execute(f"ALTER TABLE alkstore.__alkstore_{table} OWNER TO {role}")
@@ -95,8 +103,10 @@ async def test_upgrade_beside_a_writer(postgres_url, sql, role):
 
 
 @pytest.mark.usefixtures("store")
-async def test_nothing_is_ignored(sql):
-    """A given ref is an error, and so is a session in which the trigger would not fire."""
+async def test_the_view_rejects_a_given_ref_and_replica_sessions(sql):
+    """An insert into the enqueue view raises if it supplies `ref`, or if `session_replication_role`
+    is `replica` and the trigger would not fire.
+    """
     with pytest.raises(asyncpg.DataError, match="ref is generated"):
         await sql.execute(f"INSERT INTO {VIEW} (task, ref) VALUES ('t', 'mine')")
     await sql.execute("SET session_replication_role = replica")
@@ -107,7 +117,9 @@ async def test_nothing_is_ignored(sql):
 @pytest.mark.slow
 @pytest.mark.usefixtures("store")
 async def test_dump_restore_and_rename(postgres_url, sql):
-    """A restore enqueues nothing again, and the view works under another schema name."""
+    """Restoring a `pg_dump` does not enqueue a job again, and the enqueue view works in both the
+    restored and a renamed schema.
+    """
     await sql.execute(INSERT)
     dump = run("pg_dump", "--schema=alkstore", postgres_url)
     psql(postgres_url, f"ALTER SCHEMA alkstore RENAME TO old; {dump}")
@@ -117,7 +129,9 @@ async def test_dump_restore_and_rename(postgres_url, sql):
 
 
 async def test_a_late_commit_is_claimed_first(store, sql, monkeypatch):
-    """A claim cursor does not skip a job from a savepoint of a long transaction."""
+    """A job inserted into the view inside a savepoint of a long transaction is claimed next after
+    the commit, although the claim cursor has passed its position.
+    """
     monkeypatch.setattr("alkstore_postgres._ops.claims.SLOW_SECONDS", -1)
     queue = store.queue("t")
     async with sql.transaction(), sql.transaction():

@@ -42,7 +42,9 @@ CALLS = {
 
 @pytest.mark.parametrize("call", CALLS)
 async def test_a_lost_claim_changes_nothing(reissued, call):
-    """The same call succeeds with the current claim."""
+    """After a failover has reissued a job's id and attempt, calls with the handle from before
+    change nothing, and the same calls with the current handle succeed.
+    """
     store, lost, current = reissued
     queue = store.queue("q")
     assert not await CALLS[call](queue, lost)
@@ -52,7 +54,9 @@ async def test_a_lost_claim_changes_nothing(reissued, call):
 
 @pytest.mark.parametrize("call", ["ack_batch", "release_batch"])
 async def test_a_batch_with_both_claims_uses_the_current_one(reissued, call):
-    """One worker can hold both, in either order."""
+    """When a batch has both a handle from before a failover and the current one for the same job
+    id, batch calls act on the current handle, in either order.
+    """
     store, lost, current = reissued
     queue, mixed = store.queue("q"), [lost[0], *current, lost[1]]
     assert await queue.heartbeat_batch(mixed, 7) == current
@@ -60,7 +64,9 @@ async def test_a_batch_with_both_claims_uses_the_current_one(reissued, call):
 
 
 async def test_merged_acks_report_to_the_right_caller(reissued):
-    """Concurrent acks share a statement, and a plain `Claim` still matches."""
+    """Of concurrent acks that share a statement, those with handles from before a failover return
+    False, while a current handle and a plain `Claim` succeed.
+    """
     store, lost, current = reissued
     plain = store._runtime.engine.auto.ack("q", [Claim(2, 1)])
     acks = [handle.ack() for handle in (*lost, current[0])]

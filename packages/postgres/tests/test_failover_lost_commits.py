@@ -49,7 +49,9 @@ async def consuming(store, handler):
 async def test_a_subscriber_gets_events_with_reused_offsets(
     store, postgres_url, sql, caplog, new, poll_interval
 ):
-    """It does so whether or not the new events have passed its position."""
+    """After a restore has lost recent events and their offsets are reused, a running subscriber
+    logs the loss, goes back to its saved offset and gets every new event.
+    """
     await store.stream("s").publish_many(list("abc"))
     async with (
         PostgresStore(postgres_url, opts=PostgresOpts(poll_interval=poll_interval)) as reader,
@@ -64,7 +66,9 @@ async def test_a_subscriber_gets_events_with_reused_offsets(
 
 @pytest.mark.parametrize("tail", [0, 1])
 async def test_the_offset_of_a_lost_event_is_not_saved(store, sql, tail):
-    """Saving it would hide new events for good. Lost events in the buffer are dropped too."""
+    """After a restore has lost the last event that a subscriber read, `save_offset` saves nothing,
+    and the subscriber gets the remaining and new events instead of buffered ones.
+    """
     stream = store.stream("s")
     await stream.publish_many(list("abcd"))
     async with stream.subscribe("c") as events:
@@ -79,7 +83,9 @@ async def test_the_offset_of_a_lost_event_is_not_saved(store, sql, tail):
 
 
 async def test_a_subscriber_that_has_read_nothing_goes_back(store, sql):
-    """The saved offset that it started from can be lost as well."""
+    """When a restore moves the saved offset back before a subscriber has read anything, the
+    subscriber still gets the next new event.
+    """
     stream = store.stream("s")
     await stream.save_offset("c", (await stream.publish_many(list("abc")))[-1])
     async with stream.subscribe("c") as events:
@@ -89,7 +95,9 @@ async def test_a_subscriber_that_has_read_nothing_goes_back(store, sql):
 
 
 async def test_a_trim_is_not_a_loss(store, caplog):
-    """The offset of a trimmed event is saved, and nothing is delivered again."""
+    """When the last event that a subscriber read has been trimmed, its offset is still saved,
+    nothing is redelivered and no loss is logged.
+    """
     stream = store.stream("s")
     await stream.publish_with_key("key", "a" * 5000)
     async with stream.subscribe("c") as events:
@@ -105,7 +113,9 @@ async def test_a_trim_is_not_a_loss(store, caplog):
 
 
 async def test_a_handler_that_outlives_its_event_saves_no_offset(store, sql):
-    """A consumer's deferred save is checked like a subscriber's."""
+    """When a restore loses an event while a `Consumer`'s handler is processing it, the consumer
+    does not save that event's offset.
+    """
     restored = asyncio.Event()
 
     async def handle(letter: str):
@@ -120,7 +130,9 @@ async def test_a_handler_that_outlives_its_event_saves_no_offset(store, sql):
 
 
 async def test_a_lock_handle_cannot_use_a_reissued_token(store, sql):
-    """The holder of a lost lease neither renews nor releases its successor's."""
+    """When a restore loses a lock and its token is issued to another owner, the old handle can
+    neither renew nor release the new lock.
+    """
     lost = await store.try_lock("report", "first", 60)
     await sql.execute("TRUNCATE alkstore.__alkstore_locks, alkstore.__alkstore_sequences")
     current = await store.try_lock("report", "second", 60)
@@ -133,7 +145,9 @@ async def test_a_lock_handle_cannot_use_a_reissued_token(store, sql):
 
 @pytest.mark.slow
 async def test_effects_happen_exactly_once_across_a_real_failover(own_server):
-    """A lagging standby refuses stream reads. Once promoted, it gets every effect once."""
+    """A joined stream read on a standby raises. After a failover that loses 40 events, a
+    transactional consumer applies each event on the new primary exactly once.
+    """
 
     async def handle(word: str, tx: TxHandle):
         await tx.connection.execute(text("INSERT INTO effects VALUES (:word)"), {"word": word})

@@ -19,20 +19,20 @@ QUICK = PostgresOpts(connect_timeout=1.0)
 
 
 def together(*servers, attrs="read-write"):
-    """One URL of several servers."""
+    """Return a libpq URL that lists several servers."""
     hosts = ",".join(f"127.0.0.1:{server.port}" for server in servers)
     return f"postgresql://postgres@{hosts}/postgres?target_session_attrs={attrs}"
 
 
 def as_sqlalchemy(*servers, attrs="read-write"):
-    """The same as SQLAlchemy spells it."""
+    """Return a SQLAlchemy URL that lists several servers."""
     hosts = "&".join(f"host=127.0.0.1:{server.port}" for server in servers)
     return f"postgresql+asyncpg://postgres@/postgres?{hosts}&target_session_attrs={attrs}"
 
 
 @pytest.fixture
 def pair(own_server):
-    """A primary, and a standby that has every commit before its caller hears of it."""
+    """A primary and its synchronous standby."""
     standby = own_server.standby()
     with psycopg.connect(own_server.url, autocommit=True) as connection:
         connection.execute("ALTER SYSTEM SET synchronous_standby_names = '*'")
@@ -43,13 +43,13 @@ def pair(own_server):
 
 @pytest.fixture
 def silent():
-    """A place that takes connections and never says a word, as a host that was cut off."""
+    """An address that accepts connections and never answers."""
     with socket.create_server(("127.0.0.1", 0), backlog=64) as listening:
         yield Place("127.0.0.1", listening.getsockname()[1])
 
 
 async def eventually(call):
-    """Call until it works; only `DatabaseError` may come before."""
+    """Retry a call for as long as it raises DatabaseError."""
     async with asyncio.timeout(60):
         while True:
             try:
@@ -59,7 +59,7 @@ async def eventually(call):
 
 
 async def column(url, query):
-    """The values of a query's only column, past the library."""
+    """Return the only column of a query, on a separate connection."""
     connection = await asyncpg.connect(url)
     try:
         return [value for (value,) in await connection.fetch(query)]
@@ -68,21 +68,21 @@ async def column(url, query):
 
 
 async def transact(store):
-    """A transaction of ours that enqueues and publishes."""
+    """Enqueue and publish in one transaction."""
     async with store.transaction() as tx:
         return await tx.enqueue_tx("q", "tx"), await tx.publish_tx("s", "tx")
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", ["url", "sqlalchemy-url", "engine"])
-async def test_failover(pair, kind):
-    """The primary dies under load and the standby is promoted: calls, transactions, subscribers
-    and receivers go on there, and whatever was acknowledged is there.
+async def test_the_store_continues_on_the_promoted_standby(pair, kind):
+    """When the primary crashes under load and its standby is promoted, writes, subscribers and
+    listeners continue there, and no confirmed job or event is lost.
     """
     primary, standby = pair
     engine = create_async_engine(as_sqlalchemy(standby, primary))
     targets = {
-        # The first of them is the one that does not take writes.
+        # The standby is listed first.
         "url": together(standby, primary),
         "sqlalchemy-url": as_sqlalchemy(standby, primary),
         "engine": engine,
@@ -107,13 +107,13 @@ async def test_failover(pair, kind):
         seen = []
 
         async def read():
-            # A read that comes in the outage fails, and the next goes on where it stood.
+            # A read during the outage fails, and the next one continues at the same offset.
             while (event := await eventually(events.recv)) is not None:
                 seen.append(event.offset)
 
         reading = asyncio.create_task(read())
         writing = [asyncio.create_task(keep_writing(store)) for _ in range(4)]
-        while len(jobs) < 200:  # noqa: ASYNC110 - the writers do not say
+        while len(jobs) < 200:  # noqa: ASYNC110 - there is no event
             await asyncio.sleep(0.01)
         await asyncio.to_thread(primary.stop, signal.SIGQUIT)
         before = len(jobs)
@@ -141,8 +141,10 @@ async def test_failover(pair, kind):
 
 
 @pytest.mark.slow
-async def test_no_store_on_a_standby(own_server):
-    """Where the URL leaves the choice open, and where an engine leads astray: never a standby."""
+async def test_the_store_never_uses_a_standby(own_server):
+    """With a standby listed first in the URL, the store connects to the primary. If an
+    application's engine falls back to the standby, calls raise.
+    """
     standby = own_server.standby()
     try:
         for attrs in ("any", "primary", "read-write"):
@@ -167,8 +169,10 @@ async def test_no_store_on_a_standby(own_server):
 
 
 @pytest.mark.realtime
-async def test_a_silent_server_does_not_keep_the_next_from_being_asked(postgres_url, silent):
-    """Each gets `connect_timeout` seconds, and the good one is asked first from then on."""
+async def test_a_silent_host_is_skipped_and_not_tried_first_again(postgres_url, silent):
+    """When the URL's first host never answers, the store opens on the second, and later connections
+    do not wait for the first host's timeout.
+    """
     host, _, database = postgres_url.rpartition("@")[2].partition("/")
     url = f"postgresql://postgres@{silent},{host}/{database}?target_session_attrs=read-write"
     opts = PostgresOpts(connect_timeout=1.5, pool_size=8)
@@ -184,8 +188,10 @@ async def test_a_silent_server_does_not_keep_the_next_from_being_asked(postgres_
             assert "news" == (await receiver.recv()).channel
 
 
-async def test_why_none_will_do(silent):
-    """When all are tried in vain the error says of each why, and no password."""
+async def test_the_error_gives_each_hosts_failure(silent):
+    """When no host in the URL can be reached, the error lists each host with its reason, and omits
+    the password.
+    """
     with socket.create_server(("127.0.0.1", 0)) as closed:
         port = closed.getsockname()[1]
     url = f"postgresql://me:s3cr3t@{silent},127.0.0.1:{port}/shop"
@@ -196,8 +202,10 @@ async def test_why_none_will_do(silent):
     assert "s3cr3t" not in str(refused.value)
 
 
-async def test_a_refusal_is_not_taken_elsewhere(postgres_url, silent):
-    """A server that does not know the database ends the search; the next is not asked."""
+async def test_a_missing_database_ends_the_search_for_a_host(postgres_url, silent):
+    """When the first host reports that the database does not exist, `open` raises that error
+    without trying the next host.
+    """
     host = postgres_url.rpartition("@")[2].partition("/")[0]
     store = PostgresStore(f"postgresql://postgres@{host},{silent}/nowhere", opts=QUICK)
     with pytest.raises(DatabaseError, match=r'database "nowhere" does not exist$'):
@@ -205,8 +213,10 @@ async def test_a_refusal_is_not_taken_elsewhere(postgres_url, silent):
 
 
 @pytest.mark.parametrize("attrs", ["standby", "read-only", "prefer-standby", "fastest"])
-def test_servers_that_only_read_are_refused(attrs):
-    """A URL that asks for a standby, or for what nobody knows, makes no store."""
+def test_unsupported_target_session_attrs_are_rejected(attrs):
+    """`PostgresStore` raises if `target_session_attrs` asks for a standby or a read-only server, or
+    has an unknown value.
+    """
     with pytest.raises(DatabaseError, match=f"target_session_attrs is '{attrs}'"):
         PostgresStore(f"postgresql://a,b/shop?target_session_attrs={attrs}")
 
@@ -229,20 +239,24 @@ TWO = (Place("a", 1), Place("b", 2))
         ("postgresql:///d", ()),
     ],
 )
-def test_places(url, expected):
-    """Several servers are found wherever libpq and SQLAlchemy write them."""
+def test_multiple_hosts_are_parsed_from_every_url_form(url, expected):
+    """`places` returns the hosts and ports of each libpq and SQLAlchemy form of a multi-host URL,
+    and nothing for a single host.
+    """
     assert expected == places(url)
 
 
 @pytest.mark.parametrize("hosts", ["a,,b", "a:x,b", "a,b/d?port=1,2,3", "a,b/d?port=x"])
-def test_places_that_make_no_sense(hosts):
-    """They are refused before anything is opened."""
+def test_malformed_host_lists_are_rejected(hosts):
+    """`PostgresStore` raises for a URL with an empty host, a port that is not a number, or more
+    ports than hosts.
+    """
     with pytest.raises(DatabaseError, match="Postgres URL"):
         PostgresStore(f"postgresql://{hosts}")
 
 
-def test_places_of_the_environment(monkeypatch):
-    """`PGHOST` and `PGPORT` name them where the URL does not."""
+def test_pghost_and_pgport_supply_multiple_hosts(monkeypatch):
+    """`places` reads the host list from PGHOST and PGPORT only if the URL names no host."""
     monkeypatch.setenv("PGHOST", "a,b")
     monkeypatch.setenv("PGPORT", "1,2")
     assert TWO == places("postgresql:///d")

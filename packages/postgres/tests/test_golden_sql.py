@@ -1,4 +1,4 @@
-"""The SQL behind the expressions, where a reviewer can read it in a diff.
+"""Golden files of the compiled SQL, so that a reviewer sees every change in a diff.
 
 `ALKSTORE_UPDATE_GOLDEN=1` rewrites the files.
 """
@@ -70,20 +70,20 @@ def statements(module):
 
 
 class Anything(dict):
-    """Every parameter has a value."""
+    """A mapping that returns None for every parameter."""
 
     def __missing__(self, name):
         return None
 
 
 def text(sql):
-    """SQL as it is, without the blanks at the ends of lines."""
+    """Return the SQL without trailing spaces, and with a final semicolon."""
     return "\n".join(line.rstrip() for line in sql.strip().splitlines()) + ";\n"
 
 
 @pytest.mark.parametrize("module", MODULES)
-def test_statements(module):
-    """The statements of each module compile to what is written in its file."""
+def test_statements_match_the_golden_files(module):
+    """The statements of each module compile to the SQL in that module's golden file."""
     compiler = Compiler(asyncpg.dialect()).for_schema("alkstore")
     content = "\n".join(
         f"-- {name}\n{text(compiler.request(statement, Anything()).sql)}"
@@ -104,7 +104,9 @@ def test_statements(module):
     ids=["asyncpg", "psycopg"],
 )
 def test_every_table_is_named_with_its_schema(schema, dialect, shared):
-    """No statement finds its tables by the search path, whatever the schema is called."""
+    """Every compiled statement qualifies its tables with the correctly quoted schema name, so none
+    depends on the search path.
+    """
     compiler = shared.for_schema(schema)
     quoted = dialect.identifier_preparer.quote_schema(schema)
     for module in MODULES:

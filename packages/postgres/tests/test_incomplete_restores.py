@@ -31,7 +31,9 @@ async def read(store):
 
 @pytest.mark.parametrize(("consume", "severity"), [(subscribe, "warning"), (read, "error")])
 async def test_a_consumer_reports_a_sequence_that_is_behind(store, sql, caplog, consume, severity):
-    """It logs the repair once, and receives the events that are published after that has run."""
+    """When the offset sequence is behind a consumer's saved offset, reading logs the repair SQL
+    once and `diagnose` reports it. After the repair, new events are received.
+    """
     orders = store.stream("orders")
     last = [await orders.publish(number) for number in range(3)][-1]
     await orders.save_offset("billing", last)
@@ -57,13 +59,17 @@ async def test_a_consumer_reports_a_sequence_that_is_behind(store, sql, caplog, 
 
 
 async def test_reading_after_a_distant_offset_is_no_error(store, caplog):
-    """An offset that only the caller has is no evidence against the sequence."""
+    """`read_since` with an offset far beyond the stream's end returns nothing, and logs no warning
+    about the sequence.
+    """
     await store.stream("orders").publish(1)
     assert ([], "") == (await store.stream("orders").read_since(10**9, 10), caplog.text)
 
 
 async def test_diagnose_reports_job_ids_that_are_behind(store, sql):
-    """A dead job's id counts as in use, and after the repair a new job gets a higher one."""
+    """When the job id sequence is behind a dead job's id, `diagnose` gives the repair SQL, after
+    which a new job gets a higher id.
+    """
     queue = store.queue("mail")
     await queue.enqueue(1)
     await (await queue.claim_one("w")).fail("broken")
@@ -75,7 +81,9 @@ async def test_diagnose_reports_job_ids_that_are_behind(store, sql):
 
 @pytest.mark.parametrize("migrate", [True, False])
 async def test_a_restore_without_rows_names_the_remedies(postgres_url, sql, capsys, migrate):
-    """Opening and `upgrade` both explain the empty tables, and copying their rows repairs them."""
+    """When the revision tables were restored without rows, `open` and `upgrade` fail and say to
+    copy the rows. After copying them, the store opens.
+    """
     async with PostgresStore(postgres_url):
         pass
     for table in (REVISION_TABLE, VERSION_TABLE):

@@ -1,4 +1,4 @@
-"""Joins after the database was replaced, and the test helpers on a blocking store."""
+"""Joining a transaction after the store's tables were restored from a backup."""
 
 import asyncio
 import contextlib
@@ -17,8 +17,10 @@ async def recreate_tables(url):
         pass
 
 
-async def test_join_after_a_restore(store, postgres_url):
-    """The same server needs no new lookup, so even a call that blocks the store's loop works."""
+async def test_join_works_after_a_restore(store, postgres_url):
+    """After the tables are recreated on the same server, a synchronous joined enqueue works, even
+    when it is called on the store's event loop.
+    """
     await recreate_tables(postgres_url)
     async with connect("raw-psycopg", postgres_url) as client, client.transaction():
         job_id = store.join(client.subject).enqueue_tx("mail", 1)
@@ -26,7 +28,9 @@ async def test_join_after_a_restore(store, postgres_url):
 
 
 async def test_join_and_listen_after_a_restore_and_restart(own_server):
-    """Each way of calling finds out that the new tables are the store's own."""
+    """After the tables are recreated and the server restarts, stores that stayed open can still
+    join async and sync connections, and listen.
+    """
     url = own_server.url
     async with contextlib.AsyncExitStack() as stack:
         raw, managed, threaded, listening = [

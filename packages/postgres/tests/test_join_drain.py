@@ -13,7 +13,9 @@ from alkstore_sqlite import SqliteStore
 
 
 def test_drain_a_blocking_join_with_an_async_handler(tmp_path):
-    """The handler and the clock run on the store's loop, the statements in the test's thread."""
+    """`drain` on a joined sqlite3 connection advances the clock and runs an async handler.
+    `assert_enqueued` rejects a connection that was not joined.
+    """
 
     async def handler(number: int, store: SqliteStore):
         await asyncio.sleep(0)

@@ -109,7 +109,9 @@ def app(kind, stores, monkeypatch):
 
 @kinds()
 async def test_commit_shows_everything_and_wakes(app):
-    """Nothing is visible before the commit; afterwards everything is, and receivers wake."""
+    """On each driver, jobs and notifications of a joined transaction are invisible until the
+    commit. Then all its writes are visible and receivers wake.
+    """
     queue = app.store.queue(app.name)
     async with (
         app.connect() as client,
@@ -129,7 +131,9 @@ async def test_commit_shows_everything_and_wakes(app):
 
 @kinds()
 async def test_rollback_and_savepoints(app):
-    """Writes share the fate of their savepoint and of the transaction around it."""
+    """On each driver, joined writes are undone by a rollback of their savepoint or of the outer
+    transaction, and the rest commit.
+    """
     async with app.connect() as client:
         with contextlib.suppress(AbortError):
             async with client.transaction():
@@ -149,7 +153,9 @@ async def test_rollback_and_savepoints(app):
 
 @kinds()
 async def test_autocommit_calls_are_atomic(app):
-    """Each call commits at once, and one that fails after its first write leaves nothing."""
+    """On a joined autocommit connection, each call commits at once, and a call that fails after its
+    first write stores nothing.
+    """
     async with app.connect(autocommit=True) as client:
         tx = app.store.join(client.subject)
         assert not tx.in_transaction
@@ -165,7 +171,9 @@ async def test_autocommit_calls_are_atomic(app):
 
 @kinds()
 async def test_row_factories_and_codecs(app, monkeypatch):
-    """The application's conversions neither affect our calls nor are changed by them."""
+    """Joined calls work on a connection with the application's own row factories and codecs, and
+    leave those in place.
+    """
     async with app.connect() as client, client.transaction():
         check_still_customized = await customize(await client.driver(), monkeypatch)
         await app.use_every_call(client)
@@ -175,7 +183,9 @@ async def test_row_factories_and_codecs(app, monkeypatch):
 
 @kinds()
 async def test_helpers_in_a_rolled_back_transaction(app):
-    """The assertions and `drain` see uncommitted work, and commit nothing."""
+    """`assert_enqueued`, `assert_published` and `drain` see a joined transaction's uncommitted
+    work, and commit none of it.
+    """
 
     def invert(number: int, job: Job):
         return job.attempts / number
@@ -201,7 +211,9 @@ async def test_helpers_in_a_rolled_back_transaction(app):
 
 @kinds("raw", "django")
 async def test_other_databases_are_rejected(app, stores, server_url, tmp_path):
-    """A connection to another database or another engine is an invalid argument."""
+    """A call on a joined connection to another database or another engine
+    raises InvalidArgument.
+    """
     elsewhere = str(tmp_path / "other.db") if "sqlite" in app.kind else server_url
     async with connect(app.kind, elsewhere) as client:
         for store, _ in stores.values():
@@ -211,7 +223,9 @@ async def test_other_databases_are_rejected(app, stores, server_url, tmp_path):
 
 @kinds("raw", "pool")
 async def test_a_closed_connection_raises_database_error(app):
-    """The driver's own exception is only the cause."""
+    """A call on a joined connection that has been closed raises DatabaseError instead of the
+    driver's exception.
+    """
     async with app.connect() as client:
         tx = app.store.join(client.subject)
     with pytest.raises(DatabaseError):
@@ -222,7 +236,9 @@ async def test_a_closed_connection_raises_database_error(app):
 
 @kinds("connection-psycopg", "connection-asyncpg", "django-psycopg")
 async def test_a_lost_connection_is_reported_to_its_framework(app):
-    """SQLAlchemy and Django can roll back and reconnect, and the cause is their exception."""
+    """When a joined connection is lost, the DatabaseError is caused by SQLAlchemy's or Django's own
+    exception, and the framework can reconnect and commit.
+    """
     async with app.connect() as client, connect("raw-asyncpg", app.address) as admin:
         raw = await client.driver()
         pid = raw.get_server_pid() if "asyncpg" in app.kind else raw.info.backend_pid
@@ -242,7 +258,9 @@ async def test_a_lost_connection_is_reported_to_its_framework(app):
 
 @kinds("raw-aiosqlite", "raw-asyncpg", "raw-psycopg_async")
 async def test_tasks_share_an_autocommit_connection(app):
-    """A call that returned is committed, even if calls beside it were cancelled."""
+    """When several asyncio tasks enqueue on one joined autocommit connection and the first is
+    cancelled, exactly the other tasks' jobs are committed.
+    """
     async with app.connect(autocommit=True) as client:
         calls = [app.store.join(client.subject).enqueue_tx(app.name, n) for n in range(6)]
         first, *others = map(asyncio.ensure_future, calls)
@@ -254,7 +272,9 @@ async def test_tasks_share_an_autocommit_connection(app):
 
 @kinds("connection-a", "connection-psycopg_async")
 async def test_sync_code_inside_run_sync(app):
-    """ORM events and `run_sync` see a blocking connection on an async driver."""
+    """Inside SQLAlchemy's `run_sync`, joining the synchronous connection of an async driver
+    enqueues a job without `await`.
+    """
     async with app.connect() as client, client.transaction():
         job_id = await client.subject.run_sync(lambda c: app.store.join(c).enqueue_tx(app.name, 1))
     assert [job_id] == [job.id for job in await app.store.queue(app.name).jobs()]
@@ -262,7 +282,9 @@ async def test_sync_code_inside_run_sync(app):
 
 @kinds("raw-psycopg2")
 async def test_psycopg2_block_in_autocommit_mode(app):
-    """`with connection:` is a transaction even before its first statement."""
+    """On an autocommit psycopg2 connection, joined writes inside `with connection:` are rolled back
+    when the block raises.
+    """
     async with app.connect(autocommit=True) as client:
         app.store.join(client.subject).notify_tx(app.name)
         with contextlib.suppress(AbortError), client.subject:
@@ -273,7 +295,9 @@ async def test_psycopg2_block_in_autocommit_mode(app):
 
 @kinds("raw-asyncpg")
 async def test_an_asyncpg_codec_that_changes_values_is_rejected(app):
-    """Nothing is stored in a form that workers could not read."""
+    """If the application has installed an asyncpg codec that alters text, a joined enqueue raises
+    InvalidArgument and suggests `reset_type_codec`.
+    """
     async with app.connect() as client:
         await client.subject.set_type_codec(
             "text", schema="pg_catalog", encoder=str.swapcase, decoder=str.swapcase
@@ -284,7 +308,9 @@ async def test_an_asyncpg_codec_that_changes_values_is_rejected(app):
 
 @kinds("raw-sqlite3", "connection-sqlite3", "django-sqlite3", "pool")
 async def test_joining_again_runs_no_extra_statement(app):
-    """Ten joins and enqueues are ten statements."""
+    """After the first join of a connection, ten more joins with one enqueue each send exactly ten
+    statements.
+    """
     statements = []
     async with app.connect() as client, client.transaction():
         await done(app.store.join(client.subject).enqueue_tx(app.name, 0))
@@ -302,7 +328,9 @@ UNPREPARED = ("connection-sqlite3", "connection-aiosqlite", "scoped-sqlite3", "s
 
 @kinds(*UNPREPARED)
 async def test_a_savepoint_before_begin_is_rejected(app):
-    """Its release would commit. Later savepoints of the same transaction are safe."""
+    """On an unprepared SQLite engine, a joined write raises inside a savepoint that began before
+    the driver's BEGIN, since its release would commit. Later savepoints work.
+    """
     async with app.connect() as client, client.transaction():
         async with client.savepoint(), client.savepoint():
             with pytest.raises(DatabaseError, match="before the driver's BEGIN"):
@@ -315,7 +343,9 @@ async def test_a_savepoint_before_begin_is_rejected(app):
 
 @kinds(*UNPREPARED, "raw-sqlite3", "raw-aiosqlite")
 async def test_only_consumer_reads_take_the_write_lock(app):
-    """Plain reads block no writer, but two consumers cannot read the same position."""
+    """In a joined SQLite transaction, `get_job_tx` and `read_since_tx` leave the write lock free,
+    but `read_from_consumer_tx` takes it.
+    """
     with contextlib.closing(sqlite3.connect(app.address, timeout=10)) as other:
         async with app.connect() as client, client.transaction():
             tx = app.store.join(client.subject)
@@ -329,7 +359,9 @@ async def test_only_consumer_reads_take_the_write_lock(app):
 
 @kinds(*UNPREPARED, "django-sqlite3")
 async def test_no_write_after_sqlite_rolled_back(app):
-    """A job must not commit without the rows that were written before it."""
+    """After SQLite has rolled back the application's transaction by itself, a joined enqueue raises
+    and nothing is committed.
+    """
     async with app.connect() as client, client.transaction():
         await app.use_every_call(client)
         with pytest.raises((exc.IntegrityError, django.db.IntegrityError)):

@@ -12,8 +12,10 @@ from alkstore_core import DatabaseError
 from alkstore_postgres import PostgresStore
 
 
-async def test_joined_to_another_database_is_refused(store, databases):
-    """A joined connection has to lead to this store's own tables."""
+async def test_joining_a_connection_to_another_database_raises(store, databases):
+    """A call on a joined connection raises DatabaseError if the connection leads to another
+    Postgres database or to SQLite.
+    """
     with databases.empty() as elsewhere:
         engine = create_async_engine(sqlalchemy_url(elsewhere))
         async with PostgresStore(elsewhere), engine.connect() as connection:
@@ -26,8 +28,10 @@ async def test_joined_to_another_database_is_refused(store, databases):
     sqlite.dispose()
 
 
-async def test_joined_sessions_of_psycopg(store, postgres_url):
-    """A blocking `Session` carries calls as well, and its rollback takes them along."""
+async def test_a_joined_sync_session_commits_and_rolls_back_jobs(store, postgres_url):
+    """Jobs enqueued through a synchronous psycopg `Session` are stored and wake the queue on
+    commit, and are discarded on rollback.
+    """
 
     def business():
         engine = create_engine(sqlalchemy_url(postgres_url, "psycopg"))

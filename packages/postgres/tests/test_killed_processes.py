@@ -1,4 +1,4 @@
-"""SIGKILL at random under load: what was acknowledged is there, nothing happens twice.
+"""Processes killed at random under load lose no acknowledged write and repeat none.
 
 `ALKSTORE_STRESS=full` kills for a minute.
 """
@@ -22,13 +22,13 @@ _log = logging.getLogger(__name__)
 FULL = os.environ.get("ALKSTORE_STRESS") == "full"
 SECONDS = 60.0 if FULL else 0.0
 KILLS = 10
-"""At least."""
+"""The minimum number of random kills."""
 
 ROLES = ("publish", "work", "lead", "reader-0") * (2 if FULL else 1)
-# None so short that more boundaries pass before the first fires than are made up for.
+# With a shorter interval, more runs would be missed at the start than the scheduler catches up on.
 SCHEDULES = {f"each-{n}": n for n in (2, 3, 5)}
 
-# A lease is what a killed leader leaves behind; nobody waits a minute for it here.
+# Expire a killed leader's lease instead of waiting a minute for it.
 END_LEASE = "UPDATE alkstore.__alkstore_locks SET expires_at = 0"
 END_CLAIMS = "UPDATE alkstore.__alkstore_jobs SET claim_expires_at = 0 WHERE state = 'processing'"
 LEADER = (
@@ -42,7 +42,7 @@ BUSY = (
 
 
 class Crowd:
-    """Processes that are busy, one in each place, and what they have said so far."""
+    """One busy process for each entry of `ROLES`, and what the processes have printed."""
 
     def __init__(self, spawn, url):
         self._spawn = spawn
@@ -53,28 +53,28 @@ class Crowd:
         self.kills = collections.Counter()
 
     async def start(self, place):
-        """Put a process into a place."""
-        # Each follower has a name of its own, and its successor the same.
+        """Start the process for an index of `ROLES`."""
+        # Each consumer has its own name, which its replacement reuses.
         role = f"reader-{place}" if ROLES[place].startswith("reader") else ROLES[place]
         child = await self._spawn("busy.py", self._url, role)
         self.children[place] = child
         self._hearing.append(asyncio.create_task(self._hear(child)))
 
     async def kill(self, place, why):
-        """Kill what is in a place."""
+        """Kill the process for an index of `ROLES`."""
         child = self.children.pop(place)
         child.kill()
         await child.wait()
         self.kills[why] += 1
 
     async def end(self):
-        """Kill all that are left, and hear them out."""
+        """Kill the remaining processes, and read the rest of their output."""
         for place in list(self.children):
             await self.kill(place, "at the end")
         await asyncio.gather(*self._hearing)
 
     async def _hear(self, child):
-        # A line that was not finished is not said.
+        # Ignore a line that the kill cut off.
         async for line in child.stdout:
             if line.endswith(b"\n"):
                 kind, _, number = line.decode().partition(" ")
@@ -82,7 +82,7 @@ class Crowd:
 
 
 async def kill_at_random(crowd, sql):
-    """Kill one after the other, and each fourth time whoever leads; the next comes meanwhile."""
+    """Kill and replace one process after another, about every fourth time the leading scheduler."""
     chance = random.Random(5)
     starting = {asyncio.create_task(crowd.start(place)) for place in range(len(ROLES))}
     until = None
@@ -103,10 +103,10 @@ async def kill_at_random(crowd, sql):
         if leading and crowd.kills["the leader"] * 4 <= crowd.kills.total():
             place, why = leading[0], "the leader"
         await crowd.kill(place, why)
-        # Now and then that of a leader that lives ends as well.
+        # Sometimes also expire the lease of a leader that is still alive.
         if leading in ([], [place]) or crowd.kills.total() % 10 == 0:
             await sql.execute(END_LEASE)
-            # Whoever stands by waits for the end that it knows of.
+            # Wake the standby schedulers, which are waiting for the old expiry time.
             await sql.execute("SELECT pg_notify($1, '')", channel_of("alkstore", SCHEDULES_TOPIC))
         starting.add(asyncio.create_task(crowd.start(place)))
     await asyncio.gather(*starting)
@@ -119,7 +119,7 @@ async def column(sql, query):
 
 
 async def until(condition):
-    """Wait until something that nobody announces is so."""
+    """Poll an async condition until it is true."""
     async with asyncio.timeout(30):
         while not await condition():  # noqa: ASYNC110
             await asyncio.sleep(0.02)
@@ -127,8 +127,10 @@ async def until(condition):
 
 @pytest.mark.alone
 @pytest.mark.timeout(400)
-async def test_killed_processes(spawn, store, sql, postgres_url):
-    """No acknowledged job, event or offset is lost, no event skipped, no boundary fired twice."""
+async def test_random_kills_lose_nothing_and_repeat_nothing(spawn, store, sql, postgres_url):
+    """While producers, workers, schedulers and consumers are killed at random, no confirmed job,
+    event or offset is lost, no event is skipped and no scheduled run fires twice.
+    """
     await sql.execute("CREATE TABLE done (id bigint)")
     await sql.execute('CREATE TABLE followed (who text, "offset" bigint)')
     schedules = {
@@ -149,7 +151,7 @@ async def test_killed_processes(spawn, store, sql, postgres_url):
     said = crowd.said
 
     async def quiet():
-        # A killed process' last transaction may still be on its way to its end.
+        # The last transaction of a killed process may still be running.
         return not await sql.fetchval(BUSY)
 
     await until(quiet)
@@ -180,7 +182,7 @@ async def test_killed_processes(spawn, store, sql, postgres_url):
 
 
 async def check_schedules(store, sql, schedules):
-    """Each boundary that a schedule has passed has made one job; give their number."""
+    """Check that each scheduled run enqueued one job, and return the number of runs."""
     passed = {}
     for now in await store.schedules():
         first, interval = schedules[now.name].next_fire_at, SCHEDULES[now.name]
@@ -197,7 +199,7 @@ async def check_schedules(store, sql, schedules):
 
 
 async def check_jobs(store, sql, said):
-    """Each acknowledged job is there or was done, and none was acked twice; do what is left."""
+    """Check that no enqueued job was lost or acknowledged twice, then finish the remaining jobs."""
     left = set(await column(sql, "SELECT id FROM alkstore.__alkstore_jobs WHERE queue = 'work'"))
     done = set(await column(sql, "SELECT id FROM done"))
     assert set() == set(said["job"]) - left - done
@@ -216,7 +218,7 @@ async def check_jobs(store, sql, said):
 
 
 async def check_events(sql, said):
-    """Each acknowledged event is there, and each follower has noted all up to where it stands."""
+    """Check that no event was lost, and that each consumer recorded all up to its saved offset."""
     stored = await column(sql, 'SELECT "offset" FROM alkstore.__alkstore_events ORDER BY 1')
     assert set() == set(said["event"]) - set(stored)
     saved = dict(

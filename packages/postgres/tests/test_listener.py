@@ -1,4 +1,4 @@
-"""The listener: what is heard, by whom, on which connection, and for how long."""
+"""The LISTEN connection: which notifications wake which subscribers, and how it starts and ends."""
 
 import asyncio
 import gc
@@ -24,7 +24,7 @@ LISTENERS = (
 
 
 async def pending(subscription):
-    """What a subscription has to say now, or `None`."""
+    """Return a subscription's pending wake, or None."""
     try:
         async with asyncio.timeout(0.05):
             return await subscription.wait()
@@ -38,21 +38,23 @@ async def notify(sql, topic, schema="alkstore"):
 
 
 async def listening(sql, number):
-    """Wait until so many sessions of listeners are there; return what they do."""
+    """Wait until there are `number` listener sessions, and return their activity."""
     async with asyncio.timeout(20):
-        while len(found := await sql.fetch(LISTENERS)) != number:  # noqa: ASYNC110 - the server's
+        while len(found := await sql.fetch(LISTENERS)) != number:  # noqa: ASYNC110 - no event
             await asyncio.sleep(0.01)
     return found
 
 
-async def test_a_listener_cancelled_before_it_began_ends(signals_on, postgres_url):
-    """Whoever waits for a task that was cancelled before its first step hears of it; closing ends,
-    and without it the next one is listened for.
+async def test_subscribe_raises_if_the_listener_task_is_cancelled_before_it_starts(
+    signals_on, postgres_url
+):
+    """If the listener's task is cancelled before it runs, the waiting `subscribe` raises. Closing
+    does not hang, and without a close the next `subscribe` works.
     """
     for closing in (True, False):
         signals = signals_on(postgres_url)
         waiting = asyncio.create_task(signals.subscribe(X))
-        while signals._listener._task is None:  # noqa: ASYNC110 - its next turn is too late
+        while signals._listener._task is None:  # noqa: ASYNC110 - cancel before it runs
             await asyncio.sleep(0)
         signals._listener._task.cancel()
         async with asyncio.timeout(10):
@@ -65,7 +67,9 @@ async def test_a_listener_cancelled_before_it_began_ends(signals_on, postgres_ur
 
 
 async def test_every_commit_after_a_subscription_wakes_it(signals_on, sql, postgres_url):
-    """What is committed once `subscribe` has returned wakes it, however soon after."""
+    """A notification sent immediately after `subscribe` returns always wakes the
+    new subscription.
+    """
     signals = signals_on(postgres_url)
     for number in range(100):
         topic = Topic("channel", f"c{number}")
@@ -76,8 +80,8 @@ async def test_every_commit_after_a_subscription_wakes_it(signals_on, sql, postg
 
 
 async def test_no_commit_before_a_subscription_wakes_it(signals_on, sql, postgres_url, proxy_to):
-    """What was committed before `subscribe` began wakes nobody, not even where its
-    notification is still on its way to an older subscription of the same topic.
+    """A notification committed before `subscribe` does not wake the new subscription, even if it is
+    still in transit to an older one for the same topic.
     """
     proxy = await proxy_to(postgres_url)
     signals = signals_on(proxy.url)
@@ -108,9 +112,11 @@ async def test_no_commit_before_a_subscription_wakes_it(signals_on, sql, postgre
         "x" * 255,
     ],
 )
-async def test_both_sides_agree_on_names(signals_on, sql, postgres_url, name):
-    """A channel of any legal name is heard, and no other is, also where Postgres would cut
-    both names to the same 63 bytes.
+async def test_a_notification_reaches_only_the_channel_with_its_exact_name(
+    signals_on, sql, postgres_url, name
+):
+    """A notification wakes the subscriber of its channel and none with a similar name, including
+    names with quotes and names over Postgres's limit of 63 bytes.
     """
     signals = signals_on(postgres_url)
     topic = Topic("channel", name)
@@ -126,9 +132,9 @@ async def test_both_sides_agree_on_names(signals_on, sql, postgres_url, name):
     assert {None} == {await pending(other) for other in others}
 
 
-async def test_topics_of_one_name_are_apart(signals_on, sql, postgres_url):
-    """A channel, a queue and a stream of one name are three topics, and schemas have their own
-    queues and streams.
+async def test_topics_with_the_same_name_do_not_wake_each_other(signals_on, sql, postgres_url):
+    """A channel, queue, stream and schedule topic with one name are woken separately. Only channels
+    are shared between schemas.
     """
     here, there = signals_on(postgres_url), signals_on(postgres_url, schema="other")
     topics = [Topic(kind, "x") for kind in ("channel", "queue", "stream", "schedules")]
@@ -139,13 +145,15 @@ async def test_topics_of_one_name_are_apart(signals_on, sql, postgres_url):
         async with asyncio.timeout(10):
             assert Fired.SIGNALLED is await heard[number].wait()
         assert [None] * 4 == [await pending(subscription) for subscription in heard]
-    # What callers call their channels belongs to the database.
+    # The application's channels are shared by all schemas of a database.
     assert Fired.SIGNALLED is await pending(elsewhere[0])
     assert [None] * 3 == [await pending(subscription) for subscription in elsewhere[1:]]
 
 
-async def test_a_trigger_wakes_receivers(store, sql):
-    """Whoever notifies a channel by plain SQL wakes its receivers."""
+async def test_a_plain_sql_notify_wakes_receivers(store, sql):
+    """A NOTIFY statement from another connection wakes a `store.listen` receiver of
+    that channel.
+    """
     async with store.listen("orders changed") as receiver:
         await sql.execute("""NOTIFY "orders changed", 'a payload of theirs'""")
         async with asyncio.timeout(10):
@@ -153,8 +161,8 @@ async def test_a_trigger_wakes_receivers(store, sql):
 
 
 async def test_hundreds_of_receivers_share_one_session(store, sql):
-    """Receivers cost no sessions: all are woken by way of one, which stands outside of
-    transactions.
+    """300 receivers on 150 channels all wake through one listener session, which is idle and in no
+    transaction.
     """
     receivers = await asyncio.gather(*[store.listen(f"c{n % 150}") for n in range(300)])
     ((state, outside, _),) = await listening(sql, 1)
@@ -168,9 +176,11 @@ async def test_hundreds_of_receivers_share_one_session(store, sql):
         await receiver.close()
 
 
-async def test_nobody_is_listened_for_any_more(signals_on, sql, postgres_url):
-    """When the last subscriber of a topic leaves, closed or lost, the server need not tell of
-    it any more; after the last of all the connection ends by itself.
+async def test_the_listener_unlistens_and_disconnects_when_subscribers_leave(
+    signals_on, sql, postgres_url
+):
+    """When a topic's last subscription is closed or garbage-collected, the listener runs UNLISTEN.
+    With no topics left it disconnects, until the next `subscribe`.
     """
     signals = signals_on(postgres_url, liveness=0.3)
     first, second = await signals.subscribe(X), await signals.subscribe(X)
@@ -187,7 +197,7 @@ async def test_nobody_is_listened_for_any_more(signals_on, sql, postgres_url):
             await asyncio.sleep(0.01)
     other.close()
     await listening(sql, 0)
-    # And begins anew.
+    # A new subscription opens the connection again.
     again = await signals.subscribe(X)
     await notify(sql, X)
     async with asyncio.timeout(10):
@@ -195,7 +205,9 @@ async def test_nobody_is_listened_for_any_more(signals_on, sql, postgres_url):
 
 
 async def test_a_cancelled_subscription_leaves_nothing(signals_on, sql, postgres_url):
-    """Cancelling `subscribe` at whatever moment leaves neither a topic nor a deaf listener."""
+    """Cancelling `subscribe` at any moment leaves its topic unregistered, and existing
+    subscriptions still wake.
+    """
     signals = signals_on(postgres_url)
     kept = await signals.subscribe(X)
     for number in range(60):
@@ -211,8 +223,10 @@ async def test_a_cancelled_subscription_leaves_nothing(signals_on, sql, postgres
         assert Fired.SIGNALLED is await kept.wait()
 
 
-async def test_close_is_clean(postgres_url, sql):
-    """After `close` there is no session, no task, and every receiver has ended."""
+async def test_close_ends_receivers_and_leaves_no_session_or_task(postgres_url, sql):
+    """After `store.close`, every receiver returns None, and no listener session or asyncio task
+    remains.
+    """
     before = asyncio.all_tasks()
     store = PostgresStore(postgres_url)
     await store.open()
@@ -226,8 +240,10 @@ async def test_close_is_clean(postgres_url, sql):
     assert before == asyncio.all_tasks()
 
 
-async def test_held_transactions_do_not_keep_it_from_listening(postgres_url, sql):
-    """With every connection of the pool in a transaction, a receiver attaches and wakes."""
+async def test_listening_works_while_transactions_hold_the_whole_pool(postgres_url, sql):
+    """With every pooled connection in a transaction, `store.listen` still attaches and receives a
+    notification.
+    """
     opts = PostgresOpts(pool_size=1, pool_timeout=0.5)
     async with (
         PostgresStore(postgres_url, opts=opts) as store,
@@ -239,9 +255,9 @@ async def test_held_transactions_do_not_keep_it_from_listening(postgres_url, sql
             assert "x" == (await receiver.recv()).channel
 
 
-async def test_an_applications_engine_is_listened_like(postgres_url, sql):
-    """On an application's engine the listener connects as that does, not out of its pool, and
-    what the application does on "connect" leaves it in no transaction.
+async def test_the_listener_connects_outside_the_applications_pool(postgres_url, sql):
+    """On an application's engine, the listener takes no pooled connection, and is left in no
+    transaction by the engine's "connect" event handler.
     """
     engine = create_async_engine(
         sqlalchemy_url(postgres_url),
@@ -272,8 +288,10 @@ async def test_an_applications_engine_is_listened_like(postgres_url, sql):
         await engine.dispose()
 
 
-async def test_a_silent_network_is_probed_by_the_server(postgres_url):
-    """The server sends keepalives on the listener's connection."""
+async def test_long_lived_connections_get_keepalives_and_a_name(postgres_url):
+    """`configure_long_lived` sets the server's TCP keepalive interval and the `application_name` of
+    a connection.
+    """
     connection = await asyncpg.connect(postgres_url)
     await configure_long_lived(connection, "kept alive")
     assert "15" == await connection.fetchval("SHOW tcp_keepalives_idle")
@@ -281,8 +299,10 @@ async def test_a_silent_network_is_probed_by_the_server(postgres_url):
     await connection.close()
 
 
-async def test_sites_that_end_idle_sessions_leave_it_alone(signals_on, sql, postgres_url):
-    """`idle_session_timeout` of the database does not end a listener that only waits."""
+async def test_idle_session_timeout_does_not_end_the_listener(signals_on, sql, postgres_url):
+    """With a short `idle_session_timeout` on the database, an idle listener stays connected and
+    receives the next notification.
+    """
     name = await sql.fetchval("SELECT current_database()")
     await sql.execute(f"ALTER DATABASE {name} SET idle_session_timeout = '100ms'")
     signals = signals_on(postgres_url)
@@ -294,8 +314,10 @@ async def test_sites_that_end_idle_sessions_leave_it_alone(signals_on, sql, post
         assert Fired.SIGNALLED is await subscription.wait()
 
 
-async def test_a_wrong_listen_url_is_refused(postgres_url, databases, monkeypatch):
-    """A `listen_url` that leads to another database would be deaf for ever: an error says so."""
+async def test_a_listen_url_for_another_database_is_rejected(postgres_url, databases, monkeypatch):
+    """If `listen_url` leads to another database, `store.listen` raises instead of never receiving
+    anything.
+    """
     with databases.empty() as elsewhere:
         monkeypatch.setattr("alkstore_postgres._notify.probe.ARRIVAL_TIMEOUT", 0.01)
         opts = PostgresOpts(listen_url=elsewhere)
@@ -304,8 +326,10 @@ async def test_a_wrong_listen_url_is_refused(postgres_url, databases, monkeypatc
                 await store.listen("x")
 
 
-async def test_a_right_listen_url_is_taken(postgres_url, sql, proxy_to):
-    """With a `listen_url` only that address is listened on."""
+async def test_the_listener_connects_through_listen_url(postgres_url, sql, proxy_to):
+    """With `listen_url` set, the listener opens one connection to that address and receives
+    notifications on it.
+    """
     proxy = await proxy_to(postgres_url)
     opts = PostgresOpts(listen_url=proxy.url)
     async with PostgresStore(postgres_url, opts=opts) as store, store.listen("x") as receiver:
@@ -315,8 +339,10 @@ async def test_a_right_listen_url_is_taken(postgres_url, sql, proxy_to):
         assert 1 == proxy.connections
 
 
-async def test_a_pooler_without_another_address_is_refused(postgres_url):
-    """Behind a pooler in transaction mode nothing would ever be heard: an error says so."""
+async def test_listen_raises_behind_a_pooler_without_listen_url(postgres_url):
+    """With `pgbouncer=True` and no `listen_url`, `store.listen` raises an error that asks for one,
+    and enqueueing still works.
+    """
     async with PostgresStore(postgres_url, opts=PostgresOpts(pgbouncer=True)) as store:
         with pytest.raises(DatabaseError, match="give listen_url"):
             await store.listen("x")
@@ -327,7 +353,7 @@ async def test_a_pooler_without_another_address_is_refused(postgres_url):
 @pytest.mark.alone
 @pytest.mark.realtime
 async def test_another_processes_commit_wakes_within_two_milliseconds(postgres_url, spawn):
-    """From the call of `notify` in one process to the wake in another, at the median."""
+    """The median round trip of a notification to another process and back takes less than 4 ms."""
     async with PostgresStore(postgres_url) as store:
         child = await spawn("echo.py", postgres_url)
         async with store.listen("pong") as receiver:
@@ -339,12 +365,14 @@ async def test_another_processes_commit_wakes_within_two_milliseconds(postgres_u
                     await receiver.recv()
                 trips.append(asyncio.get_running_loop().time() - begun)
         child.terminate()
-        # There and back: two notifies, two wakes.
+        # A round trip has two notifications and two wakes.
         assert 0.004 > sorted(trips)[150]
 
 
-async def test_sessions_are_called_as_the_url_says(postgres_url, sql):
-    """A name that the URL gives is that of every session, so that an operator knows whose it is."""
+async def test_application_name_in_the_url_names_every_session(postgres_url, sql):
+    """With `application_name=shop` in the URL, the pool's session is named "shop" and the
+    listener's "shop listener".
+    """
     url = f"{postgres_url}?application_name=shop"
     async with PostgresStore(url) as store, store.listen("news"):
         named = await sql.fetch(

@@ -1,4 +1,4 @@
-"""The store polls unless test notifications reach its listener."""
+"""A listener that gets no test notification falls back to polling or to another server."""
 
 import asyncio
 from urllib.parse import urlsplit
@@ -28,7 +28,9 @@ def receive(receiver):
 
 
 async def test_polling_until_listening_works(store, postgres_url, proxy_to, caplog, monkeypatch):
-    """Jobs and events arrive meanwhile. Channels get one wake, when they work again."""
+    """While `listen_url` is unreachable, jobs and events arrive by polling. When it is back, a
+    channel receiver gets a RECONNECTED wake and polling stops.
+    """
     monkeypatch.setattr("alkstore_postgres._notify.listener.RECONNECT_S", 0)
     proxy = await proxy_to(postgres_url)
     async with PostgresStore(postgres_url, opts=PostgresOpts(listen_url=proxy.url)) as waiting:
@@ -50,7 +52,9 @@ async def test_polling_until_listening_works(store, postgres_url, proxy_to, capl
 
 
 async def test_an_unreachable_pool_keeps_the_listener(store, postgres_url, proxy_to):
-    """While the pooler is down no test can be sent, but notifications still arrive."""
+    """While the pool's address is unreachable, so that no test notification can be sent, the
+    listener stays connected and receives notifications.
+    """
     proxy = await proxy_to(postgres_url)
     async with PostgresStore(proxy.url, opts=PostgresOpts(listen_url=postgres_url)) as waiting:
         waiting._runtime.engine.signals._listener._liveness = 0.05
@@ -63,8 +67,10 @@ async def test_an_unreachable_pool_keeps_the_listener(store, postgres_url, proxy
 
 
 @pytest.mark.parametrize("writes", [True, False])
-async def test_a_planned_switchover(own_server, writes, monkeypatch):
-    """The old primary is only set read-only. A store follows, whether or not it tries to write."""
+async def test_the_listener_follows_a_planned_switchover(own_server, writes, monkeypatch):
+    """When a standby is promoted and the old primary is only made read-only, a subscriber gets
+    events from the new primary, whether or not its pool has moved there.
+    """
     monkeypatch.setattr(probe, "ARRIVAL_TIMEOUT", 0.2)
     async with PostgresStore(own_server.url):
         new = await asyncio.to_thread(own_server.standby)
@@ -96,7 +102,9 @@ async def moves(store, port):
 
 
 async def test_a_read_only_server_behind_a_pooler(own_server, postgres_url, store):
-    """Of several poolers, the one that leads to a read-only server is skipped."""
+    """When a URL lists two poolers and the first leads to a read-only database, the store enqueues
+    through the second.
+    """
     old, name = await asyncpg.connect(own_server.url), urlsplit(postgres_url).path[1:]
     await old.execute(f"CREATE DATABASE {name}")
     await old.execute(f"ALTER DATABASE {name} SET default_transaction_read_only = on")

@@ -37,7 +37,7 @@ IDLE_IN_TRANSACTION = (
 
 @pytest.fixture
 def impatient(monkeypatch):
-    """A listener that tries again soon."""
+    """Shorten the listener's delays between reconnection attempts."""
     monkeypatch.setattr(listener, "MIN_DELAY", 0.01)
     monkeypatch.setattr(listener, "MAX_DELAY", 0.05)
 
@@ -50,22 +50,21 @@ def lines(caplog):
 
 
 async def until(condition, within=30.0):
-    """Wait until it holds."""
+    """Poll a condition until it is true."""
     async with asyncio.timeout(within):
-        while not condition():  # noqa: ASYNC110 - of the server, or of many
+        while not condition():  # noqa: ASYNC110 - there is no event
             await asyncio.sleep(0.01)
 
 
 async def soon(subscription, within=30.0):
-    """Why a subscription wakes next."""
+    """Wait for a subscription's next wake, and return its reason."""
     async with asyncio.timeout(within):
         return await subscription.wait()
 
 
-async def test_a_terminated_session_costs_nobody_anything(store, sql, postgres_url):
-    """When an operator ends the listener's session, over and over, every receiver of a channel or
-    queue is told so, a consumer gets every event, nobody closes, and no session of ours is ever
-    idle in a transaction.
+async def test_receivers_survive_a_terminated_listener_session(store, sql, postgres_url):
+    """Each time the listener's session is terminated, channel and queue receivers get a RECONNECTED
+    wake, a stream subscriber misses no event, and no transaction stays open.
     """
     receiver = await store.listen("x")
     wakes = await store.queue("q").wakes()
@@ -86,14 +85,14 @@ async def test_a_terminated_session_costs_nobody_anything(store, sql, postgres_u
 
 @pytest.mark.parametrize("how", [signal.SIGINT, signal.SIGQUIT])
 async def test_a_restarted_server_is_listened_to_again(own_server, how):
-    """After a restart or a crash of the server every receiver gets its reconnect wake and later
-    notifications; a consumer gets what was published meanwhile; no receiver closes.
+    """After the server restarts or crashes, a channel receiver gets a RECONNECTED wake and later
+    notifications, and a stream subscriber misses no event.
     """
     async with PostgresStore(own_server.url) as store:
         receiver = await store.listen("x")
         events = await store.stream("s").subscribe("c")
         await asyncio.to_thread(own_server.restart, how)
-        # By somebody else, who is connected before our listener may be.
+        # Publish from another store, which may connect before the listener reconnects.
         async with PostgresStore(own_server.url) as other:
             await other.stream("s").publish("meanwhile")
             async with asyncio.timeout(60):
@@ -107,8 +106,8 @@ async def test_a_restarted_server_is_listened_to_again(own_server, how):
 
 
 async def test_listening_comes_before_the_reconnect_wake(signals_on, sql, proxy_to, postgres_url):
-    """Whoever reads on a reconnect wake and finds nothing is woken by whatever commits next:
-    all channels are listened on again before anybody wakes.
+    """After a lost connection, the listener listens on all 50 channels again before it sends
+    RECONNECTED wakes, so the next notifications are not missed.
     """
     proxy = await proxy_to(postgres_url)
     signals = signals_on(proxy.url)
@@ -122,9 +121,11 @@ async def test_listening_comes_before_the_reconnect_wake(signals_on, sql, proxy_
         assert {Fired.SIGNALLED} == {await soon(subscription) for subscription in subscriptions}
 
 
-async def test_a_silent_peer_is_noticed(signals_on, sql, proxy_to, postgres_url):
-    """A server that says nothing any more, on a connection that looks alive, is asked and given
-    up; with what is set by default that takes under a minute.
+async def test_the_listener_reconnects_when_the_server_stops_answering(
+    signals_on, sql, proxy_to, postgres_url
+):
+    """When the network stalls without closing the connection, the listener times out, reconnects
+    and sends a RECONNECTED wake. The default timeouts total under a minute.
     """
     assert 60 > listener.LIVENESS + listener.REPLY_TIMEOUT
     proxy = await proxy_to(postgres_url)
@@ -143,9 +144,9 @@ async def test_a_silent_peer_is_noticed(signals_on, sql, proxy_to, postgres_url)
     assert Fired.SIGNALLED is await soon(subscription)
 
 
-async def test_nothing_is_lost_in_the_silence(proxy_to, postgres_url):
-    """A consumer and workers whose listener was cut off silently get all that was committed
-    meanwhile, as soon as the silence is noticed.
+async def test_work_committed_during_a_network_stall_is_delivered(proxy_to, postgres_url):
+    """Events and jobs committed while the listener's connection is stalled reach the subscriber and
+    wake the queue's receiver.
     """
     proxy = await proxy_to(postgres_url)
     opts = PostgresOpts(listen_url=proxy.url)
@@ -170,8 +171,10 @@ async def test_nothing_is_lost_in_the_silence(proxy_to, postgres_url):
         assert "meanwhile" == (await store.queue("q").claim_one("w")).job.payload_as(str)
 
 
-async def test_a_silent_peer_keeps_nobody_from_subscribing(signals_on, proxy_to, postgres_url):
-    """Subscribing while the peer is silent fails or succeeds in bounded time."""
+async def test_subscribe_times_out_while_the_server_is_silent(signals_on, proxy_to, postgres_url):
+    """While the network is stalled, `subscribe` raises a timeout error instead of hanging, and it
+    works again afterwards.
+    """
     proxy = await proxy_to(postgres_url)
     signals = signals_on(proxy.url, reply_timeout=0.3, connect_timeout=0.3)
     kept = await signals.subscribe(X)
@@ -185,11 +188,11 @@ async def test_a_silent_peer_keeps_nobody_from_subscribing(signals_on, proxy_to,
     assert Fired.RECONNECTED is await soon(kept)
 
 
-async def test_no_outage_is_too_long(
+async def test_the_listener_recovers_after_hundreds_of_failed_attempts(
     impatient, signals_on, lines, proxy_to, postgres_url, monkeypatch
 ):
-    """Hundreds of failed attempts neither end the listener nor close a receiver; the log tells only
-    of the outage's start and end.
+    """After 200 failed connection attempts the listener still reconnects and wakes its subscriber,
+    and it logs only the start and end of the outage.
     """
     monkeypatch.setattr(listener, "RECONNECT_S", 0)
     monkeypatch.setattr("alkstore_core.support.outages.QUIET_S", 0)
@@ -207,8 +210,10 @@ async def test_no_outage_is_too_long(
     assert back.startswith('recovered from "cannot listen to the test database: ')
 
 
-async def test_pauses_grow_to_half_a_minute_and_differ():
-    """Attempts are further and further apart, at most 30 s, and not in step with others'."""
+async def test_reconnection_delays_double_up_to_30_seconds_with_jitter():
+    """The listener's delay between attempts doubles from 0.1 s up to 30 s, and has
+    random jitter.
+    """
     pauses = []
     for failures in itertools.chain(range(12), (10**6,)):
         made = listener.Listener(
@@ -224,7 +229,9 @@ async def test_pauses_grow_to_half_a_minute_and_differ():
 
 
 async def test_no_password_is_logged(impatient, lines, own_server, signals_on):
-    """Whatever goes wrong while connecting, the log and the error hold no password."""
+    """When the listener cannot connect or authenticate, the password appears neither in the errors
+    nor in the log.
+    """
     with psycopg.connect(own_server.url, autocommit=True) as connection:
         connection.execute("CREATE ROLE somebody LOGIN PASSWORD 'correct horse'")
     access = own_server.data / "pg_hba.conf"
@@ -236,7 +243,7 @@ async def test_no_password_is_logged(impatient, lines, own_server, signals_on):
     with pytest.raises(DatabaseError) as refused:
         await signals.subscribe(X)
     own_server.start(ready=False)
-    # Until it has started it refuses for other reasons.
+    # While the server is starting, it rejects connections for other reasons.
     denied = ""
     while "password authentication failed" not in denied:
         with pytest.raises(DatabaseError) as error:
@@ -248,8 +255,8 @@ async def test_no_password_is_logged(impatient, lines, own_server, signals_on):
 
 
 async def test_subscribing_during_an_outage_fails_at_once(impatient, signals_on, own_server):
-    """Whoever subscribes while the server is away gets an error, not a receiver that hears
-    nothing and not a call that hangs; the receivers that are there stay.
+    """While the server is down, `subscribe` raises DatabaseError instead of hanging, and an
+    existing subscription gets a RECONNECTED wake when it is back.
     """
     signals = signals_on(own_server.url)
     subscription = await signals.subscribe(X)
@@ -264,7 +271,9 @@ async def test_subscribing_during_an_outage_fails_at_once(impatient, signals_on,
 
 
 async def test_a_standby_is_not_listened_to(impatient, signals_on, caplog, own_server):
-    """A server that came back read-only never notifies; the listener tries on until it leads."""
+    """When the server restarts as a standby, the listener keeps retrying, and sends its RECONNECTED
+    wake only after the promotion.
+    """
     caplog.set_level(logging.DEBUG, listener.__name__)
     signals = signals_on(own_server.url)
     subscription = await signals.subscribe(X)
@@ -282,8 +291,8 @@ async def test_a_standby_is_not_listened_to(impatient, signals_on, caplog, own_s
 
 
 async def test_closing_does_not_wait_for_the_server(signals_on, proxy_to, postgres_url, own_server):
-    """`end` is quick while connected to a silent peer, while connecting, and between attempts;
-    every subscription closes.
+    """`signals.end` returns promptly and closes every subscription, whether the listener is
+    stalled, connecting or waiting to retry.
     """
     proxy = await proxy_to(postgres_url)
     silent, connecting = signals_on(proxy.url), signals_on(proxy.url)

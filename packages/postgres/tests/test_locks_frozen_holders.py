@@ -47,7 +47,9 @@ async def begin_under(store, lock):
 
 
 async def test_a_frozen_scheduler_is_replaced(store, postgres_url, sql, spawn):
-    """The run that it was firing is fired once, by its successor."""
+    """When a scheduler process is stopped just before it commits a run, another takes over after
+    the lease expires, and the run is enqueued once.
+    """
     await store.schedule("daily", "@every 1d", "q", None)
     await sql.execute(
         "UPDATE alkstore.__alkstore_schedules SET next_fire_at = next_fire_at - 86400"
@@ -64,7 +66,9 @@ async def test_a_frozen_scheduler_is_replaced(store, postgres_url, sql, spawn):
 
 
 async def test_a_frozen_consumer_is_replaced(store, postgres_url, sql, spawn, caplog):
-    """Its locks on the offset and on the application's rows go, and each event counts once."""
+    """When a consumer process is stopped inside its transaction, its successor terminates that
+    session, and each event takes effect once.
+    """
 
     async def count(tx: TxHandle):
         await tx.connection.execute(text("UPDATE counter SET n = n + 1"))
@@ -84,13 +88,17 @@ async def test_a_frozen_consumer_is_replaced(store, postgres_url, sql, spawn, ca
 
 
 async def test_a_call_frozen_before_its_commit_is_aborted(store, postgres_url, spawn):
-    """Behind a pooler every call has a separate COMMIT; this one holds the token counter."""
+    """In pooler mode, a process that is stopped before the COMMIT of its `try_lock` does not keep
+    another process from taking the lock.
+    """
     await spawn("freezing.py", postgres_url, "call")
     assert await store.try_lock("frozen", "parent", 60) is not None
 
 
 async def test_waiting_for_one_lock_delays_no_other(store, sql):
-    """A `try_lock` that waits for its row does not hold the token counter meanwhile."""
+    """While one `try_lock` waits for a locked row, `try_lock` for another name succeeds and gets
+    the lower token.
+    """
     await store.try_lock("stuck", "first", 60)
     await sql.execute(EXPIRE)
     async with store.begin_tx() as tx:
@@ -102,7 +110,9 @@ async def test_waiting_for_one_lock_delays_no_other(store, sql):
 
 
 async def test_only_transactions_of_the_expired_lease_are_aborted(store, sql):
-    """Neither a failed `try_lock` nor the takeover of another lock disturbs a healthy holder."""
+    """A transaction under a valid lock can still commit after another owner has failed to take that
+    lock, and has taken over a different, expired one.
+    """
     await store.try_lock("expired", "first", 60)
     await sql.execute(EXPIRE)
     tx = await begin_under(store, await store.try_lock("live", "first", 60))
@@ -114,8 +124,12 @@ async def test_only_transactions_of_the_expired_lease_are_aborted(store, sql):
 
 
 @pytest.mark.parametrize("same_role", [True, False])
-async def test_takeover_by_an_ordinary_role(store, postgres_url, sql, caplog, same_role):
-    """It terminates its own backends. For another role's it takes the lock and logs the remedy."""
+async def test_takeover_by_an_ordinary_role_terminates_only_its_own_backends(
+    store, postgres_url, sql, caplog, same_role
+):
+    """An ordinary role that takes an expired lock terminates the old holder's transaction if it has
+    the same role. Otherwise it logs that it needs `pg_signal_backend`.
+    """
     role, parts = f"app_{secrets.token_hex(4)}", urlsplit(postgres_url)
     await sql.execute(
         f"CREATE ROLE {role} LOGIN PASSWORD 'x' IN ROLE pg_read_all_data, pg_write_all_data"

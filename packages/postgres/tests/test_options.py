@@ -1,4 +1,4 @@
-"""What a store's options refuse."""
+"""Validation and defaults of `PostgresOpts`."""
 
 import pytest
 
@@ -23,13 +23,17 @@ SECONDS = ("pool_timeout", "connect_timeout", "statement_timeout", "poll_interva
         ("listen_url", 7, "must be a URL, not int"),
     ],
 )
-def test_refusals(name, value, told):
-    """A value that cannot work is refused where it is given, by the option's name."""
+def test_invalid_values_are_rejected(name, value, told):
+    """`PostgresOpts` raises ValueError for an invalid value, naming the option and what
+    it accepts.
+    """
     with pytest.raises(ValueError, match=rf"PostgresOpts\.{name} .*{told}"):
         PostgresOpts(**{name: value})
 
 
-def test_no_interval_is_no_polling():
-    """Listening is what a store does unless an interval is given."""
+def test_poll_interval_defaults_to_none():
+    """`PostgresOpts.poll_interval` is None by default and accepts None, which means that the store
+    listens.
+    """
     assert None is PostgresOpts().poll_interval
     assert None is PostgresOpts(poll_interval=None).poll_interval

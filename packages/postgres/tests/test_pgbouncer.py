@@ -49,13 +49,15 @@ def pooled_url(postgres_url):
 
 @pytest.fixture
 def opts(postgres_url):
-    """What the guide says to give."""
+    """The options that the manual recommends behind PgBouncer."""
     return PostgresOpts(pgbouncer=True, listen_url=postgres_url)
 
 
 @pytest.mark.slow
 async def test_workers_share_few_connections(postgres_url, pooled_url, opts):
-    """Ten workers on three server connections do each of 200 jobs once."""
+    """Ten workers that share three server connections through PgBouncer finish each of 200 jobs
+    exactly once.
+    """
     done = []
 
     async def work(store, name):
@@ -76,7 +78,7 @@ async def test_workers_share_few_connections(postgres_url, pooled_url, opts):
             *(work(each, f"{id(each)}:{n}") for each in (store, other) for n in range(5))
         )
         direct = await asyncpg.connect(postgres_url)
-        # Two listeners beside them.
+        # Each of the two stores may also have a listener.
         assert SERVER_CONNECTIONS + 2 >= await direct.fetchval(SESSIONS)
         await direct.close()
         events = await store.stream("done").read_since(0, 1000)
@@ -85,7 +87,9 @@ async def test_workers_share_few_connections(postgres_url, pooled_url, opts):
 
 
 async def test_wakes_go_past_the_pooler(pooled_url, opts):
-    """A listener of one store is woken by a commit of another."""
+    """With a direct `listen_url`, a notification or event that another store commits through
+    PgBouncer wakes this store's receivers.
+    """
     async with (
         PostgresStore(pooled_url, opts=opts) as listening,
         PostgresStore(pooled_url, opts=opts) as telling,
@@ -100,8 +104,10 @@ async def test_wakes_go_past_the_pooler(pooled_url, opts):
         assert {"placed": 1} == event.payload_as(dict)
 
 
-async def test_polling_instead_of_an_address_to_listen(pooled_url):
-    """Where nothing can LISTEN, a store that polls is woken all the same."""
+async def test_polling_wakes_a_queue_without_a_listen_url(pooled_url):
+    """Behind PgBouncer with `poll_interval` and no `listen_url`, another store's enqueue wakes the
+    queue's receiver.
+    """
     opts = PostgresOpts(pgbouncer=True, poll_interval=0.05)
     async with (
         PostgresStore(pooled_url, opts=opts) as listening,
@@ -112,8 +118,10 @@ async def test_polling_instead_of_an_address_to_listen(pooled_url):
         assert "jobs" == (await asyncio.wait_for(wakes.recv(), 10)).channel
 
 
-async def test_schedules_lead_through_the_pooler(pooled_url, opts):
-    """Who leads is a row and no lock of a session, so schedules fire in transaction mode."""
+async def test_schedules_fire_through_the_pooler(pooled_url, opts):
+    """With two schedulers running through PgBouncer in transaction mode, a schedule enqueues its
+    job.
+    """
     stop = StopToken()
     async with PostgresStore(pooled_url, opts=opts) as store:
         await store.schedule("tick", "@every 1s", "due", None)
@@ -127,8 +135,10 @@ async def test_schedules_lead_through_the_pooler(pooled_url, opts):
         await asyncio.gather(*running)
 
 
-async def test_applications_own_engine(pooled_url, opts):
-    """An application's engine that keeps no statements is shared, and its sessions are joined."""
+async def test_an_applications_engine_works_through_the_pooler(pooled_url, opts):
+    """Through PgBouncer, a store on an application's engine without prepared statement caches
+    commits jobs in joined sessions.
+    """
     engine = create_async_engine(sqlalchemy_url(pooled_url), connect_args=NO_STATEMENTS)
     async with PostgresStore(engine, opts=opts) as store:
         for _ in range(5):
@@ -139,8 +149,10 @@ async def test_applications_own_engine(pooled_url, opts):
     await engine.dispose()
 
 
-async def test_session_mode(postgres_url):
-    """In session mode LISTEN goes through the pooler; for the rest the option is the same."""
+async def test_listen_works_through_a_session_mode_pooler(postgres_url):
+    """With `listen_url` set to a PgBouncer in session mode, the store receives notifications and
+    can enqueue.
+    """
     with PgBouncer(postgres_url, {"pool_mode": "session"}) as pooler:
         opts = PostgresOpts(pgbouncer=True, pool_size=1, listen_url=pooler.url)
         async with (
@@ -184,8 +196,10 @@ async def leftovers(pooled_url):
 
 
 @pytest.mark.parametrize("settings", UNDECLARED.values(), ids=UNDECLARED)
-async def test_undeclared_pooler(postgres_url, settings, caplog):
-    """The store polls without a warning, and `listen` raises instead of hearing nothing."""
+async def test_an_undeclared_transaction_pooler_is_detected(postgres_url, settings, caplog):
+    """Behind PgBouncer without `pgbouncer=True`, the store polls for jobs without a warning,
+    `listen` raises NotSupported, and no state is left in pooled sessions.
+    """
     with PgBouncer(postgres_url, settings) as pooler:
         async with PostgresStore(pooler.url) as store:
             await asyncio.gather(*(store.queue("q").enqueue(n) for n in range(20)))
@@ -198,7 +212,9 @@ async def test_undeclared_pooler(postgres_url, settings, caplog):
 
 
 async def test_a_pooler_that_looks_like_a_session(postgres_url, pooled_url, monkeypatch):
-    """Several poolers behind one address hide the sharing. The sessions still stay clean."""
+    """When the store cannot detect that a pooler shares sessions, enqueues still wake the queue's
+    receiver, and no state is left in the pooled sessions.
+    """
     monkeypatch.setattr(probe, "ROUNDS", 0)
     monkeypatch.setattr(probe, "ARRIVAL_TIMEOUT", 0.05)
     async with PostgresStore(pooled_url) as store:
@@ -225,7 +241,9 @@ class RdsProxy(Proxy):
 
 
 async def test_rejected_startup_parameters(postgres_url, sql):
-    """The store opens without them, and keeps its isolation level, timeout and LISTEN."""
+    """When a proxy rejects startup parameters as RDS Proxy does, the store opens without them, and
+    still uses READ COMMITTED, its statement timeout and LISTEN.
+    """
     database = await sql.fetchval("SELECT current_database()")
     await sql.execute(f"ALTER DATABASE {database} SET default_transaction_isolation = serializable")
     proxy = RdsProxy(postgres_url)
@@ -243,7 +261,9 @@ async def test_rejected_startup_parameters(postgres_url, sql):
 
 
 async def test_undeclared_pooler_of_an_applications_engine(postgres_url, pooled_url):
-    """The listener does not change the sessions that the application shares."""
+    """On an application's engine behind an undeclared pooler, queue wakes arrive, `listen` raises
+    NotSupported, and no state is left in the shared sessions.
+    """
     engine = create_async_engine(sqlalchemy_url(pooled_url), connect_args=NO_STATEMENTS)
     async with PostgresStore(engine) as store:
         await wakes_arrive(store, postgres_url)
@@ -254,7 +274,9 @@ async def test_undeclared_pooler_of_an_applications_engine(postgres_url, pooled_
 
 
 async def test_undeclared_session_pooler(postgres_url, caplog):
-    """It carries LISTEN, so the application's channels work."""
+    """Behind an undeclared PgBouncer in session mode, channel notifications and stream events
+    arrive without a warning.
+    """
     with PgBouncer(postgres_url, {"pool_mode": "session", "default_pool_size": "9"}) as pooler:
         async with (
             PostgresStore(pooler.url) as store,
@@ -270,7 +292,9 @@ async def test_undeclared_session_pooler(postgres_url, caplog):
 
 
 async def test_listen_url_of_a_transaction_pooler(postgres_url, pooled_url, caplog):
-    """The store warns once and polls."""
+    """When `listen_url` leads to a pooler in transaction mode, the store logs one warning and gets
+    its wakes by polling.
+    """
     async with PostgresStore(pooled_url, opts=PostgresOpts(listen_url=pooled_url)) as store:
         for _ in range(2):
             await wakes_arrive(store, postgres_url)
@@ -280,7 +304,9 @@ async def test_listen_url_of_a_transaction_pooler(postgres_url, pooled_url, capl
 
 
 async def test_listen_url_in_the_url(postgres_url, pooled_url):
-    """A URL alone can send LISTEN past the pooler."""
+    """With `listen_url` as a query parameter of the pooler's URL, the store listens directly and
+    receives notifications.
+    """
     url = f"{pooled_url}?{urlencode({'listen_url': postgres_url})}"
     async with (
         PostgresStore(url) as store,
@@ -293,7 +319,9 @@ async def test_listen_url_in_the_url(postgres_url, pooled_url):
 
 @pytest.mark.parametrize("by", ["command", "stores"])
 async def test_upgrade_through_the_pooler(postgres_url, pooled_url, by, caplog):
-    """The schema of 0.1 is upgraded and indexed, and the pooler's sessions are left clean."""
+    """Through PgBouncer, the command or an opening store upgrades a 0.1 schema until it passes
+    `check`, and leaves no state in the pooled sessions.
+    """
     await old_postgres(postgres_url)
 
     def command(name):
@@ -313,7 +341,9 @@ async def test_upgrade_through_the_pooler(postgres_url, pooled_url, by, caplog):
 
 
 def test_missing_pooler_is_no_silent_skip(monkeypatch, tmp_path):
-    """Where PgBouncer is not installed, and nobody said to do without, these tests fail."""
+    """If PgBouncer is not installed and `ALKSTORE_TEST_PGBOUNCER` is not `off`, the test rig raises
+    instead of skipping.
+    """
     monkeypatch.setenv("ALKSTORE_TEST_PGBOUNCER", "")
     monkeypatch.setenv("PATH", str(tmp_path))
     monkeypatch.setattr("pgbouncer.shutil.which", lambda *_, **__: None)
@@ -322,7 +352,9 @@ def test_missing_pooler_is_no_silent_skip(monkeypatch, tmp_path):
 
 
 async def test_an_engines_statement_cache_is_bypassed(pooled_url, sql):
-    """`tx.connection` survives a type change, even on an engine that caches unnamed statements."""
+    """Behind a pooler, `tx.connection` stores correct values after a column's type changes, even on
+    an engine that caches statements.
+    """
     caching = NO_STATEMENTS | {"prepared_statement_cache_size": 100}
     engine = create_async_engine(
         sqlalchemy_url(pooled_url), connect_args=caching, pool_size=1, max_overflow=0

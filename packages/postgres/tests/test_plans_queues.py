@@ -1,4 +1,4 @@
-"""How Postgres finds the rows: by an index, whatever is in the tables or is believed to be."""
+"""Queue and stream statements use their indexes, whatever the tables and statistics contain."""
 
 import asyncio
 import json
@@ -152,7 +152,7 @@ compiler = Compiler(dialect.dialect()).for_schema("alkstore")
 
 
 async def believed_empty(sql):
-    """500,000 rows that a claim must not look at; the statistics say there are none."""
+    """Add 500,000 delayed jobs to tables whose statistics say that they are empty."""
     await sql.execute(f"ANALYZE {JOBS}, {EVENTS}")
     await sql.execute(PUT_DELAYED, MANY)
     await sql.execute(PUT_READY, 1000)
@@ -160,13 +160,13 @@ async def believed_empty(sql):
 
 
 async def known(sql):
-    """The same, and the statistics know."""
+    """Add the same rows as `believed_empty`, and update the statistics."""
     await believed_empty(sql)
     await sql.execute(f"ANALYZE {JOBS}, {EVENTS}")
 
 
 async def believed_ready(sql):
-    """The statistics say that all is ready, and nothing is: it is claimed or delayed."""
+    """Add claimed and delayed jobs to a table whose statistics say that all jobs are ready."""
     await sql.execute(PUT_READY, 100_000)
     await sql.execute(PUT_EVENTS, 100_000)
     await sql.execute(f"ANALYZE {JOBS}, {EVENTS}")
@@ -185,7 +185,7 @@ async def tiny(sql):
 
 @pytest.fixture
 async def planned(request, store, sql):
-    """A database filled in one of these ways, where no vacuum tells the planner better."""
+    """A database filled by the function in the parameter, with autovacuum off."""
     for table in (JOBS, EVENTS):
         await sql.execute(f"ALTER TABLE {table} SET (autovacuum_enabled = false)")
     await request.param(sql)
@@ -193,7 +193,7 @@ async def planned(request, store, sql):
 
 
 async def plans(sql, statement):
-    """The plan for these very parameters, and the one for whichever."""
+    """Yield a statement's custom plan and its generic plan."""
     text, arguments, _ = compiler.request(statement, ARGUMENTS)
     yield await sql.fetch(f"EXPLAIN {text}", *arguments)
     await sql.execute("SET plan_cache_mode = force_generic_plan")
@@ -204,8 +204,10 @@ async def plans(sql, statement):
 
 
 @pytest.mark.parametrize("planned", [believed_empty, known, believed_ready, tiny], indirect=True)
-async def test_indexes(planned):
-    """Every statement on a worker's way reads by its indexes alone, and sorts no backlog."""
+async def test_worker_statements_use_only_their_expected_indexes(planned):
+    """With correct or misleading statistics, the custom and generic plans of each queue and stream
+    statement use the expected indexes and no sequential scan.
+    """
     wrong = []
     for name, (statement, expected) in PLANS.items():
         async for rows in plans(planned, statement):
@@ -213,7 +215,7 @@ async def test_indexes(planned):
             found = re.findall(r"using (\w+)|Index Scan on (__alkstore\w+)", plan)
             used = {one or other for one, other in found}
             scans = re.findall(r"Seq Scan on (__alkstore_(?:jobs|dead_jobs|events))\b", plan)
-            # Beside an old snapshot only this index leads past what is done.
+            # With an old snapshot, only this index avoids reading finished jobs.
             if scans or used - expected or (RECENT in expected and RECENT not in used):
                 wrong.append(f"{name}:\n{plan}")
             # Above this cost, a connection with default settings compiles each execution with JIT.
@@ -223,8 +225,10 @@ async def test_indexes(planned):
     assert not wrong, "\n\n".join(wrong)
 
 
-async def test_plans_outlive_the_size_of_their_table(postgres_url, sql):
-    """What the store prepared while there were few jobs finds them by index among a million."""
+async def test_plans_prepared_on_a_small_table_use_indexes(postgres_url, sql):
+    """Statements that the store prepares while there are only 20 jobs have no sequential scan of
+    the jobs table, so they stay fast as it grows.
+    """
     async with PostgresStore(postgres_url, opts=PostgresOpts(pool_size=1)) as store:
         queue = store.queue("q")
         await queue.enqueue_many(range(20))
@@ -264,8 +268,10 @@ def everywhere(node):
         yield from everywhere(child)
 
 
-async def test_offsets_are_drawn_after_the_note_is_held(store, sql):
-    """In the one-statement publish, `nextval` stands above the scan of the lock's CTE."""
+async def test_publish_takes_its_advisory_lock_before_drawing_offsets(store, sql):
+    """In the plan of each publish statement, `nextval` depends on the CTE that takes the advisory
+    lock which holds readers back.
+    """
     arguments = {
         **dict.fromkeys(("headers", "key", "now")),
         "entries": '[["1",null,null],["2",null,null]]',
@@ -324,7 +330,9 @@ async def rows_read(sql, statement, settings):
 @pytest.mark.parametrize("statistics", STALE_STATISTICS)
 @pytest.mark.parametrize("burst", ["ready", "due"])
 async def test_burst_after_an_idle_period(store, sql, statistics, burst):
-    """No statement reads the whole backlog while the statistics describe an empty queue."""
+    """After 60,000 jobs arrive in a table whose statistics say that it is empty, no queue or stream
+    statement reads more than 2,000 rows.
+    """
     put = PUT_READY if burst == "ready" else PUT_DELAYED.replace(LATER, "g")
     puts = {JOBS: put, EVENTS: PUT_EVENTS.replace("% 100", "% 2")}
     puts = {table: put.replace("'1'", "repeat('1', 1000)::bytea") for table, put in puts.items()}

@@ -193,7 +193,9 @@ async def wasteful(sql):
 
 @pytest.mark.parametrize("analyzed_at", [None, 0, 10, ROWS])
 async def test_lookups_read_few_rows(store, sql, analyzed_at):
-    """This holds for plans cached by the store's pool, and under an application's settings."""
+    """Each record and ref statement reads at most 100 of 5,000 rows, with missing, stale or current
+    statistics and with cached, generic or custom plans.
+    """
     for table in TABLES:
         await sql.execute(f"ALTER TABLE {table} SET (autovacuum_enabled = false)")
     await sql.execute(f"SELECT setval(pg_get_serial_sequence('{TABLES[0]}', 'id'), {ROWS})")

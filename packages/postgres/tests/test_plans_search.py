@@ -33,7 +33,9 @@ ARGUMENTS = {
 
 @pytest.mark.parametrize("state", ["ready", "delayed"])
 async def test_other_queues_are_not_read(store, sql, state):
-    """This holds with and without the session settings of the store's pool."""
+    """Search and listing statements read at most 100 rows when one queue has 5,000 jobs, with or
+    without the pool's planner settings.
+    """
     await fill(sql, 1, ROWS)
     await sql.execute(
         f"UPDATE {TABLES[0]} SET state = '{state}'; UPDATE {TABLES[1]} SET id = -id;"

@@ -72,8 +72,12 @@ def flusher(store):
 
 
 @pytest.mark.parametrize("isolation", ["read committed", "serializable"])
-async def test_application_engine(postgres_url, scenario, isolation):
-    """Claims and acks on the application's engine stop scanning the backlog."""
+async def test_stale_plans_are_replaced_on_an_applications_engine(
+    postgres_url, scenario, isolation
+):
+    """On an application's engine, claims and acks that were planned for a tiny table stop scanning
+    a new backlog once a statement has been slow.
+    """
     settings = {"server_settings": {"default_transaction_isolation": isolation}}
     engine = create_async_engine(
         sqlalchemy_url(postgres_url), pool_size=1, max_overflow=0, connect_args=settings
@@ -89,8 +93,10 @@ async def test_application_engine(postgres_url, scenario, isolation):
     assert (True, False) == scans
 
 
-async def test_store_transaction(postgres_url, scenario):
-    """Reads in the store's own transactions stop scanning the backlog."""
+async def test_stale_plans_are_replaced_in_the_stores_transactions(postgres_url, scenario):
+    """In `store.transaction`, a read that was planned for a tiny table stops scanning a new backlog
+    once a statement has been slow.
+    """
     async with PostgresStore(postgres_url, opts=OPTS) as store:
 
         async def read():
@@ -101,8 +107,12 @@ async def test_store_transaction(postgres_url, scenario):
 
 
 @pytest.mark.parametrize("kind", [kind for kind in KINDS if "sqlite" not in kind])
-async def test_joined_transaction(postgres_url, scenario, kind, monkeypatch):
-    """Joined reads stop scanning the backlog, and their transactions still commit."""
+async def test_stale_plans_are_replaced_in_joined_transactions(
+    postgres_url, scenario, kind, monkeypatch
+):
+    """On each driver, a joined read does not keep scanning a new backlog after a statement has been
+    slow, and its transactions still commit.
+    """
     monkeypatch.setenv("DJANGO_ALLOW_ASYNC_UNSAFE", "1")
     async with PostgresStore(postgres_url, opts=OPTS) as store, connect(kind, postgres_url) as app:
         if kind.startswith("raw"):
@@ -124,8 +134,10 @@ async def test_joined_transaction(postgres_url, scenario, kind, monkeypatch):
         assert offsets == [event.offset for event in await store.stream("s").read_since(0, 100)]
 
 
-async def test_slow_for_another_reason(postgres_url, scenario, sql):
-    """The application keeps its plans, and a lock on another table does not block the check."""
+async def test_plans_are_discarded_only_if_the_table_has_grown(postgres_url, scenario, sql):
+    """Slow joined reads leave the application's cached plans alone until the jobs table has grown,
+    and a lock on another table does not block that check.
+    """
     async with (
         PostgresStore(postgres_url, opts=OPTS) as store,
         connect("raw-asyncpg", postgres_url) as app,

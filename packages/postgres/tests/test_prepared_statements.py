@@ -12,8 +12,8 @@ from alkstore_postgres import PostgresOpts, PostgresStore
 
 @pytest.mark.parametrize("transactional", [False, True])
 async def test_deallocated_statements_are_prepared_anew(postgres_url, transactional):
-    """Whoever deallocates all prepared statements of a pooled connection, asyncpg's included,
-    costs the calls that come next nothing, and a transaction no more than itself.
+    """After DEALLOCATE ALL on a pooled connection, a plain enqueue succeeds at once, and a
+    transaction fails once and then succeeds.
     """
     async with PostgresStore(postgres_url, opts=PostgresOpts(pool_size=1)) as store:
         async with store.transaction() as tx:
@@ -30,8 +30,10 @@ async def test_deallocated_statements_are_prepared_anew(postgres_url, transactio
         assert 2 == (await store.queue("q").stats()).ready
 
 
-async def test_a_changed_table_under_running_workers(store, sql):
-    """A column more, seen by nobody's prepared statement, in or out of a transaction of ours."""
+async def test_workers_keep_running_while_columns_are_added(store, sql):
+    """While columns are added to and dropped from the job tables, running workers enqueue, claim
+    and ack without an error.
+    """
     queue = store.queue("q")
     stop = asyncio.Event()
 
@@ -55,8 +57,10 @@ async def test_a_changed_table_under_running_workers(store, sql):
     assert all(await asyncio.gather(*workers))
 
 
-async def test_what_is_done_and_cannot_be_read_is_not_done_again(store, sql):
-    """A statement alone is committed before its rows are read; one unread is not repeated."""
+async def test_a_committed_write_with_an_unreadable_result_is_not_repeated(store, sql):
+    """When a write commits but its result cannot be decoded after a table change, the call reports
+    an unknown outcome and the row is inserted once.
+    """
     await sql.execute("CREATE TABLE alkstore.log (n int)")
     log = Table("log", MetaData(), Column("n", Integer))
     # The whole row: once the table has a column more, asyncpg cannot read it.

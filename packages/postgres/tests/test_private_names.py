@@ -8,7 +8,9 @@ from sqlalchemy.ext.asyncio import create_async_engine
 
 
 async def test_private_names_exist(postgres_url):
-    """If this fails after an upgrade, adapt the module that is named beside the assertion."""
+    """The installed SQLAlchemy and asyncpg have the private attributes that the engine uses. The
+    comment beside each assertion names the module that needs it.
+    """
     engine = create_async_engine(sqlalchemy_url(postgres_url), max_overflow=7)
     assert 7 == engine.pool._max_overflow  # overflow.py
     async with engine.connect() as connection:

@@ -46,7 +46,9 @@ async def pages_read(records, sql):
 
 @pytest.mark.parametrize(("rate", "concurrency"), [(None, 5), (Rate(50, 3600), None)])
 async def test_a_limit_skips_its_old_versions(records, sql, rate, concurrency):
-    """Each batch once read them twice. Now only the write that starts a new page does."""
+    """While an old snapshot keeps 200 pages of old versions of a rate or concurrency limit's
+    record, ten admissions do not each read them all.
+    """
     limits = Limits("t", "limit/t", rate, concurrency)
 
     async def admit():
@@ -66,7 +68,9 @@ async def test_a_limit_skips_its_old_versions(records, sql, rate, concurrency):
     [("value = '2'", True), ("version = 'other'", False), ("expires_at = 1", False)],
 )
 async def test_a_swap_sees_the_write_that_it_waited_for(store, sql, change, swapped):
-    """The row has moved by then, and only its version and expiry decide."""
+    """After waiting for another transaction's update of the record, `swap_record` succeeds unless
+    that update changed the version or expired the record.
+    """
     session = Records(store).reader()
     await session.put_records([RecordWrite("k", "1", "v", None, None)])
     async with sql.transaction():

@@ -1,4 +1,4 @@
-"""The schema: made once however many open it, changed in one piece, and nobody else's business."""
+"""Creating and migrating the schema: concurrently, atomically and apart from the application's."""
 
 import asyncio
 import subprocess
@@ -82,13 +82,13 @@ async def execute(engine, sql, **given):
 
 
 def opening(url, *versions):
-    """Another process that opens the schema."""
+    """Start another process that creates or migrates the schema."""
     arguments = [sys.executable, "-c", OPEN, sqlalchemy_url(url), *versions]
     return subprocess.Popen(arguments, stderr=subprocess.PIPE)
 
 
 async def migrating(engine):
-    """Return once somebody has made the table `half` and not committed it yet."""
+    """Wait until a migration holds an exclusive lock in its open transaction."""
     half = "SELECT count(*) FROM pg_locks WHERE mode = 'AccessExclusiveLock' AND granted"
     while not (await execute(engine, half))[0][0]:  # noqa: ASYNC110 - another process does it
         await asyncio.sleep(0.05)
@@ -112,14 +112,16 @@ def later_versions(path, body, revision="0005", down=HEAD):
     return scripts(str(path))
 
 
-def test_head_is_this_one():
-    """There is one newest revision, the one these tests know."""
+def test_the_newest_revision_is_the_expected_one():
+    """The newest migration script is the revision `HEAD` that these tests expect."""
     assert HEAD == head(scripts())
 
 
 @pytest.mark.parametrize("name", NAMES)
-async def test_made_and_kept(engine, name):
-    """An empty database gets the schema, whatever its name, and the next opening finds it."""
+async def test_the_schema_is_created_under_any_name(engine, name):
+    """`ensure_schema` creates a working schema in an empty database, even with quotes or Unicode in
+    its name, and a later call finds it.
+    """
     assert None is await revision_of(engine, name)
 
     await ensure_schema(engine, name, migrate=True)
@@ -140,8 +142,10 @@ async def test_eight_processes_make_one_schema(engine, postgres_url):
     assert [(HEAD,)] == await execute(engine, f"SELECT * FROM alkstore.{REVISION_TABLE}")
 
 
-async def test_threads_and_databases_do_not_meet(engine, postgres_url):
-    """Threads of one process migrate several schemas at the same time."""
+async def test_threads_migrate_several_schemas_concurrently(engine, postgres_url):
+    """Six threads that create three schemas at the same time all succeed, and each schema reaches
+    the newest revision.
+    """
     failures = []
 
     async def make(name):
@@ -154,7 +158,7 @@ async def test_threads_and_databases_do_not_meet(engine, postgres_url):
     def run(name):
         try:
             asyncio.run(make(name))
-        except BaseException as error:  # noqa: BLE001 - told below
+        except BaseException as error:  # noqa: BLE001 - asserted below
             failures.append(error)
 
     threads = [threading.Thread(target=run, args=(f"s{n % 3}",)) for n in range(6)]
@@ -167,8 +171,10 @@ async def test_threads_and_databases_do_not_meet(engine, postgres_url):
     assert [HEAD] * 3 == [await revision_of(engine, f"s{n}") for n in range(3)]
 
 
-async def test_head_is_only_read(engine, postgres_url):
-    """At the newest revision opening writes nothing, so a read-only session can do it."""
+async def test_a_current_schema_opens_in_a_read_only_session(engine, postgres_url):
+    """At the newest revision `ensure_schema` writes nothing, so it succeeds in a read-only session,
+    where creating a schema fails.
+    """
     await ensure_schema(engine, "alkstore", migrate=True)
     readers = create_async_engine(
         sqlalchemy_url(postgres_url),
@@ -183,7 +189,7 @@ async def test_head_is_only_read(engine, postgres_url):
 
 
 async def test_serializable_default_makes_one_schema(engine, postgres_url):
-    """Who waits for another's migration sees it, also where snapshots are older by default."""
+    """Eight concurrent migrations on a SERIALIZABLE engine all succeed and record one revision."""
     strict = create_async_engine(
         sqlalchemy_url(postgres_url), isolation_level="SERIALIZABLE", pool_size=8
     )
@@ -195,14 +201,16 @@ async def test_serializable_default_makes_one_schema(engine, postgres_url):
 
 
 async def test_missing_is_refused_without_migrate(engine):
-    """Without `migrate` a missing schema is an error that says what to run."""
+    """With `migrate=False`, a missing schema raises an error that says to run `alkstore-postgres
+    upgrade`.
+    """
     with pytest.raises(DatabaseError, match=r"does not exist.*alkstore-postgres upgrade"):
         await ensure_schema(engine, "alkstore", migrate=False)
     assert None is await revision_of(engine, "alkstore")
 
 
 async def test_older_is_kept_without_migrate(engine, tmp_path):
-    """Without `migrate`, an older schema is used as it is."""
+    """With `migrate=False`, a schema at an older revision opens and is not upgraded."""
     await ensure_schema(engine, "alkstore", migrate=True)
     newer = later_versions(tmp_path / "versions", "pass")
     assert HEAD == await ensure_schema(engine, "alkstore", migrate=False, known=newer)
@@ -210,7 +218,9 @@ async def test_older_is_kept_without_migrate(engine, tmp_path):
 
 
 async def test_newer_is_refused_only_if_incompatible(engine, postgres_url, tmp_path):
-    """A later revision opens unless it declares that older releases cannot use it."""
+    """A schema at a later revision opens and passes `check`, unless it declares that older releases
+    cannot use it.
+    """
     newer = later_versions(tmp_path / "versions", "pass")
     await ensure_schema(engine, "alkstore", migrate=True, known=newer)
     assert "0005" == await ensure_schema(engine, "alkstore", migrate=True)
@@ -223,8 +233,10 @@ async def test_newer_is_refused_only_if_incompatible(engine, postgres_url, tmp_p
     assert "0005" == await revision_of(engine, "alkstore")
 
 
-async def test_a_killed_migration_has_not_happened(engine, postgres_url, tmp_path):
-    """SIGKILL inside a migration leaves the old revision, and the next opening completes it."""
+async def test_a_killed_migration_is_rolled_back(engine, postgres_url, tmp_path):
+    """After a process is killed in the middle of a migration, the next open applies that revision
+    from the start.
+    """
     await ensure_schema(engine, "alkstore", migrate=True)
     slow = "operations.execute('CREATE TABLE alkstore.half (x int)'); time.sleep(60)"
     later_versions(tmp_path / "slow", slow)
@@ -242,10 +254,10 @@ async def test_a_killed_migration_has_not_happened(engine, postgres_url, tmp_pat
 
 
 def tables_in(schema):
-    """The shared tables, and what the fronts of claims need beside them."""
+    """Return the shared table definitions, with the columns and indexes that Postgres adds."""
     metadata = MetaData(schema=schema)
     for table in tables.sorted_tables:
-        # Notifies travel by NOTIFY here, and the version is Alembic's.
+        # Postgres uses NOTIFY instead of `channels`, and Alembic's table instead of `meta`.
         if table not in (channels, meta):
             table.to_metadata(metadata)
     jobs = metadata.tables[f"{schema}.__alkstore_jobs"]
@@ -265,8 +277,10 @@ def tables_in(schema):
     return metadata
 
 
-async def test_head_equals_the_tables(engine):
-    """What the revisions make is what the statements are compiled from."""
+async def test_migrations_create_the_declared_tables(engine):
+    """Alembic finds no difference between the migrated schema and the table definitions that the
+    statements are compiled from.
+    """
     await ensure_schema(engine, "alkstore", migrate=True)
     expected = tables_in("alkstore")
 
@@ -285,8 +299,10 @@ async def test_head_equals_the_tables(engine):
         assert [] == await connection.run_sync(compare)
 
 
-async def test_head_has_the_indexes(engine):
-    """The revisions make the very indexes that the tables declare, conditions included."""
+async def test_migrations_create_the_declared_indexes(engine):
+    """The migrated schema has exactly the indexes that the table definitions declare, including
+    their conditions.
+    """
     await ensure_schema(engine, "alkstore", migrate=True)
     declared = tables_in("declared")
     async with engine.begin() as connection:
@@ -305,7 +321,9 @@ async def test_head_has_the_indexes(engine):
 
 @pytest.mark.parametrize("options", [{}, {"include_schemas": True, "include_name": leave_out()}])
 async def test_an_applications_alembic_sees_nothing(engine, options):
-    """Autogenerate of the application proposes its own changes and nothing about our tables."""
+    """The application's Alembic autogenerate proposes only its own table, and no change to
+    alkstore's.
+    """
     await ensure_schema(engine, "alkstore", migrate=True)
     application = MetaData()
     Table("orders", application, Column("id", Integer, primary_key=True))
@@ -320,7 +338,9 @@ async def test_an_applications_alembic_sees_nothing(engine, options):
 
 
 async def test_errors_hold_no_password(postgres_url):
-    """A server that cannot be reached is an error without the URL's password."""
+    """When `ensure_schema` cannot reach the server, its error does not contain the
+    URL's password.
+    """
     engine = create_async_engine("postgresql+asyncpg://someone:secret@127.0.0.1:1/nowhere")
     with pytest.raises(DatabaseError, match="cannot read schema 'alkstore'") as caught:
         await ensure_schema(engine, "alkstore", migrate=True)
@@ -329,7 +349,7 @@ async def test_errors_hold_no_password(postgres_url):
 
 
 async def test_opening_a_current_schema_does_not_import_alembic(store, postgres_url):
-    """Only a migration needs it."""
+    """Opening a store whose schema is at the newest revision does not import Alembic."""
     script = f"""
 import sys
 from alkstore_core.sync import SyncStore
@@ -341,8 +361,10 @@ with SyncStore(PostgresStore({postgres_url!r})):
     assert await child.wait() == 0
 
 
-def test_the_shortcut_agrees_with_alembic():
-    """Revision files must sort in the order of their revisions."""
+def test_revision_lookups_without_alembic_agree_with_alembic():
+    """`is_current` and `added_indexes`, which can work without Alembic, give the same newest
+    revision and indexes as Alembic's scripts.
+    """
     known = migrations.scripts()
     current = [s.revision for s in known.walk_revisions() if migrations.is_current(s.revision)]
     assert current == [migrations.head(known)]

@@ -1,4 +1,4 @@
-"""Two roles: one that may change the schema, one that may do no more than work with it."""
+"""Separate roles: an owner that migrates the schema, and an application role that only uses it."""
 
 import asyncio
 import re
@@ -20,7 +20,7 @@ from alkstore_postgres import PostgresOpts, PostgresStore
 from alkstore_postgres.cli import main
 from alkstore_postgres.migrations import REVISION_TABLE, head, scripts
 
-# The guide shows these very statements; `docs/tests` compares them.
+# The manual shows the same statements; `docs/tests` compares them.
 STATEMENTS = Path(__file__).with_name("roles.sql").read_text()
 UNMIGRATED = PostgresOpts(migrate=False)
 
@@ -28,7 +28,7 @@ pytestmark = pytest.mark.slow
 
 
 class Roles(NamedTuple):
-    """URLs of one database for each of its users."""
+    """The URL of the test's database for each role."""
 
     dba: str
     owner: str
@@ -37,7 +37,7 @@ class Roles(NamedTuple):
 
 @pytest.fixture
 async def roles(postgres_url):
-    """A database with the two roles of the guide, under names of their own."""
+    """A database with the manual's two roles, under unique names."""
     suffix, password = secrets.token_hex(4), secrets.token_hex(8)
     statements = re.sub(r"\b(shop_owner|shop_app)\b", rf"\1_{suffix}", STATEMENTS)
     owner, app = f"shop_owner_{suffix}", f"shop_app_{suffix}"
@@ -59,13 +59,13 @@ async def roles(postgres_url):
 
 
 async def migrate(url):
-    """Make the schema as somebody, as `alkstore-postgres upgrade` does."""
+    """Create the schema as the URL's role, as `alkstore-postgres upgrade` does."""
     async with PostgresStore(url):
         pass
 
 
 async def use_queues(store):
-    """Everything that can become of a job."""
+    """Take jobs through every state."""
     queue = store.queue("mail", QueueOpts(max_attempts=2, dead_letter_retention_s=0))
     first, *_ = await queue.enqueue_many([{"n": n} for n in range(8)])
     await queue.enqueue({"n": 8})
@@ -88,7 +88,7 @@ async def use_queues(store):
 
 
 async def use_streams(store):
-    """Publish, read, follow, save, trim."""
+    """Publish, read, subscribe, save an offset and trim."""
     stream = store.stream("orders")
     first = await stream.publish_with_key("1", {"placed": 1})
     last = (await stream.publish_many([{"placed": 2}, {"placed": 3}]))[-1]
@@ -103,7 +103,7 @@ async def use_streams(store):
 
 
 async def use_locks_and_schedules(store):
-    """A lease, and a schedule that fires."""
+    """Take a lock, and fire a schedule."""
     lock = await store.try_lock("report", "me", 60)
     assert await lock.renew(60)
     assert await lock.release()
@@ -121,7 +121,7 @@ async def use_locks_and_schedules(store):
 
 
 async def use_outbox_and_notify(store):
-    """A message delivered, a listener woken."""
+    """Deliver an outbox message, and wake a listener."""
     outbox = store.outbox("hooks")
     await outbox.enqueue({"url": "x"})
 
@@ -135,7 +135,7 @@ async def use_outbox_and_notify(store):
 
 
 async def use_transactions(store, url):
-    """One of the store's own, one of the application's, one of a blocking application."""
+    """Write in the store's own transaction, and in async and sync joined ones."""
     everything = (
         lambda tx: tx.enqueue_tx("tx", {}),
         lambda tx: tx.outbox_enqueue_tx("tx", {}),
@@ -166,7 +166,7 @@ async def use_transactions(store, url):
 
 
 async def look(store):
-    """What is there, for operators."""
+    """Make the inspection calls that operators use."""
     assert "tx" in await store.queues()
     assert "orders" in await store.streams()
     assert ["tx"] == await store.outboxes()
@@ -176,7 +176,9 @@ async def look(store):
 
 
 async def test_application_role_does_everything(roles):
-    """With these grants the application's role uses every mechanism."""
+    """With the grants in the manual, the application's role can use queues, streams, locks,
+    schedules, outboxes, transactions and inspection calls.
+    """
     await migrate(roles.owner)
     async with PostgresStore(roles.app, opts=UNMIGRATED) as store:
         await use_queues(store)
@@ -188,7 +190,9 @@ async def test_application_role_does_everything(roles):
 
 
 async def test_owner_runs_the_printed_script(roles, capsys):
-    """The owner has no privilege on the database, and the application can use what it creates."""
+    """The owner role can run the script from `alkstore-postgres sql`, and the application's role
+    can then use queues.
+    """
     assert 0 == main(["sql"])
     owner = await asyncpg.connect(roles.owner)
     await owner.execute(capsys.readouterr().out)
@@ -198,15 +202,19 @@ async def test_owner_runs_the_printed_script(roles, capsys):
         assert [] == await store.diagnose()
 
 
-async def test_open_at_head_needs_no_more(roles):
-    """Opening with `migrate` left on changes nothing at the newest revision, so it is allowed."""
+async def test_application_role_opens_a_current_schema_with_migrate_on(roles):
+    """When the schema is at the newest revision, the application's role can open a store with the
+    default `migrate=True` and enqueue.
+    """
     await migrate(roles.owner)
     async with PostgresStore(roles.app) as store:
         await store.queue("mail").enqueue({})
 
 
-async def test_application_role_makes_no_schema(roles):
-    """It may not make the tables; opening says so, and leaves nothing behind."""
+async def test_application_role_cannot_create_the_tables(roles):
+    """Opening an unmigrated database as the application's role raises, with or without `migrate`,
+    and creates no tables.
+    """
     with pytest.raises(DatabaseError, match="permission denied"):
         await migrate(roles.app)
     with pytest.raises(DatabaseError, match=r"run `alkstore-postgres upgrade`"):
@@ -227,7 +235,7 @@ async def test_application_role_makes_no_schema(roles):
     ],
 )
 async def test_application_role_changes_no_table(roles, statement):
-    """What it is not granted it cannot do."""
+    """The application's role cannot create, alter, drop or truncate a table in the schema."""
     await migrate(roles.owner)
     engine = create_async_engine(sqlalchemy_url(roles.app))
     with pytest.raises(Exception, match=r"permission denied|must be owner"):
@@ -236,8 +244,10 @@ async def test_application_role_changes_no_table(roles, statement):
     await engine.dispose()
 
 
-async def test_owner_may_do_no_more_than_own(roles):
-    """The migrating role needs no right to make schemas, for the schema is there."""
+async def test_owner_migrates_without_create_on_the_database(roles):
+    """The owner role migrates its existing schema to the newest revision, although it may not
+    create schemas.
+    """
     dba = await asyncpg.connect(roles.dba)
     owner = urlsplit(roles.owner).username
     assert not await dba.fetchval(
@@ -251,7 +261,9 @@ async def test_owner_may_do_no_more_than_own(roles):
 
 
 async def test_grants_come_with_later_tables(roles):
-    """A table that a later revision makes is granted as those of today are."""
+    """The application's role can insert into a table that the owner creates later, as a future
+    revision would.
+    """
     await migrate(roles.owner)
     owner = await asyncpg.connect(roles.owner)
     await owner.execute("CREATE TABLE alkstore.later (id bigserial PRIMARY KEY)")
@@ -263,7 +275,9 @@ async def test_grants_come_with_later_tables(roles):
 
 @pytest.mark.parametrize("upgrader", ["owner", "dba"])
 async def test_roles_through_an_upgrade(roles, upgrader, caplog):
-    """The application works on an old schema, and gets the new tables whichever role upgrades."""
+    """The application's role works on an old schema but cannot upgrade it. After the owner or a
+    superuser upgrades, both roles can use the new tables.
+    """
     await old_postgres(roles.owner, create_schema=False)
     async with PostgresStore(roles.app) as store:
         assert "run `alkstore-postgres upgrade` as its owner" in caplog.text

@@ -68,7 +68,9 @@ def query(path, sql):
 
 @pytest.mark.parametrize("kind", KINDS)
 async def test_records_before_and_after_the_upgrade(kind, request, tmp_path, monkeypatch):
-    """On every driver a record call fails harmlessly, and works once another store upgrades."""
+    """On every driver, record calls on the schema of release 0.1 raise NotSupported without
+    aborting the transaction, and work once another store has upgraded it.
+    """
     monkeypatch.setenv("DJANGO_ALLOW_ASYNC_UNSAFE", "1")
     if "sqlite" in kind:
         make, opts, address = SqliteStore, SqliteOpts, await old_sqlite(tmp_path / "app.db")
@@ -100,7 +102,9 @@ async def test_records_before_and_after_the_upgrade(kind, request, tmp_path, mon
 
 
 async def test_postgres_concurrent_upgrades(postgres_url, sql):
-    """Eight stores upgrade at once. The jobs table and what release 0.1 checks stay the same."""
+    """When eight stores upgrade a 0.1 schema at once, all open, the jobs table is not rewritten,
+    and the version that release 0.1 checks is unchanged.
+    """
     await old_postgres(postgres_url)
     file = "SELECT pg_relation_filenode('alkstore.__alkstore_jobs')"
     before = await sql.fetchval(file)
@@ -117,7 +121,9 @@ async def test_postgres_concurrent_upgrades(postgres_url, sql):
 
 @pytest.mark.parametrize("ending", ["commit", "kill", "close"])
 async def test_postgres_behind_a_long_transaction(postgres_url, sql, monkeypatch, ending):
-    """The store opens with the records table, and an interrupted index build is redone."""
+    """While a long transaction blocks the upgrade's index build, the store opens and works, and
+    `diagnose` reports it. A later `upgrade` finishes even an interrupted build.
+    """
     monkeypatch.setattr(_engine, "OPEN_WAIT_S", 0)
     monkeypatch.setattr(cli, "LOCK_TIMEOUT", 0.1)
     monkeypatch.setattr(_schema, "OPTIONAL_TIMEOUT", 0.1)
@@ -157,7 +163,9 @@ async def test_postgres_behind_a_long_transaction(postgres_url, sql, monkeypatch
     ],
 )
 async def test_postgres_fillfactor(postgres_url, sql, monkeypatch, before, expected):
-    """The upgrade lowers it, unless an administrator chose it or a vacuum's lock is in the way."""
+    """The upgrade lowers the jobs table's fillfactor to 50, unless an administrator has set it or a
+    vacuum holds a lock on the table.
+    """
     monkeypatch.setattr(_engine, "OPEN_WAIT_S", 0)
     monkeypatch.setattr(_schema, "OPTIONAL_TIMEOUT", 0.1)
     await old_postgres(postgres_url)
@@ -186,7 +194,9 @@ async def test_postgres_waiting_upgrade_lets_others_work(postgres_url, sql):
 
 
 async def test_postgres_upgrade_script(postgres_url, sql):
-    """The printed SQL is a complete upgrade."""
+    """Running the SQL script for an upgrade from revision 0001 gives a schema that
+    passes `check`.
+    """
     await old_postgres(postgres_url)
     for statement in as_sql("alkstore", scripts(), since="0001").split(";\n\n")[:-1]:
         await sql.execute(statement)
@@ -194,7 +204,9 @@ async def test_postgres_upgrade_script(postgres_url, sql):
 
 
 async def test_sqlite_killed_then_concurrent_upgrades(tmp_path):
-    """A killed upgrade changes nothing. Eight at once give the schema of a new file."""
+    """An upgrade of a SQLite file that is killed before its commit changes nothing. Eight
+    concurrent upgrades then give the same schema as a new file has.
+    """
 
     def schema(path):
         rows = query(path, "SELECT sql FROM sqlite_master WHERE sql NOT NULL ORDER BY name")
@@ -214,7 +226,7 @@ async def test_sqlite_killed_then_concurrent_upgrades(tmp_path):
 
 
 async def test_sqlite_newer_revision_opens(tmp_path):
-    """A compatible later revision is used and kept."""
+    """A SQLite file with a later, compatible revision opens and keeps that revision."""
     path, row = tmp_path / "app.db", "WHERE key = 'schema_revision'"
     await upgrade(SqliteStore(path))
     query(path, f"UPDATE __alkstore_meta SET value = '10' {row}")
@@ -223,7 +235,9 @@ async def test_sqlite_newer_revision_opens(tmp_path):
 
 
 async def test_sqlite_locked_file_opens(tmp_path, caplog):
-    """An old file opens during another connection's transaction, as it did in release 0.1."""
+    """While another connection holds the write lock, a SQLite file with an old schema opens, and
+    the store logs that it cannot upgrade it.
+    """
     path = await old_sqlite(tmp_path / "app.db")
     with contextlib.closing(sqlite3.connect(path)) as other:
         other.execute("BEGIN IMMEDIATE")
@@ -233,7 +247,9 @@ async def test_sqlite_locked_file_opens(tmp_path, caplog):
 
 
 async def test_sqlite_locked_file_with_statistics_opens(tmp_path):
-    """Deleting the statistics is left to a later open."""
+    """A locked SQLite file with ANALYZE statistics opens, and a later open deletes
+    the statistics.
+    """
     path = tmp_path / "app.db"
     await upgrade(SqliteStore(path))
     with contextlib.closing(sqlite3.connect(path)) as other:
@@ -245,13 +261,17 @@ async def test_sqlite_locked_file_with_statistics_opens(tmp_path):
 
 
 async def test_sqlite_without_migrate_creates_no_tables(tmp_path):
-    """The error names the remedy."""
+    """With `migrate=False`, opening a new SQLite file raises an error that
+    suggests `migrate=True`.
+    """
     with pytest.raises(DatabaseError, match=r"no alkstore tables.*migrate=True"):
         await SqliteStore(tmp_path / "app.db", opts=SqliteOpts(migrate=False)).open()
 
 
 async def test_postgres_role_that_may_not_upgrade(postgres_url, sql, caplog):
-    """It is refused before it asks for a lock that would hold up other statements."""
+    """A role that does not own the tables opens an old schema and logs "must be owner", without
+    waiting for a table lock that would block other sessions.
+    """
     await old_postgres(postgres_url, to="0002")
     role, parts = f"app_{secrets.token_hex(4)}", urlsplit(postgres_url)
     await sql.execute(

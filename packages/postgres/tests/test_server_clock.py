@@ -1,8 +1,10 @@
 """Deadlines are measured by the server's clock, not by the client's."""
 
 
-async def test_clocks_of_hosts_do_not_count(store, monkeypatch):
-    """A process whose clock is ten minutes ahead steals no claim and no lock."""
+async def test_a_fast_client_clock_expires_no_claim_or_lock(store, monkeypatch):
+    """When the client's clock is ten minutes ahead, existing claims and locks stay valid and cannot
+    be taken over.
+    """
     await store.queue("q").enqueue(1)
     handle = await store.queue("q").claim_one("slow")
     lock = await store.try_lock("l", "slow", 60)

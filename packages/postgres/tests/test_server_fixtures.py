@@ -1,4 +1,4 @@
-"""The servers that the tests start: durable, restarted on their port, and clean."""
+"""The fixtures that provide test databases and servers."""
 
 import psycopg
 import pytest
@@ -13,7 +13,9 @@ def one(url, statement):
 
 
 def test_databases_are_empty_and_durable(postgres_url):
-    """A test gets a database without tables, on a server that syncs its commits."""
+    """`postgres_url` is an empty UTF-8 database on a server with `fsync` and `synchronous_commit`
+    on.
+    """
     tables = "SELECT count(*) FROM pg_class WHERE relnamespace = 'public'::regnamespace"
     assert 0 == one(postgres_url, tables)
     assert "on" == one(postgres_url, "SHOW fsync")
@@ -22,7 +24,7 @@ def test_databases_are_empty_and_durable(postgres_url):
 
 
 def test_own_servers_survive_a_restart(own_server):
-    """What was committed before a server was restarted is there afterwards, at the same URL."""
+    """After `own_server.restart`, committed data is still there at the same URL."""
     with psycopg.connect(own_server.url, autocommit=True) as connection:
         connection.execute("CREATE TABLE kept AS SELECT 7 AS value")
     own_server.restart()

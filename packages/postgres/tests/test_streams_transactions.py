@@ -29,7 +29,9 @@ def offsets(events):
 
 
 async def test_repeated_joins_take_one_lock_per_stream(store, connection):
-    """A note is reused within a transaction, and never in the next one."""
+    """Publishing twice to each of 70 streams in a joined transaction takes one advisory lock per
+    stream, and the next transaction's event is hidden until it commits.
+    """
     streams = [f"s{n}" for n in range(70)]  # More than there are settings.
     async with connection.begin():
         published = [await store.join(connection).publish_tx(s, 1) for s in streams * 2]
@@ -40,7 +42,9 @@ async def test_repeated_joins_take_one_lock_per_stream(store, connection):
 
 
 async def test_a_new_join_sees_only_its_own_events_beyond_the_watermark(store, connection):
-    """That includes events of savepoints, and a rolled-back savepoint does not lose the note."""
+    """While an earlier publisher is uncommitted, a joined transaction reads only its own events,
+    including those of savepoints, and other readers see none until it ends.
+    """
     async with store.begin_tx() as slow, connection.begin():
         await slow.publish_tx("s", "uncommitted")
         async with connection.begin_nested() as savepoint:
@@ -57,7 +61,9 @@ async def test_a_new_join_sees_only_its_own_events_beyond_the_watermark(store, c
 
 @pytest.mark.parametrize("by_offset", [False, True])
 async def test_a_joined_reader_waits_for_the_consumer(store, connection, sql, by_offset):
-    """The second transaction continues behind the first, even for a consumer without a row."""
+    """A second transaction that reads for the same consumer waits for the first to commit, then
+    continues after its saved offset. Other consumers do not wait.
+    """
 
     async def read(tx, consumer="c"):
         if by_offset:
@@ -78,7 +84,9 @@ async def test_a_joined_reader_waits_for_the_consumer(store, connection, sql, by
 
 
 async def test_a_read_only_transaction_does_not_wait(store):
-    """A report can read the offset of a consumer that is at work."""
+    """`get_offset_tx` in a READ ONLY transaction returns at once, although another transaction has
+    locked that consumer.
+    """
     async with store.begin_tx() as working, store.begin_tx() as report:
         await working.get_offset_tx("s", "c")
         await report.connection.execute(text("SET TRANSACTION READ ONLY"))
@@ -86,7 +94,9 @@ async def test_a_read_only_transaction_does_not_wait(store):
 
 
 async def test_a_page_is_bounded_by_bytes_and_by_the_watermark(store):
-    """A page ends with the event that fills it, and passes no uncommitted offset."""
+    """`read_page` stops at the event that reaches the byte limit, and never reads past an
+    uncommitted offset.
+    """
     published = await store.stream("s").publish_many(["x" * 98] * 4)
     async with store.begin_tx() as slow:
         await slow.publish_tx("s", "uncommitted")
@@ -97,9 +107,11 @@ async def test_a_page_is_bounded_by_bytes_and_by_the_watermark(store):
 
 
 @pytest.mark.parametrize("joined", [False, True])
-async def test_a_consumer_never_passes_what_others_may_commit(store, postgres_url, joined):
-    """A transaction that publishes to the stream that it consumes is not shown its own event while
-    a lower one can still commit: the offset saved behind it would skip that one.
+async def test_a_consumer_does_not_read_its_own_event_past_an_uncommitted_one(
+    store, postgres_url, joined
+):
+    """`read_from_consumer_tx` hides the transaction's own event while a lower offset is
+    uncommitted, and returns both in order after that commit.
     """
     other = await store.begin_tx()
     lower = await other.publish_tx("s", "lower")

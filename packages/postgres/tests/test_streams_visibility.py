@@ -21,11 +21,13 @@ SIZES = PostgresOpts(pool_size=12)
 
 
 class BusinessError(Exception):
-    """What makes a publisher roll back."""
+    """Raised to make a publisher roll back."""
 
 
 async def long_publisher(store, until, chance, committed):
-    """Transactions that stay open for a moment; a fifth rolls back, some have savepoints."""
+    """Publish in transactions that stay open briefly. A fifth roll back, and some
+    use savepoints.
+    """
     while time.monotonic() < until:
         offsets = []
         with contextlib.suppress(BusinessError):
@@ -44,14 +46,14 @@ async def long_publisher(store, until, chance, committed):
 
 
 async def short_publisher(store, until, committed):
-    """The one-statement publish."""
+    """Publish without a transaction."""
     while time.monotonic() < until:
         committed.update(await asyncio.gather(*(store.stream("s").publish(n) for n in range(3))))
         await asyncio.sleep(0.002)
 
 
 async def reader(store, done, after, seen):
-    """Reads on from the last event it saw, as a cursor does, until nothing comes any more."""
+    """Keep reading after the last offset seen, until `done` is set and no events are left."""
     while True:
         ending = done.is_set()
         events = await store.stream("s").read_since(after, 100)
@@ -63,7 +65,9 @@ async def reader(store, done, after, seen):
 
 
 async def test_readers_see_every_event_once(postgres_url):
-    """Long publishers, rollbacks, savepoints, another stream: each cursor sees all, in order."""
+    """While many transactions publish, roll back and use savepoints, every reader and subscriber
+    gets each committed event once, in offset order.
+    """
     chance = random.Random(11)
     committed = set()
     async with (
@@ -95,8 +99,10 @@ async def test_readers_see_every_event_once(postgres_url):
         assert expected == found
 
 
-async def test_a_blocker_that_rolls_back_is_noticed(store):
-    """A subscriber that held an event back gets it soon after the blocker is gone, unannounced."""
+async def test_a_held_back_event_is_delivered_after_the_earlier_publisher_rolls_back(store):
+    """An event is hidden while a transaction with a lower offset is open. When that rolls back, a
+    waiting subscriber gets the event without a new notification.
+    """
     async with store.stream("s").subscribe("me") as events:
         tx = await store.begin_tx()
         await tx.publish_tx("s", "never")
@@ -109,15 +115,19 @@ async def test_a_blocker_that_rolls_back_is_noticed(store):
 
 
 async def test_streams_do_not_hold_each_other_back(store):
-    """An open publisher of one stream keeps no reader of another waiting."""
+    """An open transaction that has published to one stream does not hide new events of another
+    stream.
+    """
     async with store.begin_tx() as tx:
         await tx.publish_tx("slow", 1)
         offset = await store.stream("fast").publish(1)
         assert [offset] == [e.offset for e in await store.stream("fast").read_since(0, 10)]
 
 
-async def test_a_note_wraps_around(store, sql):
-    """The note has 31 bits, the offsets 63: far beyond 2**31 readers still see what they may."""
+async def test_uncommitted_events_hold_readers_back_at_offsets_above_31_bits(store, sql):
+    """At offsets around and above 2**31, which exceed the publisher's advisory lock key, an open
+    publisher still hides later events until it commits.
+    """
     name = "alkstore.__alkstore_events_offset_seq"
     for start in (2**31 - 2, 5 * 2**31 - 1, 2**40):
         await sql.execute(f"SELECT setval('{name}', {start})")
@@ -132,8 +142,10 @@ async def test_a_note_wraps_around(store, sql):
         assert [after - 1, after] == found[-2:]
 
 
-async def test_reading_is_refused_where_the_snapshot_is_too_old(store, postgres_url):
-    """At REPEATABLE READ a joined transaction cannot read events: it would skip some."""
+async def test_reading_events_at_repeatable_read_raises(store, postgres_url):
+    """A joined REPEATABLE READ transaction can publish, but `read_since_tx` raises, because its
+    snapshot could skip events.
+    """
     engine = create_async_engine(sqlalchemy_url(postgres_url), isolation_level="REPEATABLE READ")
     async with engine.begin() as connection:
         joined = store.join(connection)

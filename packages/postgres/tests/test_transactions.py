@@ -1,4 +1,4 @@
-"""Transactions of our own and the caller's: what a commit says is true."""
+"""The store's own transactions: commits, savepoints, lost connections and dropped handles."""
 
 import asyncio
 
@@ -20,13 +20,15 @@ WHERE datname = current_database() AND state LIKE 'idle in transaction%'
 
 
 async def fail(connection):
-    """A statement of the caller's that the server refuses; they carry on all the same."""
+    """Run a statement that fails, and ignore its error as an application might."""
     with pytest.raises(SQLAlchemyError):
         await connection.execute(text("SELECT 1 / 0"))
 
 
-async def test_a_commit_after_a_failed_statement_is_no_success(store, sql):
-    """Postgres answers ROLLBACK to such a COMMIT; the caller hears that nothing is there."""
+async def test_commit_after_a_failed_statement_raises(store, sql):
+    """After the application has ignored a failed statement, `tx.commit` raises "nothing was
+    committed" and no job is stored.
+    """
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", 1)
     await fail(tx.connection)
@@ -37,9 +39,9 @@ async def test_a_commit_after_a_failed_statement_is_no_success(store, sql):
 
 
 @pytest.mark.parametrize("end", ["ROLLBACK", "COMMIT"])
-async def test_a_commit_of_what_was_ended_before_is_no_success(store, sql, end):
-    """Postgres answers COMMIT to a COMMIT outside of transactions. Who ended ours by hand hears
-    that it was over, and the connection is none the worse for it.
+async def test_commit_after_a_manual_commit_or_rollback_raises(store, sql, end):
+    """After the application has run COMMIT or ROLLBACK on `tx.connection`, `tx.commit` raises
+    "nothing to commit", and later transactions work.
     """
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", 1)
@@ -53,8 +55,10 @@ async def test_a_commit_of_what_was_ended_before_is_no_success(store, sql, end):
     assert 1 == (await store.queue("q2").stats()).ready
 
 
-async def test_what_a_server_refuses_to_commit_is_not_in_doubt(store, sql):
-    """A constraint that is checked at the commit undoes the transaction, and nobody wonders."""
+async def test_a_deferred_constraint_violation_is_a_definite_failure(store, sql):
+    """When a deferred constraint fails the commit, no job is stored and the error does not call the
+    outcome unknown.
+    """
     await sql.execute("CREATE TABLE business (n int UNIQUE DEFERRABLE INITIALLY DEFERRED)")
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", 1)
@@ -66,8 +70,10 @@ async def test_what_a_server_refuses_to_commit_is_not_in_doubt(store, sql):
     assert 0 == await sql.fetchval(OPEN)
 
 
-async def test_a_savepoint_saves_the_rest(store):
-    """A failed statement behind a savepoint costs what came after it, no more."""
+async def test_rolling_back_a_savepoint_keeps_earlier_writes(store):
+    """After a failed statement, rolling back to a savepoint lets the transaction commit the job
+    that it enqueued before the savepoint.
+    """
     async with store.transaction() as tx:
         await tx.enqueue_tx("q", 1)
         savepoint = await tx.connection.begin_nested()
@@ -77,8 +83,10 @@ async def test_a_savepoint_saves_the_rest(store):
     assert 1 == (await store.queue("q").stats()).ready
 
 
-async def test_business_writes_ride_along(store, sql):
-    """What is executed on the handle's connection commits or vanishes with it."""
+async def test_statements_on_tx_connection_commit_or_roll_back_with_the_transaction(store, sql):
+    """Rows that the application inserts on `tx.connection` are committed with the transaction's
+    jobs, and are discarded by a rollback.
+    """
     await sql.execute("CREATE TABLE business (n int)")
     async with store.transaction() as tx:
         await tx.connection.execute(text("INSERT INTO business VALUES (1)"))
@@ -90,15 +98,19 @@ async def test_business_writes_ride_along(store, sql):
     assert 1 == (await store.queue("q").stats()).ready
 
 
-async def test_the_caller_s_statements_are_planned_as_ever(store):
-    """What the planner is told is about our statements, not about those that ride along."""
+async def test_transactions_keep_the_default_planner_settings(store):
+    """Inside `store.transaction`, the application's statements run with the default
+    `plan_cache_mode` and `enable_seqscan`.
+    """
     async with store.transaction() as tx:
         assert "auto" == await tx.connection.scalar(text("SHOW plan_cache_mode"))
         assert "on" == await tx.connection.scalar(text("SHOW enable_seqscan"))
 
 
-async def test_a_killed_session_is_an_error_and_no_more(store, sql):
-    """A transaction whose backend is gone cannot be used or committed; the store goes on."""
+async def test_a_terminated_session_fails_only_its_own_transaction(store, sql):
+    """After a transaction's backend is terminated, its calls and commit raise DatabaseError,
+    nothing is stored, and the next transaction works.
+    """
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", 1)
     await sql.fetch(KILL_OPEN)
@@ -112,8 +124,10 @@ async def test_a_killed_session_is_an_error_and_no_more(store, sql):
     assert 1 == (await store.queue("q").stats()).ready
 
 
-async def test_a_connection_lost_in_commit_leaves_it_open(store, sql):
-    """The error says that nobody knows."""
+async def test_commit_on_a_lost_connection_reports_an_unknown_outcome(store, sql):
+    """When `tx.commit` finds that its backend was terminated, the error says that the outcome is
+    unknown.
+    """
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", 1)
     await sql.fetch(KILL_OPEN)
@@ -121,8 +135,10 @@ async def test_a_connection_lost_in_commit_leaves_it_open(store, sql):
         await tx.commit()
 
 
-async def test_a_cancelled_statement_of_the_caller_s_ends_the_transaction(store, sql):
-    """SQLAlchemy gives such a connection up, and nothing of it stays open or is committed."""
+async def test_cancelling_a_statement_on_tx_connection_rolls_back(store, sql):
+    """After a statement on `tx.connection` is cancelled, `tx.commit` raises, no job is stored and
+    no transaction stays open.
+    """
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", 1)
     sleeping = asyncio.create_task(tx.connection.execute(text("SELECT pg_sleep(60)")))
@@ -133,13 +149,15 @@ async def test_a_cancelled_statement_of_the_caller_s_ends_the_transaction(store,
     with pytest.raises(DatabaseError):
         await tx.commit()
     async with asyncio.timeout(10):
-        while await sql.fetchval(OPEN):  # noqa: ASYNC110 - nothing tells of it
+        while await sql.fetchval(OPEN):  # noqa: ASYNC110 - there is no event
             await asyncio.sleep(0.01)
     assert 0 == (await store.queue("q").stats()).ready
 
 
-async def test_dropped_handles_give_their_connections_back(postgres_url, sql):
-    """A handle that is lost rolls back; a pool of one is free again without help."""
+async def test_a_dropped_transaction_rolls_back_and_frees_its_connection(postgres_url, sql):
+    """A transaction handle that is garbage-collected while open is rolled back, and its connection
+    returns to a pool of one.
+    """
     async with PostgresStore(postgres_url, opts=PostgresOpts(pool_size=1)) as store:
         for _ in range(5):
             tx = await store.begin_tx()

@@ -51,7 +51,7 @@ async def configure(store, *statements):
 
 
 async def check_unknown(call):
-    """Check that a call fails, and promises nothing."""
+    """Check that a call raises an error that reports an unknown outcome."""
     with pytest.raises(DatabaseError, match=r"too late.*unknown") as caught:
         await call
     assert not caught.value.not_written
@@ -80,7 +80,9 @@ async def store(proxy, request):
 
 
 async def test_a_committed_enqueue_is_not_repeated(store, proxy, sql, request):
-    """Neither the caller nor the store has a reason to repeat it, alone or in a batch."""
+    """When the server sends an error after a successful commit, enqueues report an unknown outcome
+    and each job is stored once, whether alone, batched or in a transaction.
+    """
     await on_commit(sql, f"INSERT ON {JOBS}")
     queue = store.queue("q")
     # Only an explicit COMMIT can be cancelled after it has succeeded.
@@ -94,7 +96,9 @@ async def test_a_committed_enqueue_is_not_repeated(store, proxy, sql, request):
 
 
 async def test_committed_acks_are_not_sent_again(store, sql):
-    """They would then report that their claims were lost."""
+    """When the server sends an error after committing a batch of acks, each ack reports an unknown
+    outcome instead of being retried and returning False.
+    """
     await on_commit(sql, f"DELETE ON {JOBS}")
     await store.queue("q").enqueue_many(range(3))
     handles = await store.queue("q").claim_batch("w", 3)
@@ -102,7 +106,9 @@ async def test_committed_acks_are_not_sent_again(store, sql):
 
 
 async def test_a_workflow_finds_its_committed_transaction(store, sql):
-    """The function runs once, and the job goes on."""
+    """When a workflow's `transaction` step commits but gets an error in reply, the step runs only
+    once and the job returns its result.
+    """
     await sql.execute("CREATE TABLE charges ()")
     await on_commit(sql, "INSERT ON charges")
     app = App(store)
@@ -121,8 +127,10 @@ async def test_a_workflow_finds_its_committed_transaction(store, sql):
 
 
 @pytest.mark.parametrize("store", ["implicit"], indirect=True)
-async def test_transactions_and_joined_connections(store, proxy, sql):
-    """No message says that the write was rolled back."""
+async def test_transactions_and_joined_connections_report_an_unknown_outcome(store, proxy, sql):
+    """An error after a successful commit is reported as an unknown outcome by `tx.commit` and by
+    joined asyncpg and psycopg connections, and the jobs are stored.
+    """
     await on_commit(sql, f"INSERT ON {JOBS}")
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", 0)
@@ -147,7 +155,9 @@ async def test_transactions_and_joined_connections(store, proxy, sql):
     "action", [None, "PERFORM pg_cancel_backend(pg_backend_pid()), pg_sleep(30)"]
 )
 async def test_a_proven_rollback_is_not_written(store, sql, action):
-    """A constraint fails before the commit takes effect, and so does a cancelled trigger."""
+    """When a deferred constraint or a cancelled trigger fails the commit, the error has
+    `not_written` set and no job is stored.
+    """
     if action:
         await on_commit(sql, f"INSERT ON {JOBS}", action)
     else:
@@ -159,7 +169,9 @@ async def test_a_proven_rollback_is_not_written(store, sql, action):
 
 @pytest.mark.parametrize("setting", ["statement_timeout", "lock_timeout"])
 async def test_a_timeout_behind_a_table_lock_is_not_written(direct, sql, setting):
-    """The calls can be repeated, so a released job keeps its attempt."""
+    """An enqueue and a release that time out behind a table lock raise with `not_written` set, and
+    repeating the release restores the job's attempt.
+    """
     queue = direct.queue("q")
     await queue.enqueue(0)
     [handle] = await queue.claim_batch("w", 1)
@@ -173,7 +185,9 @@ async def test_a_timeout_behind_a_table_lock_is_not_written(direct, sql, setting
 
 
 async def test_the_second_waiter_for_a_row_fails_only_its_own_ack(direct, postgres_url, sql):
-    """Unlike the first waiter's timeout, its error does not mention the row."""
+    """When batched acks time out behind another session that is also waiting for a locked job, only
+    that job's ack fails, with `not_written` set.
+    """
     ids = await direct.queue("q").enqueue_many(range(3))
     handles = await direct.queue("q").claim_batch("w", 3)
     await configure(direct, "SET statement_timeout = 400")
@@ -191,8 +205,12 @@ async def test_the_second_waiter_for_a_row_fails_only_its_own_ack(direct, postgr
 
 
 @pytest.mark.parametrize("listen", ["UNLISTEN *", "LISTEN own"])
-async def test_a_cancelled_implicit_commit_is_not_called_not_written(direct, sql, listen):
-    """Postgres drops the cancellation, or reports it while it logs a notification's delivery."""
+async def test_a_job_stored_despite_a_cancel_request_is_not_reported_as_not_written(
+    direct, sql, listen
+):
+    """When the backend is cancelled while it commits an enqueue, the call never raises with
+    `not_written` set if the job was stored.
+    """
     await on_commit(sql, f"INSERT ON {JOBS}", "NOTIFY own")
     await configure(direct, "SET commit_delay = 100000", "SET commit_siblings = 0")
     await configure(direct, "SET log_min_duration_statement = 0", "SET log_min_messages = debug1")
@@ -213,7 +231,9 @@ async def test_a_cancelled_implicit_commit_is_not_called_not_written(direct, sql
 
 @pytest.mark.parametrize("store", ["implicit"], indirect=True)
 async def test_a_cancellation_is_unknown_if_the_session_is_lost(store, proxy, sql, monkeypatch):
-    """The session may have been listening."""
+    """If a cancellation error follows a commit and the connection is lost before the store can
+    check the cause, the enqueue reports an unknown outcome.
+    """
     await on_commit(sql, f"INSERT ON {JOBS}")
     proxy.state = b"57014"
     monkeypatch.setattr(driver, "holds", AsyncMock(side_effect=ConnectionResetError))

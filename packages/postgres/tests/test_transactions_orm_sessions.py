@@ -41,7 +41,9 @@ async def stored(store, sql):
 
 @pytest.mark.parametrize("how", ["session", "connection", "failed flush"])
 async def test_a_rollback_undoes_everything(store, sql, stored, how):
-    """Nothing before or after the rollback is committed, and the commit raises."""
+    """After a rollback on `tx.connection` or on an ORM session bound to it, `tx.commit` raises, and
+    no write from before or after the rollback is stored.
+    """
     async with store.begin_tx() as tx, AsyncSession(tx.connection) as session:
         await tx.enqueue_tx("q", 1)
         if how == "connection":
@@ -64,7 +66,9 @@ async def test_a_rollback_undoes_everything(store, sql, stored, how):
 
 @pytest.mark.parametrize("end", ["flush", "commit"])
 async def test_a_closed_session_commits_with_the_block(store, stored, end):
-    """Closing a session is not a rollback, and its commit waits for the block's."""
+    """Rows that an ORM session on `tx.connection` flushes or commits survive closing the session,
+    and become visible only when the store's transaction commits.
+    """
     async with store.transaction() as tx:
         async with AsyncSession(tx.connection) as session:
             session.add(Order(id=1))
@@ -75,7 +79,9 @@ async def test_a_closed_session_commits_with_the_block(store, stored, end):
 
 
 async def test_begin_on_the_connection_is_a_savepoint(store, stored):
-    """Its rollback undoes only its own statements."""
+    """`tx.connection.begin()` starts a savepoint, so rolling it back undoes only the statements
+    inside it.
+    """
     async with store.transaction() as tx:
         async with tx.connection.begin():
             await tx.enqueue_tx("q", 1)
@@ -86,7 +92,9 @@ async def test_begin_on_the_connection_is_a_savepoint(store, stored):
 
 
 async def test_closing_the_connection_keeps_its_transaction_out_of_the_pool(store, stored):
-    """The next call does not run in the abandoned transaction."""
+    """After the application closes `tx.connection`, its rows are not committed, `tx.commit` raises,
+    and a plain enqueue commits normally.
+    """
     async with store.begin_tx() as tx:
         await tx.connection.execute(text("INSERT INTO orders VALUES (1)"))
         await tx.connection.close()

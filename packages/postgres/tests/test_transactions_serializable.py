@@ -1,4 +1,4 @@
-"""A database whose default is SERIALIZABLE changes nothing for us."""
+"""The store works on a database whose default isolation level is SERIALIZABLE."""
 
 import asyncio
 from urllib.parse import urlsplit
@@ -30,21 +30,25 @@ async def drain(store, worker, done):
 
 
 async def eight_workers(stores):
-    """400 jobs, each done once."""
+    """Drain 400 jobs with eight workers, and check that each was done once."""
     ids = await stores[0].queue("q").enqueue_many(range(400))
     done = []
     await asyncio.gather(*(drain(s, f"w{n}", done) for n, s in enumerate(stores * 4)))
     assert sorted(ids) == sorted(done)
 
 
-async def test_workers_on_our_own_engines(serializable):
-    """Eight workers of two stores drain 400 jobs, each once, without an error."""
+async def test_workers_drain_a_queue_on_a_serializable_database(serializable):
+    """On a database that defaults to SERIALIZABLE, eight workers of two stores finish each of 400
+    jobs once, without an error.
+    """
     async with PostgresStore(serializable) as one, PostgresStore(serializable) as two:
         await eight_workers([one, two])
 
 
-async def test_workers_on_the_application_s_engine(serializable):
-    """The same on engines of the application, whose connections keep the database's default."""
+async def test_an_applications_engine_works_on_a_serializable_database(serializable):
+    """On an application's engines that default to SERIALIZABLE, concurrent claims and publishes
+    succeed, and the engines keep that isolation level.
+    """
     url = sqlalchemy_url(serializable)
     engines = [create_async_engine(url), create_async_engine(url)]
     async with PostgresStore(engines[0]) as one, PostgresStore(engines[1]) as two:
@@ -60,8 +64,10 @@ async def test_workers_on_the_application_s_engine(serializable):
         await engine.dispose()
 
 
-async def test_two_runners_fire_each_boundary_once(serializable):
-    """Two runners tick a schedule through 20 boundaries: 20 jobs, no error."""
+async def test_two_schedulers_fire_each_run_once_on_a_serializable_database(serializable):
+    """On a database that defaults to SERIALIZABLE, two schedulers enqueue exactly 20 jobs for 20
+    scheduled run times.
+    """
     clock = ManualClock(1_700_000_000)
     async with (
         PostgresStore(serializable, clock=clock) as one,

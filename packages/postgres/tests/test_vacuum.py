@@ -1,4 +1,4 @@
-"""A busy store vacuums its tables, one process at a time, and gives way to other work."""
+"""A busy store vacuums its tables, one process at a time, without blocking other work."""
 
 import asyncio
 import contextlib
@@ -109,7 +109,9 @@ async def none_running(sql):
 
 @pytest.mark.parametrize("schema", ["alkstore", 'My "jobs" 100%'])
 async def test_space_is_reused(postgres_url, sql, schema):
-    """The table keeps its size: it neither grows nor is truncated under an exclusive lock."""
+    """When dead rows pile up three times, the store vacuums each time, and the jobs table is
+    neither truncated nor keeps growing.
+    """
     table, sizes = qualified(schema, "__alkstore_jobs"), []
     async with PostgresStore(postgres_url, opts=PostgresOpts(schema=schema, pool_size=1)) as store:
         for number in range(1, 4):
@@ -121,7 +123,9 @@ async def test_space_is_reused(postgres_url, sql, schema):
 
 
 async def test_trimming_a_stream_vacuums_its_large_values(store, sql):
-    """Ten events are few, but the table of their pieces has many dead rows."""
+    """After ten large events are deleted, `trim_to` triggers a vacuum of the events table because
+    of its dead TOAST rows, and none of the jobs table.
+    """
     stream = store.stream("s")
     await stream.publish_many([secrets.token_hex(40_000) for _ in range(10)])
     await sql.execute("DELETE FROM alkstore.__alkstore_events; SELECT pg_stat_force_next_flush()")
@@ -131,7 +135,9 @@ async def test_trimming_a_stream_vacuums_its_large_values(store, sql):
 
 
 async def test_empty_claims_start_no_check(store, sql, monkeypatch):
-    """An idle store sends nothing of its own."""
+    """A claim that finds no job sends one statement and starts no vacuum, even though the table
+    needs one.
+    """
     await leave_dead_rows(sql)
     monkeypatch.setattr(driver, "execute", execute := Mock(wraps=driver.execute))
     assert await store.queue("q").claim_one("w") is None
@@ -140,8 +146,10 @@ async def test_empty_claims_start_no_check(store, sql, monkeypatch):
 
 
 @pytest.mark.parametrize("how", ["option", "url", "table"])
-async def test_it_can_be_turned_off(postgres_url, sql, how):
-    """That includes a table for which an administrator has turned autovacuum off."""
+async def test_vacuuming_can_be_turned_off(postgres_url, sql, how):
+    """The store does not vacuum if `vacuum` is false in the options or the URL, or if autovacuum is
+    disabled for the table.
+    """
     url = postgres_url + ("&" if "?" in postgres_url else "?") + f"vacuum={how != 'url'}"
     async with PostgresStore(url, opts=PostgresOpts(vacuum=how != "option")) as store:
         await sql.execute(f"ALTER TABLE {JOBS} SET (autovacuum_enabled = {how != 'table'})")
@@ -151,13 +159,17 @@ async def test_it_can_be_turned_off(postgres_url, sql, how):
 
 
 def test_an_invalid_url_value_is_named():
-    """It is not sent to the server as a setting."""
+    """A `vacuum` value in the URL that is not a boolean raises InvalidArgument, which quotes the
+    value.
+    """
     with pytest.raises(InvalidArgument, match=r"vacuum in the Postgres URL .* not 'never'"):
         PostgresStore("postgresql://localhost/d?vacuum=never")
 
 
 async def test_a_backlog_raises_the_threshold(store, sql):
-    """A vacuum would read all its index entries to free little."""
+    """With a backlog of live jobs, the store waits for more dead rows than usual before
+    it vacuums.
+    """
     await add_jobs(sql, 5 * DEAD)
     await leave_dead_rows(sql)
     await run_job(store)
@@ -168,7 +180,9 @@ async def test_a_backlog_raises_the_threshold(store, sql):
 
 
 async def test_processes_share_the_pause(postgres_url, sql, monkeypatch):
-    """One of several stores vacuums, and none does so again before the pause is over."""
+    """Of four stores that find dead rows, only one vacuums, and none vacuums again until the pause
+    is over.
+    """
     monkeypatch.setattr(_vacuum, "REST", 1e9)
     monkeypatch.setattr(_vacuum, "FUTILE_REST", 1e9)
     async with contextlib.AsyncExitStack() as stack:
@@ -181,7 +195,9 @@ async def test_processes_share_the_pause(postgres_url, sql, monkeypatch):
 
 
 async def test_an_old_snapshot_suspends_vacuums(store, sql, postgres_url):
-    """One attempt finds out, and the next comes when the snapshot has gone."""
+    """After one vacuum has freed nothing because of an old snapshot, the store tries again only
+    when that snapshot has ended.
+    """
     reader = await asyncpg.connect(postgres_url)
     await reader.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1")
     for _ in range(3):
@@ -195,7 +211,9 @@ async def test_an_old_snapshot_suspends_vacuums(store, sql, postgres_url):
 
 
 async def test_a_futile_vacuum_is_followed_by_a_long_pause(store, sql, postgres_url, monkeypatch):
-    """This limits the cost when old snapshots overlap, so that the oldest keeps changing."""
+    """After a vacuum that an old snapshot made useless, the store does not vacuum again during the
+    pause, even if a different snapshot is now the oldest.
+    """
     monkeypatch.setattr(_vacuum, "FUTILE_REST", 1e9)
     await leave_dead_rows(sql)
     await run_job(store)
@@ -210,8 +228,10 @@ async def test_a_futile_vacuum_is_followed_by_a_long_pause(store, sql, postgres_
         await reader.close()
 
 
-async def test_a_migration_cancels_it(postgres_url, sql):
-    """Before that, jobs run on a pool of one connection while the vacuum continues."""
+async def test_alter_table_cancels_a_running_vacuum(postgres_url, sql):
+    """Jobs still run on a pool of one connection during a slow vacuum, and the store cancels the
+    vacuum when an ALTER TABLE waits for it.
+    """
     async with PostgresStore(postgres_url, opts=PostgresOpts(pool_size=1)) as store:
         await slow_down(sql)
         await run_job(store)
@@ -222,8 +242,12 @@ async def test_a_migration_cancels_it(postgres_url, sql):
         assert await vacuums(sql) == 0
 
 
-async def test_it_gives_up_a_poolers_only_connection(store, sql, postgres_url, monkeypatch):
-    """The store's own calls then get no answer, as they do behind a waiting migration."""
+async def test_a_vacuum_that_holds_a_poolers_only_connection_is_cancelled(
+    store, sql, postgres_url, monkeypatch
+):
+    """When a slow vacuum occupies PgBouncer's only server connection, so that the store's calls get
+    no answer, the store cancels the vacuum.
+    """
     await slow_down(sql)
     monkeypatch.setattr(_vacuum, "ANSWER_S", 1)
     with PgBouncer(postgres_url, {"default_pool_size": "1"}) as pooler:
@@ -235,8 +259,10 @@ async def test_it_gives_up_a_poolers_only_connection(store, sql, postgres_url, m
             await until(lambda: none_running(sql))
 
 
-async def test_closing_cancels_it_and_passes_the_turn_on(postgres_url, sql):
-    """A deployment neither waits for the vacuum nor goes without one."""
+async def test_close_cancels_a_vacuum_and_the_next_store_restarts_it(postgres_url, sql):
+    """Closing a store cancels its running vacuum instead of waiting for it, and the next store
+    starts one again.
+    """
     for _ in range(2):
         async with asyncio.timeout(25), PostgresStore(postgres_url) as store:
             await slow_down(sql)
@@ -247,7 +273,9 @@ async def test_closing_cancels_it_and_passes_the_turn_on(postgres_url, sql):
 
 
 async def test_a_locked_table_is_skipped(store, sql, postgres_url):
-    """Autovacuum and index builds take this lock."""
+    """The store skips the vacuum while the table has a SHARE UPDATE EXCLUSIVE lock, as during
+    autovacuum or an index build.
+    """
     await leave_dead_rows(sql)
     async with sql.transaction():
         await sql.execute(f"LOCK {JOBS} IN SHARE UPDATE EXCLUSIVE MODE")
@@ -255,8 +283,10 @@ async def test_a_locked_table_is_skipped(store, sql, postgres_url):
         assert await vacuums(sql) == 0
 
 
-async def test_through_a_pooler(store, sql, postgres_url):
-    """It leaves no setting in the pooler's sessions."""
+async def test_vacuum_works_through_a_pooler(store, sql, postgres_url):
+    """Through PgBouncer, the store vacuums the table and leaves no pooled session with the vacuum's
+    `application_name`.
+    """
     await leave_dead_rows(sql)
     with PgBouncer(postgres_url) as pooler:
         async with PostgresStore(pooler.url) as pooled:
@@ -266,8 +296,10 @@ async def test_through_a_pooler(store, sql, postgres_url):
         assert await sql.fetchval(named + " AND datname = current_database()") == 0
 
 
-async def test_on_the_applications_engine(postgres_url, sql):
-    """Its pool has one connection, and its listener leaves a transaction open."""
+async def test_vacuum_works_on_an_applications_engine(postgres_url, sql):
+    """The store vacuums on an application's engine that has one pooled connection and a "connect"
+    handler that leaves a transaction open.
+    """
     engine = create_async_engine(sqlalchemy_url(postgres_url), pool_size=1, max_overflow=0)
 
     @event.listens_for(engine.sync_engine, "connect")
@@ -282,7 +314,9 @@ async def test_on_the_applications_engine(postgres_url, sql):
 
 
 async def test_a_role_that_may_not_vacuum(store, sql, postgres_url, caplog):
-    """It warns once and leaves the turn to others, until it is given the right."""
+    """A store whose role may not vacuum logs one warning and does not keep other stores from
+    vacuuming. Once granted the privilege, it vacuums.
+    """
     await sql.execute("CREATE ROLE worker IN ROLE pg_read_all_data, pg_write_all_data")
     await leave_dead_rows(sql)
     async with PostgresStore(postgres_url + "?role=worker") as limited:
@@ -300,7 +334,9 @@ async def test_a_role_that_may_not_vacuum(store, sql, postgres_url, caplog):
 
 
 async def test_a_failure_is_logged_and_not_repeated_at_once(store, sql, monkeypatch, caplog):
-    """Jobs continue."""
+    """When the vacuum's connection cannot be set up, jobs still run, and the failure is logged only
+    once.
+    """
     refuse = Mock(side_effect=asyncpg.TooManyConnectionsError("too many clients"))
     monkeypatch.setattr(_vacuum, "configure_long_lived", refuse)
     await leave_dead_rows(sql)

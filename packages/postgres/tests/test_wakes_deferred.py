@@ -69,7 +69,9 @@ async def joined(store, url):
 
 @pytest.mark.usefixtures("dead_notifier")
 async def test_only_the_gate_holder_notifies(store, postgres_url, gate_holder, heard):
-    """Other writes do not run NOTIFY in their transaction, except for `notify_tx`."""
+    """While one transaction holds the notify gate, an advisory lock, other enqueues and publishes
+    do not run NOTIFY themselves. Only `notify_tx` still does.
+    """
     await store.queue("q").enqueue(1)
     await asyncio.gather(store.queue("q").enqueue(1), store.queue("r").enqueue(1))
     for transaction in (store.transaction(), joined(store, postgres_url)):
@@ -87,7 +89,9 @@ async def test_only_the_gate_holder_notifies(store, postgres_url, gate_holder, h
 
 @pytest.mark.usefixtures("gate_holder")
 async def test_deferred_wakes_reach_a_plain_listener(store, postgres_url, heard):
-    """Auto-commit, own and joined writes are notified while the gate holder stays open."""
+    """While another transaction holds the notify gate, writes in autocommit mode and in own or
+    joined transactions still reach a plain LISTEN after they commit.
+    """
     await asyncio.gather(store.queue("q").enqueue(1), store.queue("r").enqueue(1))
     assert {"q", "r"} == {(await heard()).name, (await heard()).name}
     assert await (await store.queue("q").claim_one("w")).release()
@@ -109,7 +113,9 @@ async def test_deferred_wakes_reach_a_plain_listener(store, postgres_url, heard)
 
 @pytest.mark.usefixtures("gate_holder")
 async def test_open_and_rolled_back_transactions_wake_nobody(store, heard):
-    """A deferred wake waits for its commit, and does not hold later ones back."""
+    """A deferred notification is sent only after its transaction commits, never after a rollback,
+    and does not delay those of later commits.
+    """
     async with store.begin_tx() as slow:
         await slow.enqueue_tx("q", 1)
         async with store.begin_tx() as rolled_back:
@@ -123,7 +129,7 @@ async def test_open_and_rolled_back_transactions_wake_nobody(store, heard):
 
 @pytest.mark.usefixtures("gate_holder")
 async def test_close_sends_pending_wakes(postgres_url, heard, monkeypatch):
-    """A script that enqueues and exits still notifies."""
+    """Closing a store right after an enqueue sends the notification that was still deferred."""
     monkeypatch.setattr(Notifier, "_start", lambda _: None)
     monkeypatch.setattr("alkstore_postgres._notify.notifier.CLOSE_TIMEOUT", 20)
     async with PostgresStore(postgres_url) as script:
@@ -132,7 +138,9 @@ async def test_close_sends_pending_wakes(postgres_url, heard, monkeypatch):
 
 
 async def test_a_claim_that_leaves_locked_jobs_wakes_the_queue(store, heard):
-    """Other workers may have skipped the jobs that a claim left because of its byte limit."""
+    """A claim that leaves jobs behind because of its byte limit notifies the queue, since other
+    workers may have skipped those jobs while they were locked.
+    """
     await store.queue("q").enqueue_many(["x" * 100] * 3)
     assert QUEUE == await heard()
     token = CLAIM_BYTES.set(50)
@@ -144,7 +152,9 @@ async def test_a_claim_that_leaves_locked_jobs_wakes_the_queue(store, heard):
 
 
 async def test_a_failed_notification_is_retried(caplog):
-    """Wakes outlast an outage, which is logged once."""
+    """When sending a deferred notification fails twice, the notifier tries until it succeeds and
+    logs the outage once.
+    """
     attempts, sent = [], asyncio.Event()
 
     async def send(wakes):
@@ -164,7 +174,9 @@ async def test_a_failed_notification_is_retried(caplog):
 
 @pytest.mark.usefixtures("dead_notifier", "gate_holder")
 async def test_lost_wakes_are_recovered(store, postgres_url, monkeypatch):
-    """A receiver finds work that was never notified, even while its pool is exhausted."""
+    """When a producer's notification is never sent, the listener's catch-up poll wakes the
+    subscriber, even while its pool is exhausted.
+    """
     monkeypatch.setattr(listener, "POLL_INTERVAL", 0.02)
     other = PostgresStore(postgres_url, opts=PostgresOpts(pool_size=1))
     async with other, other.begin_tx(), asyncio.timeout(20):
@@ -178,7 +190,9 @@ async def test_lost_wakes_are_recovered(store, postgres_url, monkeypatch):
 
 
 async def test_the_poll_reports_each_commit_once(store, poll):
-    """Old work is not reported again, and a commit that was overtaken is not missed."""
+    """The catch-up poll reports a queue or stream once for each commit, including a transaction
+    that commits after a later one.
+    """
     await poll()
     async with store.transaction() as slow:
         await slow.enqueue_tx("q", 1)
@@ -195,7 +209,9 @@ async def test_the_poll_reports_each_commit_once(store, poll):
 
 
 async def test_the_poll_survives_a_locked_or_missing_table(store, postgres_url, poll):
-    """A lock only postpones the report. If the tables cannot be read, everything wakes."""
+    """While a table is locked, the catch-up poll postpones its report. If a table is missing, it
+    wakes every topic.
+    """
     await poll()
     await store.queue("q").enqueue(1)
     admin = await asyncpg.connect(postgres_url)
@@ -209,7 +225,9 @@ async def test_the_poll_survives_a_locked_or_missing_table(store, postgres_url, 
 
 
 async def test_the_poll_does_not_read_the_backlog(store, sql, poll):
-    """With 300 watched queues it reads only the new job and the stream's last event."""
+    """With 300 watched queues and thousands of old rows, the catch-up poll reads at most ten rows
+    to find one new job.
+    """
     topics = [STREAM, *(Topic("queue", f"q{n}") for n in range(300))]
     await store.stream("s").publish_many(range(1000))
     await store.stream("t").publish_many(range(1000))
@@ -227,8 +245,10 @@ async def test_the_poll_does_not_read_the_backlog(store, sql, poll):
         assert 2 <= await sql.fetchval(read) - before <= 10
 
 
-def test_ended_between():
-    """The ranges hold exactly the ids that the later snapshot sees and the earlier does not."""
+def test_ended_between_returns_the_transactions_that_ended_between_snapshots():
+    """For random pairs of snapshots, `ended_between` covers exactly the transaction ids that have
+    ended in the later one and not in the earlier one.
+    """
     rng = random.Random(1)
 
     def snapshot(ended):

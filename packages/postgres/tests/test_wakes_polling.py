@@ -1,4 +1,4 @@
-"""Wakes without LISTEN: a look at the tables in an interval."""
+"""Wakes by polling the tables, for stores that cannot use LISTEN."""
 
 import asyncio
 
@@ -28,13 +28,13 @@ async def polling(postgres_url):
 
 @pytest.fixture
 async def other(polling, postgres_url):
-    """Another store on the database, whose commits it has to see."""
+    """Another store on the same database."""
     async with PostgresStore(postgres_url) as store:
         yield store
 
 
 class Tables:
-    """What `look` sees, and how often it was called."""
+    """A fake database for the poller, which counts the polls."""
 
     def __init__(self) -> None:
         self.seen = {}
@@ -52,7 +52,7 @@ class Tables:
 
 @pytest.fixture
 async def tables():
-    """Signals over tables of the test's own making."""
+    """A fake database, with `PostgresSignals` that poll it."""
     tables = Tables()
     tables.signals = PostgresSignals(
         "alkstore", None, None, tables.look, poll_interval=0.002, describe="test database"
@@ -62,7 +62,7 @@ async def tables():
 
 
 async def looked(tables, times=3):
-    """Wait until it has looked so often."""
+    """Wait for `times` more polls."""
     until = tables.looks + times
     async with asyncio.timeout(10):
         while tables.looks < until:  # noqa: ASYNC110 - the interval is what is tested
@@ -70,7 +70,7 @@ async def looked(tables, times=3):
 
 
 async def test_jobs_wake(polling, other):
-    """A job that another store enqueues wakes a worker."""
+    """A job that another store enqueues wakes the queue's receiver on a polling store."""
     async with polling.queue("q").wakes() as wakes:
         await other.queue("q").enqueue(1)
         async with asyncio.timeout(10):
@@ -79,7 +79,7 @@ async def test_jobs_wake(polling, other):
 
 
 async def test_events_wake(polling, other):
-    """Events that another store publishes reach a consumer, in order, each once."""
+    """A subscriber on a polling store gets another store's events in order, each once."""
     async with polling.stream("s").subscribe("c") as events:
         for number in range(20):
             await other.stream("s").publish(number)
@@ -91,8 +91,8 @@ async def test_events_wake(polling, other):
 
 @pytest.mark.parametrize("ends", ["commit", "rollback"])
 async def test_late_commits_are_seen(polling, other, ends):
-    """An event that commits after a later one, and an event that another transaction held back
-    and then let go, reach a consumer.
+    """A subscriber on a polling store gets no event while an earlier publisher's transaction is
+    open, and gets every committed one in order when it ends.
     """
     async with polling.stream("s").subscribe("c") as events:
         tx = await other.begin_tx()
@@ -107,7 +107,9 @@ async def test_late_commits_are_seen(polling, other, ends):
 
 
 async def test_schedules_wake(polling, other):
-    """A schedule that another store adds or removes wakes the leader's wait."""
+    """When another store adds or removes a schedule, a polling store's subscription to schedule
+    changes wakes.
+    """
     subscription = await polling._runtime.engine.signals.subscribe(SCHEDULES)
     await other.schedule("s", "@every 1h", "q", 1)
     async with asyncio.timeout(10):
@@ -119,7 +121,7 @@ async def test_schedules_wake(polling, other):
 
 
 async def test_schedules_are_run(polling, other):
-    """A leader that does not listen fires what another store schedules."""
+    """A scheduler on a polling store fires a schedule that another store adds."""
     stop = StopToken()
     async with polling.queue("q").wakes() as wakes:
         running = asyncio.create_task(polling.run_schedules(stop))
@@ -131,16 +133,20 @@ async def test_schedules_are_run(polling, other):
     assert "fired" == (await other.queue("q").claim_one("w")).job.payload_as(str)
 
 
-async def test_channels_are_refused(polling):
-    """A notify leaves nothing in the tables: listening says so, instead of hearing nothing."""
+async def test_listen_raises_on_a_polling_store(polling):
+    """On a polling store, `listen` raises an error that asks for `listen_url`, and `notify` still
+    works.
+    """
     with pytest.raises(DatabaseError, match="give listen_url"):
         await polling.listen("x")
-    # Whoever listens elsewhere hears it.
+    # Notifying still works, for stores that do listen.
     await polling.notify("x", 1)
 
 
 async def test_core_channels_wake_after_a_commit(polling, other):
-    """Results, cancellations and pauses use these channels."""
+    """On a polling store, the internal channels for results, cancellations and pauses wake after
+    another store signals them.
+    """
     async with Records(polling).listen(channel("anything")) as wakes:
         for _ in range(2):
             await Records(other).reader().signal((channel("anything"),))
@@ -148,7 +154,9 @@ async def test_core_channels_wake_after_a_commit(polling, other):
 
 
 def test_idle_poll_is_one_statement():
-    """While the snapshot stays the same, no table is read and nobody is woken."""
+    """When no transaction has ended since the last poll, the poll sends one statement and reports
+    no changes.
+    """
     steps = poll([channel("cancel"), *(Topic("queue", str(n)) for n in range(100))], "5:5:")
     next(steps)
     with pytest.raises(StopIteration) as stop:
@@ -156,16 +164,18 @@ def test_idle_poll_is_one_statement():
     assert ("5:5:", {}) == stop.value.value
 
 
-async def test_no_session_is_kept(polling, sql):
-    """There is no listening session; looks borrow a connection of the pool."""
+async def test_a_polling_store_opens_no_listener_session(polling, sql):
+    """While a receiver waits on a polling store, the server has no listener session."""
     async with polling.queue("q").wakes():
         await asyncio.sleep(0.1)
         who = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'alkstore listener'"
         assert 0 == await sql.fetchval(f"{who} AND datname = current_database()")
 
 
-async def test_old_news_wake_nobody(tables):
-    """What was there before `subscribe` returned is no wake; what comes later is one, once."""
+async def test_only_changes_after_subscribe_wake_a_polling_subscriber(tables):
+    """The poller does not wake a subscriber for data from before `subscribe`, and wakes it once for
+    a later change.
+    """
     tables.seen = {S: 7, SCHEDULES: (1, 100, 0)}
     events, schedules = [await tables.signals.subscribe(topic) for topic in (S, SCHEDULES)]
     await looked(tables)
@@ -177,8 +187,8 @@ async def test_old_news_wake_nobody(tables):
     assert (None, None) == (events._pending, schedules._pending)
 
 
-async def test_nothing_is_looked_at_for_nobody(tables):
-    """Without subscribers the database is left alone; with new ones it is looked at again."""
+async def test_polling_stops_without_subscribers(tables):
+    """The poller stops querying when its last subscription closes, and resumes for a new one."""
     subscription = await tables.signals.subscribe(S)
     await looked(tables)
     subscription.close()
@@ -192,7 +202,9 @@ async def test_nothing_is_looked_at_for_nobody(tables):
 
 
 async def test_an_outage_ends_in_a_reconnect_wake(tables, monkeypatch):
-    """However many looks fail, subscribers stay and are told once one succeeds."""
+    """While polls fail, `subscribe` raises and existing subscriptions stay open. They get a
+    RECONNECTED wake when a poll succeeds.
+    """
     monkeypatch.setattr("alkstore_postgres._notify.polling.MAX_DELAY", 0.005)
     subscription = await tables.signals.subscribe(S)
     tables.failing = True
@@ -206,7 +218,9 @@ async def test_an_outage_ends_in_a_reconnect_wake(tables, monkeypatch):
 
 
 async def test_a_long_outage_does_not_delay_the_next_poll(tables, monkeypatch):
-    """A poll's delay and a worker's own backoff together stay below five seconds."""
+    """After 40 failed polls, the poller's delay plus a worker's longest backoff is still under five
+    seconds.
+    """
     pauses, sleep = [], asyncio.sleep
     subscription = await tables.signals.subscribe(S)
     tables.failing = True
@@ -217,8 +231,10 @@ async def test_a_long_outage_does_not_delay_the_next_poll(tables, monkeypatch):
     assert max(pauses) + Backoff.LONGEST < 5
 
 
-async def test_a_restarted_server_is_looked_at_again(own_server):
-    """After a restart every receiver is told, and a consumer gets what it missed."""
+async def test_polling_resumes_after_a_server_restart(own_server):
+    """After the server restarts, a polling store's queue receiver gets a RECONNECTED wake, and its
+    subscriber gets the event published meanwhile.
+    """
     async with PostgresStore(own_server.url, opts=POLLING) as store:
         wakes = await store.queue("q").wakes()
         events = await store.stream("s").subscribe("c")
@@ -232,8 +248,10 @@ async def test_a_restarted_server_is_looked_at_again(own_server):
             assert "meanwhile" == (await events.recv()).payload_as(str)
 
 
-async def test_end_closes_all(tables):
-    """After `end` every subscription has closed, and later ones close at once."""
+async def test_ending_the_poller_closes_every_subscription(tables):
+    """After `signals.end`, existing and new subscriptions report CLOSED, and background polling has
+    stopped.
+    """
     subscription = await tables.signals.subscribe(S)
     await tables.signals.end()
     assert Fired.CLOSED is await subscription.wait()

@@ -1,4 +1,4 @@
-"""Idle workers and starting processes do little work, and miss nothing because of it."""
+"""Idle workers do little work, and miss no job because of it."""
 
 from types import SimpleNamespace
 from unittest.mock import Mock
@@ -33,7 +33,9 @@ def cooling(monkeypatch):
 
 
 async def test_repeated_misses_merge_notifications(cooling):
-    """The first few misses delay nothing, and a held notification is still delivered."""
+    """After several claims have found nothing, further notifications for the queue are merged into
+    one wake that is delivered later.
+    """
     hub, wakes = cooling
     for _ in range(cooldown.FREE_MISSES + 10):
         wakes.claimed("q", 0)
@@ -43,7 +45,9 @@ async def test_repeated_misses_merge_notifications(cooling):
 
 
 async def test_a_successful_claim_ends_the_cooldown(cooling):
-    """The held notification and the next one arrive at once."""
+    """When a claim finds a job after many that found none, the delayed notification and the next
+    one are delivered at once.
+    """
     hub, wakes = cooling
     for _ in range(100):
         wakes.claimed("q", 0)
@@ -55,7 +59,9 @@ async def test_a_successful_claim_ends_the_cooldown(cooling):
 
 
 async def test_an_empty_claim_is_one_statement(store, sql, monkeypatch):
-    """That includes losing the only job to a claim that has not committed yet."""
+    """A claim that finds nothing because the only job is locked by another transaction sends a
+    single statement.
+    """
     queue, execute = store.queue("q"), Mock(wraps=driver.execute)
     await queue.enqueue(1)
     monkeypatch.setattr(driver, "execute", execute)

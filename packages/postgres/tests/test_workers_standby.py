@@ -121,7 +121,9 @@ def allow_timeouts(monkeypatch):
 @pytest.mark.realtime
 @pytest.mark.parametrize("kind", ["handler", "tasks"])
 async def test_only_the_worker_on_duty_claims(fleet, store, monkeypatch, kind):
-    """The others send no claim and skip their periodic checks, and no job waits for a timer."""
+    """Among many idle workers, only the one on duty claims new jobs. The others stay on standby,
+    and no job waits for a timeout.
+    """
     monkeypatch.setattr(standby, "BUSY_S", NEVER)
     monkeypatch.setattr(standby, "BUSY_ROUNDS", 1000)
 
@@ -150,7 +152,9 @@ async def test_only_the_worker_on_duty_claims(fleet, store, monkeypatch, kind):
 
 
 async def test_a_few_workers_do_not_take_turns(fleet, store):
-    """They all respond to every wake, and send no reports."""
+    """With only a few workers, none goes on standby: a job runs, and the workers exchange only
+    their initial hello messages.
+    """
     await fleet.add(rotation.FEW)
     await until(lambda: all(len(m._rotation.others) == rotation.FEW - 1 for m in fleet.members))
     await store.queue("q").enqueue(1)
@@ -161,7 +165,9 @@ async def test_a_few_workers_do_not_take_turns(fleet, store):
 
 @pytest.mark.parametrize("together", [False, True])
 async def test_long_jobs_reach_every_worker(fleet, store, together):
-    """A busy worker passes the duty on, and a backlog calls on all, without any timeout."""
+    """When as many long jobs arrive as there are workers, one by one or together, every worker on
+    standby starts one without waiting for a timeout.
+    """
     await fleet.add(CROWD)
     await fleet.settled()
     fleet.finish.clear()
@@ -172,7 +178,9 @@ async def test_long_jobs_reach_every_worker(fleet, store, together):
 
 
 async def test_others_claim_for_a_frozen_worker(fleet, store, monkeypatch):
-    """A wake that no report answers is deferred only briefly."""
+    """When the worker on duty freezes, a worker on standby claims a new job after a
+    short timeout.
+    """
     await fleet.add(CROWD)
     freeze(await fleet.settled())
     allow_timeouts(monkeypatch)
@@ -181,7 +189,9 @@ async def test_others_claim_for_a_frozen_worker(fleet, store, monkeypatch):
 
 
 async def test_others_watch_due_times_for_a_frozen_worker(fleet, store, sql, monkeypatch):
-    """A due time sends no notification, so the missing reports end the standby."""
+    """When the worker on duty freezes, a worker on standby notices the silence and runs a delayed
+    job that came due without a notification.
+    """
     await fleet.add(CROWD)
     await store.queue("q").enqueue(1, EnqueueOpts(delay=3600))
     freeze(await fleet.settled())
@@ -194,7 +204,9 @@ async def test_others_watch_due_times_for_a_frozen_worker(fleet, store, sql, mon
 
 
 async def test_a_stopping_worker_passes_the_duty_on(fleet, store):
-    """The next job needs no timeout."""
+    """When the worker on duty stops, a worker on standby runs the next job without waiting for a
+    timeout.
+    """
     await fleet.add(CROWD)
     leaving = await fleet.settled()
     fleet.stops[leaving._runtime].stop()
@@ -203,7 +215,9 @@ async def test_a_stopping_worker_passes_the_duty_on(fleet, store):
 
 
 async def test_a_worker_with_other_queues_is_not_relied_on(fleet, store):
-    """It stays outside the crowd, and responds to its own wakes."""
+    """A worker for a different queue does not take turns with the other workers, and runs its own
+    queue's job.
+    """
     await fleet.add(CROWD)
     await fleet.settled()
     await fleet.add(1, lambda own, stop: Worker(own, "other", fleet.handle).run(stop))
@@ -214,12 +228,16 @@ async def test_a_worker_with_other_queues_is_not_relied_on(fleet, store):
 
 @pytest.mark.parametrize("text", ["", "stay", "stay a z", "later a 0", "stay a 0 more"])
 def test_unknown_messages_are_ignored(text):
-    """Any role can notify the channel, and a later release may send other kinds."""
+    """`Message.parse` returns None for a malformed or unknown message on the workers' standby
+    channel.
+    """
     assert rotation.Message.parse(text) is None
 
 
 async def test_a_worker_that_was_on_duty_does_its_next_check(store):
-    """While the duty goes round, every worker may be on standby whenever its check is due."""
+    """A worker on standby may skip its periodic check, unless it has been on duty within the
+    check's interval.
+    """
     records, wakes = Records(store), store._runtime.queue_wakes
     wakes.stand_by(print, ["q"])
     assert records.can_skip_check(NEVER)

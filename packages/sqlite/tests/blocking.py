@@ -1,9 +1,8 @@
-"""A detector of blocking calls: the library never asks SQLite, nor sleeps, on an event loop.
+"""Detect calls by which the library would block an event loop.
 
-It does not measure time, which says nothing on a busy machine. It looks who calls: a call into
-`sqlite3`, or `time.sleep`, made by a module of ours in a thread whose event loop is running, is
-an offence. A test's own calls are none, nor are those of the blocking kinds of joined
-transactions, which are the caller's choice.
+Timing is unreliable on a busy machine, so the detector checks the caller instead. It reports a call
+of `sqlite3` or `time.sleep` from an alkstore module in a thread with a running event loop. It
+ignores a test's own calls and those of synchronous joined transactions, which the caller chose.
 """
 
 import asyncio
@@ -19,7 +18,7 @@ BLOCKING_KINDS = {("alkstore_sqlite._prepare", "_begin_immediate")}
 
 
 def _blame(frame):
-    """The nearest frame outside drivers; blocking kinds of transactions are blamed on nobody."""
+    """Return the nearest stack frame that belongs neither to a driver nor to this module."""
     while frame is not None:
         module = frame.f_globals.get("__name__", "")
         if module.split(".")[0] not in OTHERS and module != __name__:
@@ -29,13 +28,15 @@ def _blame(frame):
 
 
 class Detector:
-    """Collects offences."""
+    """Collects a description of each blocking call."""
 
     def __init__(self) -> None:
         self.offences = []
 
     def look(self, call) -> None:
-        """Note `call` when a module of ours makes it while this thread's loop runs."""
+        """Record `call` if an alkstore module makes it while this thread's event loop
+        is running.
+        """
         if asyncio._get_running_loop() is None:
             return
         frame = _blame(sys._getframe(1))

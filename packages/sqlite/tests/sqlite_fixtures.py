@@ -17,7 +17,7 @@ import pytest_asyncio
 from alkstore_core import ManualClock
 from alkstore_sqlite import SqliteStore
 
-# Where writing bytecode is turned off, a child would spend seconds of a core on its imports.
+# Without a bytecode cache, each child process would spend seconds on its imports.
 PYCACHE = Path(tempfile.gettempdir()) / f"alkstore-pycache-{os.getuid()}"
 COMPILED = (
     {"PYTHONPYCACHEPREFIX": str(PYCACHE), "PYTHONDONTWRITEBYTECODE": ""}
@@ -26,7 +26,7 @@ COMPILED = (
 )
 
 PROCS = Path(__file__).parent / "procs"
-# What the child scripts share is used on this side of the pipe too.
+# The tests also import the modules that the child scripts share.
 sys.path.append(str(PROCS))
 
 import receivers  # noqa: E402 - found through the line above
@@ -36,7 +36,7 @@ from wire import Lines, SharedClock  # noqa: E402
 
 
 class Child:
-    """A Python process that talks in lines; its stderr is shown when it disappoints."""
+    """A Python process that exchanges lines with the test. A failure shows its stderr."""
 
     def __init__(self, script, arguments, stderr, flags=()) -> None:
         self.name = script.name
@@ -60,21 +60,21 @@ class Child:
 
     @property
     def stderr(self) -> str:
-        """What it complained about so far."""
+        """The child's stderr output so far."""
         return self._stderr.read_text(errors="replace")
 
     async def line(self, within=60.0) -> str | None:
-        """Its next line, `None` at its end; a child that says nothing in time fails the test."""
+        """Return the next line, or None at the end of the output. Fail the test on a timeout."""
         try:
             async with asyncio.timeout(within):
                 return await self._lines.next()
         except TimeoutError:
-            self.process.send_signal(signal.SIGABRT)  # faulthandler tells where it stood
+            self.process.send_signal(signal.SIGABRT)  # faulthandler prints the stack
             self.process.wait()
             self._disappoint(f"said nothing for {within} s")
 
     async def expect(self, word, within=60.0) -> str:
-        """Its next line has to begin with `word`; returns the rest of it."""
+        """Check that the next line starts with `word`, and return the rest of the line."""
         line = await self.line(within)
         first, _, rest = (line or "").partition(" ")
         if first != word:
@@ -82,21 +82,21 @@ class Child:
         return rest
 
     def tell(self, *words) -> None:
-        """Send it a line."""
+        """Send the child a line."""
         self.process.stdin.write(f"{' '.join(map(str, words))}\n".encode())
         self.process.stdin.flush()
 
     def hang_up(self) -> None:
-        """Tell it that no more lines will come."""
+        """Close the child's stdin."""
         self.process.stdin.close()
 
     def kill(self) -> None:
-        """End it between two instructions of its own choice."""
+        """Kill the child with SIGKILL, and wait for it."""
         self.process.kill()
         self.process.wait()
 
     async def rest(self, within=60.0) -> list[str]:
-        """Its remaining lines; then it has ended, however it did."""
+        """Wait for the child to exit with any status, and return its remaining lines."""
         lines = []
         while (line := await self.line(within)) is not None:
             lines.append(line)
@@ -109,14 +109,14 @@ class Child:
         return lines
 
     async def succeed(self, within=60.0) -> list[str]:
-        """Its remaining lines; it has to end with status 0."""
+        """Check that the child exits with status 0, and return its remaining lines."""
         lines = await self.rest(within)
         if self.process.returncode != 0:
             self._disappoint(f"ended with status {self.process.returncode} after {lines[-3:]}")
         return lines
 
     def discard(self) -> None:
-        """Leave nothing of it behind."""
+        """Kill the child, and close its pipes."""
         self.kill()
         with contextlib.suppress(BrokenPipeError):
             self.process.stdin.close()
@@ -146,7 +146,7 @@ def _spawning(directory, module):
 
 @pytest.fixture
 def spawn(tmp_path, request):
-    """Start a script of `procs/`; whatever the test does, none outlives it."""
+    """Start a script from `procs/`, and kill it when the test ends."""
     with _spawning(tmp_path, request.path) as spawn:
         yield spawn
 
@@ -160,7 +160,7 @@ def spawn_for_module(tmp_path_factory, request):
 
 @pytest.fixture
 def compiled():
-    """Variables with which children of any kind keep what they have compiled."""
+    """Environment variables that let child processes cache their bytecode."""
     return COMPILED
 
 
@@ -180,7 +180,7 @@ def clock():
 def shared_clock(tmp_path):
     """A clock for several processes: children open the same file.
 
-    It is far ahead of the wall clock, so whatever others enqueue by theirs is due.
+    It is far ahead of the wall clock, so jobs enqueued with the real time are already due.
     """
     clock = SharedClock(tmp_path / "clock", start=10_000_000_000)
     clock.path = tmp_path / "clock"
@@ -190,7 +190,7 @@ def shared_clock(tmp_path):
 
 @pytest_asyncio.fixture
 async def store(path, clock):
-    """An open store whose time stands still."""
+    """An open store on a manual clock."""
     async with SqliteStore(path, clock=clock) as store:
         yield store
 
@@ -203,13 +203,13 @@ def ways():
 
 @pytest.fixture
 def receiver_for():
-    """Which receiver a write has to wake, shared with the child scripts."""
+    """A function that returns the receiver which a kind of write must wake."""
     return receivers.receiver_for
 
 
 @pytest.fixture
 def sql(path):
-    """Run one statement on the test's file past the library; returns the rows."""
+    """A function that runs one statement on the test's file with sqlite3, and returns the rows."""
 
     def run(statement, *parameters) -> list[tuple]:
         with contextlib.closing(
@@ -222,7 +222,7 @@ def sql(path):
 
 @pytest.fixture
 def everything(sql):
-    """Every row of every table of the library."""
+    """A function that returns every row of every alkstore table."""
 
     def read() -> list[tuple]:
         tables = sql(
@@ -237,7 +237,7 @@ def everything(sql):
 
 @pytest.fixture
 def integrity(path):
-    """What `PRAGMA integrity_check` says in a process that never used the library."""
+    """A function that returns the result of `PRAGMA integrity_check` from a separate process."""
 
     def check() -> str:
         program = "import sqlite3, sys; c = sqlite3.connect(sys.argv[1]); "
@@ -258,5 +258,5 @@ def scaled():
 
 @pytest.fixture
 def descriptors():
-    """How many file descriptors this process has open."""
+    """A function that returns the number of file descriptors this process has open."""
     return psutil.Process().num_fds

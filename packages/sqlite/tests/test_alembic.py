@@ -10,7 +10,9 @@ from alkstore_sqlite.migrations import leave_out
 
 @pytest.mark.usefixtures("store")
 async def test_autogenerate_sees_only_the_applications_tables(path, sql):
-    """`leave_out` hides every table and index of the store."""
+    """With `leave_out`, Alembic's autogenerate proposes changes to the application's table only,
+    and none to alkstore's.
+    """
     sql("CREATE TABLE obsolete (n INTEGER)")
     engine = create_engine(f"sqlite:///{path}")
     with engine.connect() as connection:

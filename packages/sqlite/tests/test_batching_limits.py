@@ -30,7 +30,9 @@ def writes(monkeypatch, store):
 
 
 async def test_different_options_share_one_statement(store, writes):
-    """Each job is stored exactly as if it had been enqueued alone."""
+    """Concurrent enqueues with different options run as one statement, and each job is stored as if
+    it had been enqueued alone.
+    """
     choose = random.Random(14).choice
     top = 2**63 - 1
     options = [
@@ -57,7 +59,9 @@ async def test_different_options_share_one_statement(store, writes):
 
 @pytest.mark.parametrize("kind", ["jobs", "events"])
 async def test_statements_and_commits_are_bounded_by_bytes(store, writes, monkeypatch, kind):
-    """A call above both limits runs alone, and the order is kept."""
+    """Concurrent large writes are split into statements and commits by size, an oversized one
+    commits alone, and ids keep the order of the calls.
+    """
     monkeypatch.setattr(runner, "MERGE_BYTES", 25_000)
     monkeypatch.setattr(runner, "GROUP_BYTES", 50_000)
     write = store.queue("q").enqueue if kind == "jobs" else store.stream("s").publish
@@ -69,7 +73,9 @@ async def test_statements_and_commits_are_bounded_by_bytes(store, writes, monkey
 
 
 async def test_purge_searches_without_the_write_lock(store, clock, path, sql, monkeypatch):
-    """It finds old jobs in every window, and only in its own queue."""
+    """`purge_dead` can search while another connection holds the write lock, and deletes only the
+    old dead jobs of its own queue.
+    """
     monkeypatch.setattr(_cleanup, "WINDOW", 4)
     for name in ("q", "other"):
         await store.queue(name).enqueue_many(range(30), EnqueueOpts(expires=1))

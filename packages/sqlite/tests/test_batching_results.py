@@ -1,4 +1,4 @@
-"""Calls that share a commit: one that fails is no other's business."""
+"""Concurrent calls share a commit, and each gets its own result or error."""
 
 import asyncio
 
@@ -10,8 +10,10 @@ from alkstore_sqlite import SqliteStore
 
 
 @pytest.mark.parametrize("verdict", ["ABORT", "FAIL", "ROLLBACK"])
-async def test_a_failing_statement_does_not_touch_its_neighbours(store, sql, verdict):
-    """Of 50 calls in one group the one that the database refuses fails, and only that one."""
+async def test_a_rejected_row_fails_only_its_own_call(store, sql, verdict):
+    """When a trigger rejects one of 50 concurrent enqueues, only that call raises, and the other
+    jobs are stored under the ids returned.
+    """
     await store.queue("x").enqueue(0)
     sql(
         "CREATE TRIGGER picky BEFORE INSERT ON __alkstore_jobs "
@@ -34,7 +36,7 @@ async def test_a_failing_statement_does_not_touch_its_neighbours(store, sql, ver
 
 
 async def test_a_bulk_call_that_fails_half_way_leaves_nothing(store, sql):
-    """A bulk enqueue one of whose rows is refused stores none of them."""
+    """When a trigger rejects one row of `enqueue_many`, none of the call's jobs are stored."""
     sql(
         "CREATE TRIGGER picky BEFORE INSERT ON __alkstore_jobs "
         "WHEN NEW.payload = CAST('13' AS BLOB) BEGIN SELECT RAISE(FAIL, 'unlucky'); END"
@@ -47,8 +49,10 @@ async def test_a_bulk_call_that_fails_half_way_leaves_nothing(store, sql):
     assert ids == [job.id for job in await store.queue("x").jobs()]
 
 
-async def test_calls_of_one_group_get_their_own_answers(store):
-    """Of hundreds of calls of all kinds made at once each gets what it alone would have got."""
+async def test_concurrent_calls_of_different_kinds_get_their_own_results(store):
+    """When 600 enqueues, publishes, acks and lock attempts run concurrently, each returns what it
+    would have returned alone.
+    """
     queue, stream = store.queue("x"), store.stream("x")
     await queue.enqueue_many(list(range(100)))
     handles = await queue.claim_batch("me", 100)
@@ -80,7 +84,9 @@ async def test_calls_of_one_group_get_their_own_answers(store):
 
 
 async def test_rows_that_a_trigger_keeps_out_are_an_error(path):
-    """A row that somebody's trigger ignores is reported to its caller, and to no other."""
+    """When a trigger silently ignores one of three concurrent enqueues, that call raises, and the
+    others get their own jobs' ids.
+    """
     async with SqliteStore(path) as store:
         async with store.transaction() as tx:
             await tx.connection.execute(

@@ -1,4 +1,4 @@
-"""A busy worker pays for one commit where it could pay for two."""
+"""A busy worker acknowledges finished jobs and claims new ones in the same commit."""
 
 import collections
 
@@ -9,7 +9,9 @@ from alkstore_sqlite import SqliteStore
 
 
 async def test_acknowledgements_and_the_next_claim_share_a_commit(path, monkeypatch):
-    """Forty jobs, ten at a time: each further claim rides with the acks of the ones before."""
+    """A worker that runs forty jobs, ten at a time, commits each batch of acks together with its
+    next claim.
+    """
     groups = collections.Counter()
     execute = Runner._execute
 

@@ -19,7 +19,9 @@ def _bench(*arguments):
 
 @pytest.mark.timeout(300)
 def test_every_workload_is_measured(tmp_path):
-    """Each workload reports a figure. The conformance suite tests its own workloads."""
+    """Run at a tiny scale, each SQLite benchmark workload except `contract` reports a positive
+    figure.
+    """
     names = {line.split()[0] for line in _bench("--list").splitlines()} - {"contract"}
     if importlib.util.find_spec("alkstore_mem") is None:
         names.remove("eager")

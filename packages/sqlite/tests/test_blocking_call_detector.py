@@ -1,4 +1,4 @@
-"""The detector of blocking calls sees what it is to see, and nothing else."""
+"""The `blocking_calls` fixture reports only the library's blocking calls on an event loop."""
 
 import asyncio
 import sqlite3
@@ -22,7 +22,7 @@ def _closing():
 
 
 def in_the_library(path):
-    """The calls, as if a module of ours made them."""
+    """Return functions that make blocking calls from a module named like one of alkstore's."""
     source = """
 def connect(path): kept.append(sqlite3.connect(path))
 def execute(path): once(path).execute("SELECT 1")
@@ -49,8 +49,12 @@ def sleep(path): time.sleep(0)
         ("sleep", "time.sleep"),
     ],
 )
-async def test_a_blocking_call_of_ours_is_seen(path, blocking_calls, name, call):
-    """What a module of ours does on a running loop is an offence, named with its place."""
+async def test_the_detector_reports_a_library_call_on_the_event_loop(
+    path, blocking_calls, name, call
+):
+    """When an alkstore module calls sqlite3 or `time.sleep` on a running event loop, the detector
+    records that call by name.
+    """
     in_the_library(path)[name](path)
 
     [offence] = blocking_calls
@@ -58,8 +62,10 @@ async def test_a_blocking_call_of_ours_is_seen(path, blocking_calls, name, call)
     blocking_calls.clear()
 
 
-async def test_a_call_in_another_thread_is_none(path, blocking_calls):
-    """Threads without a loop may block."""
+async def test_the_detector_ignores_calls_in_other_threads(path, blocking_calls):
+    """The detector records nothing when an alkstore module blocks in a thread without an event
+    loop.
+    """
 
     def work() -> None:
         module = in_the_library(path)
@@ -75,9 +81,11 @@ async def test_a_call_in_another_thread_is_none(path, blocking_calls):
     assert [] == blocking_calls
 
 
-async def test_a_tests_own_call_is_none(path, blocking_calls):
-    """What a test does on its loop is its own business."""
+async def test_the_detector_ignores_a_tests_own_calls(path, blocking_calls):
+    """The detector records nothing when the test itself calls sqlite3 or `time.sleep` on the event
+    loop.
+    """
     _once(path).execute("SELECT 1").fetchall()
-    time.sleep(0)  # noqa: ASYNC251 - allowed is the very point
+    time.sleep(0)  # noqa: ASYNC251 - the test checks that this is allowed
 
     assert [] == blocking_calls

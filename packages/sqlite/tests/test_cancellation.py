@@ -1,4 +1,4 @@
-"""A cancelled call is whole or absent, strands nothing and leaves the store as good as new."""
+"""A cancelled call takes effect completely or not at all, and leaks no claim, lock or file."""
 
 import asyncio
 import contextlib
@@ -24,16 +24,18 @@ async def cancelled(call, dice):
 
 
 async def given_back(store, queue) -> None:
-    """Wait until no job is claimed any more: give-backs come at once, not in the same turn."""
+    """Wait until the jobs of cancelled claims have been released in the background."""
     async with asyncio.timeout(5):
-        await store.notify("fence", None)  # behind it no cancelled claim is still to be run
+        await store.notify("fence", None)  # Wait for the cancelled claims to run.
         while (await queue.stats()).processing:  # noqa: ASYNC110 - the engine does it
             await asyncio.sleep(0.001)
 
 
 @pytest.mark.parametrize("seed", [1, 2])
-async def test_cancelled_enqueues_and_publishes_are_whole_or_absent(store, seed):
-    """A bulk write cancelled at any moment has stored all its rows or none."""
+async def test_cancelled_bulk_writes_are_atomic(store, seed):
+    """An `enqueue_many` or `publish_many` that is cancelled at any moment stores all its rows or
+    none.
+    """
     dice = random.Random(seed)
     queue, stream = store.queue("x"), store.stream("x")
     promised = {}
@@ -57,8 +59,10 @@ async def test_cancelled_enqueues_and_publishes_are_whole_or_absent(store, seed)
 
 
 @pytest.mark.parametrize("form", ["claim_one", "claim_batch"])
-async def test_a_cancelled_claim_gives_its_jobs_back(store, form):
-    """Whatever moment a claim is cancelled in, its jobs are pending again, attempts restored."""
+async def test_a_cancelled_claim_releases_its_jobs(store, form):
+    """When a claim is cancelled at any moment, its jobs return to pending without using
+    an attempt.
+    """
     dice = random.Random(7)
     queue = store.queue("x")
     await queue.enqueue_many(list(range(20)))
@@ -80,13 +84,15 @@ async def test_a_cancelled_claim_gives_its_jobs_back(store, form):
     assert 20 == len(await queue.claim_batch("me", 100))
 
 
-async def test_a_claim_cancelled_before_it_resumes_gives_its_job_back(store):
-    """The result came, but its task is cancelled before it runs again: the job is not lost."""
+async def test_a_claim_cancelled_as_its_result_arrives_releases_its_job(store):
+    """When a task is cancelled after `claim_one` has claimed a job but before the task resumes, the
+    job returns to pending.
+    """
     queue = store.queue("x")
     await queue.enqueue("tea")
     for turns in range(40):
         task = asyncio.create_task(queue.claim_one("me"))
-        # Only the loop's turns are counted here: some number hits the very turn of the result.
+        # One of these delays cancels the task just as its result arrives.
         for _ in range(turns):
             await asyncio.sleep(0.0002)
         task.cancel()
@@ -97,8 +103,10 @@ async def test_a_claim_cancelled_before_it_resumes_gives_its_job_back(store):
     assert [("pending", 0)] == [(job.state, job.attempts) for job in await queue.jobs()]
 
 
-async def test_close_waits_for_give_backs(path):
-    """A store closed right after a cancelled claim has given the job back before it is gone."""
+async def test_close_releases_the_jobs_of_cancelled_claims(path):
+    """When a store closes right after a claim was cancelled, the job is pending with no attempt
+    used when the file is reopened.
+    """
     from alkstore_sqlite import SqliteStore  # noqa: PLC0415
 
     for turns in range(10):
@@ -118,8 +126,10 @@ async def test_close_waits_for_give_backs(path):
     assert 10 == len(jobs)
 
 
-async def test_cancelled_acks_are_whole_or_absent(store):
-    """A cancelled ack has landed or not: a second one tells, and the job is gone once."""
+async def test_a_cancelled_ack_can_be_repeated(store):
+    """After acks are cancelled at random moments, acknowledging those jobs again leaves the queue
+    empty.
+    """
     dice = random.Random(8)
     queue = store.queue("x")
     ids = await queue.enqueue_many(list(range(ROUNDS)))
@@ -140,8 +150,10 @@ async def test_cancelled_acks_are_whole_or_absent(store):
     assert [] == await queue.jobs()
 
 
-async def test_cancelled_transactions_are_whole_or_absent(store):
-    """A transaction cancelled anywhere, its commit included, has both its rows or neither."""
+async def test_cancelled_transactions_are_atomic(store):
+    """A transaction that is cancelled at any point, including its commit, stores both its job and
+    its event or neither.
+    """
     dice = random.Random(9)
     queue, stream = store.queue("x"), store.stream("x")
 
@@ -162,8 +174,10 @@ async def test_cancelled_transactions_are_whole_or_absent(store):
     assert len(returned) < ROUNDS
 
 
-async def test_a_cancelled_begin_frees_its_turn(store):
-    """Cancelled while it waits or while it begins, `begin_tx` keeps neither turn nor lock."""
+async def test_a_cancelled_begin_releases_the_write_lock(store):
+    """After `begin_tx` is cancelled while it waits for the write lock or takes it, later
+    transactions can begin and commit.
+    """
     dice = random.Random(10)
     for _ in range(ROUNDS):
         tx = await cancelled(store.begin_tx(), dice)
@@ -193,8 +207,10 @@ async def _begun(store) -> None:
         await asyncio.Event().wait()
 
 
-async def test_a_cancelled_commit_ends_before_the_cancellation_goes_on(store, descriptors):
-    """Once a commit has started it ends, however often its task is cancelled meanwhile."""
+async def test_a_started_commit_finishes_despite_cancellation(store, descriptors):
+    """A commit that has started completes before CancelledError is raised, however often its task
+    is cancelled, and leaks no file descriptor.
+    """
     opened = []
     for number in range(40):
         tx = await store.begin_tx()
@@ -214,8 +230,10 @@ async def test_a_cancelled_commit_ends_before_the_cancellation_goes_on(store, de
 
 
 @pytest.mark.parametrize("kind", ["AsyncSession", "AsyncConnection"])
-async def test_a_cancelled_call_leaves_the_joined_transaction_to_its_owner(store, path, ways, kind):
-    """The owner whose call was cancelled may commit what was written before it."""
+async def test_a_joined_transaction_can_commit_after_a_cancelled_call(store, path, ways, kind):
+    """After a joined `publish_many_tx` is cancelled, the application can commit its earlier job,
+    with all of that call's events or none.
+    """
     dice = random.Random(13)
     for number in range(30):
         async with ways.owner_of(kind, path) as owner:
@@ -232,7 +250,9 @@ async def test_a_cancelled_call_leaves_the_joined_transaction_to_its_owner(store
 
 
 async def test_cancelled_joined_transactions_leave_no_lock(store, path, ways):
-    """The application's transactions, cancelled at random, leave the file to the next writer."""
+    """After joined transactions are cancelled at random moments, each is stored completely or not
+    at all, and the next writer gets the write lock.
+    """
     dice = random.Random(11)
 
     async def transact(owner, number) -> None:
@@ -254,7 +274,9 @@ async def test_cancelled_joined_transactions_leave_no_lock(store, path, ways):
 
 
 async def test_a_storm_of_cancellations_leaks_nothing(store, descriptors):
-    """After hundreds of cancelled calls of every kind no descriptor is left over."""
+    """Hundreds of cancelled calls of every kind leak no file descriptors, and the store still
+    works.
+    """
     dice = random.Random(12)
     queue, stream = store.queue("x"), store.stream("x")
     await queue.enqueue_many(list(range(50)))

@@ -1,4 +1,4 @@
-"""Claims: who gets what in which order, and what a claim that has lapsed is worth."""
+"""Claim order, and what happens when a claim or its job expires."""
 
 import asyncio
 
@@ -14,7 +14,9 @@ NOW = 1_000_000
 
 
 async def test_batches_come_in_claim_order(store):
-    """A batch is returned by priority, then ready time, then id, extremes included."""
+    """`claim_batch` returns jobs by priority, then run time, then id, including the lowest and
+    highest priorities.
+    """
     queue = store.queue("x")
     for name, opts in {
         "d": EnqueueOpts(run_at=5),
@@ -33,8 +35,10 @@ async def test_batches_come_in_claim_order(store):
     assert ["f", "g"] == [handle.job.payload_as(str) for handle in rest]
 
 
-async def test_a_lapsed_claim_is_not_acked_by_a_batch(store, clock):
-    """In a batch each id is judged by itself: lapsed claims are not counted and stay."""
+async def test_ack_batch_skips_expired_claims(store, clock):
+    """`ack_batch` acknowledges and counts only the handles whose claims are still valid, and the
+    other jobs remain.
+    """
     queue = store.queue("x", QueueOpts(visibility_timeout_s=60))
     await queue.enqueue_many([1, 2, 3])
     handles = await queue.claim_batch("me", 3)
@@ -45,8 +49,10 @@ async def test_a_lapsed_claim_is_not_acked_by_a_batch(store, clock):
     assert [b"1", b"3"] == [job.payload for job in await queue.jobs()]
 
 
-async def test_exhausted_claims_are_buried_at_the_claim(store, clock):
-    """A lapsed job without attempts left is dead at the next claim and never handed out."""
+async def test_an_expired_claim_without_attempts_is_dead_lettered_by_the_next_claim(store, clock):
+    """When the claim of a job's last attempt expires, the next `claim_one` dead-letters the job
+    instead of returning it.
+    """
     queue = store.queue("x", QueueOpts(visibility_timeout_s=60, max_attempts=2))
     job_id = await queue.enqueue("tea")
     for _ in range(2):
@@ -61,8 +67,10 @@ async def test_exhausted_claims_are_buried_at_the_claim(store, clock):
     assert 1 == (await queue.stats()).dead
 
 
-async def test_a_lapsed_claim_past_its_expiry_is_only_swept(store, clock):
-    """An expired job is never handed out again; the sweep, and only it, moves it."""
+async def test_an_expired_job_with_an_expired_claim_waits_for_the_sweep(store, clock):
+    """When both a job and its claim have expired, `claim_one` does not return it, and only
+    `sweep_expired` dead-letters it.
+    """
     queue = store.queue("x", QueueOpts(visibility_timeout_s=60))
     job_id = await queue.enqueue("tea", EnqueueOpts(expires=30))
     await queue.claim_one("me")
@@ -77,7 +85,9 @@ async def test_a_lapsed_claim_past_its_expiry_is_only_swept(store, clock):
 
 
 async def test_a_live_claim_outlives_its_jobs_expiry(store, clock):
-    """A claim that is live may still be acked after the job's expiry, unless it was swept."""
+    """A valid claim can be acknowledged after its job's expiry time, unless `sweep_expired` has
+    removed the job first.
+    """
     queue = store.queue("x")
     for _ in range(2):
         await queue.enqueue("tea", EnqueueOpts(expires=30))
@@ -90,7 +100,9 @@ async def test_a_live_claim_outlives_its_jobs_expiry(store, clock):
 
 
 async def test_a_claim_lasts_the_seconds_it_was_given(store, clock):
-    """A claim is live at its deadline and lapsed one second later."""
+    """A claim is still valid at its deadline. One second later its heartbeat and ack fail, and
+    another worker can claim the job.
+    """
     queue = store.queue("x", QueueOpts(visibility_timeout_s=60))
     await queue.enqueue("tea")
     handle = await queue.claim_one("me")
@@ -106,7 +118,9 @@ async def test_a_claim_lasts_the_seconds_it_was_given(store, clock):
 
 @pytest.mark.parametrize("call", ["ack", "retry", "fail", "heartbeat", "release", "ack_batch"])
 async def test_a_stale_handle_of_the_same_worker_does_nothing(store, clock, call):
-    """A handle is of one claim: after the same worker claimed the job anew the old one fails."""
+    """After a worker claims a job again, every call on its handle from the expired claim fails and
+    leaves the job unchanged.
+    """
     queue = store.queue("x", QueueOpts(visibility_timeout_s=60))
     job_id = await queue.enqueue("tea")
     stale = await queue.claim_one("me")
@@ -126,8 +140,10 @@ async def test_a_stale_handle_of_the_same_worker_does_nothing(store, clock, call
     assert await fresh.ack()
 
 
-async def test_nothing_happens_without_a_caller(store, clock):
-    """While nobody claims or sweeps, a lapsed job stays `processing`, whoever listens."""
+async def test_an_expired_claim_stays_processing_until_the_next_claim(store, clock):
+    """When a claim expires, the queue's receiver wakes and `stats` counts the job as `lapsed`, but
+    its state stays `processing` while nothing claims it.
+    """
     queue = store.queue("x", QueueOpts(visibility_timeout_s=60))
     job_id = await queue.enqueue(1)
     await queue.claim_one("vanished")
@@ -140,9 +156,9 @@ async def test_nothing_happens_without_a_caller(store, clock):
     assert (0, 0, 1) == (stats.ready, stats.processing, stats.lapsed)
 
 
-async def test_batches_and_sweeps_do_not_lock_each_other_out(path, clock):
-    """Acks of the same jobs in opposite order, from two stores, beside sweeps: all end, each
-    job is counted once.
+async def test_acks_in_opposite_orders_do_not_deadlock(path, clock):
+    """When two stores acknowledge the same 3,000 jobs in opposite orders while both sweep, all
+    calls finish and each job is counted once.
     """
     async with SqliteStore(path, clock=clock) as one, SqliteStore(path, clock=clock) as two:
         queue = one.queue("x")

@@ -7,8 +7,10 @@ import pytest
 from bounded_wait import soon
 
 
-async def test_a_handles_calls_see_their_own_time(store, clock):
-    """Time is read when an op runs, not when its transaction began."""
+async def test_each_call_in_a_transaction_reads_the_clock(store, clock):
+    """Jobs and events written in one transaction get the time of their own call, not the time at
+    which the transaction began.
+    """
     async with store.transaction() as tx:
         await tx.enqueue_tx("x", 1)
         await clock.advance(10)
@@ -22,8 +24,10 @@ async def test_a_handles_calls_see_their_own_time(store, clock):
 
 
 @pytest.mark.parametrize("kind", ["AsyncSession", "AsyncConnection", "Session", "Connection"])
-async def test_a_joined_transactions_calls_see_their_own_time(store, clock, path, ways, kind):
-    """Time is read when an op runs, also in a transaction that the caller began."""
+async def test_each_call_in_a_joined_transaction_reads_the_clock(store, clock, path, ways, kind):
+    """Jobs enqueued in one joined transaction get the time of their own call, not the time at which
+    the transaction began.
+    """
     async with ways.owner_of(kind, path) as owner:
         await ways.settled(owner.begin())
         tx = store.join(owner)
@@ -37,7 +41,9 @@ async def test_a_joined_transactions_calls_see_their_own_time(store, clock, path
 
 
 async def test_a_call_that_waited_sees_the_time_at_which_it_runs(store, clock):
-    """Time is read when an op runs, not when it was queued behind others."""
+    """An enqueue that waits behind another write gets the time at which it runs as `created_at`,
+    not the time of the call.
+    """
     reached, opened = threading.Event(), threading.Event()
 
     def stop():

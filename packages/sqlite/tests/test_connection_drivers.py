@@ -1,4 +1,4 @@
-"""Ops on aiosqlite through SQLAlchemy: the same values, whole whatever becomes of the caller."""
+"""Running the engine's operations on the application's SQLAlchemy connections."""
 
 import asyncio
 import gc
@@ -44,7 +44,7 @@ async def connection(tmp_path):
 
 @pytest.fixture
 def run(connection):
-    """Run an op at second 1,000."""
+    """A function that runs an operation with the time fixed at 1,000."""
     driver = AsyncConnectionDriver(connection, lambda: 1_000)
 
     async def run_op(op, *args):
@@ -53,8 +53,10 @@ def run(connection):
     return run_op
 
 
-async def test_ops_give_the_same_values(run):
-    """Single and many rows, counts, dead moves and leases come out as on a plain connection."""
+async def test_operations_work_on_an_async_sqlalchemy_connection(run):
+    """Queue, dead-letter, stream and lock operations return the expected values through
+    `AsyncConnectionDriver` on aiosqlite.
+    """
     payloads = [b"1", '"\\u0000 😀"'.encode(), b"3"]
     assert [1, 2, 3] == await run(queues.insert_jobs, "q", payloads, SPEC)
     assert [4] == await run(queues.insert_jobs, "q", [b"4"], SPEC)
@@ -76,8 +78,10 @@ async def test_ops_give_the_same_values(run):
     assert 2 == len(await run(transfer.dump, "jobs", None, 10))
 
 
-async def test_a_cancelled_op_runs_to_its_end(connection, run):
-    """The caller's cancellation goes on once the op is whole; the transaction is usable."""
+async def test_a_cancelled_operation_runs_to_its_end(connection, run):
+    """When an insert of 5,000 jobs is cancelled, it completes before CancelledError is raised, and
+    the transaction stays usable.
+    """
     task = asyncio.create_task(run(queues.insert_jobs, "q", [b"1"] * 5_000, SPEC))
     await asyncio.sleep(0)
     await asyncio.sleep(0)
@@ -88,8 +92,10 @@ async def test_a_cancelled_op_runs_to_its_end(connection, run):
     await connection.rollback()
 
 
-async def test_a_refusal_is_opaque(connection, run):
-    """The driver's error is the cause of a `DatabaseError`."""
+async def test_a_driver_error_is_wrapped_in_database_error(connection, run):
+    """An operation on a missing table raises DatabaseError, with the driver's OperationalError as
+    its cause.
+    """
     await connection.exec_driver_sql("DROP TABLE __alkstore_jobs")
     with pytest.raises(DatabaseError, match="no such table") as caught:
         await run(queues.get_job, "q", 1)
@@ -97,7 +103,9 @@ async def test_a_refusal_is_opaque(connection, run):
 
 
 async def test_joined_engines_leave_no_compiler(store, path, ways):
-    """However many engines are joined and dropped, their dialects and statements are not kept."""
+    """Joining and dropping many SQLAlchemy engines does not accumulate cached
+    statement compilers.
+    """
 
     def compilers() -> int:
         gc.collect()
@@ -114,5 +122,5 @@ async def test_joined_engines_leave_no_compiler(store, path, ways):
         await join_each()
 
     assert kept == len(connection_drivers._compilers)
-    # Fewer is no leak: stores of tests before this one may go meanwhile.
+    # The count may fall, because the stores of earlier tests can be collected meanwhile.
     assert compilers() <= alive

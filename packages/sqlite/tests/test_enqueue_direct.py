@@ -45,7 +45,9 @@ def connection_of(store):
 
 
 def test_job_is_committed_durably_in_the_calling_thread(store):
-    """One statement stores the job with its options, at synchronous=FULL."""
+    """A synchronous enqueue stores the job and its options with one statement in the caller's
+    thread, at `synchronous=FULL`.
+    """
     assert (2,) == connection_of(store).execute("PRAGMA synchronous").fetchone()
     threads, queue = [], store.queue("q")
     connection_of(store).set_trace_callback(lambda _: threads.append(threading.get_ident()))
@@ -56,7 +58,9 @@ def test_job_is_committed_durably_in_the_calling_thread(store):
 
 
 def test_concurrent_callers_get_their_own_ids(store):
-    """Every job is stored once, whichever path it takes."""
+    """When eight threads enqueue synchronously at once, every job is stored once, and each caller
+    gets its own job's id.
+    """
     queue = store.queue("q")
     with ThreadPoolExecutor(8) as threads:
         ids = list(threads.map(queue.enqueue, range(80)))
@@ -66,7 +70,7 @@ def test_concurrent_callers_get_their_own_ids(store):
 
 
 def test_locked_database_is_waited_for(path, store):
-    """Another connection's transaction delays the call without failing it."""
+    """A synchronous enqueue waits for another connection's write transaction, and then succeeds."""
     with closing(sqlite3.connect(path, check_same_thread=False)) as other:
         other.execute("BEGIN IMMEDIATE")
         timer = threading.Timer(0.05, other.rollback)
@@ -79,7 +83,9 @@ def test_locked_database_is_waited_for(path, store):
 
 @pytest.mark.parametrize("through_task", [False, True])
 def test_interruption_never_leaves_a_lock_held(path, store, task, through_task):
-    """At every function call of an enqueue, a signal handler can write and then raise."""
+    """When a signal handler enqueues and raises KeyboardInterrupt at any point of a synchronous
+    enqueue, the write lock is released and no job is stored twice.
+    """
     queue, before = store.queue("q"), sys.gettrace()
     enqueue = task.enqueue_sync if through_task else queue.enqueue
     enqueue(-1)  # The first call of a task resolves its annotations.
@@ -110,21 +116,25 @@ def test_interruption_never_leaves_a_lock_held(path, store, task, through_task):
 
 @pytest.mark.parametrize("action", ["IGNORE", "ABORT, 'no'"])
 def test_rejected_insert_raises(store, sql, action):
-    """The id of an earlier job is never returned for a row that was not stored."""
+    """When a trigger ignores or aborts the insert, a synchronous enqueue raises DatabaseError
+    instead of returning an earlier job's id.
+    """
     sql(f"CREATE TRIGGER t BEFORE INSERT ON __alkstore_jobs BEGIN SELECT RAISE({action}); END")
     with pytest.raises(DatabaseError):
         store.queue("q").enqueue(1)
 
 
 def test_deleted_file_is_detected(path, store):
-    """No job is committed to a file that nobody can open again."""
+    """After the database file has been deleted, a synchronous enqueue raises DatabaseError."""
     Path(path).unlink()
     with pytest.raises(DatabaseError, match="deleted or replaced"):
         store.queue("q").enqueue(1)
 
 
 def test_log_is_checkpointed_and_removed_on_close(path, store, monkeypatch):
-    """Direct inserts neither grow the log without bound nor leak their connection."""
+    """Large synchronous enqueues keep the write-ahead log under 10 MB. After `close` the log is
+    gone, and an enqueue raises Closed.
+    """
     monkeypatch.setattr(sqlite_wal, "_CHECK_SECONDS", 0)
     queue, log = store.queue("q"), Path(f"{path}-wal")
     for _ in range(14):
@@ -138,7 +148,9 @@ def test_log_is_checkpointed_and_removed_on_close(path, store, monkeypatch):
 
 
 def test_task_is_committed_in_the_calling_thread(store, task):
-    """The job has the task's options, and its ref finds it."""
+    """`task.enqueue_sync` stores the job in the caller's thread with the task's options, and the
+    returned ref can cancel it.
+    """
     threads = []
     connection_of(store).set_trace_callback(lambda _: threads.append(threading.get_ident()))
     ref = task.enqueue_sync(1)
@@ -151,27 +163,33 @@ def test_task_is_committed_in_the_calling_thread(store, task):
 
 
 def test_task_keeps_its_unique_key(task):
-    """A key needs a transaction, so it never takes the direct path."""
+    """A second `enqueue_sync` with the same `unique_key` is reported as a duplicate."""
     refs = [task.using(unique_key="k").enqueue_sync(n) for n in range(2)]
     assert [False, True] == [ref.duplicate for ref in refs]
 
 
 def test_task_is_traced(store, task):
-    """An instrumented store sends the trace context with every job."""
+    """On an instrumented store, `task.enqueue_sync` stores the trace context in the
+    job's headers.
+    """
     instrument(store, tracer_provider=TracerProvider())
     task.enqueue_sync(1)
     assert "traceparent" in store.queue("q").jobs()[0].headers
 
 
 def test_task_in_a_transaction_needs_tx(store, task):
-    """The call fails at once, with a hint, instead of waiting for its own thread."""
+    """Inside the thread's own transaction, `task.enqueue_sync` without `tx` raises an error that
+    suggests `using(tx=...)`.
+    """
     with store.transaction(), pytest.raises(DatabaseError) as raised:
         task.enqueue_sync(1)
     assert "using(tx=...)" in raised.value.__notes__[0]
 
 
 def test_task_on_a_joined_store_rolls_back(path, store):
-    """An App on the application's connection never commits beside it."""
+    """For an App on a joined connection, a job from `enqueue_sync` is discarded when the
+    application rolls back.
+    """
     with closing(sqlite3.connect(path)) as connection:
         connection.execute("BEGIN")
         App(store.join(connection)).task(lambda: None, name="q").enqueue_sync()
@@ -180,7 +198,9 @@ def test_task_on_a_joined_store_rolls_back(path, store):
 
 
 def test_task_does_not_block_the_stores_loop(store, task):
-    """Async code on the store's loop is told to await `enqueue`."""
+    """Calling `task.enqueue_sync` on the store's event loop raises an error that says to await
+    `task.enqueue`.
+    """
 
     async def block():
         task.enqueue_sync(1)

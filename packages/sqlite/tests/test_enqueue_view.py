@@ -1,4 +1,4 @@
-"""What is particular to SQLite about the view `__alkstore_enqueue`."""
+"""Enqueueing with plain SQL through the `__alkstore_enqueue` view on SQLite."""
 
 import contextlib
 import os
@@ -35,8 +35,10 @@ def stored(client, column):
 
 
 @pytest.mark.skipif(SHELL == "off", reason="ALKSTORE_TEST_SQLITE3 is off")
-def test_shell(tmp_path):
-    """The shell enqueues through a trigger, and into an attached file."""
+def test_the_sqlite3_shell_enqueues_through_the_view(tmp_path):
+    """The sqlite3 shell can enqueue through the view from an application's trigger, and into an
+    attached file.
+    """
     attached = "ATTACH 'a.db' AS jobs; INSERT INTO jobs.__alkstore_enqueue (task) VALUES ('t')"
     # The shell needs its own library, also when Python runs on the oldest one.
     environment = os.environ | {"LD_PRELOAD": ""}
@@ -58,14 +60,18 @@ def test_shell(tmp_path):
     ],
 )
 def test_values_as_drivers_bind_them(client, column, value, expected):
-    """Numbers may be text or floats, and JSON may be bytes."""
+    """The enqueue view accepts numbers as text or floats, run times as dates, and JSON as bytes,
+    and stores the normalized value.
+    """
     client.execute(f"INSERT INTO __alkstore_enqueue (task, {column}) VALUES ('t', ?)", [value])
     assert [expected] == stored(client, column.replace("arguments", "payload"))
 
 
 @pytest.mark.parametrize("conflict", ["ABORT", "IGNORE", "REPLACE", "FAIL"])
 def test_invalid_values(client, conflict):
-    """No conflict clause hides an error, or keeps the statement's earlier rows."""
+    """An invalid value in an insert into the enqueue view raises under every conflict clause, and
+    the statement's earlier rows are not stored.
+    """
     not_text = [f"CAST(x'{each}' AS TEXT)" for each in ("61e9", "80", "c080", "eda080", "610062")]
     client.execute("BEGIN")
     for column, values in {
@@ -89,7 +95,9 @@ def test_invalid_values(client, conflict):
 
 @pytest.mark.parametrize("dropped", [False, True])
 def test_upgrade_from_revision_4(tmp_path, monkeypatch, dropped):
-    """The application's own trigger keeps working, even if the view had been dropped."""
+    """After an upgrade from revision 4, the application's trigger still enqueues through the view,
+    even if the view had been dropped.
+    """
     with monkeypatch.context() as patch:
         patch.setattr(_schema, "REVISION", 4)
         with SyncStore(SqliteStore(tmp_path / "a.db")):
@@ -104,7 +112,9 @@ def test_upgrade_from_revision_4(tmp_path, monkeypatch, dropped):
 
 
 def test_application_changes_its_tables(client):
-    """SQLite checks every trigger during these changes, even in a schema that is not trusted."""
+    """With a trigger that uses the enqueue view, the application can rename and drop columns,
+    rename its table and VACUUM, and the trigger still enqueues.
+    """
     client.executescript(f"""{ORDERS}
         PRAGMA trusted_schema = OFF;
         ALTER TABLE orders RENAME note TO text;
@@ -120,7 +130,9 @@ def test_application_changes_its_tables(client):
 
 
 def test_an_upgrade_keeps_the_order_of_the_views_triggers(tmp_path, monkeypatch):
-    """An application's trigger that skips some rows still runs before ours."""
+    """After an upgrade, an application's own trigger on the enqueue view still runs before
+    alkstore's, so it can skip rows.
+    """
     guard = """CREATE TRIGGER "my guard" INSTEAD OF INSERT ON __alkstore_enqueue
         WHEN new.task = 'skip' BEGIN SELECT RAISE(IGNORE); END"""
     with monkeypatch.context() as patch:

@@ -9,8 +9,10 @@ from alkstore_core import DatabaseError
 from alkstore_sqlite import prepare_engine
 
 
-async def test_no_store_joins_another_name_of_its_file(store, path):
-    """SQLite would keep a log for each hard link."""
+async def test_join_rejects_a_hard_link_to_the_file(store, path):
+    """A joined enqueue raises if the connection opened a hard link to the store's file, because
+    SQLite keeps a separate log for each link.
+    """
     other = path.with_name("link.db")
     other.hardlink_to(path)
     engine = prepare_engine(create_async_engine(f"sqlite+aiosqlite:///{other}"))
@@ -20,8 +22,8 @@ async def test_no_store_joins_another_name_of_its_file(store, path):
     await engine.dispose()
 
 
-async def test_a_store_joins_by_a_symbolic_link(store, path):
-    """That is one name for SQLite, whatever it is called."""
+async def test_join_accepts_a_symbolic_link_to_the_file(store, path):
+    """A joined enqueue succeeds if the connection opened a symbolic link to the store's file."""
     other = path.with_name("link.db")
     other.symlink_to(path)
     engine = prepare_engine(create_async_engine(f"sqlite+aiosqlite:///{other}"))
@@ -32,8 +34,10 @@ async def test_a_store_joins_by_a_symbolic_link(store, path):
     assert ["q"] == await store.queues()
 
 
-async def test_a_second_name_of_the_file_is_a_finding(store, path):
-    """SQLite keeps a log for each name: `diagnose` tells it, and what to do."""
+async def test_diagnose_warns_about_hard_links(store, path):
+    """While the database file has a second hard link, `diagnose` reports `sqlite.file.names` and
+    says to remove the other links.
+    """
     other = path.with_name("link.db")
     os.link(path, other)
 

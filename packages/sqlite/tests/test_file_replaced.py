@@ -17,8 +17,12 @@ WRITES = {
 
 @pytest.mark.parametrize("write", WRITES)
 @pytest.mark.parametrize("fate", ["deleted", "replaced"])
-async def test_a_write_to_a_lost_file_is_refused(store, path, tmp_path, fate, write):
-    """When the path names the opened file no more, no write is acknowledged."""
+async def test_a_write_raises_after_the_file_is_moved_or_replaced(
+    store, path, tmp_path, fate, write
+):
+    """After the database file is moved away or replaced, every kind of write raises "deleted or
+    replaced".
+    """
     await store.queue("x").enqueue("before")
     path.rename(tmp_path / "moved.db")
     if fate == "replaced":
@@ -28,8 +32,10 @@ async def test_a_write_to_a_lost_file_is_refused(store, path, tmp_path, fate, wr
         await WRITES[write](store)
 
 
-async def test_a_commit_to_a_lost_file_is_refused(store, path, tmp_path):
-    """A transaction whose file was replaced since its begin does not report a commit."""
+async def test_commit_raises_after_the_file_is_replaced(store, path, tmp_path):
+    """If the database file is replaced during a transaction, `tx.commit` raises "deleted or
+    replaced".
+    """
     tx = await store.begin_tx()
     await tx.enqueue_tx("x", 1)
     path.rename(tmp_path / "moved.db")
@@ -40,8 +46,10 @@ async def test_a_commit_to_a_lost_file_is_refused(store, path, tmp_path):
 
 
 @pytest.mark.parametrize("kind", ["AsyncSession", "AsyncConnection", "Session", "Connection"])
-async def test_a_joined_commit_to_a_lost_file_is_refused(store, path, tmp_path, ways, kind):
-    """A joined transaction whose file was replaced since its begin does not commit."""
+async def test_a_joined_commit_raises_after_the_file_is_replaced(store, path, tmp_path, ways, kind):
+    """If the database file is replaced during a joined transaction, the application's commit raises
+    "deleted or replaced".
+    """
     async with ways.owner_of(kind, path) as owner:
         await ways.settled(owner.begin())
         await ways.settled(store.join(owner).enqueue_tx("x", 1))
@@ -56,8 +64,12 @@ async def test_a_joined_commit_to_a_lost_file_is_refused(store, path, tmp_path, 
 
 
 @pytest.mark.parametrize("fate", ["delete", "replace"])
-async def test_a_file_that_is_gone_takes_no_more_writes(store, path, tmp_path, ways, fate):
-    """Once the path names another file or none, writes are refused instead of lost."""
+async def test_own_and_joined_writes_raise_after_the_file_is_deleted_or_replaced(
+    store, path, tmp_path, ways, fate
+):
+    """After the database file is deleted or replaced, enqueues, claims, transactions and joined
+    calls all raise DatabaseError.
+    """
     async with SqliteStore(tmp_path / "another.db") as another:
         await another.notify("x", 1)
     async with ways.owner_of("AsyncSession", path) as owner:

@@ -1,4 +1,4 @@
-"""Files that were open at a fork, and the processes on both sides of it."""
+"""Using a store, or opening its file, in a forked child process."""
 
 import pytest
 
@@ -9,9 +9,9 @@ WAYS = ("store", "symbolic link", "hard link", "engine", "sync engine")
 
 
 @pytest.mark.interpreter
-async def test_a_childs_own_way_to_an_inherited_file_is_refused(path, spawn, integrity):
-    """Neither a store nor a prepared engine opens in a child, by any name of the file, what
-    the parent had open; the parent's store is unharmed.
+async def test_a_child_cannot_open_a_file_that_was_open_at_the_fork(path, spawn, integrity):
+    """In a forked child, a new store or prepared engine raises for a file that the parent had open,
+    even through a link, and the parent's store keeps working.
     """
     process = spawn("fork_opener.py", path, "store", *WAYS)
 
@@ -25,7 +25,9 @@ async def test_a_childs_own_way_to_an_inherited_file_is_refused(path, spawn, int
 @pytest.mark.interpreter
 @pytest.mark.parametrize("who", ["engine", "sync engine"])
 async def test_a_file_that_an_engine_had_open_is_refused(path, spawn, who):
-    """A prepared engine's pooled connection spoils a file for a child like an open store."""
+    """If a prepared engine had a pooled connection to a file at the fork, a store or engine in the
+    child raises when it opens that file.
+    """
     process = spawn("fork_opener.py", path, who, "store", "engine")
 
     assert REFUSAL in await process.expect("refused")
@@ -34,8 +36,8 @@ async def test_a_file_that_an_engine_had_open_is_refused(path, spawn, who):
 
 
 @pytest.mark.interpreter
-async def test_another_file_is_no_business_of_the_fork(path, spawn):
-    """A child opens a file that was not open at the fork, whatever else was."""
+async def test_a_child_can_open_another_file(path, spawn):
+    """A forked child can open a store on a different file than the one that the parent has open."""
     process = spawn("fork_opener.py", path, "store", "other file")
 
     assert "" == await process.expect("opened")
@@ -47,8 +49,10 @@ async def test_another_file_is_no_business_of_the_fork(path, spawn):
     ("who", "jobs"),
     [("nobody", '"before" 1'), ("closed store", '"before" 1 1'), ("disposed engine", '"before" 1')],
 )
-async def test_a_file_that_was_closed_in_time_is_the_childs_too(path, spawn, who, jobs):
-    """A store or an engine that was closed before the fork does not spoil its file."""
+async def test_a_child_can_open_a_file_that_was_closed_before_the_fork(path, spawn, who, jobs):
+    """If the parent closed its store or disposed of its engine before the fork, the child can open
+    the file and enqueue.
+    """
     process = spawn("fork_opener.py", path, who, "store")
 
     assert "" == await process.expect("opened")
@@ -57,8 +61,10 @@ async def test_a_file_that_was_closed_in_time_is_the_childs_too(path, spawn, who
 
 @pytest.mark.slow
 @pytest.mark.parametrize("how", ["keeps", "drops"])
-async def test_a_fork_is_refused_and_harms_nobody(path, spawn, integrity, how):
-    """In a forked child every call is an error that says so; the parent's store works on."""
+async def test_an_inherited_store_raises_in_a_forked_child(path, spawn, integrity, how):
+    """In a forked child, every call on the parent's store raises an error that mentions the fork,
+    and the parent's store keeps working.
+    """
     child = spawn("forker.py", path, how)
     refusals = [await child.expect("child") for _ in range(5)]
 

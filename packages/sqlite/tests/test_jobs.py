@@ -1,4 +1,4 @@
-"""A job's own word for where it stands is the one that statistics count it by."""
+"""Reading jobs: their status, their headers and the queue that they belong to."""
 
 import collections
 
@@ -8,18 +8,20 @@ import pytest
 from alkstore_core import EnqueueOpts, QueueOpts
 
 
-async def test_standing_is_what_stats_count(store, clock):
-    """Of each standing another number of jobs, and stats count as many."""
+async def test_job_standing_agrees_with_queue_stats(store, clock):
+    """As time passes, the number of jobs for which `Job.standing` gives each status equals that
+    status's count in `queue.stats`.
+    """
     queue = store.queue("q", QueueOpts(visibility_timeout_s=10))
     await queue.enqueue_many(range(1))
     for handle in await queue.claim_batch("w", 1):
         await handle.fail()
-    # Held beyond their expiry.
+    # These jobs stay claimed beyond their expiry time.
     held = await store.queue("q", QueueOpts(visibility_timeout_s=21)).enqueue_many(
         range(3), EnqueueOpts(expires=20)
     )
     await queue.claim_batch("w", 3)
-    # Lapsed, and one of them expired later.
+    # The claims of these jobs expire, and later one of the jobs does too.
     await queue.enqueue_many(range(2))
     await queue.enqueue_many(range(1), EnqueueOpts(expires=20))
     await queue.claim_batch("w", 3)
@@ -51,7 +53,7 @@ HEADERS = {"trace": "7", "ä": "☃"}
 
 
 async def claimed(queue):
-    """The job that is there, claimed."""
+    """Claim the next job, check its headers, and return its handle."""
     handle = await queue.claim_one("me")
     assert HEADERS == handle.job.headers
     return handle
@@ -59,7 +61,9 @@ async def claimed(queue):
 
 @pytest.mark.parametrize("way", ["retry", "release", "release_batch", "lapse", "redrive", "fail"])
 async def test_headers_stay_with_a_job(store, clock, way):
-    """A job that is retried, given back, taken over, buried or redriven keeps its headers."""
+    """A job keeps its headers when it is retried, released, claimed again after a timeout,
+    dead-lettered or redriven.
+    """
     queue = store.queue("x", QueueOpts(visibility_timeout_s=60))
     job_id = await queue.enqueue(1, EnqueueOpts(headers=HEADERS))
     handle = await claimed(queue)
@@ -86,7 +90,9 @@ async def test_headers_stay_with_a_job(store, clock, way):
 
 @pytest.mark.parametrize("state", ["live", "dead"])
 async def test_a_job_is_seen_by_its_own_queue_only(store, state):
-    """`get_job` finds live and dead jobs of its queue, and neither of another."""
+    """`get_job` and `get_job_tx` find a live or dead job in its own queue, and return None for its
+    id in another queue.
+    """
     queue, other = store.queue("x"), store.queue("y")
     job_id = await queue.enqueue("tea")
     if state == "dead":

@@ -17,7 +17,9 @@ if sys.version_info >= (3, 12):
 @pytest.mark.parametrize("driver", [sqlite3, aiosqlite])
 @pytest.mark.parametrize(("options", "commits"), MODES)
 async def test_a_call_commits_when_an_insert_would(store, path, ways, driver, options, commits):
-    """Closing without a commit keeps the job only in autocommit mode."""
+    """A joined enqueue commits at once if the sqlite3 or aiosqlite connection is in autocommit
+    mode. Otherwise, closing without a commit discards the job.
+    """
     connection = await ways.settled(driver.connect(path, **options))
     try:
         tx = store.join(connection)
@@ -29,7 +31,9 @@ async def test_a_call_commits_when_an_insert_would(store, path, ways, driver, op
 
 
 async def test_an_interrupted_begin_leaves_no_transaction(store, path):
-    """Otherwise the application's later autocommit writes would never commit."""
+    """When KeyboardInterrupt follows the BEGIN of a joined enqueue, the application's autocommit
+    connection is left in no transaction.
+    """
 
     class Cursor(sqlite3.Cursor):
         def execute(self, sql, arguments):

@@ -10,7 +10,7 @@ from alkstore_sqlite import SqliteOpts, SqliteStore
 
 @pytest.fixture
 async def patient(path):
-    """A store whose calls wait for their turn for longer than any test."""
+    """A store whose `busy_timeout` is longer than any test."""
     async with SqliteStore(path, opts=SqliteOpts(busy_timeout=1000)) as store:
         yield store
 
@@ -22,8 +22,10 @@ async def leave(lock, error=None) -> None:
             raise error
 
 
-async def test_a_lock_left_in_ones_own_transaction_is_refused_at_once(patient):
-    """Leaving `async with lock` while the task's own transaction is open does not wait."""
+async def test_leaving_a_lock_block_inside_a_transaction_raises(patient):
+    """Leaving `async with lock` while the task has an open transaction raises at once instead of
+    waiting for the write lock, and the lock stays held.
+    """
     lock = await patient.try_lock("l", "me", 60)
     async with asyncio.timeout(10), patient.begin_tx():
         with pytest.raises(DatabaseError, match="end the transaction before leaving"):
@@ -31,8 +33,10 @@ async def test_a_lock_left_in_ones_own_transaction_is_refused_at_once(patient):
     assert await lock.release()
 
 
-async def test_an_error_leaves_a_lock_in_ones_own_transaction_at_once(patient):
-    """An error out of the lock's block goes on at once; the lease stays until it lapses."""
+async def test_an_exception_in_a_lock_block_inside_a_transaction_propagates(patient):
+    """When `async with lock` raises while the task has an open transaction, the exception
+    propagates at once, and the lock stays held.
+    """
     lock = await patient.try_lock("l", "me", 60)
     async with asyncio.timeout(10), patient.begin_tx():
         with pytest.raises(KeyError):
@@ -41,7 +45,9 @@ async def test_an_error_leaves_a_lock_in_ones_own_transaction_at_once(patient):
 
 
 async def test_a_stale_lock_does_nothing(store, clock):
-    """A lapsed lease of the same owner cannot renew or release the newer one."""
+    """After an owner takes an expired lock again, its old handle can neither renew nor release the
+    new lock.
+    """
     stale = await store.try_lock("x", "me", 60)
     await clock.advance(61)
     fresh = await store.try_lock("x", "me", 60)

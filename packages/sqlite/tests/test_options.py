@@ -1,4 +1,4 @@
-"""Options, URLs, prepared engines and findings: what reaches SQLite, and what is refused."""
+"""`SqliteOpts`: which values are rejected, and how the others take effect."""
 
 import asyncio
 import time
@@ -12,7 +12,7 @@ LEVELS = {"NORMAL": 1, "FULL": 2}
 
 
 def runner_level(runner) -> int:
-    """`synchronous` of a runner's connection, asked in the thread that owns it."""
+    """Return a list that receives the `synchronous` level when the runner next runs a statement."""
     asked = []
 
     class Asking:
@@ -33,7 +33,9 @@ def runner_level(runner) -> int:
 
 @pytest.mark.parametrize("level", [None, "FULL", "NORMAL"])
 async def test_synchronous_reaches_the_stores_connections(path, level):
-    """Writer, reader and transactions commit as durably as was asked, FULL by default."""
+    """The store's writer, reader and transaction connections use the `synchronous` level from the
+    options, FULL by default.
+    """
     opts = SqliteOpts() if level is None else SqliteOpts(synchronous=level)
     async with SqliteStore(path, opts=opts) as store:
         engine = store._runtime.engine
@@ -51,7 +53,9 @@ async def test_synchronous_reaches_the_stores_connections(path, level):
 @pytest.mark.parametrize("kind", ["AsyncConnection", "Connection"])
 @pytest.mark.parametrize("level", [None, "FULL", "NORMAL"])
 async def test_synchronous_reaches_prepared_engines(path, ways, kind, level):
-    """A prepared engine's connections commit as durably as was asked, FULL by default."""
+    """A prepared engine's connections use the `synchronous` level given to `prepare_engine`, FULL
+    by default.
+    """
     engine = ways.make_engine(kind, path, prepared=False)
     prepare_engine(engine, **({} if level is None else {"synchronous": level}))
     try:
@@ -64,8 +68,10 @@ async def test_synchronous_reaches_prepared_engines(path, ways, kind, level):
 
 
 @pytest.mark.parametrize("level", ["OFF", "off", "full", "EXTRA", 2, None, ""])
-def test_less_than_durable_is_refused(level):
-    """`synchronous` is FULL or NORMAL, for a store and for a prepared engine."""
+def test_synchronous_must_be_full_or_normal(level):
+    """`SqliteOpts` and `prepare_engine` raise ValueError for any `synchronous` value other than
+    "FULL" or "NORMAL".
+    """
     with pytest.raises(ValueError, match=r"'FULL'.*'NORMAL'"):
         SqliteOpts(synchronous=level)
     with pytest.raises(ValueError, match=r"'FULL'.*'NORMAL'"):
@@ -75,7 +81,9 @@ def test_less_than_durable_is_refused(level):
 @pytest.mark.parametrize("value", [0, -1, True, "1M", None, float("nan")])
 @pytest.mark.parametrize("name", ["poll_interval", "busy_timeout"])
 def test_seconds_are_above_zero(name, value):
-    """An option in seconds is a number above 0; the error names the option."""
+    """A `poll_interval` or `busy_timeout` that is not a positive duration raises ValueError, which
+    names the option.
+    """
     with pytest.raises(ValueError, match=f"SqliteOpts.{name}"):
         SqliteOpts(**{name: value})
 
@@ -83,8 +91,8 @@ def test_seconds_are_above_zero(name, value):
 @pytest.mark.parametrize(
     ("opts", "seconds"), [(SqliteOpts(), 0.001), (SqliteOpts(poll_interval=0.02), 0.02)]
 )
-async def test_poll_interval_is_the_watchers_nap(path, opts, seconds, monkeypatch):
-    """Between two looks the watcher sleeps for `poll_interval`, 1 ms by default."""
+async def test_the_watcher_sleeps_for_poll_interval(path, opts, seconds, monkeypatch):
+    """The watcher thread sleeps for `poll_interval` between polls, 1 ms by default."""
     naps = asyncio.Queue()
     loop = asyncio.get_running_loop()
     sleep = time.sleep

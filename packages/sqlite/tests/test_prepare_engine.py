@@ -1,4 +1,4 @@
-"""Isolation levels on an application's own prepared engine."""
+"""`prepare_engine` on the application's engine: its arguments and isolation levels."""
 
 import asyncio
 import contextlib
@@ -14,7 +14,7 @@ AUTOCOMMIT = {"isolation_level": "AUTOCOMMIT"}
 
 @pytest.fixture
 def engine(path):
-    """Make a prepared engine on the file, gone with the test."""
+    """A factory of prepared engines on the test's file, which are disposed of afterwards."""
     made = []
 
     def make(**options):
@@ -28,7 +28,9 @@ def engine(path):
 
 @pytest.mark.parametrize("of", ["engine", "connection"])
 def test_autocommit_commits_each_statement(engine, sql, of):
-    """As on an engine that was not prepared: nothing waits for a commit that nobody makes."""
+    """With AUTOCOMMIT on a prepared engine or its connection, each statement commits at once and
+    VACUUM works.
+    """
     found = engine(**(AUTOCOMMIT if of == "engine" else {}))
     with found.begin() as connection:
         connection.execute(text("CREATE TABLE t (x)"))
@@ -42,7 +44,9 @@ def test_autocommit_commits_each_statement(engine, sql, of):
 
 
 def test_autocommit_waits_for_the_lock(engine, path, sql):
-    """Without a transaction that waits fairly, SQLite waits by itself, as long as it was told."""
+    """An AUTOCOMMIT connection of a prepared engine uses SQLite's own `busy_timeout`. Switched to
+    SERIALIZABLE, it turns that off and can roll back.
+    """
     sql("CREATE TABLE t (x)")
     found = engine(**AUTOCOMMIT)
     with found.connect() as connection:
@@ -57,7 +61,9 @@ def test_autocommit_waits_for_the_lock(engine, path, sql):
 
 @pytest.mark.parametrize("level", ["SERIALIZABLE", "READ UNCOMMITTED", "AUTOCOMMIT"])
 def test_the_drivers_own_transactions_stay_off(engine, sql, level):
-    """Setting a level turns them on again, which must not meet the connection's next user."""
+    """After one user of a pooled connection sets an isolation level, sqlite3's implicit
+    transactions are off for the next user, so a rollback undoes a released savepoint.
+    """
     sql("CREATE TABLE t (x)")
     found = engine()
     with found.connect() as connection:
@@ -74,7 +80,7 @@ def test_the_drivers_own_transactions_stay_off(engine, sql, level):
 
 @pytest.mark.parametrize("make", [create_engine, create_async_engine])
 def test_preparing_twice_is_preparing_once(make, path):
-    """A second `prepare_engine` returns the engine and adds no listener."""
+    """A second `prepare_engine` call returns the same engine and adds no event listeners."""
     driver = "sqlite" if make is create_engine else "sqlite+aiosqlite"
     engine = make(f"{driver}:///{path}")
     target = engine if make is create_engine else engine.sync_engine
@@ -87,7 +93,7 @@ def test_preparing_twice_is_preparing_once(make, path):
 
 
 async def test_an_engine_prepared_twice_can_be_joined(store, path, ways):
-    """A twice prepared engine begins once and carries the store's rows."""
+    """An engine that was passed to `prepare_engine` twice can be joined, and commits the job."""
     engine = prepare_engine(ways.make_engine("AsyncConnection", path))
     async with engine.begin() as connection:
         await store.join(connection).enqueue_tx("x", 1)
@@ -97,7 +103,7 @@ async def test_an_engine_prepared_twice_can_be_joined(store, path, ways):
 
 
 def test_an_engine_of_another_database_is_refused():
-    """`prepare_engine` takes SQLite engines; the error names the dialect it was given."""
+    """`prepare_engine` raises ValueError for a MySQL engine, and the error names the dialect."""
 
     class Driver:
         paramstyle = "pyformat"
@@ -111,7 +117,9 @@ def test_an_engine_of_another_database_is_refused():
 
 
 async def test_busy_timeout_reaches_prepared_engines(path, ways, sql):
-    """A prepared engine waits for the lock as long as it was told, and no longer."""
+    """An engine prepared with a short `busy_timeout` raises "database is locked" while another
+    connection holds the write lock.
+    """
     sql("CREATE TABLE t (x)")
     engine = ways.make_engine("AsyncConnection", path, prepared=False)
     prepare_engine(engine, busy_timeout=0.05)

@@ -13,7 +13,7 @@ WORKERS = 6
 
 
 class Tally:
-    """What the processes said: which jobs were promised, handled and acked, and by whom."""
+    """The ids of the jobs that the processes reported as enqueued, handled and acknowledged."""
 
     def __init__(self, expected) -> None:
         self.expected = expected
@@ -35,7 +35,7 @@ class Tally:
 
 
 async def start_producers(spawn, path, each):
-    """Start them and let them all begin at once."""
+    """Start the producers, and let them all begin at once."""
     producers = [spawn("producer.py", path, n * each, each) for n in range(PRODUCERS)]
     for producer in producers:
         await producer.expect("ready")
@@ -45,7 +45,7 @@ async def start_producers(spawn, path, each):
 
 
 async def start_worker(spawn, path, clock, number, form):
-    """Start one and wait until it listens."""
+    """Start a worker, and wait until it listens."""
     worker = spawn("worker.py", path, clock.path, f"worker-{number}", form)
     await worker.expect("ready")
     return worker
@@ -57,7 +57,7 @@ async def test_each_job_is_handled_once(path, spawn, shared_clock, integrity, sc
     """Six batch-claiming workers handle and ack each job of four producers exactly once."""
     each = scaled(300, 6000)
     tally = Tally(PRODUCERS * each)
-    # Time stands still for the claims, so nothing lapses however slow the machine is.
+    # The workers' clock is stopped, so no claim expires however slow the machine is.
     workers = await asyncio.gather(
         *(start_worker(spawn, path, shared_clock, n, "batch") for n in range(WORKERS))
     )
@@ -118,7 +118,7 @@ async def test_killed_workers_lose_no_job(path, spawn, shared_clock, integrity, 
     assert set(tally.made) == set(tally.handled)
     acks = collections.Counter(tally.acked)
     assert {1} == set(acks.values())
-    # An ack that landed and was not said any more can only be one of a killed worker's last.
+    # An ack that committed but was not printed must be from a killed worker's last batch.
     unsaid = set(tally.made) - set(acks)
     assert unsaid <= set().union(*(tally.last_batch.get(child, set()) for child in killed))
     assert "ok" == integrity()
@@ -126,7 +126,9 @@ async def test_killed_workers_lose_no_job(path, spawn, shared_clock, integrity, 
 
 @pytest.mark.slow
 async def test_no_reader_skips_an_event(path, spawn, scaled):
-    """A subscriber gets each promised event of four processes once, in ascending order."""
+    """While four processes publish and sometimes roll back, a subscriber gets each committed event
+    once, in offset order.
+    """
     count = scaled(150, 2000)
     publishers = [spawn("publisher.py", path, seed, count) for seed in range(PRODUCERS)]
     for publisher in publishers:

@@ -1,4 +1,4 @@
-"""A process killed at any instant: what it was promised is there, what it was not is whole."""
+"""A process that is killed at any moment loses no confirmed write and leaves no partial one."""
 
 import asyncio
 import collections
@@ -12,7 +12,7 @@ from alkstore_sqlite import SqliteStore
 
 
 async def pages(read, position):
-    """Everything that a paged read gives."""
+    """Return all the results of a paged read."""
     found, after = [], 0
     while page := await read(after):
         found += page
@@ -31,9 +31,9 @@ async def all_events(stream):
 
 
 async def kill_in_full_flight(spawn, path, first, instant, *, after=None):
-    """Let 50 tasks write for `instant` seconds, kill them, return what they said.
+    """Kill a process after it has written for `instant` seconds, and return what it printed.
 
-    With `after` the time begins when that word was said for the first time.
+    With `after`, the time starts when the process first prints that word.
     """
     child = spawn("group_writer.py", path, first)
     await child.expect("ready")
@@ -61,8 +61,8 @@ async def kill_in_full_flight(spawn, path, first, instant, *, after=None):
 @pytest.mark.slow
 @pytest.mark.realtime
 async def test_a_kill_loses_no_acknowledged_write(path, sql, spawn, integrity, scaled, seed):
-    """After SIGKILL at random instants of group commits every promise holds and nothing is
-    half there; the next writer is not kept waiting.
+    """After a writing process is killed at random moments, every confirmed write is stored, no
+    transaction is partial, and the next writer succeeds within 2 s.
     """
     sql("CREATE TABLE orders (number INTEGER NOT NULL)")
     dice = random.Random(seed)
@@ -100,7 +100,9 @@ async def test_a_kill_loses_no_acknowledged_write(path, sql, spawn, integrity, s
 
 
 async def test_jobs_in_flight_in_a_killed_process_come_back(path, sql, spawn):
-    """What a killed worker had claimed is handed out again, once, after its deadline."""
+    """Jobs that a killed worker had claimed can be claimed again only after their visibility
+    timeout, as their second attempt.
+    """
     sql("CREATE TABLE orders (number INTEGER NOT NULL)")
     said = await kill_in_full_flight(spawn, path, 0, 0.2, after="claimed")
     in_flight = said["claimed"]
@@ -120,8 +122,10 @@ async def test_jobs_in_flight_in_a_killed_process_come_back(path, sql, spawn):
     assert {2} == {attempts[job_id] for job_id in in_flight}
 
 
-async def test_an_open_store_writes_on_after_anothers_death(path, sql, spawn):
-    """A store that is open while another process dies in mid-write goes on at once."""
+async def test_an_open_store_keeps_writing_after_another_process_is_killed(path, sql, spawn):
+    """After another process is killed while writing, a store that was already open can enqueue and
+    commit within 2 s.
+    """
     sql("CREATE TABLE orders (number INTEGER NOT NULL)")
     async with SqliteStore(path) as store:
         for turn in range(3):

@@ -1,4 +1,4 @@
-"""A program always ends, and a store belongs to one event loop of one process."""
+"""A program exits promptly, whether or not it closes its store."""
 
 import asyncio
 import signal
@@ -40,7 +40,9 @@ async def test_a_program_that_forgets_to_close_ends(path, spawn, how, status, co
 @pytest.mark.parametrize("how", ["waits", "waits_inside", "writes"])
 @pytest.mark.realtime
 async def test_an_interrupted_program_ends(path, spawn, how):
-    """A script that gets SIGINT ends within 5 s as one that was interrupted."""
+    """A script with an open store exits with KeyboardInterrupt within 5 s of SIGINT, and its file
+    can be written afterwards.
+    """
     child = spawn("endings.py", path, how)
     await child.expect("ending")
     await asyncio.sleep(0.05)
@@ -57,7 +59,9 @@ async def test_an_interrupted_program_ends(path, spawn, how):
 
 @pytest.mark.parametrize("how", ["closes", "closes_at_once"])
 async def test_a_proper_close_leaves_nothing(path, spawn, how):
-    """After `close` no thread is left, and `-X dev -W error` has nothing to complain about."""
+    """After `close`, only the main thread is left, and the script prints no warning under `-X dev
+    -W error`.
+    """
     child = spawn("endings.py", path, how, flags=["-X", "dev", "-W", "error"])
     await child.expect("ending")
 

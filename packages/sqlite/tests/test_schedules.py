@@ -1,4 +1,4 @@
-"""Schedules on one file: who leads, who stands by, what wakes them, and what stops nobody."""
+"""Schedulers on one file: leadership, takeover, wakes and damaged schedule rows."""
 
 import asyncio
 import collections
@@ -13,7 +13,7 @@ LEADERSHIP = "__alkstore_scheduler"
 
 
 async def until(happened) -> None:
-    """Return once something is so; the bound is for failures only."""
+    """Poll a sync or async condition until it is true."""
     async with asyncio.timeout(30):
         while True:
             found = happened()
@@ -23,13 +23,13 @@ async def until(happened) -> None:
 
 
 async def asleep(clock, due) -> None:
-    """Return once somebody waits for a second of the clock."""
+    """Wait until a task is sleeping until the time `due` of the clock."""
     await until(lambda: due in {sleeper.due for sleeper in clock._sleepers})
 
 
 @pytest.fixture
 async def run(store):
-    """Start a runner; it ends with the test."""
+    """A function that starts a scheduler, which stops when the test ends."""
     stop = StopToken()
     tasks = []
 
@@ -43,20 +43,22 @@ async def run(store):
 
 
 async def leader(store) -> int | None:
-    """The process that leads."""
+    """Return the process id of the leading scheduler, if any."""
     owners = [lock.owner for lock in await store.locks() if lock.name == LEADERSHIP]
     return int(owners[0].split(":")[1]) if owners else None
 
 
 async def starter(spawn, path, time):
-    """Another process that is ready."""
+    """Start a scheduler process, and wait until it is ready for commands."""
     child = spawn("scheduler.py", path, time)
     await child.expect("ready")
     return child
 
 
-async def test_two_processes_fire_each_boundary_once(path, spawn, shared_clock):
-    """However time jumps and leaderships change, each boundary is one job, consumed at once."""
+async def test_two_processes_fire_each_scheduled_run_once(path, spawn, shared_clock):
+    """With two scheduler processes and a clock that jumps past their leases, each scheduled run
+    time enqueues exactly one job.
+    """
     start = shared_clock.now()
     handled = []
     async with SqliteStore(path, clock=shared_clock) as store:
@@ -84,7 +86,9 @@ async def test_two_processes_fire_each_boundary_once(path, spawn, shared_clock):
 
 
 async def test_a_killed_leader_is_replaced_after_its_lease(path, spawn, shared_clock):
-    """A standby leads and fires once the lease of a killed leader has lapsed, not before."""
+    """After the leading scheduler is killed, a standby takes over and fires the missed runs when
+    the lease expires, and not before.
+    """
     async with SqliteStore(path, clock=shared_clock) as store:
         await store.schedule("s", "@every 10s", "q", 1)
         first, second = [await starter(spawn, path, shared_clock.path) for _ in range(2)]
@@ -113,7 +117,9 @@ async def _jobs(store, count) -> bool:
 async def test_a_nearer_schedule_of_another_process_wakes_the_leader(
     store, path, clock, run, spawn
 ):
-    """A leader that sleeps until its renewal looks again when others put a nearer schedule."""
+    """When another process adds a schedule that is due before the leader's next renewal, the leader
+    wakes and fires it on time.
+    """
     other = await starter(spawn, path, 1_000_000)
     run()
     await asleep(clock, 1_000_020)
@@ -128,7 +134,9 @@ async def test_a_nearer_schedule_of_another_process_wakes_the_leader(
 async def test_a_released_leadership_of_another_process_wakes_a_standby(
     store, path, clock, run, spawn
 ):
-    """A standby leads as soon as another process stops leading; no time has to pass."""
+    """When the leading scheduler in another process stops, a standby takes over without waiting for
+    the lease to expire.
+    """
     other = await starter(spawn, path, 1_000_000)
     other.tell("run")
     await other.expect("running")
@@ -143,7 +151,9 @@ async def test_a_released_leadership_of_another_process_wakes_a_standby(
 
 
 async def test_renewals_do_not_wake_the_leader(store, path, clock, run, monkeypatch):
-    """While nothing is due a leader renews and looks every 20 seconds, and does no more."""
+    """With nothing due, the leading scheduler renews its lease and reads the schedules once every
+    20 seconds, and its own renewals do not wake it.
+    """
     calls = collections.Counter()
     session = store._runtime.engine.auto
     for name in ("acquire", "renew", "list_schedules"):
@@ -160,7 +170,7 @@ async def test_renewals_do_not_wake_the_leader(store, path, clock, run, monkeypa
             async with asyncio.timeout(30):
                 await fence.recv()
 
-    # One look more than renewals, and another because the taken leadership is news.
+    # One read more than there are renewals, and another after taking the leadership.
     assert calls["acquire"] == 1
     assert 5 <= calls["renew"] <= 6
     assert 6 <= calls["list_schedules"] <= 7
@@ -190,7 +200,9 @@ def _counted(calls, name, method):
     ],
 )
 async def test_a_broken_row_stops_no_other(store, clock, run, sql, damage, caplog):
-    """Whatever somebody wrote into one schedule's row, the others fire and can be listed."""
+    """When one schedule's row holds an invalid value, the scheduler logs its name, and another
+    schedule still fires and is listed.
+    """
     await store.schedule("bad", "@every 10s", "bad", 1)
     await store.schedule("good", "@every 10s", "q", 1)
     sql(f"UPDATE __alkstore_schedules SET {damage} WHERE name = 'bad'")
@@ -204,8 +216,10 @@ async def test_a_broken_row_stops_no_other(store, clock, run, sql, damage, caplo
     assert "'bad'" in caplog.text
 
 
-async def test_a_runner_cancelled_in_acquire_leaves_no_leadership(store, monkeypatch):
-    """A lease that was taken when its runner is cancelled is given back before the runner ends."""
+async def test_a_scheduler_cancelled_while_taking_the_lease_releases_it(store, monkeypatch):
+    """When `run_schedules` is cancelled just after it has taken the leadership lease, it releases
+    the lease before it ends.
+    """
     session = store._runtime.engine.auto
     acquire = session.acquire
     taken, answer = asyncio.Event(), asyncio.Event()

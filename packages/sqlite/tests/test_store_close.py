@@ -1,4 +1,4 @@
-"""Closing: everything accepted is finished, everything open ends, one file is left."""
+"""Closing a store finishes accepted writes, ends open transactions and leaves a single file."""
 
 import asyncio
 
@@ -9,7 +9,9 @@ from alkstore_sqlite import SqliteStore
 
 
 async def test_a_closed_store_stays_closed(path):
-    """`close` is idempotent and final; the file is opened again by another store."""
+    """`close` can be called repeatedly, `open` then raises Closed, and a new store finds the data
+    in the file.
+    """
     store = SqliteStore(path)
     await store.open()
     await store.queue("work").enqueue("tea")
@@ -23,14 +25,14 @@ async def test_a_closed_store_stays_closed(path):
 
 
 async def test_closing_an_unopened_store_is_harmless(path):
-    """`close` before `open` makes nothing and breaks nothing."""
+    """`close` on a store that was never opened raises nothing and creates no file."""
     await SqliteStore(path).close()
 
     assert not path.exists()
 
 
 async def test_close_rolls_open_handles_back(path):
-    """A handle that is open when its store closes is rolled back and of no use any more."""
+    """Closing a store rolls back its open transaction, whose `commit` then raises Closed."""
     store = SqliteStore(path)
     await store.open()
     tx = await store.begin_tx()
@@ -45,7 +47,7 @@ async def test_close_rolls_open_handles_back(path):
 
 
 async def test_close_leaves_one_file(path):
-    """After the last store of a file has closed, everything is in that one file."""
+    """After the last store on a file closes, no `-wal` or `-shm` file remains beside it."""
     async with SqliteStore(path) as store:
         await store.queue("work").enqueue_many(list(range(100)))
         async with store.transaction() as tx:
@@ -55,7 +57,7 @@ async def test_close_leaves_one_file(path):
 
 
 async def test_closing_while_others_wait_ends_their_wait(path):
-    """Tasks that wait for a turn when the store closes hear `Closed` at once."""
+    """Writes that are waiting for the write lock when the store closes raise Closed promptly."""
     store = SqliteStore(path)
     await store.open()
     tx = await store.begin_tx()
@@ -73,8 +75,10 @@ async def test_closing_while_others_wait_ends_their_wait(path):
         await tx.commit()
 
 
-async def test_a_close_in_full_load_loses_nothing_and_hangs_nobody(path):
-    """Every call that is under way when the store closes has its effect or raises `Closed`."""
+async def test_closing_under_load_loses_no_confirmed_write(path):
+    """When a store closes while 25 tasks are writing, each task ends with Closed, and every job
+    whose write had returned is stored.
+    """
     store = SqliteStore(path)
     await store.open()
     promised, refused = [], []
@@ -119,8 +123,10 @@ async def test_a_close_in_full_load_loses_nothing_and_hangs_nobody(path):
     assert set(promised) <= {job.id for job in jobs}
 
 
-async def test_a_close_that_is_cancelled_closes(path):
-    """A cancelled `close` has closed the store all the same before the cancellation goes on."""
+async def test_a_cancelled_close_still_closes_the_store(path):
+    """When `close` is cancelled, it finishes closing the store and its files before it raises
+    CancelledError.
+    """
     store = SqliteStore(path)
     await store.open()
     await store.queue("x").enqueue("tea")

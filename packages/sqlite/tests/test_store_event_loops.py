@@ -12,14 +12,14 @@ pytestmark = pytest.mark.slow
 
 
 def in_another_loop(call) -> BaseException | None:
-    """Await a call on an event loop of its own, in a thread of its own; its error, if any."""
+    """Await a call on a new event loop in another thread, and return its exception, if any."""
     outcome = []
 
     async def attempt():
         try:
             async with asyncio.timeout(3):
                 await call()
-        except BaseException as error:  # noqa: BLE001 - whatever it is, the test looks at it
+        except BaseException as error:  # noqa: BLE001 - returned to the test
             return error
 
     thread = threading.Thread(target=lambda: outcome.append(asyncio.run(attempt())))
@@ -45,7 +45,9 @@ CALLS = {
 
 @pytest.mark.parametrize("call", CALLS)
 async def test_another_event_loop_is_refused(store, call):
-    """A call from another event loop is an error that says so; the store works on."""
+    """A call from another event loop raises an error that mentions the event loop, and the store
+    keeps working on its own loop.
+    """
     error = await asyncio.to_thread(in_another_loop, lambda: CALLS[call](store))
 
     assert isinstance(error, AlkstoreError)
@@ -57,7 +59,9 @@ async def test_another_event_loop_is_refused(store, call):
 
 
 async def test_a_handle_of_another_event_loop_is_refused(store):
-    """A transaction and a claim of one loop cannot be used from another."""
+    """Using a transaction or a job handle from another event loop raises, and both still work on
+    their own loop.
+    """
     await store.queue("x").enqueue("tea")
     handle = await store.queue("x").claim_one("me")
     async with store.begin_tx() as tx:
@@ -73,7 +77,9 @@ async def test_a_handle_of_another_event_loop_is_refused(store):
 
 
 async def test_threads_may_share_a_file_with_stores_of_their_own(store, path):
-    """Another loop in another thread opens its own store on the same file."""
+    """Another thread can open its own store on the same file, and its enqueue wakes the first
+    store's receiver.
+    """
 
     async def elsewhere() -> None:
         async with SqliteStore(path) as own:

@@ -1,4 +1,4 @@
-"""Opening: many at once, on odd names, on files that are not ours or cannot be used."""
+"""Opening a store: concurrently, with unusual paths, and on files that cannot be used."""
 
 import asyncio
 import contextlib
@@ -13,12 +13,12 @@ from alkstore_sqlite import SqliteStore
 
 
 def contents(path) -> bytes:
-    """A file's bytes, read by another process: only SQLite opens a database in this one."""
+    """Read a file in another process, because closing it here would drop SQLite's locks."""
     return subprocess.run(["cat", path], check=True, capture_output=True).stdout
 
 
 async def enqueue_once(path) -> list[bytes]:
-    """Open, enqueue, close; then what a second store finds there."""
+    """Open, enqueue and close, then return the payloads that a second store finds."""
     async with SqliteStore(path) as store:
         await store.queue("work").enqueue("tea")
     async with SqliteStore(path) as store:
@@ -73,7 +73,9 @@ async def test_tasks_open_one_new_file_at_once(path):
 )
 @pytest.mark.parametrize("form", ["absolute", "relative", "text"])
 async def test_a_path_is_a_file_name_whatever_it_looks_like(tmp_path, name, form, monkeypatch):
-    """The path names an ordinary file: nothing in it is a URI, an option or a keyword."""
+    """A path that looks like a URI, an option or `:memory:` creates an ordinary file of exactly
+    that name.
+    """
     monkeypatch.chdir(tmp_path)
     path = {"absolute": tmp_path / name, "relative": name, "text": str(tmp_path / name)}[form]
 
@@ -83,7 +85,7 @@ async def test_a_path_is_a_file_name_whatever_it_looks_like(tmp_path, name, form
 
 @pytest.mark.parametrize("path", ["", "nul\0.db"])
 async def test_a_path_that_names_no_file_is_refused(path, tmp_path, monkeypatch):
-    """An empty path is no private temporary database, and a NUL cuts nothing off."""
+    """An empty path or one that contains NUL raises, and creates no file."""
     monkeypatch.chdir(tmp_path)
 
     with pytest.raises((DatabaseError, ValueError)):
@@ -93,7 +95,9 @@ async def test_a_path_that_names_no_file_is_refused(path, tmp_path, monkeypatch)
 
 
 async def test_a_newer_schema_is_refused_untouched(path, sql):
-    """A file of a later release is an error that names its version; not a byte changes."""
+    """Opening a file from an incompatible later release raises an error that names its schema
+    version, and leaves the file unchanged.
+    """
     async with SqliteStore(path) as store:
         await store.queue("work").enqueue("tea")
     sql("PRAGMA journal_mode=DELETE")
@@ -108,7 +112,9 @@ async def test_a_newer_schema_is_refused_untouched(path, sql):
 
 
 async def test_a_restore_without_rows_names_the_remedy(path, sql):
-    """A file that has the tables but no stored revision is not mistaken for another release's."""
+    """Opening a file whose `__alkstore_meta` table is empty raises an error that says to copy its
+    rows.
+    """
     await enqueue_once(path)
     sql("DELETE FROM __alkstore_meta")
 
@@ -117,7 +123,9 @@ async def test_a_restore_without_rows_names_the_remedy(path, sql):
 
 
 async def test_other_tables_of_the_file_are_left_alone(path, sql):
-    """The store lives beside the application's own tables and settings in one file."""
+    """A store leaves the application's tables, `user_version` and `application_id` unchanged, and
+    adds only tables with its own prefix.
+    """
     sql("CREATE TABLE orders (item TEXT)")
     sql("INSERT INTO orders VALUES ('tea')")
     sql("PRAGMA user_version = 42")
@@ -135,14 +143,18 @@ async def test_other_tables_of_the_file_are_left_alone(path, sql):
 
 
 @pytest.mark.parametrize("url", ["sqlite:///app.db", "sqlite:////var/lib/app.db"])
-async def test_a_url_is_no_path(url):
-    """Whoever gives one is told what takes it."""
+async def test_a_url_given_as_a_path_is_rejected(url):
+    """Opening `SqliteStore` with a `sqlite:///` URL instead of a path raises an error that says how
+    to open a URL.
+    """
     with pytest.raises(DatabaseError, match=r"there is no directory .*; to open a URL, use open"):
         await SqliteStore(url).open()
 
 
 async def test_a_missing_directory_is_an_error_until_it_is_there(tmp_path):
-    """No directory is made up; once it exists the same store opens."""
+    """`open` raises if the file's directory is missing and does not create it. Once the directory
+    exists, the same store opens.
+    """
     path = tmp_path / "missing" / "app.db"
     store = SqliteStore(path)
 
@@ -156,7 +168,9 @@ async def test_a_missing_directory_is_an_error_until_it_is_there(tmp_path):
 
 
 async def test_a_directory_is_no_database(path):
-    """A directory in the file's place is an error; once it is gone the same store opens."""
+    """`open` raises if the path is a directory, and the same store opens once the directory is
+    removed.
+    """
     path.mkdir()
     store = SqliteStore(path)
 
@@ -174,7 +188,9 @@ async def test_a_directory_is_no_database(path):
     ids=["text", "header"],
 )
 async def test_garbage_is_refused_and_kept(path, garbage):
-    """A file that is no database is an error and stays as it is."""
+    """`open` raises for a file that is not a SQLite database and leaves it unchanged. Once the file
+    is deleted, the same store opens.
+    """
     path.write_bytes(garbage)
     store = SqliteStore(path)
 
@@ -189,7 +205,9 @@ async def test_garbage_is_refused_and_kept(path, garbage):
 
 
 async def test_a_readonly_file_is_an_error_until_it_can_be_written(path, spawn):
-    """A write to a read-only file is an error, never a silent success."""
+    """Using a read-only file raises an error that says so, and the same store can enqueue once the
+    file is writable.
+    """
     async with SqliteStore(path) as store:
         assert 1 == await store.queue("work").enqueue("tea")
     path.chmod(0o444)
@@ -204,7 +222,9 @@ async def test_a_readonly_file_is_an_error_until_it_can_be_written(path, spawn):
 
 
 async def test_a_readonly_directory_is_an_error_until_it_can_be_written(tmp_path, spawn):
-    """Where no file can be made there is no store; afterwards the same one opens."""
+    """A store on a new file in a read-only directory raises, and the same store works once the
+    directory is writable.
+    """
     directory = tmp_path / "readonly"
     directory.mkdir(mode=0o555)
 
@@ -218,7 +238,9 @@ async def test_a_readonly_directory_is_an_error_until_it_can_be_written(tmp_path
 
 
 async def test_a_full_disk_loses_nothing_that_was_acknowledged(path, spawn, integrity):
-    """When the disk is full, enqueues fail, reads go on, and room makes the store whole."""
+    """When the disk is full, enqueues raise and reads work. Once there is space, writes succeed,
+    and exactly the confirmed jobs are stored.
+    """
     child = spawn("faults.py", "full", path)
     lines = [line.split() for line in await child.succeed(60)]
 
@@ -234,7 +256,9 @@ async def test_a_full_disk_loses_nothing_that_was_acknowledged(path, spawn, inte
 
 
 async def test_opening_an_open_store_changes_nothing(path):
-    """`open` again, in a block too, leaves the one open store as it is."""
+    """Calling `open` again on an open store, even concurrently, is harmless and the store keeps
+    working.
+    """
     store = SqliteStore(path)
     await store.open()
     await store.open()
@@ -279,7 +303,9 @@ CALLS = {
 
 @pytest.mark.parametrize("call", CALLS)
 async def test_a_store_that_is_not_open_refuses_calls(path, call):
-    """Before `open` and after `close` every call is `Closed`, also one with nothing to do."""
+    """Before `open` and after `close`, every call raises Closed, even one with an empty batch or a
+    limit of 0.
+    """
     store = SqliteStore(path)
     with pytest.raises(Closed):
         await CALLS[call](store)
@@ -292,7 +318,9 @@ async def test_a_store_that_is_not_open_refuses_calls(path, call):
 
 
 async def test_a_cancelled_open_leaves_nothing_open(path):
-    """Cancelling `open` at any point leaves a store that opens later, and no descriptor."""
+    """After `open` is cancelled at any point, the store can be opened, used and closed, and leaves
+    no `-wal` or `-shm` file.
+    """
     for turns in range(12):
         store = SqliteStore(path)
         task = asyncio.create_task(store.open())
@@ -308,8 +336,10 @@ async def test_a_cancelled_open_leaves_nothing_open(path):
     assert ["app.db"] == [entry.name for entry in path.parent.iterdir()]
 
 
-async def test_statistics_of_an_almost_empty_file_are_forgotten(path):
-    """After ANALYZE on small tables an open store still finds jobs by id, without a scan."""
+async def test_open_deletes_the_analyze_statistics_of_its_own_tables(path):
+    """Opening a store deletes the ANALYZE statistics of alkstore's tables and keeps the
+    application's, so jobs are still looked up by primary key.
+    """
     async with SqliteStore(path) as store:
         await store.queue("work").enqueue_many(range(60))
         await store.queue("work").claim_batch("w", 30)
@@ -334,7 +364,9 @@ async def test_statistics_of_an_almost_empty_file_are_forgotten(path):
 
 @pytest.mark.parametrize("encoding", ["UTF-16le", "UTF-16be"])
 async def test_a_file_in_another_encoding_is_refused_untouched(path, encoding):
-    """A database in UTF-16 is refused by name; not a byte of it is changed."""
+    """Opening a UTF-16 database raises an error that names the encoding, and leaves the file
+    unchanged.
+    """
     with contextlib.closing(sqlite3.connect(path)) as connection:
         connection.execute(f"PRAGMA encoding='{encoding}'")
         connection.execute("CREATE TABLE mine (x)")

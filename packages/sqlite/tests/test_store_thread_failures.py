@@ -12,7 +12,7 @@ from alkstore_sqlite import SqliteStore
 
 @pytest.fixture
 def no_threads(monkeypatch):
-    """A context in which no thread of some names can be started."""
+    """A context manager in which threads with the given name prefixes, or all, fail to start."""
 
     @contextlib.contextmanager
     def forbid(*names):
@@ -31,7 +31,9 @@ def no_threads(monkeypatch):
 
 
 async def test_without_threads_a_store_does_not_open(path, no_threads):
-    """`open` raises when no thread can be started, `close` ends, and a later open works."""
+    """`open` raises DatabaseError when no thread can be started, and the same store opens and
+    closes normally afterwards.
+    """
     store = SqliteStore(path)
     with no_threads(), pytest.raises(DatabaseError, match="can't start new thread"):
         await soon(store.open())
@@ -42,7 +44,9 @@ async def test_without_threads_a_store_does_not_open(path, no_threads):
 
 @pytest.mark.parametrize("kind", ["listen", "subscribe", "wakes"])
 async def test_without_threads_a_receiver_does_not_attach(store, no_threads, kind):
-    """Attaching raises when no thread can be started; the next attach and `close` work."""
+    """`listen`, `subscribe` and `wakes` raise DatabaseError when the watcher thread cannot start,
+    and work on the next attempt.
+    """
     attach = {
         "listen": lambda: store.listen("x"),
         "subscribe": lambda: store.stream("x").subscribe("me"),
@@ -56,7 +60,9 @@ async def test_without_threads_a_receiver_does_not_attach(store, no_threads, kin
 
 
 async def test_without_threads_no_transaction_begins(store, no_threads):
-    """`begin_tx` raises when its driver gets no thread; the turn is free again."""
+    """`begin_tx` raises DatabaseError when the driver's thread cannot start, and later writes get
+    the write lock.
+    """
     with no_threads(), pytest.raises(DatabaseError):
         await soon(store.begin_tx())
     await soon(store.queue("x").enqueue(1))

@@ -1,4 +1,4 @@
-"""A subscriber's memory does not grow with the number of large events that are waiting."""
+"""Reading streams and saving consumer offsets."""
 
 import asyncio
 
@@ -9,7 +9,9 @@ from alkstore_sqlite import SqliteStore
 
 
 async def test_large_events_are_read_a_few_at_a_time(tmp_path):
-    """All arrive without another wake, including one that is larger than a page."""
+    """A subscriber buffers only a few multi-megabyte events at a time, and gets all of them in
+    order, including one larger than a page.
+    """
     async with SqliteStore(tmp_path / "app.db") as store, asyncio.timeout(60):
         stream = store.stream("s")
         offsets = await stream.publish_many(["x" * (mib * 2**20) for mib in (9, 5, 4, 0, 0)])
@@ -19,7 +21,9 @@ async def test_large_events_are_read_a_few_at_a_time(tmp_path):
 
 
 async def test_first_saves_in_parallel_end_at_the_maximum(path):
-    """Consumers of one name that save for the first time at once stand at the furthest."""
+    """When two stores concurrently save the first offsets of one consumer, the highest offset is
+    kept.
+    """
     async with SqliteStore(path) as one, SqliteStore(path) as two:
         saves = [3, 9, 1, 7, 5, 8]
         await asyncio.gather(
@@ -33,7 +37,9 @@ async def test_first_saves_in_parallel_end_at_the_maximum(path):
 
 
 async def test_a_gap_wider_than_a_page_is_not_the_end(store):
-    """Readers go on behind thousands of offsets that another stream got, or that were trimmed."""
+    """Reads and subscriptions continue past thousands of offsets that belong to another stream or
+    were trimmed.
+    """
     stream, other = store.stream("x"), store.stream("y")
     await stream.publish("first")
     await other.publish_many(list(range(2_500)))

@@ -1,4 +1,4 @@
-"""Business row, job, keyed event, notify and saved offset share one fate."""
+"""An application row, job, event, notification and offset commit or roll back together."""
 
 import asyncio
 import gc
@@ -20,24 +20,26 @@ ALL = {"orders": 1, "jobs": 1, "events": ["tea"], "offset": 7, "wakes": [1]}
 
 
 class Witness:
-    """The other process, as a test sees it."""
+    """The test's interface to another process that observes the store."""
 
     def __init__(self, child, store) -> None:
         self._child = child
         self._store = store
 
     async def glance(self) -> list[int]:
-        """What has woken it so far, after time enough for 30 looks at the file."""
+        """Return the process's wakes so far, after time for 30 polls."""
         self._child.tell("glance")
         return json.loads(await self._child.expect("glanced"))
 
     async def woken(self) -> None:
-        """Return when the commit alone, nothing that came later, has woken it."""
+        """Wait until the process has been woken, without sending another notification."""
         self._child.tell("await")
         await self._child.expect("woken")
 
     async def traces(self) -> dict:
-        """What it sees of the five, once a later notify has reached it."""
+        """Return what the process sees of the five writes, after a later notification
+        has arrived.
+        """
         self._child.tell("look")
         await self._store.notify("fence", None)
         traces = json.loads(await self._child.expect("looked"))
@@ -47,7 +49,7 @@ class Witness:
 
 @pytest.fixture(scope="module")
 def witness_processes(spawn_for_module):
-    """One process for all tests, to which each shows a file of its own; renewed if it fails."""
+    """One observer process for all tests, which is restarted if it has exited."""
     processes = []
 
     async def take():
@@ -79,7 +81,7 @@ async def witness(witness_processes, store, path):
 
 
 async def ended(coroutine, reached=None) -> str:
-    """How a task ended, which is cancelled once `reached` is set; its frames are gone."""
+    """Run a task, cancel it once `reached` is set, and return the name of its exception."""
     task = asyncio.create_task(coroutine)
     if reached is not None:
         async with asyncio.timeout(10):
@@ -90,8 +92,10 @@ async def ended(coroutine, reached=None) -> str:
 
 
 @pytest.mark.parametrize("way", HANDLES + BLOCKS + JOINED)
-async def test_a_commit_shows_all_five_to_another_process(way, ways, store, path, witness):
-    """All five are there after the commit, none is before, and the commit is what wakes."""
+async def test_a_commit_shows_every_write_to_another_process(way, ways, store, path, witness):
+    """Another process is woken only when a transaction commits, and then sees its row, job, event
+    and saved offset.
+    """
 
     async def inside(_owner) -> bool:
         assert [] == await witness.glance()
@@ -104,8 +108,10 @@ async def test_a_commit_shows_all_five_to_another_process(way, ways, store, path
 
 
 @pytest.mark.parametrize("way", HANDLES + JOINED)
-async def test_a_rollback_leaves_none_of_the_five(way, ways, store, path, witness):
-    """A transaction that was rolled back has left nothing."""
+async def test_a_rollback_discards_every_write(way, ways, store, path, witness):
+    """After a rollback, another process sees none of the transaction's row, job, event,
+    notification or saved offset.
+    """
 
     async def inside(owner) -> bool:
         await ways.settled(owner.rollback())
@@ -117,8 +123,10 @@ async def test_a_rollback_leaves_none_of_the_five(way, ways, store, path, witnes
 
 
 @pytest.mark.parametrize("way", HANDLES + BLOCKS + JOINED)
-async def test_an_exception_leaves_none_of_the_five(way, ways, store, path, witness):
-    """The caller's own exception comes out as it was and has undone everything."""
+async def test_an_exception_discards_every_write(way, ways, store, path, witness):
+    """An exception raised inside a transaction propagates unchanged, and another process sees none
+    of the transaction's writes.
+    """
 
     async def inside(_owner) -> bool:
         raise ZeroDivisionError("the caller's")
@@ -131,8 +139,8 @@ async def test_an_exception_leaves_none_of_the_five(way, ways, store, path, witn
 
 
 @pytest.mark.parametrize("way", ["begin_tx", *JOINED])
-async def test_a_dropped_handle_leaves_none_of_the_five(way, ways, store, path, witness):
-    """Losing the last reference without a commit undoes everything."""
+async def test_a_dropped_transaction_discards_every_write(way, ways, store, path, witness):
+    """When a transaction is abandoned without a commit, another process sees none of its writes."""
 
     async def inside(_owner) -> bool:
         return False
@@ -144,8 +152,10 @@ async def test_a_dropped_handle_leaves_none_of_the_five(way, ways, store, path, 
 
 
 @pytest.mark.parametrize("way", HANDLES + BLOCKS + JOINED)
-async def test_a_cancellation_leaves_none_of_the_five(way, ways, store, path, witness):
-    """A task cancelled inside its transaction has undone everything."""
+async def test_cancelling_the_task_discards_every_write(way, ways, store, path, witness):
+    """When a task is cancelled inside its transaction, another process sees none of the
+    transaction's writes.
+    """
     reached = asyncio.Event()
 
     async def inside(_owner) -> bool:
@@ -161,8 +171,10 @@ async def test_a_cancellation_leaves_none_of_the_five(way, ways, store, path, wi
 
 @pytest.mark.parametrize("way", HANDLES + BLOCKS + JOINED)
 @pytest.mark.slow
-async def test_a_kill_before_the_commit_leaves_none_of_the_five(way, store, path, witness, spawn):
-    """SIGKILL between the last write and the commit leaves nothing and blocks nobody."""
+async def test_a_kill_before_the_commit_discards_every_write(way, store, path, witness, spawn):
+    """When a process is killed between its last write and the commit, none of its writes are
+    visible, and other processes can write.
+    """
     child = spawn("five.py", path, way)
     await child.expect("written")
     child.kill()
@@ -171,7 +183,7 @@ async def test_a_kill_before_the_commit_leaves_none_of_the_five(way, store, path
 
 
 async def test_with_tx_returns_what_its_function_returns(store):
-    """The function's value is the call's value, once everything is committed."""
+    """`with_tx` returns its function's result, here the id of a job that is committed by then."""
     job_id = await store.with_tx(lambda tx: tx.enqueue_tx("mail", "tea"))
 
     assert b'"tea"' == (await store.queue("mail").get_job(job_id)).payload
@@ -223,7 +235,9 @@ async def test_a_joined_transaction_may_begin_by_itself(kind, ways, store, path,
 
 @pytest.mark.parametrize("kind", JOINED)
 async def test_a_joined_transaction_reads_its_own_writes(kind, ways, store, path):
-    """Reads on the joined object see what the transaction wrote; others do not yet."""
+    """Reads in a joined transaction see its uncommitted job, event and offset, while a read outside
+    it does not see the job.
+    """
     async with ways.owner_of(kind, path) as owner:
         await ways.settled(owner.begin())
         tx = store.join(owner)
@@ -247,7 +261,9 @@ async def test_a_joined_transaction_reads_its_own_writes(kind, ways, store, path
 
 @pytest.mark.parametrize("kind", JOINED)
 async def test_a_joined_object_has_no_commit(kind, ways, store, path):
-    """Whether a joined transaction commits is its owner's business alone."""
+    """The object that `store.join` returns has no `commit` or `rollback`, because the application
+    ends its own transaction.
+    """
     async with ways.owner_of(kind, path) as owner:
         await ways.settled(owner.begin())
         tx = store.join(owner)
@@ -259,7 +275,9 @@ async def test_a_joined_object_has_no_commit(kind, ways, store, path):
 
 @pytest.mark.parametrize("kind", JOINED)
 async def test_a_transaction_on_another_file_is_refused(kind, ways, store, path, tmp_path):
-    """A transaction on another file cannot carry this store's rows, even with its tables."""
+    """Enqueueing in a joined transaction on another file raises an error that names the file, even
+    if that file has alkstore's tables.
+    """
     other = tmp_path / "other.db"
     async with SqliteStore(other):
         pass
@@ -279,8 +297,12 @@ async def test_a_transaction_on_another_file_is_refused(kind, ways, store, path,
 
 @pytest.mark.parametrize("ending", ["commit", "rollback"])
 @pytest.mark.parametrize("kind", JOINED)
-async def test_an_ended_transaction_carries_nothing(kind, ending, ways, store, path, witness):
-    """A joined object ends with its transaction, also when its owner begins another one."""
+async def test_a_joined_object_raises_after_its_transaction_ends(
+    kind, ending, ways, store, path, witness
+):
+    """After the application commits or rolls back, calls on the old joined object raise, even once
+    a new transaction has begun on the connection.
+    """
     async with ways.owner_of(kind, path) as owner:
         await ways.settled(owner.begin())
         tx = store.join(owner)
@@ -297,7 +319,7 @@ async def test_an_ended_transaction_carries_nothing(kind, ending, ways, store, p
     assert NOTHING == await witness.traces()
 
 
-async def test_a_file_is_the_same_under_another_name(ways, store, path, monkeypatch):
+async def test_join_accepts_a_relative_path_or_symlink_to_the_file(ways, store, path, monkeypatch):
     """An engine that reaches the store's file by a relative path or a link can be joined."""
     monkeypatch.chdir(path.parent)
     (path.parent / "link.db").symlink_to(path)

@@ -1,4 +1,4 @@
-"""Transactions that SQLite, or somebody with hold of the connection, ended behind our back."""
+"""Transactions that SQLite or the application ended without the store's knowledge."""
 
 import asyncio
 import contextlib
@@ -19,7 +19,7 @@ CAUSES = ["a trigger", "the caller's statement"]
 
 @pytest_asyncio.fixture
 async def store(path, sql):
-    """A store beside a business table; a trigger rolls back what enqueues to `bad`."""
+    """A store beside an application table. A trigger rolls back any enqueue to the queue `bad`."""
     sql("CREATE TABLE orders (number INTEGER PRIMARY KEY)")
     async with SqliteStore(path) as store:
         sql(
@@ -30,7 +30,7 @@ async def store(path, sql):
 
 
 class Transaction:
-    """A handle or a joined transaction, used alike."""
+    """One interface for the store's own transactions and joined ones."""
 
     def __init__(self, tx, execute, commit, rollback, settled) -> None:
         self.tx = tx
@@ -40,19 +40,19 @@ class Transaction:
         self._settled = settled
 
     async def call(self, name, *args):
-        """A `*_tx` call."""
+        """Call a `*_tx` method."""
         return await self._settled(getattr(self.tx, name)(*args))
 
     async def insert(self, number, how="") -> None:
-        """A business row."""
+        """Insert an application row."""
         await self._settled(self._execute(text(f"INSERT {how} INTO orders VALUES ({number})")))
 
     async def commit(self) -> None:
-        """End well."""
+        """Commit the transaction."""
         await self._settled(self._commit())
 
     async def rollback(self) -> None:
-        """End without a trace."""
+        """Roll the transaction back."""
         await self._settled(self._rollback())
 
     async def vanish(self, cause) -> None:
@@ -70,7 +70,7 @@ class Transaction:
 
 @pytest.fixture
 def begun(store, path, ways):
-    """Begin a transaction of some kind; nobody but the test ends it."""
+    """A context manager that begins a transaction of a given kind, and never commits it."""
 
     @contextlib.asynccontextmanager
     async def begin(kind):
@@ -90,7 +90,7 @@ def begun(store, path, ways):
 
 
 async def traces(store, sql) -> tuple[list, list, list]:
-    """Business rows, jobs and events."""
+    """Return the committed application rows, jobs and events."""
     jobs = [job.payload for job in await store.queue("mail").jobs()]
     events = [event.payload for event in await store.stream("x").read_since(0, 10)]
     return sql("SELECT number FROM orders"), jobs, events
@@ -109,8 +109,12 @@ LATER = {
 @pytest.mark.parametrize("later", LATER)
 @pytest.mark.parametrize("cause", CAUSES)
 @pytest.mark.parametrize("kind", KINDS)
-async def test_nothing_goes_on_in_a_vanished_transaction(store, sql, begun, kind, cause, later):
-    """After SQLite rolled back by itself each call and statement is refused, nothing stays."""
+async def test_calls_raise_after_sqlite_rolled_the_transaction_back(
+    store, sql, begun, kind, cause, later
+):
+    """After SQLite has rolled a transaction back by itself, further `*_tx` calls and statements
+    raise "no longer active", and nothing is stored.
+    """
     async with begun(kind) as tx:
         await tx.vanish(cause)
         with pytest.raises(DatabaseError, match="no longer active"):
@@ -122,8 +126,12 @@ async def test_nothing_goes_on_in_a_vanished_transaction(store, sql, begun, kind
 
 @pytest.mark.parametrize("cause", CAUSES)
 @pytest.mark.parametrize("kind", KINDS)
-async def test_a_vanished_transaction_does_not_commit(store, sql, begun, kind, cause):
-    """The commit of a transaction that SQLite rolled back is an error, nothing stays."""
+async def test_commit_raises_after_sqlite_rolled_the_transaction_back(
+    store, sql, begun, kind, cause
+):
+    """After SQLite has rolled a transaction back by itself, its commit raises DatabaseError, and
+    nothing is stored.
+    """
     async with begun(kind) as tx:
         await tx.vanish(cause)
         with pytest.raises(DatabaseError):
@@ -132,8 +140,10 @@ async def test_a_vanished_transaction_does_not_commit(store, sql, begun, kind, c
     assert NOTHING == await traces(store, sql)
 
 
-async def test_a_block_with_a_vanished_transaction_does_not_end_well(store, sql):
-    """`transaction()` raises when a business statement, whose error was caught, ended it."""
+async def test_with_tx_raises_after_a_suppressed_rollback(store, sql):
+    """When the function given to `with_tx` suppresses the error of a statement that rolled the
+    transaction back, `with_tx` raises and nothing is stored.
+    """
 
     async def work(tx) -> None:
         await tx.enqueue_tx("mail", "before")
@@ -156,7 +166,9 @@ ENDINGS = {
 
 @pytest.mark.parametrize("ending", [*ENDINGS, "commit", "COMMIT"])
 async def test_nothing_is_written_after_the_connection_ended_it(store, sql, ending):
-    """A handle whose connection was committed, rolled back or closed by hand writes no more."""
+    """After the application commits, rolls back or closes `tx.connection` itself, `enqueue_tx`
+    raises and stores nothing.
+    """
     endings = {
         **ENDINGS,
         "commit": lambda connection: connection.commit(),
@@ -172,7 +184,9 @@ async def test_nothing_is_written_after_the_connection_ended_it(store, sql, endi
 
 @pytest.mark.parametrize("ending", ENDINGS)
 async def test_a_commit_after_the_connection_ended_it_is_an_error(store, sql, ending):
-    """A handle does not report a commit of what its connection threw away."""
+    """When the function given to `with_tx` rolls back or closes `tx.connection`, `with_tx` raises
+    and its job is not stored.
+    """
 
     async def work(tx) -> None:
         await tx.enqueue_tx("mail", "before")
@@ -186,7 +200,9 @@ async def test_a_commit_after_the_connection_ended_it_is_an_error(store, sql, en
 
 @pytest.mark.parametrize("ending", [*ENDINGS, "a trigger"])
 async def test_the_next_writer_need_not_wait(store, begun, ending):
-    """Whatever ended a transaction, the turn, the lock and the store are there for the next."""
+    """After a trigger or the application has ended a transaction early, the next enqueue and
+    transaction get the write lock and succeed.
+    """
 
     async def work(tx) -> None:
         if ending == "a trigger":
@@ -205,7 +221,7 @@ async def test_the_next_writer_need_not_wait(store, begun, ending):
 
 
 def with_foreign_keys(raw, _):
-    """As an application turns them on, for each connection."""
+    """Turn on foreign keys for a new connection, as an application would."""
     cursor = raw.cursor()
     cursor.execute("PRAGMA foreign_keys=ON")
     cursor.close()
@@ -213,7 +229,9 @@ def with_foreign_keys(raw, _):
 
 @pytest.mark.parametrize("kind", ["AsyncSession", "AsyncConnection", "Session", "Connection"])
 async def test_a_commit_that_fails_frees_the_file(path, sql, ways, kind):
-    """As for a deferred foreign key: nothing of it stays, nor its lock, and the next is well."""
+    """When a deferred foreign key fails a commit on a prepared engine, the write lock is freed, the
+    row is not stored, and the next transaction commits.
+    """
     sql("CREATE TABLE parents (id INTEGER PRIMARY KEY)")
     sql(
         "CREATE TABLE children (parent INTEGER REFERENCES parents (id)"

@@ -12,7 +12,7 @@ from alkstore_core import DatabaseError
 
 @pytest.fixture
 def failing_commit(monkeypatch):
-    """The driver's next commit of a transaction fails; counts all of them."""
+    """Make the driver's next commit fail, and list the connection of every commit."""
     commits = []
     commit = aiosqlite.Connection.commit
 
@@ -29,8 +29,8 @@ def failing_commit(monkeypatch):
 
 
 async def test_a_transactions_failed_commit_is_unknown_and_not_tried_again(store, failing_commit):
-    """A handle's commit that fails says that the outcome is unknown; the next transaction has
-    another connection.
+    """When a commit fails with an I/O error, it is not retried, the error says that the outcome is
+    unknown, and the next transaction uses another connection.
     """
     with pytest.raises(DatabaseError, match="is unknown"):
         await store.with_tx(lambda tx: tx.enqueue_tx("x", "lost"))
@@ -43,8 +43,12 @@ async def test_a_transactions_failed_commit_is_unknown_and_not_tried_again(store
 
 
 @pytest.mark.parametrize("kind", ["AsyncSession", "AsyncConnection", "Session", "Connection"])
-async def test_an_error_of_the_database_quotes_nothing_of_ours(store, path, sql, ways, kind):
-    """A refusal carries the driver's words, and of statement and payload nothing."""
+async def test_database_errors_quote_neither_the_statement_nor_the_payload(
+    store, path, sql, ways, kind
+):
+    """When a trigger rejects an enqueue, the DatabaseError has the trigger's message but not the
+    SQL or the payload.
+    """
     sql(
         "CREATE TRIGGER verdict BEFORE INSERT ON __alkstore_jobs "
         "BEGIN SELECT RAISE(ABORT, 'not today'); END"
@@ -66,16 +70,20 @@ async def test_an_error_of_the_database_quotes_nothing_of_ours(store, path, sql,
         assert "INSERT" not in str(caught.value)
 
 
-async def test_a_business_statement_that_fails_is_the_callers_own_error(store):
-    """What the caller executes on `tx.connection` raises what SQLAlchemy raises."""
+async def test_a_failing_statement_on_tx_connection_raises_its_own_error(store):
+    """When the application's statement on `tx.connection` fails, `with_tx` raises an error with
+    SQLite's message.
+    """
     with pytest.raises(Exception, match="no such table: missing"):
         await store.with_tx(
             lambda tx: tx.connection.execute(text("INSERT INTO missing VALUES (1)"))
         )
 
 
-async def test_a_failed_statement_spoils_its_transaction(store, sql):
-    """After a statement that the database refused nothing of its transaction can be committed."""
+async def test_commit_raises_after_a_failed_call(store, sql):
+    """After an `enqueue_tx` has failed, `commit` raises "nothing was committed", and the
+    transaction's earlier job is not stored.
+    """
     sql(
         "CREATE TRIGGER picky BEFORE INSERT ON __alkstore_jobs "
         "WHEN NEW.payload = CAST('13' AS BLOB) BEGIN SELECT RAISE(ABORT, 'unlucky'); END"

@@ -1,4 +1,4 @@
-"""Statements of the caller's that are cancelled: the connection is given up, the file is free."""
+"""A transaction that loses its connection, as by a cancelled statement, frees the write lock."""
 
 import asyncio
 
@@ -27,7 +27,9 @@ async def cancelled(work, begun):
 
 
 async def test_a_writer_that_waits_gets_its_turn_when_the_holder_is_cancelled(path):
-    """Who waits behind a transaction writes once that died in a statement, without a collection."""
+    """When a task is cancelled during a statement in its transaction, an enqueue that was waiting
+    for the write lock succeeds.
+    """
     begun = asyncio.Event()
 
     async def hold(store):
@@ -48,7 +50,9 @@ async def test_a_writer_that_waits_gets_its_turn_when_the_holder_is_cancelled(pa
 
 
 async def test_a_transaction_whose_connection_is_lost_says_so(path):
-    """The handle of a lost transaction is refused, and its task may write again at once."""
+    """After `tx.connection` is invalidated, the same task can enqueue at once, and `tx.commit`
+    raises "lost with its connection".
+    """
     async with SqliteStore(path) as store:
         tx = await store.begin_tx()
         await tx.enqueue_tx("work", "tea")
@@ -61,7 +65,9 @@ async def test_a_transaction_whose_connection_is_lost_says_so(path):
 
 
 async def test_a_cancelled_statement_of_a_prepared_engine_leaves_no_lock(path):
-    """The file is free once the application's own statement was cancelled in its transaction."""
+    """When the application's statement is cancelled in a joined transaction, its job is rolled back
+    and the store can write.
+    """
     begun = asyncio.Event()
     engine = prepare_engine(create_async_engine(f"sqlite+aiosqlite:///{path}"))
 
@@ -79,8 +85,10 @@ async def test_a_cancelled_statement_of_a_prepared_engine_leaves_no_lock(path):
     await engine.dispose()
 
 
-async def test_the_next_transaction_begins_whatever_became_of_the_last(path):
-    """Transactions that begin while a cancelled one is still being given up are whole."""
+async def test_a_waiting_transaction_commits_after_the_previous_one_is_cancelled(path):
+    """A transaction that starts while the previous one is being cancelled during a statement
+    commits its job.
+    """
 
     async def hold(store, begun):
         tx = await store.begin_tx()
@@ -107,8 +115,10 @@ async def test_the_next_transaction_begins_whatever_became_of_the_last(path):
         assert list(range(30)) == [job.payload_as(int) for job in jobs]
 
 
-async def test_a_cancelled_statement_is_no_failed_clean_up(path, caplog):
-    """SQLAlchemy closes the connection meanwhile, and that is all there was to do."""
+async def test_cancelling_a_statement_logs_no_cleanup_error(path, caplog):
+    """Cancelling a statement on `tx.connection` makes alkstore log nothing, and the store can write
+    afterwards.
+    """
     begun = asyncio.Event()
 
     async def hold(store):
@@ -126,8 +136,10 @@ async def test_a_cancelled_statement_is_no_failed_clean_up(path, caplog):
 
 
 @pytest.mark.parametrize("kind", ["transaction", "connection", "async connection"])
-async def test_a_commit_that_the_file_refuses_frees_the_lock(path, sql, kind):
-    """A path that names no file for a moment: the commit is refused, and others write on."""
+async def test_a_commit_that_fails_on_a_moved_file_frees_the_lock(path, sql, kind):
+    """A commit raises if the database file was moved away. Once the file is back, the write lock is
+    free and the failed job is absent.
+    """
     away = path.with_name("away.db")
     blocking = prepare_engine(create_engine(f"sqlite:///{path}"))
     engine = prepare_engine(create_async_engine(f"sqlite+aiosqlite:///{path}"))

@@ -1,4 +1,4 @@
-"""A store shares the application's database URL and survives its migrations."""
+"""SQLite URLs, including those that the application also gives to SQLAlchemy."""
 
 import pytest
 from sqlalchemy import create_engine
@@ -19,7 +19,9 @@ from alkstore_sqlite._urls import parse
     ],
 )
 async def test_a_url_names_the_same_file_as_in_sqlalchemy(tmp_path, monkeypatch, url):
-    """The application's engine sees the store's job."""
+    """`open_store` and SQLAlchemy open the same file for a URL with a driver name, escapes or
+    parameters.
+    """
     monkeypatch.chdir(tmp_path)
     async with open_store(url) as store:
         await store.queue("q").enqueue(1)
@@ -31,7 +33,9 @@ async def test_a_url_names_the_same_file_as_in_sqlalchemy(tmp_path, monkeypatch,
 
 @pytest.mark.parametrize("query", ["cache=shared", "mode=rwc", "journal_mode=WAL", ""])
 async def test_an_option_creates_no_second_database(path, query):
-    """A URL with only this option opens the file before the question mark."""
+    """For a URL with a known or empty query, `open_store` opens the file named before the `?` and
+    creates no other.
+    """
     async with open_store(f"sqlite:///{path}?{query}"):
         pass
     assert [path.name] == [file.name for file in path.parent.iterdir()]
@@ -39,7 +43,9 @@ async def test_an_option_creates_no_second_database(path, query):
 
 @pytest.mark.parametrize("query", ["cache=shared", "mode=ro", "foreign_keys=on"])
 async def test_an_existing_file_with_an_option_in_its_name_opens(path, query):
-    """Earlier releases created such a file, and its jobs are still found."""
+    """If a file exists whose name includes the URL's query, as earlier releases created,
+    `open_store` opens that file and finds its jobs.
+    """
     async with SqliteStore(f"{path}?{query}") as store:
         await store.queue("q").enqueue(1)
     async with open_store(f"sqlite:///{path}?{query}") as store:
@@ -47,7 +53,9 @@ async def test_an_existing_file_with_an_option_in_its_name_opens(path, query):
 
 
 def test_parameters_apply_unless_they_are_part_of_an_existing_name(path):
-    """A file that release 0.1 created for such a URL keeps opening."""
+    """`?timeout=30` in a URL sets `busy_timeout`, unless a file exists whose name ends in that
+    text, in which case that file is opened.
+    """
     literal = path.with_name("app.db?timeout=30")
     found, opts = parse(f"sqlite:///{literal}")
     assert (str(path), 30) == (found, opts.busy_timeout)
@@ -71,13 +79,17 @@ def test_parameters_apply_unless_they_are_part_of_an_existing_name(path):
     ],
 )
 def test_a_url_that_cannot_be_honoured_is_rejected(url, cause):
-    """The error names the cause."""
+    """A URL for an in-memory, read-only or encrypted database, or with an unsupported parameter,
+    raises InvalidArgument with the reason.
+    """
     with pytest.raises(InvalidArgument, match=cause):
         open_store(url)
 
 
 def test_two_possible_files_cause_a_warning(path, caplog):
-    """If an earlier release has created the second file, the log names both."""
+    """If files exist both with and without the URL's query in their name, the one with the query is
+    used and a warning names the other.
+    """
     (literal := path.with_name(f"{path.name}?cache=shared")).touch()
     assert (parse(f"sqlite:///{literal}")[0], caplog.text) == (str(literal), "")
     path.touch()
@@ -91,7 +103,9 @@ ODD = ["app.db", "my app.db", "50%25.db", "a?mode=ro.db", "a#b.db", "ä☃.db", 
 @pytest.mark.parametrize("name", ODD)
 @pytest.mark.parametrize("make", [engine_from_url, open_store])
 async def test_a_url_holds_a_path_verbatim(tmp_path, monkeypatch, make, name):
-    """What comes after `sqlite:///` is the path, whatever signs are in it."""
+    """The text after `sqlite:///` is used as the file name unchanged, including spaces, `%`, `?`
+    and `#`.
+    """
     monkeypatch.chdir(tmp_path)
     async with make(f"sqlite:///{name}") as store:
         await store.queue("x").enqueue(1)
@@ -100,7 +114,7 @@ async def test_a_url_holds_a_path_verbatim(tmp_path, monkeypatch, make, name):
 
 
 async def test_a_url_with_four_slashes_is_absolute(path):
-    """`sqlite:////…` names a file from the root."""
+    """A URL with four slashes, `sqlite:////…`, opens the file at that absolute path."""
     async with engine_from_url(f"sqlite:///{path}") as store:
         await store.queue("x").enqueue(1)
 
@@ -109,13 +123,13 @@ async def test_a_url_with_four_slashes_is_absolute(path):
 
 @pytest.mark.parametrize("scheme", ["SQLITE", "Sqlite"])
 async def test_a_urls_scheme_is_in_any_case(path, scheme):
-    """The scheme is not case-sensitive, as in every URL."""
+    """A URL whose scheme is `SQLITE` or `Sqlite` opens a working store."""
     async with engine_from_url(f"{scheme}:///{path}") as store:
         assert 1 == await store.queue("x").enqueue(1)
 
 
 async def test_a_url_takes_a_clock(path, clock):
-    """A store made from a URL goes by the clock it was given."""
+    """A store from `engine_from_url` takes its timestamps from the `clock` argument."""
     async with engine_from_url(f"sqlite:///{path}", clock=clock) as store:
         await store.queue("x").enqueue(1)
         assert [1_000_000] == [job.created_at for job in await store.queue("x").jobs()]
@@ -135,6 +149,6 @@ async def test_a_url_takes_a_clock(path, clock):
     ],
 )
 def test_a_url_of_another_shape_is_refused(url):
-    """A URL without a path, or with a host, is an error that shows how one looks."""
+    """A URL with no path, a host or another scheme raises an error that shows a valid example."""
     with pytest.raises(DatabaseError, match=r"sqlite:///app\.db"):
         engine_from_url(url)

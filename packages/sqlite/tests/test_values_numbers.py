@@ -1,4 +1,4 @@
-"""Numbers at and beyond the ends of the range, and how many of them there may be."""
+"""Numeric arguments at and beyond the 64-bit range, very large batches, and reuse of ids."""
 
 import asyncio
 import itertools
@@ -51,8 +51,10 @@ OPTIONAL = {"delay", "run_at", "max_attempts", "expires", "delay_tx", "purge_dea
 
 
 @pytest.mark.parametrize("call", NUMBERS)
-async def test_what_is_no_i64_never_reaches_the_file(store, everything, call):
-    """Ints outside i64, bools, floats, text and bytes raise at every entry, before any row."""
+async def test_a_value_that_is_not_a_64_bit_integer_is_rejected(store, everything, call):
+    """Every integer argument raises DatabaseError for an out-of-range number, bool, float, text or
+    bytes, and nothing is written.
+    """
     before = everything()
     for value in (2**63, FIRST - 1, 10**400, True, 1.0, "1", b"", None):
         if value is None and call in OPTIONAL:
@@ -65,8 +67,10 @@ async def test_what_is_no_i64_never_reaches_the_file(store, everything, call):
 
 
 @pytest.mark.parametrize("call", NUMBERS)
-async def test_every_i64_is_an_answer_and_stays_an_integer(store, everything, call):
-    """Any i64 has a defined meaning, except a lock's time of 0 or less; no float is stored."""
+async def test_every_64_bit_integer_is_accepted(store, everything, call):
+    """Every integer argument accepts the extremes of the 64-bit range, except a lock duration of 0
+    or less, and no value overflows into a stored float.
+    """
     for value in (FIRST, -1, 0, 1, LAST):
         await store.queue("x").enqueue(1)
         await store.stream("x").publish(1)
@@ -82,8 +86,8 @@ async def test_every_i64_is_an_answer_and_stays_an_integer(store, everything, ca
 
 
 @pytest.mark.parametrize("extent", [FIRST, -1, 0])
-async def test_extents_of_nothing_give_nothing(store, extent):
-    """A limit of 0 or less is the empty answer, never the whole queue or stream."""
+async def test_a_limit_of_zero_or_less_returns_nothing(store, extent):
+    """With a limit of 0 or less, claims, job listings and stream reads return an empty list."""
     await store.queue("x").enqueue_many([1, 2])
     await store.stream("x").publish_many([1, 2])
 
@@ -95,8 +99,10 @@ async def test_extents_of_nothing_give_nothing(store, extent):
     assert 2 == (await store.queue("x").stats()).ready
 
 
-async def test_extents_of_everything_give_what_is_there(store):
-    """The largest limit is no error and no overflow."""
+async def test_the_largest_limit_returns_everything(store):
+    """With a limit of 2**63-1, claims, job listings and stream reads return all rows without
+    overflowing.
+    """
     await store.queue("x").enqueue_many([1, 2])
     await store.stream("x").publish_many([1, 2])
 
@@ -106,8 +112,10 @@ async def test_extents_of_everything_give_what_is_there(store):
     assert 2 == len(await store.queue("x").claim_batch("me", LAST))
 
 
-async def test_boundaries_are_total(store):
-    """Trims and saves at the ends of the range do what their order says."""
+async def test_trim_to_and_save_offset_accept_extreme_offsets(store):
+    """`trim_to` removes nothing for a negative offset and everything for the largest. `save_offset`
+    ignores a negative offset, and never moves back from the largest.
+    """
     stream = store.stream("x")
     await stream.publish_many([1, 2, 3])
 
@@ -122,7 +130,9 @@ async def test_boundaries_are_total(store):
 
 
 async def test_times_saturate(store, clock):
-    """A delay, an expiry, a claim and a lock of 2**63-1 seconds mean never."""
+    """Delays, expiries, claims and locks of 2**63-1 seconds are capped at the largest time instead
+    of overflowing, and never come due.
+    """
     queue = store.queue("x", QueueOpts(visibility_timeout_s=LAST))
     never = await queue.enqueue(1, EnqueueOpts(delay=LAST))
     past = await queue.enqueue(2, EnqueueOpts(delay=FIRST, expires=LAST))
@@ -145,8 +155,10 @@ async def test_times_saturate(store, clock):
 
 
 @pytest.mark.parametrize("seconds", [0, -1, FIRST])
-async def test_durations_of_nothing_are_refused(store, seconds):
-    """A lease, a renewal, a heartbeat or a visibility of 0 s or less is an error with a cause."""
+async def test_durations_of_zero_or_less_are_rejected(store, seconds):
+    """A lock duration, renewal, heartbeat or visibility timeout of 0 s or less raises, and the
+    existing lock and claim stay valid.
+    """
     await store.queue("x").enqueue(1)
     handle = await store.queue("x").claim_one("me")
     lock = await store.try_lock("x", "me", 60)
@@ -169,7 +181,9 @@ async def test_durations_of_nothing_are_refused(store, seconds):
     ("asked", "stored"), [(FIRST, 1), (-1, 1), (0, 1), (1, 1), (2, 2), (LAST, LAST)]
 )
 async def test_max_attempts_is_at_least_one(store, asked, stored):
-    """A job has at least one attempt, whatever was asked for."""
+    """A `max_attempts` below 1, on the job or the queue, is stored as 1, and other values are
+    stored unchanged.
+    """
     by_job = await store.queue("x").enqueue(1, EnqueueOpts(max_attempts=asked))
     by_queue = await store.queue("x", QueueOpts(max_attempts=asked)).enqueue(1)
 
@@ -182,7 +196,9 @@ async def test_max_attempts_is_at_least_one(store, asked, stored):
     [(FIRST, 0, 0), (0, 0, 0), (1, 0, 1), (5, 2, 5), (3600, 1800, 3600), (LAST, 1800, 3600)],
 )
 async def test_backoff_stays_in_its_range(store, base, least, most):
-    """The first retry of a base comes within its half and its whole, never beyond an hour."""
+    """The first retry is delayed by between half and all of `backoff_base_s`, by at most an hour,
+    and not at all for a base of 0 or less.
+    """
     queue = store.queue("x", QueueOpts(backoff_base_s=base))
     job_id = await queue.enqueue(1)
     handle = await queue.claim_one("me")
@@ -192,7 +208,9 @@ async def test_backoff_stays_in_its_range(store, base, least, most):
 
 
 async def test_forty_thousand_acks_in_one_call(store, clock):
-    """`ack_batch` takes any number of handles or ids, ignores strangers, counts what it did."""
+    """`ack_batch` accepts 40,000 ids or handles, and does not count duplicates, unknown ids or jobs
+    of another queue or worker.
+    """
     queue = store.queue("x")
     ids = await queue.enqueue_many(list(range(40_000)))
     assert 40_000 == len(set(ids))
@@ -213,7 +231,9 @@ async def test_forty_thousand_acks_in_one_call(store, clock):
 @pytest.mark.alone
 @pytest.mark.realtime
 async def test_long_work_does_not_hold_heartbeats_up(store, clock):
-    """Beside a sweep, a trim and a batch ack of 40,000 rows each a heartbeat takes no second."""
+    """While a sweep, a trim and an `ack_batch` of 40,000 rows each are running, every heartbeat
+    takes less than half a second.
+    """
     queue, stream, other = store.queue("x"), store.stream("x"), store.queue("y")
     await queue.enqueue_many([0] * 40_000, EnqueueOpts(expires=1))
     await stream.publish_many([0] * 40_000)
@@ -236,7 +256,9 @@ async def test_long_work_does_not_hold_heartbeats_up(store, clock):
 
 
 async def test_numbers_are_never_given_twice(path, clock):
-    """Ids, offsets and tokens go on after the tables were emptied and the process restarted."""
+    """Job ids, event offsets and lock tokens keep increasing after the tables are emptied and the
+    store is reopened.
+    """
     used = []
     for _ in range(3):
         async with SqliteStore(path, clock=clock) as store:
@@ -256,7 +278,9 @@ async def test_numbers_are_never_given_twice(path, clock):
 
 
 async def test_a_dead_jobs_id_is_not_given_again(path, clock):
-    """Ids go on past those that only dead jobs, or redriven ones, still have."""
+    """After the store is reopened, redriven and new jobs get higher ids than a dead job and a
+    cancelled one had.
+    """
     async with SqliteStore(path, clock=clock) as store:
         queue = store.queue("x")
         first = await queue.enqueue(1)

@@ -1,4 +1,4 @@
-"""Payloads, names and error texts with anything in them, as the file keeps them."""
+"""How unusual payloads, names and error messages are validated and stored."""
 
 import asyncio
 from typing import Any
@@ -22,7 +22,9 @@ PAYLOADS = {
 
 @pytest.mark.parametrize("kind", PAYLOADS)
 async def test_payloads_are_kept_byte_for_byte(store, sql, kind):
-    """The compact UTF-8 form is what is stored, as a BLOB, and what comes back."""
+    """Job and event payloads are stored as compact UTF-8 JSON in a BLOB, and read back as the same
+    bytes.
+    """
     value, expected = PAYLOADS[kind]
     job_id = await store.queue("x").enqueue(value)
     offset = await store.stream("x").publish(value)
@@ -36,7 +38,7 @@ async def test_payloads_are_kept_byte_for_byte(store, sql, kind):
 
 
 async def test_payloads_are_kept_in_bulk_and_in_groups(store, sql):
-    """The bytes are the same whether a row is written alone, in bulk or with others' rows."""
+    """Payloads are stored as the same bytes by bulk calls, concurrent calls and transactions."""
     values = [value for value, _ in PAYLOADS.values()]
     expected = [bytes_ for _, bytes_ in PAYLOADS.values()]
     queue, stream = store.queue("x"), store.stream("x")
@@ -56,7 +58,9 @@ async def test_payloads_are_kept_in_bulk_and_in_groups(store, sql):
 
 
 async def test_a_large_payload_is_kept(store):
-    """Megabytes in one payload come back as they went in, from queue, stream and notify."""
+    """A payload of several megabytes is read back unchanged from a queue and a stream, and `notify`
+    accepts it.
+    """
     value = {"ballast": "☃" * 2_000_000}
     job_id = await store.queue("x").enqueue(value)
     [offset, _] = await store.stream("x").publish_many([value, 1])
@@ -72,8 +76,10 @@ async def test_a_large_payload_is_kept(store):
     ["\ud800", {"\udfff": 1}, float("nan"), [float("inf")], {1: 2}, (1,), b"x", {1}, 10**4301],
     ids=["surrogate", "key", "nan", "inf", "int-key", "tuple", "bytes", "set", "digits"],
 )
-async def test_what_json_cannot_carry_is_refused_before_any_row(store, everything, value):
-    """Such a payload is a `CodecError` at every entry, and the transaction stays usable."""
+async def test_a_payload_that_json_cannot_represent_is_rejected(store, everything, value):
+    """Every write raises CodecError for a payload that JSON cannot represent exactly, stores
+    nothing, and leaves its transaction usable.
+    """
     before = everything()
     for call in (
         lambda: store.queue("x").enqueue(value),
@@ -130,7 +136,9 @@ GOOD = [" x ", "'; DROP TABLE __alkstore_jobs; --", "x" * 255, "☃" * 85, "%_\\
 
 @pytest.mark.parametrize("call", NAMES | IDENTIFIERS)
 async def test_bad_names_are_refused_before_any_row(store, everything, call):
-    """Empty, blank, NUL, lone surrogates and over 255 bytes: `InvalidName`, nothing written."""
+    """Every call raises InvalidName and writes nothing for a name that is blank, over 255 bytes,
+    not a string, or contains NUL or a lone surrogate.
+    """
     before = everything()
     for name in ("", " \t\n", "\u3000", "a\0b", "\ud800", "x" * 256, "☃" * 86, None, b"x", 1):
         if name is None and call in {"key", "key_tx"}:
@@ -143,7 +151,9 @@ async def test_bad_names_are_refused_before_any_row(store, everything, call):
 
 @pytest.mark.parametrize("call", NAMES)
 async def test_reserved_names_are_refused(store, everything, call):
-    """What begins with the library's own prefix is `ReservedName` at every entry."""
+    """Every call raises ReservedName and writes nothing for a name that starts
+    with `__alkstore_`.
+    """
     before = everything()
     with pytest.raises(ReservedName):
         await NAMES[call](store, "__alkstore_x")
@@ -153,7 +163,9 @@ async def test_reserved_names_are_refused(store, everything, call):
 
 @pytest.mark.parametrize("name", GOOD)
 async def test_odd_names_come_back_as_they_were(store, name):
-    """Names are kept as they are: not trimmed, not folded, not taken for SQL."""
+    """Names with spaces, capitals, Unicode or SQL syntax are stored and returned unchanged for
+    queues, streams, keys, workers and locks.
+    """
     await store.queue(name).enqueue(1)
     await store.stream(name).publish_with_key(name, 1)
     await store.stream(name).save_offset(name, 1)
@@ -182,8 +194,10 @@ ERRORS = {
 
 @pytest.mark.parametrize("way", ["retry", "fail", "exhausted"])
 @pytest.mark.parametrize("kind", ERRORS)
-async def test_any_error_text_lands_and_reads_back(store, way, kind):
-    """Whatever the text holds the transition happens, with what cannot be stored escaped."""
+async def test_any_error_text_is_stored_with_the_job(store, way, kind):
+    """`retry` and `fail` accept any error text and store it as `last_error`, with NUL and lone
+    surrogates escaped.
+    """
     text, expected = ERRORS[kind]
     queue = store.queue("x")
     job_id = await queue.enqueue(1, EnqueueOpts(max_attempts=1 if way == "exhausted" else 3))
@@ -198,7 +212,7 @@ async def test_any_error_text_lands_and_reads_back(store, way, kind):
 
 @pytest.mark.parametrize("unit", ["x", "☃", "\0", "\ud800"])
 async def test_a_long_error_text_is_cut(store, unit):
-    """Megabytes of error text are cut at 8 KiB of whole characters; the transition lands."""
+    """`fail` with megabytes of error text succeeds, and stores the text truncated to 8 KiB."""
     queue = store.queue("x")
     job_id = await queue.enqueue(1)
     assert await (await queue.claim_one("me")).fail(unit * 2_000_000)
@@ -209,7 +223,7 @@ async def test_a_long_error_text_is_cut(store, unit):
 
 @pytest.mark.parametrize("call", ["retry", "fail"])
 async def test_an_exception_is_an_error_text(store, call):
-    """The exception that a worker caught can be handed over as it is."""
+    """`retry` and `fail` accept an exception, and store its type and message as `last_error`."""
     queue = store.queue("x")
     job_id = await queue.enqueue(1)
     handle = await queue.claim_one("me")

@@ -1,4 +1,4 @@
-"""Wakes: after every commit that matters, from any process, at a cost that stays flat."""
+"""Which commits and deadlines wake which receivers, within and across processes."""
 
 import asyncio
 import contextlib
@@ -13,7 +13,7 @@ from alkstore_sqlite._signals import SqliteSignals
 
 
 async def nothing(receiver, fence) -> bool:
-    """Whether a receiver has had no wake, once `fence`, fired later, has had one."""
+    """Wait for a later wake on `fence`, and return whether `receiver` has had none."""
     await soon(fence.recv())
     task = asyncio.ensure_future(receiver.recv())
     done, _ = await asyncio.wait([task], timeout=0.02)
@@ -44,7 +44,7 @@ WRITES = {
 
 @pytest.mark.parametrize("write", WRITES)
 async def test_own_commits_wake(store, write, receiver_for):
-    """Each kind of write wakes its receivers in the same store, both of them."""
+    """Each kind of write wakes both of two receivers on the same store."""
     async with receiver_for(write, store) as one, receiver_for(write, store) as two:
         await WRITES[write](store)
 
@@ -64,7 +64,9 @@ async def test_commits_of_another_process_wake(store, path, receiving_process, w
 
 @pytest.mark.parametrize("kind", ["AsyncSession", "AsyncConnection", "Session", "Connection"])
 async def test_a_joined_commit_wakes_the_own_process(store, path, ways, kind):
-    """The application's own commit wakes receivers beside it, from a worker thread as well."""
+    """The application's commit of a joined transaction wakes channel, queue and stream receivers in
+    the same process, even from another thread.
+    """
 
     async def join_and_write() -> None:
         async with ways.owner_of(kind, path) as owner:
@@ -90,7 +92,7 @@ async def test_a_joined_commit_wakes_the_own_process(store, path, ways, kind):
 
 
 async def test_commits_of_another_store_wake(store, path):
-    """Two stores on one file in one process are strangers that wake each other."""
+    """A notification from another store on the same file in the same process wakes a listener."""
     async with SqliteStore(path) as other, store.listen("x") as receiver:
         await other.notify("x", 1)
 
@@ -98,7 +100,7 @@ async def test_commits_of_another_store_wake(store, path):
 
 
 async def test_a_wake_names_what_was_listened_to(store):
-    """A channel's wake says the channel, a queue's wakes say the queue."""
+    """A wake's `channel` is the name of the channel or queue that the receiver was opened for."""
     async with store.listen("chan ☃") as channel, store.queue("line ☃").wakes() as queue:
         await store.notify("chan ☃", 1)
         await store.queue("line ☃").enqueue(1)
@@ -108,7 +110,7 @@ async def test_a_wake_names_what_was_listened_to(store):
 
 
 @pytest.mark.parametrize("where", ["here", "elsewhere"])
-async def test_one_name_is_a_channel_a_queue_and_a_stream(store, path, where):
+async def test_a_channel_is_not_woken_by_a_queue_or_stream_of_the_same_name(store, path, where):
     """`listen("x")` does not fire for a queue, an outbox or a stream named `x`."""
     async with SqliteStore(path) as other, store.listen("x") as x, store.listen("fence") as fence:
         writer = store if where == "here" else other
@@ -124,7 +126,7 @@ async def test_one_name_is_a_channel_a_queue_and_a_stream(store, path, where):
 
 
 async def test_a_rollback_wakes_nobody(store):
-    """Signals of a transaction that was rolled back are forgotten."""
+    """A `notify_tx` in a transaction that is rolled back does not wake the channel's listener."""
     async with store.listen("x") as x, store.listen("fence") as fence:
         async with store.begin_tx() as tx:
             await tx.notify_tx("x", 1)
@@ -144,8 +146,10 @@ async def test_a_receiver_starts_from_now(store, path):
             assert await nothing(x, fence)
 
 
-async def test_wakes_are_a_level_not_a_list(store):
-    """However many notifies nobody read, they are one wake; a later one is another."""
+async def test_unread_notifications_merge_into_one_wake(store):
+    """A hundred unread notifications give a listener a single wake, and a later notification gives
+    another.
+    """
     async with store.listen("x") as x, store.listen("fence") as fence:
         for number in range(100):
             await store.notify("x", number)
@@ -177,10 +181,12 @@ async def test_a_delayed_job_wakes_when_it_comes_due(store, clock):
 
 
 async def test_a_delayed_job_of_another_process_wakes_when_it_comes_due(store, path, clock):
-    """Jobs that others enqueue with a delay wake a store that only waits."""
+    """When another store enqueues a delayed job, `queue.wakes` fires at the time the job
+    comes due.
+    """
     async with SqliteStore(path, clock=clock) as other, store.queue("x").wakes() as wakes:
         await other.queue("x").enqueue("later", EnqueueOpts(delay=100))
-        with contextlib.suppress(TimeoutError):  # the hint of the enqueue itself
+        with contextlib.suppress(TimeoutError):  # the wake of the enqueue itself
             async with asyncio.timeout(0.1):
                 await wakes.recv()
 
@@ -189,8 +195,8 @@ async def test_a_delayed_job_of_another_process_wakes_when_it_comes_due(store, p
         assert b'"later"' == (await store.queue("x").claim_one("me")).job.payload
 
 
-async def test_a_lapsing_claim_wakes(store, clock):
-    """`queue.wakes` fires when a claim lapses whose worker has vanished."""
+async def test_an_expiring_claim_wakes_the_queue(store, clock):
+    """`queue.wakes` fires when a job's claim expires, and the job can then be claimed again."""
     queue = store.queue("x", QueueOpts(visibility_timeout_s=60))
     await queue.enqueue("tea")
     await queue.claim_one("vanished")
@@ -206,7 +212,7 @@ async def test_a_lapsing_claim_wakes(store, clock):
 
 @pytest.mark.parametrize("where", ["here", "elsewhere"])
 async def test_a_retry_wakes(store, path, where):
-    """A job given back by `retry` wakes those who wait for it."""
+    """A `retry` without a delay wakes the queue's receiver, on the same store or on another."""
     async with SqliteStore(path, clock=None) as other:
         queue = store.queue("x")
         await queue.enqueue("tea")
@@ -221,7 +227,9 @@ async def test_a_retry_wakes(store, path, where):
 @pytest.mark.parametrize("kind", ["listen", "subscribe", "wakes"])
 @pytest.mark.parametrize("end", ["store", "receiver", "token", "delete", "replace"])
 async def test_receivers_end(path, tmp_path, kind, end):
-    """A waiting receiver ends with its store, its own close, its stop token or its file."""
+    """A waiting receiver ends when it or its store is closed, its stop token is set, or the
+    database file is deleted or replaced.
+    """
     stop = StopToken()
     store = SqliteStore(path)
     await store.open()
@@ -285,7 +293,9 @@ async def rolled_back_savepoint(store, call, *args) -> None:
 
 
 async def test_a_rolled_back_savepoint_hides_no_event(store):
-    """A subscriber gets the event that has an offset of a savepoint that was rolled back."""
+    """When a savepoint with published events is rolled back, a subscriber still gets the next
+    event, which reuses their offset.
+    """
     stream = store.stream("x")
     async with stream.subscribe("me") as events:
         await rolled_back_savepoint(store, "publish_tx", "x", "undone")
@@ -297,7 +307,9 @@ async def test_a_rolled_back_savepoint_hides_no_event(store):
 
 
 async def test_a_rolled_back_savepoint_hides_no_notify(store):
-    """A listener hears the notify that has a number of a savepoint that was rolled back."""
+    """When a savepoint with notifications is rolled back, a listener still gets each later
+    notification, although it reuses their sequence numbers.
+    """
     async with store.listen("x") as wakes:
         await rolled_back_savepoint(store, "notify_tx", "x", None)
         await soon(wakes.recv())  # of the outer commit
@@ -307,8 +319,10 @@ async def test_a_rolled_back_savepoint_hides_no_notify(store):
 
 
 @pytest.mark.parametrize("way", ["publish", "publish_tx"])
-async def test_a_wake_of_ones_own_commit_never_precedes_its_sight(path, sql, monkeypatch, way):
-    """When a stream's receivers are woken, any connection can read the event already."""
+async def test_an_event_is_visible_before_its_wake_is_sent(path, sql, monkeypatch, way):
+    """When a store wakes its own subscribers after a publish, another connection can already read
+    the event.
+    """
     seen = []
     fire = SqliteSignals.fire
 

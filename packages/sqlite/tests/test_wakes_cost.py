@@ -24,7 +24,9 @@ def live_objects() -> int:
 
 @pytest.mark.alone
 async def test_an_idle_store_takes_no_lock_and_writes_nothing(store, path, spawn):
-    """A hundred receivers of every kind leave lock and file to others, for seconds."""
+    """While a hundred receivers are idle, another process never finds the write lock taken or the
+    file changed.
+    """
     async with contextlib.AsyncExitStack() as stack:
         queue, stream = store.queue("x"), store.stream("x")
         await queue.enqueue("later", EnqueueOpts(delay=500))
@@ -51,8 +53,8 @@ async def test_an_idle_store_takes_no_lock_and_writes_nothing(store, path, spawn
         await asyncio.gather(*waiting, return_exceptions=True)
 
 
-async def test_receivers_come_and_go_without_a_trace(store, descriptors, receiver_for):
-    """Subscribing and cancelling 300 times leaves threads, descriptors and memory as before."""
+async def test_short_lived_receivers_leak_nothing(store, descriptors, receiver_for):
+    """Opening and cancelling 300 receivers leaks no threads, file descriptors or objects."""
 
     async def churn(times) -> None:
         for number in range(times):
@@ -86,7 +88,9 @@ async def test_receivers_come_and_go_without_a_trace(store, descriptors, receive
 
 @pytest.mark.alone
 async def test_an_unread_receiver_costs_constant_memory(store, sql, scaled):
-    """A receiver nobody reads, and the file, are no larger after very many notifies."""
+    """After tens of thousands of notifications that no receiver reads, memory use has not grown,
+    and the channel has one row in the file.
+    """
     notifies = scaled(40_000, 200_000)
 
     async def flood(times) -> None:
@@ -114,7 +118,9 @@ async def test_an_unread_receiver_costs_constant_memory(store, sql, scaled):
 @pytest.mark.alone
 @pytest.mark.realtime
 async def test_unread_receivers_do_not_slow_a_writer(path):
-    """With a hundred receivers that nobody reads a writer keeps its order of magnitude."""
+    """With a hundred receivers that are never read, notifying takes less than 15 times as long as
+    with none.
+    """
 
     async def pace(store) -> float:
         began = time.perf_counter()
@@ -135,7 +141,9 @@ async def test_unread_receivers_do_not_slow_a_writer(path):
 @pytest.mark.alone
 @pytest.mark.realtime
 async def test_other_processes_commits_are_noticed_in_milliseconds(path, spawn):
-    """At the default cadence half of all wakes come within 5 ms of another process's commit."""
+    """With the default poll interval, the median delay from another process's commit to the wake is
+    under 25 ms.
+    """
     async with SqliteStore(path) as store, store.listen("x") as receiver:
         child = spawn("notifier.py", path)
         await child.expect("ready")
@@ -146,7 +154,7 @@ async def test_other_processes_commits_are_noticed_in_milliseconds(path, spawn):
             woken_at = time.monotonic()
             delays.append(woken_at - float(await child.expect("committed")))
 
-    # `make bench` measures it; here a poll each 50 ms, or none, would show.
+    # `make bench` measures the latency. This bound only detects slow or missing polling.
     assert statistics.median(delays) < 0.025
 
 
@@ -154,9 +162,8 @@ async def test_other_processes_commits_are_noticed_in_milliseconds(path, spawn):
 @pytest.mark.parametrize(("receivers", "share"), [(100, 0.25), (0, 0.02)])
 @pytest.mark.realtime
 async def test_waiting_costs_little(path, spawn, receivers, share):
-    """A hundred waiting receivers cost one look at a time, not a hundred; none cost nothing.
-
-    `make bench` measures the few per cent; looks of each receiver's own would take a core.
+    """A process with a hundred waiting receivers uses under 25% of a core, and one with none uses
+    under 2%.
     """
     child = spawn("idler.py", path, receivers)
 

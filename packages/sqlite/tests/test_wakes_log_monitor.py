@@ -11,7 +11,9 @@ from alkstore_sqlite import SqliteStore, _log_monitor
 
 @pytest.mark.skipif(sys.platform != "linux", reason="inotify exists only on Linux")
 def test_write_ends_an_idle_sleep(tmp_path, monkeypatch):
-    """The sleep outlasts the poll interval and ends when the log changes."""
+    """An idle `LogMonitor.sleep` lasts beyond the poll interval, and returns when the write-ahead
+    log is written to.
+    """
     monkeypatch.setattr(_log_monitor, "COMMIT_SECONDS", 0)
     monkeypatch.setattr(_log_monitor, "IDLE_SECONDS", 60)
     log = tmp_path / "db-wal"
@@ -31,7 +33,9 @@ def test_write_ends_an_idle_sleep(tmp_path, monkeypatch):
 
 @pytest.mark.parametrize("events", ["delivered", "unavailable", "lost"])
 async def test_idle_listener_is_woken(path, tmp_path, monkeypatch, events):
-    """A commit is reported whether or not the file system announces it."""
+    """An idle listener gets another store's notification, whether inotify events are delivered,
+    unavailable or lost.
+    """
     watch, unrelated = _log_monitor._watch, tmp_path / "unrelated"
     if events == "lost":
         unrelated.touch()

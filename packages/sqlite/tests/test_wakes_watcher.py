@@ -22,9 +22,9 @@ from alkstore_sqlite._connections import open_plain
 from alkstore_sqlite._probe import TableProbe
 
 
-async def test_no_subscriber_relies_on_a_look_that_was_not_yet_taken(store, path, monkeypatch):
-    """A second subscription, made while the first still starts the watcher, is attached only
-    when commits of others are seen.
+async def test_subscribe_waits_until_the_watcher_has_started(store, path, monkeypatch):
+    """While the watcher thread is still starting, neither of two `subscribe` calls returns, and
+    afterwards both get another store's event.
     """
     gate = threading.Event()
 
@@ -36,7 +36,7 @@ async def test_no_subscriber_relies_on_a_look_that_was_not_yet_taken(store, path
     try:
         first = asyncio.ensure_future(_received(store.stream("x").subscribe("me")))
         second = asyncio.ensure_future(_received(store.stream("x").subscribe("you")))
-        for _ in range(5):  # reads behind which the second's own would have come to its end
+        for _ in range(5):  # Give the second subscription time to finish, if it could.
             await store.stream("x").bounds()
         assert [False, False] == [first.done(), second.done()]
     finally:
@@ -55,14 +55,14 @@ async def _received(attaching):
 
 
 class FailsOnce:
-    """A connection on which the first question about a table finds the database busy."""
+    """A connection whose first query of a given table raises "database is locked"."""
 
     def __init__(self, connection, table) -> None:
         self._connection = connection
         self._table = table
 
     def execute(self, sql, parameters=()):
-        """Ask."""
+        """Run a query, or fail if it is the first one of the table."""
         if self._table is not None and self._table in sql:
             self._table = None
             raise sqlite3.OperationalError("database is locked")
@@ -70,8 +70,10 @@ class FailsOnce:
 
 
 @pytest.mark.parametrize("table", ["__alkstore_events", "__alkstore_jobs", "__alkstore_schedules"])
-async def test_a_look_that_failed_half_way_has_seen_nothing(store, path, table):
-    """News found before a later question met a busy database are found by the next look."""
+async def test_a_poll_that_fails_halfway_loses_no_change(store, path, table):
+    """When one query of the watcher's poll finds the database locked, the next poll still reports
+    every changed topic.
+    """
     topics = [
         Topic("channel", "x"),
         Topic("stream", "x"),
@@ -93,8 +95,10 @@ async def test_a_look_that_failed_half_way_has_seen_nothing(store, path, table):
         )
 
 
-async def test_who_attaches_while_the_watcher_looks_misses_nothing(path, monkeypatch):
-    """A look that was begun for others passes the signals of who came since, and tells them."""
+async def test_a_listener_added_during_a_poll_gets_its_notification(path, monkeypatch):
+    """A listener that attaches while the watcher is in the middle of a poll still gets a
+    notification sent during that poll.
+    """
     looking, go_on = threading.Event(), threading.Event()
     read = TableProbe._rows
 
@@ -117,8 +121,12 @@ async def test_who_attaches_while_the_watcher_looks_misses_nothing(path, monkeyp
 @pytest.mark.parametrize("which", ["monotonic", "time"])
 @pytest.mark.parametrize("where", ["_nap", "_data_version", "_probe"])
 @pytest.mark.parametrize("first", [True, False], ids=["before", "after"])
-async def test_who_was_away_for_an_hour_misses_nothing(path, sql, monkeypatch, which, where, first):
-    """The row of a channel may be gone by then: a process stood still, or a clock was set."""
+async def test_a_listener_suspended_for_an_hour_is_still_woken(
+    path, sql, monkeypatch, which, where, first
+):
+    """When the watcher is suspended or the clock jumps by an hour, a listener is still woken for a
+    notification whose row has been pruned meanwhile.
+    """
     stopped, go_on = threading.Event(), threading.Event()
     passed = 0.0
     times = {name: getattr(time, name) for name in ("monotonic", "time", "sleep")}
@@ -140,7 +148,7 @@ async def test_who_was_away_for_an_hour_misses_nothing(path, sql, monkeypatch, w
             await soon(news.recv())
             monkeypatch.setattr(watcher_module, "time", SimpleNamespace(**times))
             monkeypatch.setattr(subject, where, stand_still)
-            if where == "_probe":  # Which is asked when something has changed.
+            if where == "_probe":  # The probe runs only after a change.
                 await other.notify("news")
             assert await asyncio.to_thread(stopped.wait, 10)
             await other.notify("weather")

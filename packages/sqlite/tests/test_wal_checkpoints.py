@@ -59,7 +59,9 @@ def locked(monkeypatch, path):
 
 @pytest.mark.parametrize("way", ["auto", "own", "async engine", "sync engine"])
 async def test_every_writer_checkpoints_under_the_write_lock(store, path, locked, sql, way):
-    """The log stays small and no row is lost, whichever connection writes."""
+    """On a SQLite with the WAL-reset bug, every kind of connection checkpoints only under the write
+    lock, the log stays small, and no row is lost.
+    """
     sql("CREATE TABLE t (x)")
     insert = text("INSERT INTO t VALUES (:x)").bindparams(x=BLOCK)
     engine = prepare_engine(create_async_engine(f"sqlite+aiosqlite:///{path}"))
@@ -97,7 +99,9 @@ async def test_no_checkpoint_runs_without_the_lock(store, path, locked):
 
 
 async def test_an_idle_worker_checkpoints_once(store, locked):
-    """Transactions that write nothing do not repeat a finished checkpoint."""
+    """After a large write has been checkpointed, transactions that write nothing do not start
+    another checkpoint.
+    """
     await store.queue("q").enqueue(BLOCK * 5)
     for _ in range(5):
         await store.queue("q").cancel(99)
@@ -105,7 +109,9 @@ async def test_an_idle_worker_checkpoints_once(store, locked):
 
 
 async def test_the_log_shrinks_after_a_large_write(path):
-    """This includes a file that is opened through a symbolic link."""
+    """After a large write, the next write truncates the write-ahead log to its size limit, even if
+    the file was opened through a symbolic link.
+    """
     link = path.with_name("link ?#.db")
     link.symlink_to(path)
     async with SqliteStore(link) as store:
@@ -120,7 +126,9 @@ async def test_the_log_shrinks_after_a_large_write(path):
     + [(version, False) for version in ("3.44.6", "3.50.7", "3.51.3", "3.53.0")],
 )
 def test_only_affected_versions_get_the_workaround(monkeypatch, path, version, affected):
-    """They also get an advisory that names the version."""
+    """Only on SQLite versions with the WAL-reset bug are automatic checkpoints turned off, with an
+    advisory that names the version.
+    """
     pretend(monkeypatch, version)
     with closing(connect(str(path), "FULL", 5)) as connection:
         (pages,) = connection.execute("PRAGMA wal_autocheckpoint").fetchone()
@@ -132,7 +140,9 @@ def test_only_affected_versions_get_the_workaround(monkeypatch, path, version, a
 
 
 async def test_an_old_library_is_rejected_at_open(monkeypatch, path):
-    """The error names both versions, and no file is created."""
+    """With SQLite 3.34, `open` raises an error that names the required and installed versions, and
+    creates no file.
+    """
     pretend(monkeypatch, "3.34.1")
     with pytest.raises(DatabaseError, match=r"3\.35 or later .* 3\.34\.1"):
         await SqliteStore(path).open()
@@ -140,7 +150,9 @@ async def test_an_old_library_is_rejected_at_open(monkeypatch, path):
 
 
 async def test_diagnose_blames_only_a_reader_that_exists(store, path):
-    """A large log is a finding only while a read transaction holds it."""
+    """`diagnose` reports a large write-ahead log only while an open read transaction prevents its
+    checkpoint.
+    """
     await store.queue("q").enqueue(BLOCK * 20)
     assert [] == await store.diagnose()
 

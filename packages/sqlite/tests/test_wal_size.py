@@ -10,7 +10,9 @@ from alkstore_sqlite import SqliteStore
 
 @pytest.mark.alone
 async def test_the_wal_stays_small_under_load_with_readers(path, spawn, scaled):
-    """Beside readers that never pause, a steady load keeps the write-ahead log under 20 MB."""
+    """Under steady writes, with two other processes reading continuously, the write-ahead log stays
+    under 20 MB.
+    """
     wal = path.with_name("app.db-wal")
     seconds = scaled(4, 60)
     largest = writes = 0

@@ -1,4 +1,4 @@
-"""Who waits for whom: nobody for ever, readers for nobody."""
+"""Waiting for the write lock: writers time out or get it in turn, and readers never wait."""
 
 import asyncio
 import time
@@ -60,14 +60,16 @@ READS = {
 
 @pytest_asyncio.fixture
 async def impatient(path):
-    """A store whose writes wait 0.3 s for their turn."""
+    """A store whose writes wait at most 0.3 s for the write lock."""
     async with SqliteStore(path, opts=SqliteOpts(busy_timeout=0.3)) as store:
         yield store
 
 
 @pytest.mark.parametrize("call", HAVE_TWIN)
-async def test_a_write_beside_ones_own_transaction_names_its_twin(store, call):
-    """A task that holds a handle learns at once which `*_tx` method it wanted."""
+async def test_a_write_during_the_tasks_own_transaction_names_the_tx_method(store, call):
+    """When a task with an open transaction makes a plain write, the call raises at once and names
+    the `*_tx` method to use instead.
+    """
     write, twin = HAVE_TWIN[call]
     async with store.begin_tx():
         async with asyncio.timeout(1):
@@ -81,8 +83,10 @@ async def test_a_write_beside_ones_own_transaction_names_its_twin(store, call):
 
 
 @pytest.mark.parametrize("call", HAVE_NO_TWIN)
-async def test_a_write_beside_ones_own_transaction_is_for_later(store, call):
-    """A call without a `*_tx` form says at once that it has to wait for the transaction."""
+async def test_a_write_without_a_tx_form_raises_during_the_tasks_own_transaction(store, call):
+    """When a task with an open transaction makes a write that has no `*_tx` form, the call raises
+    at once, and works after the commit.
+    """
     async with store.begin_tx() as tx:
         async with asyncio.timeout(1):
             with pytest.raises(DatabaseError, match=r"\bafter\b.*\btransaction\b|one transaction"):
@@ -95,8 +99,10 @@ async def test_a_write_beside_ones_own_transaction_is_for_later(store, call):
         await HAVE_NO_TWIN[call](store)
 
 
-async def test_a_handles_ops_beside_ones_own_transaction_are_for_later(store):
-    """Ops of a claimed job or a held lock say so too, and the claim stays as it was."""
+async def test_job_and_lock_handles_raise_during_the_tasks_own_transaction(store):
+    """While a task has an open transaction, its calls on a job handle or lock raise at once, and
+    the claim and lock stay valid.
+    """
     await store.queue("x").enqueue(1)
     handle = await store.queue("x").claim_one("me")
     lock = await store.try_lock("x", "me", 60)
@@ -121,7 +127,9 @@ async def test_a_handles_ops_beside_ones_own_transaction_are_for_later(store):
 
 @pytest.mark.parametrize("call", READS)
 async def test_reads_do_not_wait_for_a_writer(store, call):
-    """While a handle holds the write lock its own task and others read the committed state."""
+    """While a transaction holds the write lock, reads from its own task and from others return the
+    committed state without waiting.
+    """
     await store.queue("x").enqueue("before")
     expected = await READS[call](store)
 
@@ -133,8 +141,8 @@ async def test_reads_do_not_wait_for_a_writer(store, call):
             assert expected == await asyncio.create_task(READS[call](store))
 
 
-async def test_other_tasks_wait_for_their_turn(store):
-    """Writes of other tasks go through as soon as the open handle has ended."""
+async def test_other_tasks_write_after_the_transaction_ends(store):
+    """Writes from other tasks wait while a transaction is open, and succeed once it commits."""
     async with store.begin_tx() as tx:
         waiting = [
             asyncio.create_task(store.queue("x").enqueue("beside")),
@@ -154,8 +162,10 @@ async def test_other_tasks_wait_for_their_turn(store):
 
 @pytest.mark.parametrize("call", ["enqueue", "begin_tx", "claim_one"])
 @pytest.mark.realtime
-async def test_a_wait_for_the_turn_ends_and_names_the_holder(impatient, call):
-    """After `busy_timeout` a waiting task gets an error that names the task in its way."""
+async def test_a_write_times_out_and_names_the_task_that_holds_the_lock(impatient, call):
+    """A write that has waited `busy_timeout` for another task's transaction raises an error with
+    that task's name.
+    """
     begun, let_go = asyncio.Event(), asyncio.Event()
 
     async def hold() -> None:
@@ -179,8 +189,12 @@ async def test_a_wait_for_the_turn_ends_and_names_the_holder(impatient, call):
 
 
 @pytest.mark.realtime
-async def test_a_foreign_lock_is_an_error_after_the_timeout_and_reads_go_on(impatient, path, spawn):
-    """A program that keeps SQLite's write lock costs writers `busy_timeout`, readers nothing."""
+async def test_writes_time_out_and_reads_work_while_another_program_holds_the_lock(
+    impatient, path, spawn
+):
+    """While another program holds SQLite's write lock, writes raise after `busy_timeout`, and reads
+    return at once.
+    """
     await impatient.queue("x").enqueue("before")
     holder = spawn("holder.py", path)
     await holder.expect("held")
@@ -206,8 +220,10 @@ async def test_a_foreign_lock_is_an_error_after_the_timeout_and_reads_go_on(impa
     assert [b'"before"', b'"after"'] == payloads
 
 
-async def test_a_foreign_lock_that_ends_in_time_is_no_error(store, path, spawn):
-    """A write that is waiting when the foreign program lets go goes through."""
+async def test_a_write_succeeds_when_another_program_releases_the_lock_in_time(store, path, spawn):
+    """An enqueue waits while another program holds the write lock, and succeeds once it is
+    released.
+    """
     holder = spawn("holder.py", path)
     await holder.expect("held")
     waiting = asyncio.create_task(store.queue("x").enqueue("patient"))
@@ -221,7 +237,9 @@ async def test_a_foreign_lock_that_ends_in_time_is_no_error(store, path, spawn):
 
 
 async def test_a_joined_transaction_waits_for_a_foreign_lock(store, path, spawn, ways):
-    """The application's own prepared engine waits for the lock the same fair way."""
+    """A joined transaction on a prepared engine waits while another program holds the write lock,
+    and commits once it is released.
+    """
     holder = spawn("holder.py", path)
     await holder.expect("held")
 
@@ -241,7 +259,9 @@ async def test_a_joined_transaction_waits_for_a_foreign_lock(store, path, spawn,
 
 
 async def test_a_transaction_begun_with_a_read_can_write_later(store, path, ways):
-    """A joined transaction that read first does not fail when others commit before it writes."""
+    """A joined transaction that starts with a read can write and commit, although another task
+    started an enqueue in between.
+    """
     async with ways.owner_of("AsyncSession", path) as owner:
         tx = store.join(owner)
         assert 0 == await tx.get_offset_tx("x", "c")
@@ -255,7 +275,9 @@ async def test_a_transaction_begun_with_a_read_can_write_later(store, path, ways
 
 
 async def test_writes_of_many_tasks_and_transactions_interleave(store):
-    """Handles and auto-commit writes of 60 tasks take turns; each does its work once."""
+    """When 30 tasks enqueue directly and 30 use transactions, all at once, every job and event is
+    stored once.
+    """
 
     async def auto(number) -> None:
         for _ in range(5):
@@ -275,8 +297,8 @@ async def test_writes_of_many_tasks_and_transactions_interleave(store):
     assert 150 == (await store.stream("x").bounds()).count
 
 
-async def test_a_delayed_enqueue_does_not_hold_the_turn(store):
-    """Delays are rows, not waits: an hour's delay returns at once."""
+async def test_a_delayed_enqueue_returns_at_once(store):
+    """An enqueue with a delay of an hour returns at once, and the job counts as delayed."""
     async with asyncio.timeout(1):
         await store.queue("x").enqueue(1, EnqueueOpts(delay=3600))
 

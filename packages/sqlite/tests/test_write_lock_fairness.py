@@ -1,4 +1,4 @@
-"""Processes that saturate one file get about the same and none is kept waiting."""
+"""Processes that write to one file continuously get similar shares of the write lock."""
 
 import pytest
 
@@ -9,10 +9,8 @@ pytestmark = pytest.mark.slow
 @pytest.mark.parametrize("form", ["auto", "handle", "group"])
 @pytest.mark.realtime
 async def test_saturating_processes_share_the_file(path, spawn, scaled, form):
-    """The slowest process does a fair part of what the fastest does, and never waits for long.
-
-    A starving one does a hundredth or less, so the smaller scale of the default run is still
-    far from both sides. At full scale the bar is the contract's: ten processes, 8 s, one half.
+    """When several processes write continuously, the slowest does at least a fifth as many writes
+    as the fastest and none waits 2.5 s. At full stress scale the limits are a half and 1 s.
     """
     processes, seconds, part, longest = scaled((6, 3, 0.2, 2500), (10, 8, 0.5, 1000))
     children = [spawn("saturator.py", path, seconds, form) for _ in range(processes)]

@@ -38,7 +38,9 @@ def time(monkeypatch):
 @pytest.mark.parametrize("seconds", [0.01, 0.09, 0.59, 2])
 @pytest.mark.parametrize("offset", [0, 0.13, 0.29])
 async def test_all_loops_pause_together(store, time, seconds, offset):
-    """Whenever a loop began, it starts batches at the same times, and is not starved."""
+    """Whenever a paced loop starts, its batches run in the same part of each clock period, with
+    pauses between, and it works for over 40% of the time.
+    """
     time.now += offset
     began, starts = time.now, []
     async for _ in paced(store, range(200)):
@@ -50,7 +52,9 @@ async def test_all_loops_pause_together(store, time, seconds, offset):
 
 
 async def test_waiting_for_the_lock_counts(time):
-    """Otherwise the first batches of many workers would run back to back."""
+    """Time spent inside the pacer, as when waiting for the write lock, counts as running time, so
+    even a first batch can find a pause due.
+    """
     async with (pacing := pacer.Pacer()):
         assert not pacing.is_pausing()
         time.now += pacer.RUN_S + 0.01
@@ -58,7 +62,7 @@ async def test_waiting_for_the_lock_counts(time):
 
 
 async def test_light_work_never_pauses(time):
-    """It leaves the lock free by itself."""
+    """The pacer never pauses for short batches that are separated by longer gaps."""
     pacing = pacer.Pacer()
     for _ in range(100):
         async with pacing:
@@ -72,7 +76,9 @@ async def test_light_work_never_pauses(time):
     ["finished", "forget", "pending", "sweep", "unclaimed", "dead", "retired", "trim", "records"],
 )
 async def test_every_bulk_delete_is_paced(store, clock, time, monkeypatch, kind):
-    """Five large rows take three batches, with pauses between them."""
+    """Each kind of bulk delete removes five large rows in three batches, with a pause between
+    batches.
+    """
     monkeypatch.setattr(_cleanup, "BATCH_BYTES", 25_000)
     monkeypatch.setattr("alkstore_core.sql.session.RECORD_BATCH_BYTES", 25_000)
     session, refs = Records(store).reader(), list("abcde")
@@ -107,7 +113,9 @@ async def test_every_bulk_delete_is_paced(store, clock, time, monkeypatch, kind)
 
 
 async def test_a_batch_is_put_off_during_a_pause_but_not_forever(store, monkeypatch):
-    """It may get the lock late, and on a busy database may always do so."""
+    """If the pacer is always pausing, a `trim_to` batch is deferred `MAX_DEFERRALS` times and then
+    runs anyway.
+    """
     checks = itertools.count(1)
     monkeypatch.setattr(pacer.Pacer, "is_pausing", lambda _: next(checks))
     assert 1 == await store.stream("s").trim_to(await store.stream("s").publish(0))

@@ -53,7 +53,9 @@ def errors_of(engine):
 
 @pytest.mark.usefixtures("no_polling")
 async def test_tasks_commit_in_arrival_order(connections, sql):
-    """None of them finds the database locked."""
+    """Eight tasks that begin transactions on one prepared engine commit in arrival order, and none
+    finds the database locked.
+    """
     errors = errors_of(connections[0].sync_engine)
     await asyncio.gather(*map(write, connections, range(8)))
 
@@ -63,7 +65,9 @@ async def test_tasks_commit_in_arrival_order(connections, sql):
 
 @pytest.mark.usefixtures("no_polling")
 def test_threads_read_and_write_without_polling(path, sql):
-    """Each transaction sees all earlier ones."""
+    """Four threads that read and then write on one prepared engine each see all earlier commits,
+    and none finds the database locked.
+    """
     engine = prepare_engine(create_engine(f"sqlite:///{path}"), busy_timeout=60)
     errors, ready = errors_of(engine), threading.Barrier(4)
 
@@ -85,7 +89,9 @@ def test_threads_read_and_write_without_polling(path, sql):
 @pytest.mark.usefixtures("no_polling")
 @pytest.mark.parametrize("end", ["commit", "rollback", "close", "invalidate"])
 async def test_the_lock_passes_over_cancelled_waiters(connections, sql, end):
-    """The rest proceed, however the holder's transaction ends."""
+    """When some tasks waiting for the write lock are cancelled, the others commit in order, however
+    the holder's transaction ends.
+    """
     holder, *others = connections
     await holder.begin()
     tasks = [asyncio.create_task(write(each, n)) for n, each in enumerate(others)]
@@ -99,7 +105,9 @@ async def test_the_lock_passes_over_cancelled_waiters(connections, sql, end):
 
 
 async def test_a_transaction_that_ends_unnoticed_blocks_nobody(connections, sql):
-    """SQLite can end a transaction without SQLAlchemy's knowledge."""
+    """When a raw ROLLBACK ends a transaction without SQLAlchemy's knowledge, another connection can
+    still get the write lock.
+    """
     await connections[0].exec_driver_sql("ROLLBACK")
     await write(connections[1], 1)
 
@@ -107,7 +115,9 @@ async def test_a_transaction_that_ends_unnoticed_blocks_nobody(connections, sql)
 
 
 def test_a_retry_after_a_timeout_is_transactional(path, sql):
-    """Statements on a connection whose BEGIN failed do not commit by themselves."""
+    """After a connection's BEGIN has timed out on the write lock, its later statements still run in
+    transactions that can be rolled back.
+    """
     engine = prepare_engine(create_engine(f"sqlite:///{path}"), busy_timeout=0.02)
     with engine.connect() as holder, engine.connect() as late:
         holder.begin()

@@ -1,4 +1,4 @@
-"""Transactions that follow each other closely leave the lock to other processes now and then."""
+"""Back-to-back transactions pause now and then, so that other processes can get the write lock."""
 
 import asyncio
 import sqlite3
@@ -20,25 +20,25 @@ POOLED = pytest.mark.parametrize(
 
 
 class Time:
-    """A clock that stands still until a test moves it, and the pauses that were asked for."""
+    """A manual clock that records the pauses requested."""
 
     def __init__(self):
         self.now = 1_000.0
         self.pauses = []
 
     def monotonic(self):
-        """The moment."""
+        """Return the current time."""
         return self.now
 
     def slept(self, _, seconds):
-        """A pause that takes no time."""
+        """Record a pause, and advance the clock instead of sleeping."""
         self.pauses.append(seconds)
         self.now += seconds
 
 
 @pytest.fixture
 def time(monkeypatch):
-    """The time by which engines and stores give way."""
+    """Replace the clock by which engines and stores decide to pause."""
     time = Time()
     monkeypatch.setattr(prepare, "time", time)
     monkeypatch.setattr(prepare, "_sleep", time.slept)
@@ -47,7 +47,7 @@ def time(monkeypatch):
 
 
 async def transact(owner, kind, time, seconds):
-    """One transaction of so many seconds on an application's session or connection."""
+    """Run a transaction that lasts `seconds` on an application's session or connection."""
     begun = owner.execute(text("SELECT 1")) if kind.endswith("Session") else owner.begin()
     if kind.startswith("Async"):
         await begun
@@ -59,8 +59,12 @@ async def transact(owner, kind, time, seconds):
 
 @POOLED
 @pytest.mark.parametrize("kind", ["AsyncSession", "Session"])
-async def test_a_prepared_engine_gives_way(path, ways, time, kind, seconds, gap, count, pauses):
-    """After each transaction its connection goes back to the pool."""
+async def test_sessions_of_a_prepared_engine_yield_the_write_lock(
+    path, ways, time, kind, seconds, gap, count, pauses
+):
+    """A session on a prepared engine pauses for 3 ms after holding the write lock for long in
+    back-to-back transactions, but not if there were gaps between them.
+    """
     async with ways.owner_of(kind, path) as owner:
         for _ in range(count):
             await transact(owner, kind, time, seconds)
@@ -71,8 +75,12 @@ async def test_a_prepared_engine_gives_way(path, ways, time, kind, seconds, gap,
 
 @POOLED
 @pytest.mark.parametrize("kind", ["AsyncConnection", "Connection"])
-async def test_a_kept_connection_gives_way(path, ways, time, kind, seconds, gap, count, pauses):
-    """A connection that never returns to the pool pauses in the same way."""
+async def test_a_long_lived_connection_yields_the_write_lock(
+    path, ways, time, kind, seconds, gap, count, pauses
+):
+    """A connection that never returns to the pool pauses for 3 ms after holding the write lock for
+    long in back-to-back transactions, but not if there were gaps.
+    """
     async with ways.owner_of(kind, path) as owner:
         for _ in range(count):
             await transact(owner, kind, time, seconds)
@@ -83,8 +91,12 @@ async def test_a_kept_connection_gives_way(path, ways, time, kind, seconds, gap,
 
 @POOLED
 @pytest.mark.parametrize("end", ["commit", "rollback"])
-async def test_a_store_gives_way(store, monkeypatch, time, end, seconds, gap, count, pauses):
-    """Its own transactions do, however they end."""
+async def test_the_stores_transactions_yield_the_write_lock(
+    store, monkeypatch, time, end, seconds, gap, count, pauses
+):
+    """The store pauses for 3 ms after holding the write lock for long in back-to-back transactions,
+    whether they commit or roll back, but not if there were gaps.
+    """
     asked = []
     fairness = store._runtime.engine._transactions._fairness
     pause = fairness.pause
@@ -98,8 +110,10 @@ async def test_a_store_gives_way(store, monkeypatch, time, end, seconds, gap, co
     assert pytest.approx([0.003] * pauses) == [seconds for seconds in asked if seconds]
 
 
-async def test_who_had_to_wait_has_given_way(path, ways, time):
-    """Others had the lock just then."""
+async def test_waiting_for_the_write_lock_resets_the_time_held(path, ways, time):
+    """After a transaction has waited for another connection's write lock, the time held before does
+    not count, so the next short transactions do not pause.
+    """
     other = sqlite3.connect(path, isolation_level=None)
 
     def let_go(_, seconds):
@@ -120,8 +134,10 @@ async def test_who_had_to_wait_has_given_way(path, ways, time):
 
 
 @pytest.mark.parametrize("kind", ["Session", "Connection"])
-async def test_a_slow_commit_is_no_gap(path, ways, time, kind):
-    """On a slow disk others wait for its end as well."""
+async def test_a_slow_commit_counts_as_holding_the_write_lock(path, ways, time, kind):
+    """The time that a commit takes counts as holding the write lock, so back-to-back transactions
+    with slow commits still pause.
+    """
     async with ways.owner_of(kind, path) as owner:
         dialect = owner.get_bind().dialect if kind == "Session" else owner.dialect
         commit = dialect.do_commit
@@ -137,8 +153,10 @@ async def test_a_slow_commit_is_no_gap(path, ways, time, kind):
     assert pytest.approx([0.003] * 3) == time.pauses
 
 
-async def test_a_heartbeat_ends_the_shared_pause(store, monkeypatch):
-    """Other writes wait for its end, but a claim must not expire because of it."""
+async def test_a_heartbeat_does_not_wait_for_the_shared_pause(store, monkeypatch):
+    """While writers pause to leave the write lock to other processes, an enqueue waits, but a
+    heartbeat succeeds without waiting for the pause to end.
+    """
     queue = store.queue("mail")
     await queue.enqueue(1)
     handle = await queue.claim_one("worker")
@@ -151,8 +169,10 @@ async def test_a_heartbeat_ends_the_shared_pause(store, monkeypatch):
     await enqueue
 
 
-async def test_a_transaction_joins_the_shared_pause(store, monkeypatch):
-    """Jobs that write in transactions would otherwise fill it."""
+async def test_a_transaction_waits_for_the_shared_pause(store, monkeypatch):
+    """While writers pause to leave the write lock to other processes, `store.transaction` waits for
+    the pause to end before it begins.
+    """
     monkeypatch.setattr(SharedPause, "pause", lambda *_: 0.05)
     now = asyncio.get_running_loop().time
     began = now()

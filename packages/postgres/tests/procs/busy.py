@@ -1,4 +1,4 @@
-"""A process that does one thing, or everything, until it is killed; says what was acknowledged."""
+"""Play one role until killed, and print every write that was acknowledged."""
 
 import asyncio
 import sys
@@ -9,7 +9,7 @@ from sqlalchemy import text
 from alkstore_core import AlkstoreError, QueueOpts, StopToken
 from alkstore_postgres import PostgresOpts, PostgresStore
 
-# Claims of a killed worker come back while the others still run.
+# The claims of a killed worker expire while the other workers are still running.
 WORK = QueueOpts(visibility_timeout_s=2, max_attempts=1000)
 
 OURS = text("SELECT pg_advisory_xact_lock(hashtext(:who))")
@@ -18,13 +18,13 @@ NOTE = text("INSERT INTO followed VALUES (:who, :offset)")
 
 
 def say(kind, *numbers):
-    """Whole lines, so that what is cut off was not said."""
+    """Print complete lines, so that the test can ignore one that a kill cut off."""
     sys.stdout.write("".join(f"{kind} {number}\n" for number in numbers))
     sys.stdout.flush()
 
 
 async def publish(store):
-    """Jobs and events, alone and in transactions; each is said after it was acknowledged."""
+    """Enqueue and publish, with and without a transaction, and print the ids and offsets."""
     queue = store.queue("work", WORK)
     while True:
         ids = await asyncio.gather(*(queue.enqueue(n) for n in range(3)))
@@ -37,7 +37,7 @@ async def publish(store):
 
 
 async def work(store, url):
-    """What is done is noted before the ack: a crash between repeats it, and loses nothing."""
+    """Record each job before acknowledging it, so that a crash repeats the job and loses none."""
     notes = await asyncpg.connect(url)
     while True:
         for handle in await store.queue("work", WORK).claim_batch("worker", 5):
@@ -48,10 +48,10 @@ async def work(store, url):
 
 
 async def follow(store, who):
-    """Events, each noted together with the offset that is saved."""
+    """Record events and save the consumer's offset in the same transaction."""
     while True:
         async with store.transaction() as tx:
-            # A predecessor that was killed may be just committing.
+            # The commit of a killed predecessor may still be in progress.
             await tx.connection.execute(OURS, {"who": who})
             reached = (await tx.connection.execute(REACHED, {"who": who})).scalar_one()
             events = await tx.read_since_tx("news", reached, 50)
@@ -65,7 +65,7 @@ async def follow(store, who):
 
 
 async def lead(store):
-    """Fire schedules whenever it is our turn."""
+    """Run the scheduler, and start it again after an error."""
     while True:
         try:
             await store.run_schedules(StopToken())
@@ -74,7 +74,7 @@ async def lead(store):
 
 
 async def main(url, role):
-    """What the role is for; a follower's is its name."""
+    """Run the tasks of a role. An unknown role is the name of a stream consumer."""
     async with PostgresStore(url, opts=PostgresOpts(pool_size=5)) as store:
         tasks = {
             "publish": [publish],

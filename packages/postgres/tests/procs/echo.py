@@ -1,4 +1,4 @@
-"""Notify `pong` for each wake of `ping`; says when it listens."""
+"""Print a line once listening, then notify `pong` for each notification of `ping`."""
 
 import asyncio
 import sys
@@ -7,7 +7,7 @@ from alkstore_postgres import PostgresStore
 
 
 async def main():
-    """Until the parent has seen enough."""
+    """Answer until the parent terminates the process."""
     async with PostgresStore(sys.argv[1]) as store, store.listen("ping") as receiver:
         sys.stdout.write("listening\n")
         sys.stdout.flush()

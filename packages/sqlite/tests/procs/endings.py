@@ -1,4 +1,4 @@
-"""Programs that end badly, or well: `endings.py PATH HOW`."""
+"""Programs that exit with or without closing their store: `endings.py PATH HOW`."""
 
 import asyncio
 import gc
@@ -12,12 +12,12 @@ from alkstore_sqlite import SqliteStore
 
 kept = []
 
-# A shell's background jobs, and so a CI's, are begun with SIGINT ignored.
+# Background jobs of a shell, as in CI, start with SIGINT ignored.
 signal.signal(signal.SIGINT, signal.default_int_handler)
 
 
 def be_patient() -> None:
-    """In development mode a loaded machine alone makes asyncio complain of slow callbacks."""
+    """Keep asyncio's debug mode from reporting slow callbacks on a busy machine."""
     asyncio.get_running_loop().slow_callback_duration = 10
 
 
@@ -38,7 +38,7 @@ async def in_full_use(path):
 
 
 async def forgets(path) -> None:
-    """Return without a thought for the store."""
+    """Return without closing the store."""
     await in_full_use(path)
     say("ending")
 
@@ -51,28 +51,28 @@ async def raises(path) -> None:
 
 
 async def raises_inside(path) -> None:
-    """End with an exception that leaves the store's own block."""
+    """Raise an exception inside the store's `async with` block."""
     async with SqliteStore(path) as store, store.listen("x"), store.begin_tx():
         say("ending")
         raise ZeroDivisionError("the program's own")
 
 
 async def waits(path) -> None:
-    """Be interrupted while nothing goes on."""
+    """Wait idly for SIGINT."""
     await in_full_use(path)
     say("ending")
     await asyncio.Event().wait()
 
 
 async def waits_inside(path) -> None:
-    """Be interrupted inside the store's own block."""
+    """Wait for SIGINT inside the store's `async with` block."""
     async with SqliteStore(path) as store, store.listen("x") as receiver:
         say("ending")
         await receiver.recv()
 
 
 async def writes(path) -> None:
-    """Be interrupted in the middle of many writes."""
+    """Keep writing until SIGINT."""
     store = await in_full_use(path)
     await kept[-1].rollback()
     say("ending")
@@ -88,7 +88,7 @@ async def exits(path) -> None:
 
 
 async def closes(path) -> None:
-    """Use everything, close properly, and tell which threads are left."""
+    """Use every feature, close the store, and print the remaining threads."""
     be_patient()
     store = await in_full_use(path)
     transaction = kept.pop()
@@ -103,7 +103,7 @@ async def closes(path) -> None:
 
 
 async def closes_at_once(path) -> None:
-    """Open and close, and tell which threads are left."""
+    """Open and close a store, and print the remaining threads."""
     be_patient()
     async with SqliteStore(path):
         say("ending")

@@ -1,7 +1,7 @@
-"""Meet a file that cannot be written, then one that can; each prints what the store did.
+"""Use a file that cannot be written at first, and print what the store does.
 
-faults.py readonly PATH    rights are those of an ordinary user, whoever runs this
-faults.py full PATH        no file may grow beyond 400 KiB until enqueues have failed
+faults.py readonly PATH    file permissions apply, even to root
+faults.py full PATH        files are limited to 400 KiB during the first 400 enqueues
 """
 
 import asyncio
@@ -17,7 +17,7 @@ from alkstore_sqlite import SqliteStore
 
 
 def drop_capabilities() -> None:
-    """Even root has to obey file modes from here on."""
+    """Drop all capabilities, so that file permissions apply to root too."""
     version_3 = 0x20080522
     header = (ctypes.c_uint32 * 2)(version_3, 0)
     nothing = (ctypes.c_uint32 * 6)()
@@ -27,7 +27,7 @@ def drop_capabilities() -> None:
 
 
 async def readonly(path) -> None:
-    """Open and write, before and after the test repairs the rights."""
+    """Open and write, before and after the test repairs the permissions."""
     drop_capabilities()
     lines = Lines(0)
     store = SqliteStore(path)

@@ -1,4 +1,4 @@
-"""Write the five effects one way, say so, and never commit."""
+"""Make the five writes of `ways.write_five`, print "written", and never commit."""
 
 import asyncio
 import sys

@@ -1,7 +1,7 @@
-"""Fork while somebody has, or had, a file open; the child then opens a file in its own way.
+"""Fork while a database file is open or after it was closed, then open a file in the child.
 
-Arguments: the file, who has it open at the fork, and for each child how it opens which file.
-Says "opened" or "refused ERROR" for each, then "parent JOBS".
+Arguments: the file, what has it open at the fork, and for each child how it opens a file.
+Prints "opened" or "refused ERROR" for each child, then "parent JOBS".
 """
 
 import asyncio
@@ -17,7 +17,7 @@ from wire import say
 from alkstore_core import AlkstoreError
 from alkstore_sqlite import SqliteStore, prepare_engine
 
-warnings.simplefilter("ignore", DeprecationWarning)  # forking beside threads is the very test
+warnings.simplefilter("ignore", DeprecationWarning)  # the test forks with threads on purpose
 
 kept = []
 
@@ -47,7 +47,7 @@ async def store_use(path) -> None:
 
 
 async def before(path, who) -> None:
-    """Have the file open, or have had it open."""
+    """Open the file before the fork, and close it again if `who` says so."""
     async with SqliteStore(path) as store:
         await store.queue("x").enqueue("before")
     match who:
@@ -86,7 +86,7 @@ async def in_the_child(path, how) -> None:
 
 
 async def after(path) -> None:
-    """The parent's store, or another one, works on."""
+    """Enqueue on the parent's store if it is open, and print all jobs."""
     if kept and isinstance(kept[0], SqliteStore) and kept[0]._runtime.is_open:
         await kept[0].queue("x").enqueue("after")
         await kept[0].close()
@@ -95,12 +95,12 @@ async def after(path) -> None:
 
 
 def attempt(path, how) -> None:
-    """Be the child."""
+    """Open the file in the child, print the outcome and exit."""
     try:
         asyncio.run(in_the_child(path, how))
     except AlkstoreError as error:
         say("refused", error)
-    except BaseException as error:  # noqa: BLE001 - whatever it is, the test is told
+    except BaseException as error:  # noqa: BLE001 - reported to the test
         say("failed", repr(error))
     else:
         say("opened")

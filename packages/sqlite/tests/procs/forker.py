@@ -14,13 +14,13 @@ from wire import say
 from alkstore_core import AlkstoreError
 from alkstore_sqlite import SqliteStore
 
-warnings.simplefilter("ignore", DeprecationWarning)  # forking beside threads is the very test
+warnings.simplefilter("ignore", DeprecationWarning)  # the test forks with threads on purpose
 
 stores = []
 
 
 async def attempt(call) -> None:
-    """Make a call that has to end."""
+    """Make a call with a timeout."""
     async with asyncio.timeout(3):
         await call()
 
@@ -39,7 +39,7 @@ def in_the_child(how) -> None:
             asyncio.run(attempt(call))
         except AlkstoreError as error:
             say("child", "refused", error)
-        except BaseException as error:  # noqa: BLE001 - whatever it is, the test is told
+        except BaseException as error:  # noqa: BLE001 - reported to the test
             say("child", "failed", repr(error))
         else:
             say("child", "allowed")
@@ -61,7 +61,7 @@ async def begin(path) -> None:
 
 
 async def go_on(child) -> None:
-    """Use the store beside and after the child."""
+    """Use the parent's store while the child runs and after it exits."""
     [store] = stores
     for number in range(50):
         await store.queue("x").enqueue(number)

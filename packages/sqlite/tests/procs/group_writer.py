@@ -1,4 +1,4 @@
-"""Write with 50 tasks at once until killed; say what was promised, and what may have happened.
+"""Write with 50 tasks at once until killed; print each attempted or confirmed write.
 
 enqueued ID    the await of the enqueue has returned
 claimed ID     a claim was handed out and is never acked
@@ -28,7 +28,7 @@ class Writers:
         self.numbers = itertools.count(int(first))
 
     async def enqueue(self) -> None:
-        """Promise one job after another."""
+        """Enqueue jobs, and print each id."""
         while True:
             say("enqueued", await self.queue.enqueue({"ballast": "x" * 100}))
 
@@ -44,12 +44,12 @@ class Writers:
                     say("acked", handle.job.id)
 
     async def publish(self) -> None:
-        """Promise one event after another."""
+        """Publish events, and print each offset."""
         while True:
             say("published", await self.stream.publish("tea"))
 
     async def move(self) -> None:
-        """Write the same number in three places in one transaction, with a pause for the rest."""
+        """Write one number as a row, a job and an event in each transaction."""
         while True:
             number = next(self.numbers)
             async with self.store.transaction() as tx:

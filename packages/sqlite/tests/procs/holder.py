@@ -1,4 +1,4 @@
-"""A foreign program that holds SQLite's write lock: answers "held" and "released"."""
+"""Hold SQLite's write lock without alkstore, and print "held" and "released"."""
 
 import asyncio
 import sqlite3

@@ -1,4 +1,4 @@
-"""Wait with many receivers for 3 s; says "used SHARE", the part of a core that this took."""
+"""Wait with many receivers for 3 s, and print "used SHARE", the fraction of a core used."""
 
 import asyncio
 import contextlib
@@ -11,7 +11,7 @@ from alkstore_sqlite import SqliteStore
 
 
 async def main(path, receivers) -> None:
-    """Attach them all, let them settle, measure."""
+    """Attach the receivers, wait briefly, and measure the CPU time."""
     async with SqliteStore(path) as store, contextlib.AsyncExitStack() as stack:
         waiting = []
         for number in range(int(receivers)):

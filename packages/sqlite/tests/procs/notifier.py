@@ -10,7 +10,7 @@ from alkstore_sqlite import SqliteStore
 
 
 async def main(path) -> None:
-    """Notify, tell when the commit was over."""
+    """Notify for each input line, and print the time after the commit."""
     lines = Lines(0)
     async with SqliteStore(path) as store:
         say("ready")

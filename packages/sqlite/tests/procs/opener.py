@@ -1,4 +1,4 @@
-"""Open stores on command, with no rights that a test's faults would not stop.
+"""Open and close stores on the test's commands.
 
 open PATH AT     open at that moment of the monotonic clock; answers "opened" or "refused WHY"
 close            answers "closed"
@@ -15,7 +15,7 @@ from alkstore_sqlite import SqliteStore
 
 
 async def main() -> None:
-    """Serve the test until it hangs up."""
+    """Follow the test's commands until stdin closes."""
     lines = Lines(0)
     store = None
     say("ready")

@@ -1,4 +1,4 @@
-"""Enqueue jobs one by one, many at once and in bulk; say each id once it is promised."""
+"""Enqueue jobs singly, concurrently and in bulk, and print each id once it is committed."""
 
 import asyncio
 import sys
@@ -10,7 +10,7 @@ from alkstore_sqlite import SqliteStore
 
 
 async def main(path, first, count) -> None:
-    """Enqueue the numbers from `first` on, in rounds of 20 that take turns in form."""
+    """Enqueue the numbers from `first` on in rounds of 20, rotating through the three methods."""
     async with SqliteStore(path) as store:
         queue = store.queue("work", QueueOpts(visibility_timeout_s=60, max_attempts=1000))
         say("ready")

@@ -1,4 +1,4 @@
-"""Publish in every form, some of it rolled back; say each offset once it is promised."""
+"""Publish singly, in bulk and in transactions, and print each committed offset."""
 
 import asyncio
 import random

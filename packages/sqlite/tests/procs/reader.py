@@ -1,4 +1,4 @@
-"""Read a store as often as a given pause allows, until the test hangs up."""
+"""Keep reading a store, with short pauses, until stdin closes."""
 
 import asyncio
 import sys

@@ -12,7 +12,7 @@ from alkstore_sqlite import SqliteStore
 
 
 async def main() -> None:
-    """Attach, wait, tell."""
+    """For each command, attach a receiver and report its first wake."""
     lines = Lines(0)
     while (command := await lines.next()) is not None:
         path, write = command.rsplit(" ", 1)

@@ -10,7 +10,7 @@ from alkstore_sqlite import SqliteOpts, SqliteStore
 
 
 async def main(path, seconds, form) -> None:
-    """Saturate the file: by one task, by one with handles, or by 50 tasks."""
+    """Write continuously from one task, from one task with transactions, or from 50 tasks."""
     async with SqliteStore(path, opts=SqliteOpts(busy_timeout=10)) as store:
         queue = store.queue("x")
         say("ready")

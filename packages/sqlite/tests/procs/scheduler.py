@@ -1,8 +1,8 @@
-"""A process with schedules: says "ready", then does what it is told, a line at a time.
+"""Run or add schedules on the test's commands, after printing "ready".
 
-"run" runs schedules until "stop" and says "running" and "stopped"; a lost leadership is taken
-up again. "schedule NAME N QUEUE" puts one of N seconds and says "scheduled". The clock is a
-second at which time stands still, or the file of a shared one.
+"run" starts the scheduler and prints "running"; "stop" ends it and prints "stopped".
+"schedule NAME N QUEUE" adds a schedule for every N seconds and prints "scheduled".
+The clock argument is a fixed time, or the file of a shared clock.
 """
 
 import asyncio
@@ -15,7 +15,7 @@ from alkstore_sqlite import SqliteStore
 
 
 async def run(store, stop) -> None:
-    """Run schedules, whatever becomes of the leadership."""
+    """Run the scheduler, and restart it if it loses the leadership."""
     while not stop.stopped:
         try:
             await store.run_schedules(stop)
@@ -24,7 +24,7 @@ async def run(store, stop) -> None:
 
 
 async def main(path, time) -> None:
-    """Follow the test's lines to their end."""
+    """Follow the test's commands until stdin closes."""
     lines = Lines(0)
     clock = ManualClock(start=int(time)) if time.isdigit() else SharedClock(time)
     stop = StopToken()

@@ -1,8 +1,7 @@
-"""The ways to write in one transaction, each with the same five effects.
+"""Every kind of transaction, each making the same five writes.
 
-A way is called with an `inside` that runs when all five are written and nothing is committed;
-what it does (return, raise, wait for ever) is the test. It gets the owner of the transaction
-and says whether to go on and commit.
+Each function in `WAYS` calls `inside` after the five writes and before the commit. `inside` gets
+the transaction's owner, and may raise, wait forever, or return whether to commit.
 """
 
 import contextlib
@@ -18,12 +17,12 @@ JOINED = ("AsyncSession", "AsyncConnection", "Session", "Connection")
 
 
 async def settled(value):
-    """The value of a call that may be plain or awaitable."""
+    """Return a value, awaiting it first if it is awaitable."""
     return await value if inspect.isawaitable(value) else value
 
 
 async def write_five(tx, execute) -> None:
-    """A business row, a job, a keyed event, a notify and a saved offset."""
+    """Write an application row, a job, a keyed event, a notification and a consumer offset."""
     await settled(execute(text("INSERT INTO orders (item) VALUES ('tea')")))
     await settled(tx.enqueue_tx("mail", {"item": "tea"}))
     await settled(tx.publish_with_key_tx("sales", "tea", {"item": "tea"}))

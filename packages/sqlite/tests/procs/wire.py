@@ -8,7 +8,7 @@ from pathlib import Path
 
 
 class Lines:
-    """Lines out of a pipe, awaited on whatever loop is running."""
+    """Reads lines from a pipe on the running event loop."""
 
     def __init__(self, descriptor: int) -> None:
         os.set_blocking(descriptor, False)
@@ -25,7 +25,7 @@ class Lines:
             self._ended = not chunk
         line, newline, rest = self._buffer.partition(b"\n")
         self._buffer = rest
-        # A line without its end was cut off by the writer's death: it was never said.
+        # Ignore an incomplete last line, which means that the writer was killed.
         return line.decode() if newline else None
 
     async def _readable(self) -> None:
@@ -55,18 +55,18 @@ class SharedClock:
             self._cell = mmap.mmap(file.fileno(), 8)
 
     def now(self) -> int:
-        """The time everybody agrees on."""
+        """Return the shared time."""
         return int(struct.unpack("q", self._cell)[0])
 
     def advance(self, seconds: int) -> None:
-        """Move everybody's time."""
+        """Advance the time for all processes."""
         self._cell[:] = struct.pack("q", self.now() + seconds)
 
     async def sleep_until(self, moment: int) -> None:
         """Wait for the test to move the time."""
-        while self.now() < moment:  # noqa: ASYNC110 - the hand that moves it is elsewhere
+        while self.now() < moment:  # noqa: ASYNC110 - another process moves it
             await asyncio.sleep(0.01)
 
     def close(self) -> None:
-        """Give the mapping back."""
+        """Close the memory map."""
         self._cell.close()

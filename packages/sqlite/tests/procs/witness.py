@@ -1,10 +1,10 @@
-"""Another process that looks at a store: what is there, and what woke it.
+"""Observe a store from another process: its contents, and the wakes that arrive.
 
-watch PATH   open the store there and listen; answers "watching"
-glance       after 30 looks of the watcher, what woke it so far; answers "glanced JSON"
-await        wait for a wake; answers "woken"
-look         wait for the test's notify on "fence", then tell all; answers "looked JSON"
-leave        close the store; answers "left"
+watch PATH   open the store and listen; prints "watching"
+glance       wait 30 ms, then print "glanced JSON" with the wakes so far
+await        wait for a wake; prints "woken"
+look         wait for a notification on "fence", then print "looked JSON" with everything visible
+leave        close the store; prints "left"
 """
 
 import asyncio
@@ -26,7 +26,7 @@ class Watch:
         self.woken = asyncio.Event()
 
     async def attend(self, receiver) -> None:
-        """Note at each wake how many business rows can be seen right now."""
+        """At each wake, record how many application rows are visible."""
         async for _ in receiver:
             with contextlib.closing(sqlite3.connect(self.path)) as connection:
                 [(rows,)] = connection.execute("SELECT count(*) FROM orders")
@@ -34,7 +34,7 @@ class Watch:
             self.woken.set()
 
     async def serve(self, lines) -> None:
-        """Answer the test until it leaves."""
+        """Answer the test's commands until "leave"."""
         async with (
             SqliteStore(self.path) as store,
             store.listen("orders") as orders,
@@ -58,7 +58,7 @@ class Watch:
         await attending
 
     async def traces(self, store) -> dict:
-        """The five effects as they can be seen from here."""
+        """Return what this process sees of the five writes."""
         with contextlib.closing(sqlite3.connect(self.path)) as connection:
             [(orders,)] = connection.execute("SELECT count(*) FROM orders")
         return {

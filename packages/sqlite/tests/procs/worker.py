@@ -1,4 +1,4 @@
-"""Claim batches until the test hangs up; say what was handled, then ack, then say that.
+"""Claim and acknowledge batches until stdin closes, and print the ids before and after each ack.
 
 The ack is the batch form or one call per handle, as the last argument says.
 """
@@ -13,7 +13,7 @@ from alkstore_sqlite import SqliteStore
 
 
 async def ack(queue, handles, name, form) -> None:
-    """Ack a batch and say which acks landed."""
+    """Acknowledge a batch, and print the ids whose ack succeeded."""
     ids = [handle.job.id for handle in handles]
     if form == "batch":
         if await queue.ack_batch(handles, name) != len(handles):
@@ -25,7 +25,7 @@ async def ack(queue, handles, name, form) -> None:
 
 
 async def main(path, clock_path, name, form) -> None:
-    """Work until there is nothing left and the test has hung up."""
+    """Work until the queue is empty and stdin has closed."""
     stop = StopToken()
 
     async def hear() -> None:

@@ -1,7 +1,6 @@
-"""What the type checker has to know of blocking stores. Checked by mypy, run by nobody.
+"""The types of synchronous stores. mypy checks this file, and it is never run.
 
-An ignored error that is no error is one (`warn_unused_ignores`): so each comment below says
-that the line beside it must not pass.
+With `warn_unused_ignores`, each `type: ignore` comment asserts that its line is a type error.
 """
 
 from typing import assert_type
@@ -18,7 +17,7 @@ from alkstore_sqlite import SqliteStore
 
 
 def calls() -> None:
-    """Each call has the exact type of what the asynchronous one gives when awaited."""
+    """Each synchronous call returns the type that its async form returns when awaited."""
     with SyncStore(SqliteStore("app.db")) as store:
         assert_type(store, SyncStore[SqliteStore])
         assert_type(store.wrapped, SqliteStore)
@@ -39,7 +38,7 @@ def calls() -> None:
 
 
 def transactions(session: Session, connection: Connection) -> None:
-    """A handle knows of which store it is, and a session can be joined where that can be done."""
+    """A transaction handle is typed by its store, and `join` accepts only supported connections."""
     store = SyncStore(SqliteStore("app.db"))
     with store.transaction() as tx:
         assert_type(tx, SyncTxHandle[SqlTxHandle])
@@ -53,7 +52,7 @@ def transactions(session: Session, connection: Connection) -> None:
 
 
 def any_store() -> None:
-    """A store of which only the contract is known begins transactions and joins nothing."""
+    """A store typed only as `Store` can begin transactions, but cannot join one."""
     with SyncStore(open_store("sqlite:///app.db")) as store:
         assert_type(store, SyncStore[Store])
         assert_type(store.begin_tx(), SyncTxHandle[TxHandle])

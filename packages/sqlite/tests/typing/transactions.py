@@ -1,7 +1,6 @@
-"""What the type checker has to know of transactions. Checked by mypy, run by nobody.
+"""The types of transactions. mypy checks this file, and it is never run.
 
-An ignored error that is no error is one (`warn_unused_ignores`): so each comment below says
-that the line beside it must not pass.
+With `warn_unused_ignores`, each `type: ignore` comment asserts that its line is a type error.
 """
 
 from typing import assert_type
@@ -19,7 +18,7 @@ from alkstore_sqlite import SqliteStore
 async def joined_async(
     store: SqliteStore, session: AsyncSession, connection: AsyncConnection
 ) -> None:
-    """Joined to an async transaction the calls are awaited, and there is no end to call."""
+    """A joined async transaction has awaitable calls, and no `commit` or `rollback`."""
     assert_type(store.join(session), JoinedTx)
     assert_type(store.join(connection), JoinedTx)
     assert_type(await store.join(session).enqueue_tx("q", 1), int)
@@ -30,7 +29,7 @@ async def joined_async(
 
 
 def joined_sync(store: SqliteStore, session: Session, connection: Connection) -> None:
-    """Joined to a blocking transaction the calls are plain, and there is no end to call."""
+    """A joined synchronous transaction has synchronous calls, and no `commit` or `rollback`."""
     assert_type(store.join(session), JoinedSyncTx)
     assert_type(store.join(connection), JoinedSyncTx)
     assert_type(store.join(session).enqueue_tx("q", 1), int)
@@ -56,7 +55,7 @@ async def handles(store: SqliteStore) -> None:
 
 
 async def any_store(store: Store) -> None:
-    """A store of which only the contract is known joins nothing and shows no connection."""
+    """A store typed only as `Store` has no `join`, and its transactions have no `connection`."""
     store.join(object())  # type: ignore[attr-defined]
     async with store.begin_tx() as tx:
-        tx.connection  # type: ignore[attr-defined]  # noqa: B018 - looking is the error
+        tx.connection  # type: ignore[attr-defined]  # noqa: B018 - the access is the error
