@@ -613,3 +613,15 @@ async def until(happened):
             return
         await asyncio.sleep(0)
     raise AssertionError("it never happened")
+
+
+async def asleep(clock, due):
+    """Wait until a task sleeps on the manual clock until the time `due`."""
+    await until(lambda: due in {sleeper.due for sleeper in clock._sleepers})
+
+
+async def wait_for(happened):
+    """Like `until`, for a condition that depends on real time or on another thread."""
+    async with asyncio.timeout(30):
+        while not happened():  # noqa: ASYNC110 - there is no event to wait for on this loop.
+            await asyncio.sleep(0.001)

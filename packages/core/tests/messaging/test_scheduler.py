@@ -4,7 +4,7 @@ import asyncio
 
 import attrs
 import pytest
-from dict_engine import DictEngine, until
+from dict_engine import DictEngine, asleep, until
 
 from alkstore_core import (
     Closed,
@@ -57,11 +57,6 @@ def fired(engine, queue="q"):
 async def leading(engine):
     """Wait until somebody leads and has looked at the schedules."""
     await until(lambda: engine.data.leases and "list_schedules" in engine.calls)
-
-
-async def asleep(clock, due):
-    """Wait until somebody sleeps until a time."""
-    await until(lambda: due in {sleeper.due for sleeper in clock._sleepers})
 
 
 async def test_schedule_is_stored_and_returned(store):

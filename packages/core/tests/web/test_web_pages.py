@@ -18,6 +18,8 @@ from alkstore_core import EnqueueOpts
 from alkstore_core.errors import DatabaseError
 
 NASTY = "<script>alert('x')</script>\"&amp;"
+
+
 NAMES = ["a/b", "..", "%2e%2e", "%", "ü ñ €", "a?b#c&d=e", "x\ny", NASTY, "a" * 255, ".", "//", "+"]
 
 
@@ -370,3 +372,20 @@ async def test_mounted(store, make_app, dies, prefix):
                 if answer.headers["content-type"].startswith("text/html"):
                     left.append(answer)
         assert len(seen) > 10
+
+
+@pytest.mark.parametrize("code", [0x061C, 0x200F, 0x202E, 0x2067])
+async def test_bidirectional_controls_are_shown_as_escapes(store, look, dies, code):
+    """Names, errors and payloads show the escape, while forms still submit the real name."""
+    name = f'"><i>{chr(code)}pay'
+    (job_id,) = await dies(name, error=name)
+    await store.stream(name).publish_with_key(name, name)
+    forms = [await look("/queue", queue=name), await look("/stream", stream=name)]
+
+    for page in [await look("/"), await look("/job", queue=name, id=job_id), *forms]:
+        assert chr(code) not in page.text
+        assert "<i>" not in page.text
+        assert f"\\u{code:04x}pay" in page.text
+    for page in forms:
+        value = re.search(r'name="(?:queue|stream)" value="([^"]*)"', page.text)[1]
+        assert html.unescape(value) == name

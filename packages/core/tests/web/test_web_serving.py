@@ -1,6 +1,7 @@
 """The status page served by itself, and how that ends."""
 
 import asyncio
+import signal
 
 import httpx
 import pytest
@@ -61,3 +62,17 @@ async def test_requests_under_way_end_first(engine, serving):
             await task
         with pytest.raises(httpx.ConnectError):
             await client.get("/")
+
+
+async def test_serving_keeps_the_signal_handlers(store):
+    """This fails if uvicorn stops calling the method that we override."""
+    before = signal.getsignal(signal.SIGTERM)
+    address = asyncio.get_running_loop().create_future()
+    task = asyncio.create_task(serve(store, "127.0.0.1", 0, token=None, started=address.set_result))
+    try:
+        async with httpx.AsyncClient(timeout=60, trust_env=False) as client:
+            assert (await client.get(await address)).status_code == 200
+        assert signal.getsignal(signal.SIGTERM) is before
+    finally:
+        task.cancel()
+        await asyncio.wait((task,))

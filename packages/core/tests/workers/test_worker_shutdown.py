@@ -5,20 +5,11 @@ import contextlib
 import threading
 
 import pytest
-from dict_engine import until
+from dict_engine import asleep, until
+from worker_rig import job
 
 from alkstore_core import DatabaseError, JobState
 from alkstore_core.worker._loop import runner as runner_module
-
-
-def job(engine, number=1):
-    """The job as it is stored, or `None`."""
-    return engine.data.jobs.get(number)
-
-
-async def asleep(clock, due):
-    """Wait until somebody sleeps until a time."""
-    await until(lambda: due in {sleeper.due for sleeper in clock._sleepers})
 
 
 @pytest.fixture

@@ -4,28 +4,12 @@ import asyncio
 import threading
 
 import pytest
-from dict_engine import until
+from dict_engine import asleep, until, wait_for
+from worker_rig import job
 
 from alkstore_core import DatabaseError, JobHandle, JobState, QueueOpts
 from alkstore_core.worker import ClaimLost
 from alkstore_core.worker._loop.jobs import heartbeat
-
-
-def job(engine, number=1):
-    """The job as it is stored, or `None`."""
-    return engine.data.jobs.get(number)
-
-
-async def asleep(clock, due):
-    """Wait until somebody sleeps until a time."""
-    await until(lambda: due in {sleeper.due for sleeper in clock._sleepers})
-
-
-async def wait_for(happened):
-    """As `until`, for what another thread does."""
-    async with asyncio.timeout(30):
-        while not happened():  # noqa: ASYNC110 - the thread has no event of this loop.
-            await asyncio.sleep(0.001)
 
 
 class Endless:

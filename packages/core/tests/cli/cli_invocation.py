@@ -1,0 +1,11 @@
+"""Runs the `alkstore` command without a subprocess."""
+
+from click.testing import CliRunner
+
+from alkstore_core.cli._root import root
+
+
+def run(*arguments, **environment):
+    """Run the command in this process."""
+    environment = {"ALKSTORE_URL": None, **environment}
+    return CliRunner().invoke(root, arguments, env=environment, prog_name="alkstore")

@@ -1,0 +1,132 @@
+"""A consumer's handler that takes a `TxHandle` commits its writes with the offset."""
+
+import pytest
+from consumer_rig import offset
+from dict_engine import asleep, until
+
+from alkstore_core import (
+    TxHandle,
+)
+from alkstore_core.worker import PoisonedEvent
+
+
+async def test_effect_and_offset_commit_together(engine, store, consume):
+    """A handler that asks for the transaction writes in the one that saves the offset."""
+    await store.stream("s").publish_many([1, 2])
+    offsets = []
+
+    async def handler(payload, tx: TxHandle):
+        offsets.append(offset(engine))
+        await tx.enqueue_tx("done", payload)
+
+    running = consume(handler)
+    await until(lambda: offset(engine) == 2)
+    await running.end()
+
+    assert [0, 1] == offsets
+    assert [b"1", b"2"] == [job.payload for job in engine.data.jobs.values()]
+
+
+async def test_an_optional_transaction_is_the_open_one(engine, store, consume):
+    """Exactly once is not given up in silence because the annotation says `None`, too."""
+    await store.stream("s").publish(1)
+
+    async def handler(number: int, tx: TxHandle | None = None):
+        await tx.enqueue_tx("next", number)
+
+    consume(handler)
+    await until(lambda: offset(engine) == 1)
+
+    assert ["next"] == [job.queue for job in engine.data.jobs.values()]
+
+
+async def test_a_failed_effect_is_undone(engine, store, consume, clock):
+    """Neither effect nor offset of an attempt that raised is there; the next one writes once."""
+    await store.stream("s").publish(1)
+    failures = [ValueError("bad")]
+
+    async def handler(payload, tx: TxHandle):
+        await tx.enqueue_tx("done", payload)
+        if failures:
+            raise failures.pop()
+
+    consume(handler)
+    await asleep(clock, 1_001)
+    between = len(engine.data.jobs), offset(engine)
+    await clock.advance(1)
+    await until(lambda: offset(engine) == 1)
+
+    assert (0, 0) == between
+    assert 1 == len(engine.data.jobs)
+
+
+async def test_a_handler_that_commits_by_itself_commits_the_offset_too(engine, store, consume):
+    """Whoever commits, effect and offset belong together."""
+    await store.stream("s").publish(1)
+    calls = []
+
+    async def handler(payload, tx: TxHandle):
+        calls.append(payload)
+        await tx.enqueue_tx("done", payload)
+        await tx.commit()
+
+    running = consume(handler)
+    await until(lambda: offset(engine) == 1)
+    await running.end()
+
+    assert [1] == calls
+    assert 1 == len(engine.data.jobs)
+
+
+async def test_a_handler_that_rolled_back_has_not_handled_its_event(
+    engine, store, consume, clock, caplog
+):
+    """That it returned all the same is no success: its effect is gone, so its event comes again."""
+    await store.stream("s").publish_many([1, 2])
+    seen = []
+
+    async def handler(payload, tx: TxHandle):
+        seen.append(payload)
+        await tx.enqueue_tx("done", payload)
+        if seen == [1]:
+            await tx.rollback()
+
+    consume(handler, max_attempts=2)
+    await asleep(clock, 1_001)
+    between = list(seen)
+    await clock.advance(1)
+    await until(lambda: offset(engine) == 2)
+
+    assert [1] == between
+    assert [1, 1, 2] == seen
+    assert [b"1", b"2"] == [job.payload for job in engine.data.jobs.values()]
+    assert "rolled its transaction back and returned" in caplog.text
+
+
+async def test_a_handler_that_always_rolls_back_is_poison(store, consume):
+    """As one that raises."""
+    await store.stream("s").publish(1)
+
+    async def handler(_, tx: TxHandle):
+        await tx.rollback()
+
+    with pytest.raises(PoisonedEvent) as caught:
+        await consume(handler, max_attempts=1).task
+    assert "raise Retry or Fail instead" in str(caught.value.__cause__)
+
+
+async def test_an_event_that_another_has_passed_is_left_alone(engine, store, consume):
+    """The offset is looked at in the transaction: a stalled consumer repeats nothing."""
+    await store.stream("s").publish_many([1, 2, 3])
+    seen = []
+
+    async def handler(payload, tx: TxHandle):
+        seen.append(payload)
+        if payload == 1:
+            await tx.save_offset_tx("s", "c", 2)
+
+    running = consume(handler)
+    await until(lambda: 3 in seen)
+    await running.end()
+
+    assert [1, 3] == seen

@@ -1,0 +1,96 @@
+"""A `Consumer` retries a failing event, then stops at it or skips it as poison."""
+
+import asyncio
+
+import pytest
+from consumer_rig import Failing, Order, offset
+from dict_engine import asleep, until
+
+from alkstore_core import (
+    TxHandle,
+)
+from alkstore_core.worker import Fail, PoisonedEvent, Retry
+
+
+@pytest.mark.parametrize(
+    ("error", "pauses"),
+    [
+        (ValueError("bad"), [1, 2, 4, 8, 16, 32, 60, 60]),
+        (Retry("later", 7), [7, 7]),
+        (asyncio.CancelledError(), [1, 2]),
+    ],
+    ids=["error", "Retry", "cancelled"],
+)
+async def test_a_failing_event_blocks_with_backoff(
+    engine, store, consume, clock, caplog, error, pauses
+):
+    """It is tried again and again; nothing behind it is handled, nothing is skipped."""
+    await store.stream("s").publish_many([1, 2, 3])
+    handler = Failing(error, times=len(pauses))
+
+    running = consume(handler, lease=1_000)
+    for number, pause in enumerate(pauses, 1):
+        await until(lambda n=number: handler.payloads == [1] + [2] * n)
+        await asleep(clock, clock.now() + pause)
+        await clock.advance(pause - 1)
+        assert number == handler.payloads.count(2)
+        await clock.advance(1)
+    await until(lambda: handler.payloads[-1] == 3)
+    await running.end()
+
+    assert 3 == offset(engine)
+    assert f"offset 2 failed (attempt 1), retrying in {pauses[0]} s" in caplog.text
+
+
+@pytest.mark.parametrize(
+    "error",
+    [Fail("no"), ValueError("bad"), GeneratorExit("mine")],
+    ids=["Fail", "attempts", "GeneratorExit"],
+)
+async def test_poison_stops(engine, store, consume, clock, error):
+    """After its tries, or at once on `Fail`, the consumer ends with the event in its error."""
+    await store.stream("s").publish_many([1, 2, 3])
+    handler = Failing(error)
+
+    running = consume(handler, max_attempts=2)
+    if not isinstance(error, Fail):
+        await until(lambda: handler.payloads == [1, 2])
+        await asleep(clock, 1_001)
+        await clock.advance(1)
+    with pytest.raises(PoisonedEvent, match=r"'c' of stream 's' stopped at offset 2") as caught:
+        await running.task
+
+    assert error is caught.value.__cause__
+    assert 2 == caught.value.offset
+    assert 1 == offset(engine)
+    assert {} == engine.data.leases
+
+
+async def test_poison_is_skipped(engine, store, consume, caplog):
+    """A payload that does not fit is logged as an error and left behind; later ones follow."""
+    await store.stream("s").publish_many([{"number": 1}, "odd", {"number": 3}])
+    seen = []
+
+    async def handler(order: Order):
+        seen.append(order.number)
+
+    running = consume(handler, on_poison="skip")
+    await until(lambda: seen == [1, 3])
+    await running.end()
+
+    assert "skipping offset 2" in caplog.text
+    assert 3 == offset(engine)
+
+
+async def test_a_skipped_event_at_the_end_is_saved(engine, store, consume, clock, caplog):
+    """It does not come again after a restart."""
+    await store.stream("s").publish("odd")
+
+    async def handler(order: Order, tx: TxHandle):
+        raise AssertionError
+
+    consume(handler, on_poison="skip")
+    await until(lambda: "skipping offset 1" in caplog.text)
+    await asleep(clock, 1_001)
+    await clock.advance(1)
+    await until(lambda: offset(engine) == 1)

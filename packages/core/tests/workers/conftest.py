@@ -1,0 +1,20 @@
+"""Fixtures for the tests of workers."""
+
+import asyncio
+
+import pytest
+
+
+@pytest.fixture
+async def start():
+    """Run a coroutine in a task that does not outlive the test."""
+    tasks = []
+
+    def begin(coroutine):
+        tasks.append(asyncio.create_task(coroutine))
+        return tasks[-1]
+
+    yield begin
+    for task in tasks:
+        task.cancel()
+    await asyncio.gather(*tasks, return_exceptions=True)

@@ -1,0 +1,232 @@
+"""`App` registers handlers by decorator and runs all or some of them inside its lifespan."""
+
+import asyncio
+import contextlib
+
+import pytest
+from dict_engine import until
+
+from alkstore_core import Closed, StopToken
+from alkstore_core.worker import App, Worker
+
+pytestmark = pytest.mark.usefixtures("every_signal_counts")
+
+
+async def test_an_app_runs_its_handlers(engine, store, start):
+    """Each decorator gives its function back; each function gets its own work."""
+    around = []
+
+    async def middleware(handle, call_next):
+        around.append(handle.job.payload)
+        await call_next()
+
+    app = App(middlewares=[middleware], concurrency=3)
+    seen = {}
+
+    @app.handler("mail", timeout=5)
+    async def send(payload: str):
+        seen["mail"] = payload
+
+    @app.outbox("hooks", concurrency=1)
+    async def deliver(payload: str):
+        seen["hooks"] = payload
+
+    @app.consumer("orders", "billing", on_poison="skip")
+    async def bill(payload: str):
+        seen["orders"] = payload
+
+    stop = StopToken()
+    running = start(app.run(store, stop=stop, signals=False))
+    await store.queue("mail").enqueue("a")
+    await store.outbox("hooks").enqueue("b")
+    await store.stream("orders").publish("c")
+    await until(lambda: len(seen) == 3 and engine.data.leases)
+    stop.stop()
+    await running
+
+    assert {"mail": "a", "hooks": "b", "orders": "c"} == seen
+    assert {b'"a"', b'"b"'} == set(around)
+    assert ["send", "deliver", "bill"] == [f.__name__ for f in (send, deliver, bill)]
+    assert [3, 1] == [r._slots.free for r in app.runners(store) if isinstance(r, Worker)]
+
+
+def app_of_four():
+    """A queue, an outbox of the same name, and one consumer's name on two streams."""
+    app = App(concurrency=3)
+    app.handler("a")(print)
+    app.outbox("a", concurrency=1)(print)
+    app.consumer("orders", "billing")(print)
+    app.consumer("refunds", "billing")(print)
+    return app
+
+
+@pytest.mark.parametrize(
+    ("chosen", "served"),
+    [
+        ({}, ["queue 'a'", "outbox 'a'", "billing' of stream 'orders'", "'refunds'"]),
+        ({"queues": ["a"]}, ["queue 'a'"]),
+        ({"outboxes": ["a"]}, ["outbox 'a'"]),
+        ({"consumers": ["billing"]}, ["'orders'", "'refunds'"]),
+        ({"queues": ["a"], "consumers": ("billing",)}, ["queue 'a'", "'orders'", "'refunds'"]),
+        ({"queues": []}, []),
+    ],
+)
+async def test_runners_of_some_handlers(store, chosen, served):
+    """By what they serve; without a choice of all."""
+    runners = app_of_four().runners(store, **chosen)
+
+    assert len(served) == len(runners)
+    assert all(text in str(runner) for text, runner in zip(served, runners, strict=True))
+
+
+async def test_an_app_runs_some_of_its_handlers(store, caplog):
+    """What is left out is another process's; nothing at all is not taken for everything."""
+    app, stop, seen = App(), StopToken(), []
+
+    @app.handler("mine")
+    @app.handler("other")
+    async def handle(payload: str):
+        seen.append(payload)
+        stop.stop()
+
+    await store.queue("other").enqueue("other's")
+    await store.queue("mine").enqueue("mine")
+    await app.run(store, stop=stop, signals=False, queues=["mine"], concurrency=2)
+    with pytest.raises(ValueError, match="nothing to run"):
+        await app.run(store, schedules=False, signals=False, queues=[])
+    with caplog.at_level("WARNING"):
+        await app.run(store, stop=stop, signals=False, queues=[])
+
+    assert ["the App has no handlers to run; running schedules only"] == caplog.messages
+    assert ["mine"] == seen
+    assert 1 == (await store.queue("other").stats()).ready
+
+
+async def test_runners_with_another_concurrency(store):
+    """A decorator's own stands: it may be what keeps a service from being overrun."""
+    runners = app_of_four().runners(store, concurrency=7)
+
+    assert [7, 1] == [runner._slots.free for runner in runners[:2]]
+    with pytest.raises(ValueError, match="concurrency must be at least 1"):
+        app_of_four().runners(store, concurrency=0)
+
+
+@pytest.mark.parametrize(
+    ("chosen", "error", "told"),
+    [
+        (
+            {"queues": ["b"]},
+            ValueError,
+            "for queue 'b'; the App handles consumer 'billing', outbox 'a', q",
+        ),
+        ({"consumers": ["c", "a"]}, ValueError, "no handler for consumer 'a', consumer 'c'; the"),
+        ({"queues": "a"}, TypeError, "must be a list, not 'a'"),
+        ({"queues": b"a"}, TypeError, "must be a list, not b'a'"),
+        ({"outboxes": 5}, TypeError, "must be a list, not 5"),
+        ({"queues": ["a", None]}, TypeError, "queue names must be strings, not None"),
+        ({"consumers": ["billing"], "concurrency": 0}, ValueError, "concurrency"),
+    ],
+)
+async def test_runners_of_what_has_no_handler(store, chosen, error, told):
+    """A mistyped name would serve nothing, in silence."""
+    with pytest.raises(error, match=told):
+        app_of_four().runners(store, **chosen)
+
+
+async def test_runners_of_an_empty_app(store):
+    """It has none, and says so to who asks for one."""
+    assert [] == App().runners(store)
+    with pytest.raises(ValueError, match="handles nothing"):
+        App().runners(store, queues=["a"])
+
+
+def test_a_queue_has_one_handler():
+    """A second one would get half of the jobs."""
+    app = App()
+    app.handler("q")(print)
+    app.outbox("q")(print)
+    app.consumer("q", "c")(print)
+
+    with pytest.raises(ValueError, match="queue q already has a handler"):
+        app.handler("q")(print)
+    with pytest.raises(ValueError, match="outbox q already has a handler"):
+        app.outbox("q")(print)
+    with pytest.raises(ValueError, match="consumer c stream q already has a handler"):
+        app.consumer("q", "c")(print)
+
+
+def lifespan_of(told):
+    """A lifespan that tells what it was given and when it was left."""
+
+    @contextlib.asynccontextmanager
+    async def lifespan(store):
+        told.append(store)
+        try:
+            yield
+        finally:
+            told.append("left")
+
+    return lifespan
+
+
+async def test_a_lifespan_is_around_all_that_handlers_do(store, start):
+    """Entered with the store before the first job is claimed, left when the last one has ended."""
+    told, stop = [], StopToken()
+    app = App(lifespan=lifespan_of(told))
+
+    @app.handler("q")
+    async def work(number: int):
+        stop.stop()
+        await asyncio.sleep(0)
+        told.append(number)
+
+    await store.queue("q").enqueue(1)
+    await start(app.run(store, stop=stop, signals=False))
+
+    assert [store, 1, "left"] == told
+
+
+async def test_a_lifespan_is_left_when_a_runner_fails(store, start):
+    """What it opened does not stay open, and the error is the runner's."""
+    told = []
+    app = App(lifespan=lifespan_of(told))
+    app.handler("q")(print)
+    running = start(app.run(store, signals=False))
+    await until(lambda: told)
+    await store.close()
+
+    with pytest.raises(Closed):
+        await running
+    assert [store, "left"] == told
+
+
+async def test_a_lifespan_that_fails_begins_nothing(engine, store):
+    """Its error is what the caller gets, and no job was claimed."""
+
+    @contextlib.asynccontextmanager
+    async def lifespan(_):
+        raise OSError("no route to the mail server")
+        yield
+
+    app = App(lifespan=lifespan)
+    app.handler("q")(print)
+    await store.queue("q").enqueue(1)
+
+    with pytest.raises(OSError, match="no route"):
+        await app.run(store, signals=False)
+    [job] = await store.queue("q").jobs()
+    assert 0 == job.attempts
+
+
+async def test_what_is_no_lifespan_is_told_what_to_write(store):
+    """Not called with the store, or without its decorator."""
+
+    async def lifespan(_):
+        yield
+
+    with pytest.raises(TypeError, match="lifespan must be a function that takes the store, not 5"):
+        App(lifespan=5)
+    app = App(lifespan=lifespan)
+    app.handler("q")(print)
+    with pytest.raises(TypeError, match=r"decorate it with contextlib\.asynccontextmanager"):
+        await app.run(store, signals=False)

@@ -1,0 +1,379 @@
+"""How a `Worker` calls handlers and middlewares, and which handlers it rejects."""
+
+import asyncio
+import concurrent.futures
+import functools
+import threading
+from typing import Annotated
+
+import pytest
+from dict_engine import until, wait_for
+from worker_rig import Mail, job, returned_coroutine, until_quiet
+
+from alkstore_core import (
+    Job,
+    JobHandle,
+    JobState,
+    Store,
+    StreamEvent,
+)
+from alkstore_core.worker import Worker
+
+
+def settled(engine):
+    """Whether no job is claimed any more."""
+    return not any(j.state is JobState.PROCESSING for j in engine.data.jobs.values())
+
+
+async def idle(engine):
+    """Wait until everything that was claimable has been claimed and settled."""
+    await until(
+        lambda: (
+            "claim" in engine.calls
+            and settled(engine)
+            and not any(
+                j.state is JobState.PENDING and j.run_at <= engine.clock.now()
+                for j in engine.data.jobs.values()
+            )
+        )
+    )
+
+
+async def test_a_handler_gets_what_its_annotations_say(store, engine, work):
+    """Payload by type, the job and its handle, in any order and by keyword."""
+    await store.queue("q").enqueue(Mail("ada"))
+    seen = []
+
+    async def handler(handle: JobHandle, mail: Mail, times: int = 3, *, job: Job):
+        seen.append((handle.job is job, mail, times, job.id))
+
+    work(handler)
+    await until(lambda: seen)
+
+    assert [(True, Mail("ada"), 3, 1)] == seen
+
+
+class Sender:
+    """A handler that is an object."""
+
+    def __init__(self, seen):
+        self.seen = seen
+
+    async def __call__(self, mail: Mail, **extra):
+        self.seen.append((mail, extra))
+
+    async def send(self, how, /, mail: Mail, times=1, other: int = 5):
+        """A method, of which `partial` fills the first parameter."""
+        self.seen.append((how, mail, times, other))
+
+    async def by_gap(self, mail: Mail, other: int = 5, job: Job | None = None, *rest):
+        """The job is asked for all the same, behind a parameter that keeps its default."""
+        self.seen.append((mail, other, job.id, rest))
+
+    async def behind_gap(self, mail: Mail, other: int = 5, job: Job = None):
+        """The job stands behind a parameter that keeps its default."""
+        self.seen.append((mail, other, job.id))
+
+    async def only_by_position(self, mail: Mail, other: int = 5, job: Job = None, /):
+        """Likewise, where no name helps."""
+        self.seen.append((mail, other, job.id))
+
+    async def in_disguise(
+        self, job: Job | None, mail: Mail | None, *, handle: Annotated[JobHandle, "mine"] = None
+    ):
+        """Annotations that say more than a class."""
+        self.seen.append((job.id, handle.job.id, mail))
+
+    async def whatever(self, *payload, other=5):
+        """The payload is what comes."""
+        self.seen.append((payload, other))
+
+    async def of_tenant(self, tenant, job: Job):
+        """The first parameter is for who makes a partial call of it."""
+        self.seen.append((tenant, job.id))
+
+    async def with_job(self, mail: Mail, job: Job):
+        """What was bound stays, whatever its annotation."""
+        self.seen.append((mail, job))
+
+    async def of_the_loop(self, job: Job, tenant="acme"):
+        """As made in a loop, with `tenant=tenant`."""
+        self.seen.append((job.id, tenant))
+
+
+@pytest.mark.parametrize(
+    ("handler", "expected"),
+    [
+        (lambda sender: sender, (Mail("ada"), {})),
+        (lambda sender: functools.partial(sender.send, "fast"), ("fast", Mail("ada"), 1, 5)),
+        (lambda sender: sender.by_gap, (Mail("ada"), 5, 1, ())),
+        (lambda sender: sender.behind_gap, (Mail("ada"), 5, 1)),
+        (lambda sender: sender.only_by_position, (Mail("ada"), 5, 1)),
+        (lambda sender: sender.in_disguise, (1, 1, Mail("ada"))),
+        (lambda sender: sender.whatever, (({"to": "ada"},), 5)),
+        (lambda sender: functools.partial(sender.of_tenant, tenant="acme"), ("acme", 1)),
+        (lambda sender: functools.partial(sender.with_job, job=5), (Mail("ada"), 5)),
+        (lambda sender: sender.of_the_loop, (1, "acme")),
+    ],
+    ids=[
+        *("object", "partial", "defaults", "behind", "positional", "disguise", "rest", "bound"),
+        *("bound job", "loop"),
+    ],
+)
+async def test_whatever_can_be_called_can_handle(store, engine, work, handler, expected):
+    """Objects, methods and partial calls; parameters with defaults keep them."""
+    await store.queue("q").enqueue(Mail("ada"))
+    seen = []
+
+    work(handler(Sender(seen)))
+    await until(lambda: seen)
+
+    assert [expected] == seen
+
+
+async def test_a_handler_gets_the_store(store, engine, work):
+    """To enqueue what comes next, also when its module knows no store."""
+    await store.queue("q").enqueue("x")
+    seen = []
+
+    async def handler(payload: str, mine: Store):
+        seen.append(mine)
+        await mine.queue("next").enqueue(payload)
+
+    work(handler)
+    await until(lambda: [j.queue for j in engine.data.jobs.values()] == ["next"])
+
+    assert [store] == seen
+
+
+async def test_a_handler_without_parameters_is_called(store, engine, work):
+    """Work whose payload says nothing needs no parameter."""
+    await store.queue("q").enqueue(None)
+    done = asyncio.Event()
+
+    async def handler():
+        done.set()
+
+    work(handler)
+    await done.wait()
+    await until(lambda: not engine.data.jobs)
+
+
+async def test_a_handler_that_settles_its_handle_is_left_alone(engine, store, work):
+    """The worker neither acknowledges nor retries what the handler settled itself."""
+    await store.queue("q").enqueue(1)
+    done = asyncio.Event()
+
+    async def handler(handle: JobHandle):
+        await handle.fail("by hand")
+        done.set()
+
+    work(handler)
+    await done.wait()
+    await until_quiet(engine)
+
+    assert "by hand" == job(engine).last_error
+    assert "ack" not in engine.calls
+
+
+async def test_a_plain_function_runs_in_a_thread(engine, store, work):
+    """It does not block the loop, and its job is acknowledged when it has returned."""
+    await store.queue("q").enqueue("x")
+    seen = []
+    gate = threading.Event()
+
+    def handler(payload: str):
+        gate.wait(30)
+        seen.append((payload, threading.current_thread() is threading.main_thread()))
+
+    work(handler)
+    await until(lambda: "claim" in engine.calls and not settled(engine))
+    gate.set()
+    await wait_for(lambda: not engine.data.jobs)
+
+    assert [("x", False)] == seen
+
+
+PROMISES = {
+    "coroutine": (returned_coroutine, "a coroutine, which would never be awaited"),
+    "generator": (lambda: generator(1), "a generator, whose body would never run"),
+    "async generator": (lambda: async_generator(1), "a async_generator, whose body"),
+    "future": (concurrent.futures.Future, "a Future, whose outcome would be lost"),
+}
+
+
+@pytest.mark.parametrize("promise", PROMISES)
+@pytest.mark.parametrize("kind", ["plain", "async", "async without parameters"])
+async def test_a_handler_that_returns_a_promise_has_not_done_its_work(
+    engine, store, work, promise, kind
+):
+    """Its job is not taken for done: the error says what to do."""
+    await store.queue("q").enqueue(1)
+    make, told = PROMISES[promise]
+
+    async def asynchronous(_):
+        return make()
+
+    async def without_parameters():
+        return make()
+
+    work({"plain": lambda _: make(), "async": asynchronous}.get(kind, without_parameters))
+    await wait_for(lambda: job(engine).last_error)
+
+    assert f"the handler returned {told}" in job(engine).last_error
+
+
+async def returns_a_coroutine(_, call_next):
+    """A middleware that forgets to await."""
+    return call_next()
+
+
+async def returns_a_task(_, call_next):
+    """Another one."""
+    return asyncio.create_task(call_next())
+
+
+@pytest.mark.parametrize("middleware", [returns_a_coroutine, returns_a_task])
+async def test_a_middleware_that_returns_a_promise_has_called_nothing(
+    engine, store, work, middleware
+):
+    """The job is not taken for done: the error says what to do."""
+    await store.queue("q").enqueue(1)
+
+    async def handler():
+        return "what nobody waits for"
+
+    work(handler, middlewares=[middleware])
+    await until(lambda: job(engine) is None or job(engine).last_error)
+
+    assert "the middleware returned a " in job(engine).last_error
+    assert "await it in the middleware" in job(engine).last_error
+
+
+async def test_middlewares_wrap_the_handler(engine, store, work):
+    """The first is outermost; they see the handle, the result's error, and payloads that misfit."""
+    await store.queue("q").enqueue_many([{"to": "ada"}, 5])
+    seen = []
+
+    async def outer(handle, call_next):
+        seen.append(("outer", handle.job.id))
+        try:
+            await call_next()
+        except Exception as error:
+            seen.append(type(error).__name__)
+            raise
+
+    async def inner(handle, call_next):
+        seen.append(("inner", handle.job.id))
+        await call_next()
+
+    async def handler(mail: Mail):
+        seen.append(mail.to)
+
+    work(handler, middlewares=[outer, inner], concurrency=1)
+    await idle(engine)
+
+    expected = [("outer", 1), ("inner", 1), "ada", ("outer", 2), ("inner", 2), "CodecError"]
+    assert expected == seen
+    assert JobState.DEAD == job(engine, 2).state
+
+
+async def takes_two(one, two):
+    """A handler that asks for too much."""
+
+
+async def takes_unknown(mail: "Nowhere"):  # noqa: F821 - the point.
+    """A handler whose annotation does not exist."""
+
+
+async def takes_default(mail: Mail = None):
+    """A handler whose payload may be one, or not."""
+
+
+async def takes_default_beside(job: Job, mail: Mail | None = None):
+    """Another one."""
+
+
+async def takes_bound(tenant="acme"):
+    """A handler that a loop made."""
+
+
+async def takes_either(job: Job | dict):
+    """A handler that cannot decide."""
+
+
+async def takes_event(payload, event: StreamEvent | None = None):
+    """A handler of a consumer."""
+
+
+def plain_with_handle(handle: JobHandle):
+    """A handler in a thread with something of the loop."""
+
+
+def plain_with_store(store: Store):
+    """Another one."""
+
+
+def generator(payload):
+    """A handler with a `yield` in it."""
+    yield payload
+
+
+async def async_generator(payload):
+    """Another one."""
+    yield payload
+
+
+class Generator:
+    """An object that would be called for nothing."""
+
+    def __call__(self, payload):
+        """Do nothing."""
+        yield payload
+
+
+class AsyncGenerator:
+    """Another one."""
+
+    async def __call__(self, payload):
+        """Do nothing."""
+        yield payload
+
+
+class OtherStore(Store):
+    """A store of another engine."""
+
+
+async def of_another_store(store: OtherStore):
+    """A handler that was written for it."""
+
+
+@pytest.mark.parametrize(
+    ("handler", "message"),
+    [
+        (5, "must be callable, not int"),
+        (generator, "is a generator"),
+        (async_generator, "is a generator"),
+        (functools.partial(generator), "is a generator"),
+        (Generator(), "is a generator"),
+        (AsyncGenerator(), "is a generator"),
+        (dict, "dict has no signature that can be read; wrap it in a function"),
+        (takes_two, "a second payload parameter 'two'; combine them"),
+        (takes_default, "whether 'mail' is the payload, because it has a default"),
+        (takes_default_beside, "whether 'mail' is the payload, because it has a default"),
+        (takes_bound, r"functools.partial\(..., tenant=...\)"),
+        (takes_either, "'job' is a union of Job and another type"),
+        (takes_event, "cannot inject StreamEvent into parameter 'event'"),
+        (takes_unknown, "takes_unknown cannot be resolved"),
+        (plain_with_handle, "runs in a thread, where a JobHandle cannot"),
+        (
+            plain_with_store,
+            "where a Store cannot be used: make it an `async def`, or use a SyncStore",
+        ),
+        (of_another_store, "asks for OtherStore, but its store is of class Store"),
+    ],
+)
+def test_handlers_that_cannot_be_served_are_refused(store, handler, message):
+    """The mistake is told where the worker is made."""
+    with pytest.raises(TypeError, match=message):
+        Worker(store, "q", handler)
