@@ -1,4 +1,4 @@
-"""A store over dicts whose time stands still."""
+"""Shared fixtures: a store on the dict engine with a manual clock, and ways to start workers."""
 
 from __future__ import annotations
 
@@ -29,13 +29,13 @@ if any(found.version.startswith("8.1.") for found in distributions(name="click")
 
 @pytest.fixture
 def clock():
-    """Time that moves by hand, from 1,000."""
+    """A clock that starts at 1,000 and moves only when the test advances it."""
     return ManualClock(start=1_000)
 
 
 @pytest.fixture
 def engine(clock):
-    """An engine with one writer."""
+    """A dict engine that allows one writer at a time."""
     return DictEngine(clock)
 
 
@@ -44,7 +44,7 @@ async def store(engine):
     """An open store."""
     async with Store(engine) as opened:
         yield opened
-        # What a failed test still holds would hold `close` for ever.
+        # A gate that a failed test left closed would block `close` for ever.
         engine.gates.clear()
         for gate in engine.held:
             gate.open()
@@ -52,7 +52,7 @@ async def store(engine):
 
 @pytest.fixture
 def blocking(engine):
-    """An open store whose calls block."""
+    """An open `SyncStore`."""
     with SyncStore(Store(engine)) as opened:
         yield opened
         engine.gates.clear()
@@ -69,7 +69,9 @@ def every_signal_counts(monkeypatch):
 
 @pytest.fixture
 def interrupt():
-    """Interrupt the main thread, as Ctrl-C does; returns once that has noticed."""
+    """Return a function that interrupts the main thread like Ctrl-C and waits until it
+    has noticed.
+    """
     noticed = threading.Event()
 
     def handle(*_):
@@ -77,12 +79,12 @@ def interrupt():
             noticed.set()
             raise KeyboardInterrupt
 
-    # Also where a shell has begun the tests with the signal ignored.
+    # Install a handler, since the shell may have started the tests with SIGINT ignored.
     before = signal.signal(signal.SIGINT, handle)
 
     def send():
         noticed.clear()
-        # Python notices one that came just before a wait only after the wait: so, again.
+        # Python notices a signal that arrives just before a wait only after it, so repeat it.
         for _ in range(50):
             signal.pthread_kill(threading.main_thread().ident, signal.SIGINT)
             if noticed.wait(0.2):
@@ -99,7 +101,7 @@ async def _open_all(gates):
 
 
 class Running:
-    """A worker, a consumer or another runner under way."""
+    """A worker, consumer or other runner that is running in a task."""
 
     def __init__(self, worker):
         self.worker = worker
@@ -108,14 +110,14 @@ class Running:
         self.task = asyncio.create_task(worker.run(self.stop, abort=self.abort))
 
     async def end(self):
-        """Stop and wait."""
+        """Stop the runner and wait for it to end."""
         self.stop.stop()
         return await self.task
 
 
 @pytest.fixture
 async def runs():
-    """Start a runner; it ends with the test."""
+    """Return a function that starts a runner, which is stopped when the test ends."""
     started = []
 
     def start(worker):
@@ -131,5 +133,5 @@ async def runs():
 
 @pytest.fixture
 def work(store, runs):
-    """Start a worker on queue `q`; it ends with the test."""
+    """Return a function that starts a worker on queue `q`, which is stopped when the test ends."""
     return lambda handler, **options: runs(Worker(store, "q", handler, **options))

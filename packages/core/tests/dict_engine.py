@@ -50,39 +50,39 @@ class Data:
         return other
 
     def next(self, kind):
-        """Count up."""
+        """Return the next id of this kind."""
         self.last[kind] += 1
         return self.last[kind]
 
 
 class DictSession(Session):
-    """The primitives, over `self.data`."""
+    """The session interface, implemented on `self.data`."""
 
     def __init__(self, engine):
         self.engine = engine
 
     @property
     def data(self):
-        """What this session sees."""
+        """The data that this session reads and writes."""
         return self.engine.data
 
     @property
     def now(self):
-        """The time."""
+        """The current time of the engine's clock."""
         return self.engine.clock.now()
 
     def fire(self, topics):
-        """Signal; a transaction waits with it."""
+        """Wake the topics' subscribers. A transaction overrides this to wait for its commit."""
         for topic in topics:
             self.engine.signals.fire(topic)
 
     def live(self, queue, claim):
-        """The job of a live claim."""
+        """Return the job of a claim that has not expired, or `None`."""
         job = self.claimed(queue, claim)
         return job if job and self.now <= job.claim_expires_at else None
 
     def claimed(self, queue, claim):
-        """The job of a claim, live or lapsed."""
+        """Return the job of a claim, even an expired one, or `None`."""
         job = self.data.jobs.get(claim.id)
         if job is None or job.queue != queue or job.state is not JobState.PROCESSING:
             return None
@@ -93,11 +93,11 @@ class DictSession(Session):
         self.data.jobs[job.id] = attrs.evolve(job, **changes)
 
     def kill(self, job, error):
-        """Move a job to the dead ones."""
+        """Dead-letter a job."""
         self.put(job, state=JobState.DEAD, last_error=error, died_at=self.now, **FRESH)
 
     def of(self, queue, *states):
-        """The jobs of a queue in some states, by id."""
+        """Return the jobs of a queue that are in one of these states, in id order."""
         return [j for j in self.data.jobs.values() if j.queue == queue and j.state in states]
 
     async def insert_jobs(self, queue, payloads, spec, *, wake=()):
@@ -341,7 +341,7 @@ class DictSession(Session):
         return StreamBounds(first=offsets[0], last=offsets[-1], count=len(offsets))
 
     def lease(self, name, token):
-        """A live lease."""
+        """Return the unexpired lease of this name and token, or `None`."""
         lease = self.data.leases.get(name)
         if lease is None or lease.expires_at < self.now:
             return None
@@ -446,7 +446,7 @@ class DictSession(Session):
         return [n for record in records if (n := self.store(kind, dict(record.fields)))]
 
     def store(self, kind, fields):
-        """Store one dumped row; its new number, if it has one."""
+        """Store one dumped row, and return its new id or offset if it has one."""
         if kind == "consumers":
             self.data.offsets[fields["stream"], fields["consumer"]] = fields["offset"]
             return None
@@ -510,7 +510,7 @@ class DictTx(DictSession, TxSession):
         return self.mine
 
     def fire(self, topics):
-        """Remember for the commit."""
+        """Keep the topics until the commit."""
         self.topics += topics
 
     async def commit(self):
@@ -532,7 +532,7 @@ class DictTx(DictSession, TxSession):
 
 
 class DictEngine(Engine):
-    """One writer and a clock that stands still, unless told otherwise."""
+    """An engine on dicts that records its calls. By default it allows one writer at a time."""
 
     def __init__(self, clock, *, single_writer=True, busy_timeout=5.0, notify_limit=None):
         self.clock = clock
@@ -577,13 +577,15 @@ class DictEngine(Engine):
         return self.findings
 
     def hold(self, when, name):
-        """From now on a primitive stops `before` or `after` it acts, until the gate is opened."""
+        """Pause each call of this name `before` or `after` it acts, until the returned
+        gate opens.
+        """
         gate = self.gates[when, name] = Gate()
         self.held.append(gate)
         return gate
 
     async def gate(self, when, name):
-        """Stop at a gate."""
+        """Wait at the gate for this call, if the test has set one."""
         gate = self.gates.get((when, name))
         if gate is not None:
             gate.reached.set()
@@ -593,21 +595,21 @@ class DictEngine(Engine):
 
 
 class Gate:
-    """Tells when a primitive has come to it, and lets it go on."""
+    """Pauses an engine call. `reached` is set when a call arrives, and `open` lets it continue."""
 
     def __init__(self):
         self.reached = asyncio.Event()
         self.opened = asyncio.Event()
         self.error = None
-        """What they get who passed: the answer of what was done is lost."""
+        """An error to raise in each call that passes, as when a response is lost."""
 
     def open(self):
-        """Let everybody pass, now and later."""
+        """Let waiting and future calls pass."""
         self.opened.set()
 
 
 async def until(happened):
-    """Let other tasks run until something has happened; no clock is involved."""
+    """Let other tasks run until a condition is true, without waiting for any clock."""
     for _ in range(10_000):
         if happened():
             return

@@ -1,4 +1,4 @@
-"""One worker for each way in which a job may end, for those who want to hear of it."""
+"""One scenario for each way in which a job can end, for tests of middlewares, logs and metrics."""
 
 import asyncio
 import threading
@@ -36,15 +36,15 @@ class Scenes:
         return await self._settled(handler)
 
     async def acked_in_a_thread(self):
-        """The handler is a plain function."""
+        """The handler is synchronous and returns."""
         return await self._settled(lambda _: None)
 
     async def retried(self):
-        """The handler raises something."""
+        """The handler raises `ValueError`."""
         return await self._settled(self._raising(ValueError("no route")))
 
     async def retried_by_retry(self):
-        """The handler asks for it."""
+        """The handler raises `Retry`."""
         return await self._settled(self._raising(Retry("busy", delay=60)))
 
     async def dead(self):
@@ -52,15 +52,15 @@ class Scenes:
         return await self._settled(self._raising(ValueError("no route")))
 
     async def dead_by_fail(self):
-        """The handler says so."""
+        """The handler raises `Fail`."""
         return await self._settled(self._raising(Fail("no such address")))
 
     async def dead_by_its_payload(self):
-        """The payload is no such thing."""
+        """The handler raises `CodecError`, as an undecodable payload does."""
         return await self._settled(self._raising(CodecError("the payload is no int")))
 
     async def settled(self):
-        """The handler settles the handle."""
+        """The handler acks the job itself."""
 
         async def handler(handle: JobHandle):
             await handle.ack()
@@ -78,7 +78,7 @@ class Scenes:
         return running
 
     async def timed_out_in_a_thread(self):
-        """The plain function takes too long, and then returns."""
+        """A synchronous handler exceeds its timeout and then returns."""
         begun, go = threading.Event(), threading.Event()
 
         def handler(_):
@@ -92,12 +92,12 @@ class Scenes:
         await until(lambda: running.worker._heartbeat._next() > 1_010)
         go.set()
         async with asyncio.timeout(30):
-            while running.worker.running:  # noqa: ASYNC110 - the thread is of no loop.
+            while running.worker.running:  # noqa: ASYNC110 - waits for a thread.
                 await asyncio.sleep(0.001)
         return running
 
     async def lost(self):
-        """Somebody cancels the job, so its heartbeat is refused."""
+        """The job is cancelled while it runs, so its heartbeat is rejected."""
         begun, handler = self._endless()
         running = self._work(handler)
         await until(lambda: begun)
@@ -108,7 +108,7 @@ class Scenes:
         return running
 
     async def released(self):
-        """The grace period is over."""
+        """The worker stops, and the handler outlasts the grace period."""
         begun, handler = self._endless()
         running = self._work(handler, grace=7)
         await until(lambda: begun)
@@ -118,7 +118,7 @@ class Scenes:
         return running
 
     async def released_to_its_lapse(self):
-        """The grace period is over, and the thread still runs."""
+        """The worker stops while a synchronous handler is still running in its thread."""
         begun, go = threading.Event(), threading.Event()
 
         def handler(_):
@@ -146,7 +146,7 @@ class Scenes:
     async def _settled(self, handler):
         running = self._work(handler)
         async with asyncio.timeout(30):
-            while not self._over or running.worker._heartbeat.runs:  # noqa: ASYNC110 - or a thread is.
+            while not self._over or running.worker._heartbeat.runs:  # noqa: ASYNC110 - threads too.
                 await asyncio.sleep(0)
         return running
 
@@ -169,7 +169,7 @@ class Scenes:
         return begun, handler
 
 
-# By scene: the outcome, whether it took too long, and what OpenTelemetry calls the error.
+# For each scenario: the outcome, whether it timed out, and OpenTelemetry's `error.type`.
 ENDINGS = {
     "acked": ("acked", False, None),
     "acked_in_a_thread": ("acked", False, None),

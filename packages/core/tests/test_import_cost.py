@@ -24,7 +24,9 @@ def test_names_that_load_on_use_are_listed():
 
 
 def test_loggers_exist_before_the_worker_loads():
-    """A logging configuration treats the worker's loggers alike, whenever their modules load."""
+    """Loading the worker's modules creates no new logger, so a logging configuration applied
+    earlier covers them all.
+    """
     code = (
         "import logging, alkstore_core.worker as w; known = logging.root.manager.loggerDict; "
         "before = set(known); w.Worker, w.Consumer, w.run; "

@@ -20,7 +20,9 @@ LINUX_ONLY = {"process_one.py", "_log_monitor.py"}
 
 
 def test_only_the_platform_module_makes_posix_calls():
-    """The exceptions are two features that check for Linux, and the handlers of a fork."""
+    """Outside `platforms.py` and two Linux-only modules, the only POSIX-only call in the source is
+    `pthread_sigmask` in `os_signals.py`.
+    """
     found = {
         (path.name, call)
         for package in ("celery", "core", "mem", "postgres", "sqlite")
@@ -31,8 +33,10 @@ def test_only_the_platform_module_makes_posix_calls():
     assert found == {("os_signals.py", "signal.pthread_sigmask")}
 
 
-def test_a_uri_names_any_file(tmp_path):
-    """Two leading slashes, as in a UNC path, do not become a host."""
+def test_a_sqlite_uri_round_trips_an_unusual_path(tmp_path):
+    """`sqlite_uri` opens a path with special characters and two leading slashes, as in a UNC path,
+    and `path_of_uri` returns that path.
+    """
     file = tmp_path / "50%25 é#?.db"
     uri = sqlite_uri(f"/{file}", "rwc")
     with closing(sqlite3.connect(uri, uri=True)):

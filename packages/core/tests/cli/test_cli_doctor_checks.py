@@ -1,4 +1,6 @@
-"""A check of `doctor` that the database refuses is told by the code that is documented."""
+"""`alkstore doctor` reports a check that hits a database error under the check's
+documented code.
+"""
 
 import pytest
 
@@ -9,27 +11,33 @@ BOUNDS = Bounds(max_age=1, max_lag=1)
 
 
 async def found(store):
-    """What doctor finds: codes and severities."""
+    """Run the doctor's checks and return the severity of each result by its code."""
     return {result.code: result.severity async for result in examine(store, BOUNDS)}
 
 
 async def refuse(*_, **__):
-    """Refuse."""
+    """Stand in for an engine call that fails."""
     raise DatabaseError("the server is gone")
 
 
 @pytest.mark.parametrize(
     ("call", "code"), [("now", "clock"), ("diagnose", "diagnose"), ("signal", "notify")]
 )
-async def test_a_refused_check_has_its_own_code(store, engine, monkeypatch, call, code):
-    """The same as when it finds something else."""
+async def test_a_check_that_hits_a_database_error_reports_its_own_code(
+    store, engine, monkeypatch, call, code
+):
+    """When the engine call behind a doctor check raises, the check is reported as an error under
+    its usual code.
+    """
     monkeypatch.setattr(engine.auto if call == "signal" else engine, call, refuse)
 
     assert "error" == (await found(store))[code]
 
 
-async def test_a_database_that_reads_nothing(store, engine, monkeypatch):
-    """It is said of reading, and of looking at what is there."""
+async def test_failing_reads_fail_the_latency_and_overview_checks(store, engine, monkeypatch):
+    """When reading from the database raises, doctor reports both `latency` and `overview` as
+    errors.
+    """
     monkeypatch.setattr(engine.auto, "list_locks", refuse)
 
     codes = await found(store)

@@ -23,8 +23,10 @@ HOST = "postgresql://me:hunter2@host/db"
 
 
 @pytest.mark.parametrize("missing", ["click", "rich"])
-def test_without_its_extra_it_says_what_to_install(missing):
-    """One sentence on stderr, and the status of a wrong call."""
+def test_a_missing_cli_extra_prints_the_install_command(missing):
+    """Without click or rich, `alkstore` prints the pip command on stderr and exits with
+    status 2.
+    """
     code = (
         f"import sys; sys.modules[{missing!r}] = None; from alkstore_core.cli import main; main()"
     )
@@ -36,8 +38,10 @@ def test_without_its_extra_it_says_what_to_install(missing):
 
 
 @pytest.mark.parametrize("missing", ["jinja2", "starlette", "uvicorn"])
-def test_without_the_extra_of_the_status_page_it_says_what_to_install(missing):
-    """The rest of the command is there, and says so before it asks for a database."""
+def test_a_missing_web_extra_prints_the_install_command(missing):
+    """Without the `web` extra, `alkstore web` prints the pip command and exits with status 2, even
+    if no URL was given.
+    """
     code = (
         f"import sys; sys.modules[{missing!r}] = None; sys.argv[1:] = ['web']; "
         "from alkstore_core.cli import main; main()"
@@ -68,8 +72,10 @@ def test_without_the_extra_of_the_status_page_it_says_what_to_install(missing):
         (click.Abort(), 130),
     ],
 )
-def test_statuses(error, status, capsys):
-    """Each kind of end has the status of the documented table, and no traceback."""
+def test_each_error_has_its_exit_status(error, status, capsys):
+    """A command that raises exits with the documented status for that kind of error, and prints no
+    traceback.
+    """
 
     def call():
         raise error
@@ -78,8 +84,10 @@ def test_statuses(error, status, capsys):
     assert "Traceback" not in capsys.readouterr().err
 
 
-def test_errors_tell_no_password_and_no_escape_sequence(capsys):
-    """Whatever an error holds."""
+def test_error_messages_mask_passwords_and_escape_control_characters(capsys):
+    """An error that contains a database password and a terminal escape sequence is printed with the
+    password masked and the sequence escaped.
+    """
 
     def call():
         raise DatabaseError(f"{HOST} said \x1b[31m")
@@ -90,8 +98,8 @@ def test_errors_tell_no_password_and_no_escape_sequence(capsys):
 
 
 @pytest.mark.parametrize("arguments", [(HOST,), ("status", HOST), ("status", f"--{HOST}")])
-def test_usage_errors_tell_no_password(arguments):
-    """Also where the URL stands in the wrong place."""
+def test_usage_errors_do_not_show_a_password(arguments):
+    """A database URL in the wrong position is a usage error whose message omits the password."""
     done = run(*arguments)
 
     assert 2 == done.exit_code
@@ -99,14 +107,18 @@ def test_usage_errors_tell_no_password(arguments):
 
 
 @pytest.mark.parametrize("arguments", [("status",), ("locks",), ("jobs", "q"), ("doctor",)])
-def test_without_a_url_it_says_how_to_give_one(arguments):
-    """Neither an empty one is one."""
+def test_a_missing_url_is_a_usage_error(arguments):
+    """Without a database URL a command suggests `--url`. An empty `ALKSTORE_URL` exits with status
+    2.
+    """
     assert "--url" in run(*arguments).stderr
     assert 2 == run(*arguments, ALKSTORE_URL="").exit_code
 
 
-def test_a_database_in_memory_makes_no_sense():
-    """It says why, instead of showing an empty one."""
+def test_an_in_memory_url_is_rejected():
+    """`alkstore status --url mem:` exits with status 2 and explains that such a database is private
+    to its process.
+    """
     done = run("status", "--url", "mem:")
 
     assert 2 == done.exit_code
@@ -114,8 +126,8 @@ def test_a_database_in_memory_makes_no_sense():
 
 
 @pytest.mark.parametrize("path", ["shop.db", "/var/lib/shop.db"])
-def test_a_path_is_no_url(path):
-    """What would be one is said."""
+def test_a_file_path_as_url_suggests_the_sqlite_url(path):
+    """A file path passed to `--url` is a usage error that shows the matching `sqlite:///` URL."""
     done = run("status", "--url", path)
 
     assert 2 == done.exit_code
@@ -135,13 +147,15 @@ def test_a_path_is_no_url(path):
         ("postgresql:///", "alkstore"),
     ],
 )
-def test_the_name_of_a_database_has_no_password(url, name):
-    """Not even where it was not encoded."""
+def test_the_displayed_database_name_never_contains_the_password(url, name):
+    """`name_of` returns the database name of a URL, or `alkstore` if there is none or an unescaped
+    password makes the URL ambiguous.
+    """
     assert name == name_of(url)
 
 
-def test_an_engine_that_is_not_there_is_no_database():
-    """What to do is said by the registry."""
+def test_an_unknown_url_scheme_exits_with_status_3():
+    """A URL that no installed engine supports exits with status 3 and an error that says so."""
     done = run("status", "--url", "oracle://host")
 
     assert (3, "") == (done.exit_code, done.stdout)

@@ -1,4 +1,4 @@
-"""What others have stored never speaks to the terminal, and no password is told."""
+"""The command line escapes stored text before printing it, and masks passwords."""
 
 import json
 import logging
@@ -30,8 +30,10 @@ from alkstore_core.cli._worker_logging import configure_logging
         ("\x7f", r"\x7f"),
     ],
 )
-def test_what_is_not_printable_is_escaped(raw, escaped):
-    """Escape sequences, line ends, turned text and lone surrogates are shown as escapes."""
+def test_unprintable_characters_are_escaped(raw, escaped):
+    """Terminal escape sequences, line breaks, bidirectional controls and lone surrogates are
+    printed as backslash escapes.
+    """
     assert escaped == shown(raw)
     assert escaped.isprintable()
 
@@ -46,21 +48,23 @@ def test_what_is_not_printable_is_escaped(raw, escaped):
         "postgresql://me:my hunter2 is@home @host/db",
     ],
 )
-def test_passwords_are_never_told(text):
-    """A URL's password becomes stars, wherever it stands, and the rest is told."""
+def test_passwords_in_messages_are_masked(text):
+    """`safe` replaces the password of a URL with `***`, wherever the URL is in the message."""
     told = safe(text)
 
     assert "hunter2" not in told
     assert "***" in told
 
 
-def test_messages_keep_their_lines():
-    """The lines of a message stay lines; what else is in it is escaped."""
+def test_messages_keep_their_line_breaks():
+    """`safe` keeps the line breaks of a message and escapes other control characters."""
     assert "one\n\\x1b[2Jtwo" == safe("one\n\x1b[2Jtwo")
 
 
-def test_a_payload_that_is_no_json_is_escaped_and_said_to_be_none():
-    """Foreign bytes are shown as escapes, and given to scripts in base64."""
+def test_a_non_json_payload_is_escaped_or_base64_encoded():
+    """A payload that is not JSON is shown with escapes in text output, and as `payload_base64` in
+    JSON output.
+    """
     assert r"\x00\xff\x1b" == payload_line(b"\0\xff\x1b")
     text, cut = payload_text(b"\0\xff\x1b")
     assert r"cannot decode the payload: byte 1 is not UTF-8 (3 bytes): \x00\xff\x1b" == text
@@ -69,8 +73,10 @@ def test_a_payload_that_is_no_json_is_escaped_and_said_to_be_none():
     assert {"payload": None} == payload_fields(b"null")
 
 
-def test_numbers_that_cannot_be_printed_are_given_as_they_are_stored():
-    """Infinity would be no JSON, and an integer beyond the interpreter's limit a traceback."""
+def test_payloads_with_unprintable_numbers_are_base64_encoded():
+    """JSON output uses `payload_base64` if a number overflows to infinity or exceeds Python's limit
+    on digits.
+    """
     assert {"payload_base64": "WzFlOTk5XQ=="} == payload_fields(b"[1e999]")
     before = sys.get_int_max_str_digits()
     sys.set_int_max_str_digits(640)
@@ -82,13 +88,17 @@ def test_numbers_that_cannot_be_printed_are_given_as_they_are_stored():
 
 
 @pytest.mark.parametrize("depth", range(900, 1_000, 5))
-def test_what_is_given_to_scripts_can_be_printed(depth):
-    """However deep it is nested."""
+def test_deeply_nested_payloads_can_be_printed_as_json(depth):
+    """The JSON output for a payload can be serialized even if its nesting is near the recursion
+    limit.
+    """
     json.dumps({"jobs": [payload_fields(b"[" * depth + b"]" * depth)]})
 
 
-def test_a_payload_is_indented_json():
-    """All of it, with its own letters."""
+def test_a_payload_is_shown_as_indented_json():
+    """`payload_text` indents a JSON payload, keeps non-ASCII letters and escapes control
+    characters.
+    """
     data = json.dumps({"to": "ädä", "n": [1, "\x9b\x7f"]}, ensure_ascii=False).encode()
 
     text, cut = payload_text(data)
@@ -109,16 +119,18 @@ def test_a_payload_is_indented_json():
         b"[" * 100_000,
     ],
 )
-def test_a_payload_is_cut_where_it_would_flood_the_terminal(data):
-    """However long it is, or becomes when it is laid out."""
+def test_a_huge_payload_is_truncated(data):
+    """`payload_text` truncates a payload that is very long, or that becomes very long when
+    indented.
+    """
     text, cut = payload_text(data)
 
     assert cut
     assert 60_000 < len(text) < 300_000
 
 
-def test_a_huge_payload_is_cut_in_tables():
-    """A megabyte becomes a short line that says there was more."""
+def test_a_huge_payload_is_truncated_in_tables():
+    """In a table, a one-megabyte payload becomes a short line that ends with an ellipsis."""
     line = payload_line(b'"' + "ä".encode() * 500_000 + b'"', 20)
 
     assert '"' + "ä" * 19 + "…" == line
@@ -133,7 +145,9 @@ def test_a_huge_payload_is_cut_in_tables():
     ids=["worker", "other commands"],
 )
 def test_the_log_escapes_control_characters(start, monkeypatch, capsys):
-    """Without a handler of the application's, messages and tracebacks are escaped line by line."""
+    """If the application has configured no log handler, the command escapes control characters in
+    log messages and tracebacks.
+    """
     with monkeypatch.context() as patch:
         patch.setattr(logging.root, "handlers", [])
         patch.setattr(logging.root, "level", logging.WARNING)

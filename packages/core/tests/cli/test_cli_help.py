@@ -13,8 +13,10 @@ from alkstore_core.cli._root import PARTS
 
 
 @pytest.mark.parametrize("group", [(), ("dead",), ("schedules",), ("stream",)])
-def test_no_summary_of_a_command_is_cut(group):
-    """Each fits beside the command's name on a terminal of 80 columns."""
+def test_command_summaries_fit_80_columns(group):
+    """On an 80-column terminal, `--help` lists each command's summary on one line, without
+    truncation.
+    """
     listed = run(*group, "--help", COLUMNS="80").stdout.partition("Commands:")[2]
 
     assert listed.count("\n") > 3
@@ -22,8 +24,8 @@ def test_no_summary_of_a_command_is_cut(group):
     assert all(re.match(r"  \w", line) for line in listed.splitlines()[1:])
 
 
-def test_no_help_shows_a_range_of_numbers():
-    """A number is an INTEGER, and what it may be is said where it is wrong."""
+def test_help_shows_no_integer_ranges():
+    """`--help` shows integer parameters as INTEGER or ID, without click's `<=x` range notation."""
     for arguments in (["jobs"], ["enqueue"], ["dead", "show"], ["doctor"], ["web"]):
         text = run(*arguments, "--help").stdout
         assert "INTEGER" in text or "ID" in text
@@ -31,27 +33,27 @@ def test_no_help_shows_a_range_of_numbers():
         assert "<=x" not in run(part.name, "--help").stdout
 
 
-def test_version():
-    """That of the package."""
+def test_version_option_prints_the_package_version():
+    """`alkstore --version` prints the version of the package."""
     assert f"alkstore, version {__version__}\n" == run("--version").stdout
 
 
 @pytest.mark.parametrize("shell", ["bash", "zsh", "fish"])
-def test_completion(shell):
-    """A script for each shell that asks this very command."""
+def test_completion_prints_a_script_for_each_shell(shell):
+    """`alkstore completion SHELL` prints a script that calls back through `_ALKSTORE_COMPLETE`."""
     assert "_ALKSTORE_COMPLETE" in run("completion", shell).stdout
 
 
-def test_what_a_shell_completes():
-    """The script's question is answered with the parts of the command."""
+def test_shell_completion_offers_matching_commands():
+    """Asked by bash to complete `alkstore d`, the command offers `dead` and `doctor`."""
     done = run(_ALKSTORE_COMPLETE="bash_complete", COMP_WORDS="alkstore d", COMP_CWORD="1")
 
     assert {"plain,dead", "plain,doctor"} == set(done.stdout.split())
 
 
 @pytest.mark.parametrize("part", PARTS, ids=lambda part: part.name)
-def test_every_part_has_its_help(part):
-    """With a sentence of its own for each option but --help."""
+def test_every_command_and_option_has_help_text(part):
+    """Every subcommand accepts `-h` and has help text for itself and for each of its options."""
     commands = part.commands.values() if isinstance(part, click.Group) else [part]
 
     assert part.help

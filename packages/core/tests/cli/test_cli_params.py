@@ -1,4 +1,4 @@
-"""Durations and times as people write them."""
+"""Parsing of command-line values: durations, times, integers, headers and payloads."""
 
 from datetime import UTC, datetime
 
@@ -21,8 +21,10 @@ from alkstore_core.cli._params import (
 )
 
 
-def test_a_payload_without_its_quotes_is_told_of_them():
-    """The shell takes one pair away, and JSON needs its own."""
+def test_an_unquoted_string_payload_gets_a_hint_about_quotes():
+    """A payload argument that is a bare word raises `CodecError`, which shows how to quote a JSON
+    string in the shell.
+    """
     assert {"to": "ada"} == typed_payload(b'{"to": "ada"}')
     with pytest.raises(
         CodecError, match=r"""at character 0; a payload must be JSON.*'"ada"' for a string"""
@@ -34,20 +36,20 @@ def test_a_payload_without_its_quotes_is_told_of_them():
     ("text", "seconds"),
     [("0", 0), ("90", 90), ("90s", 90), ("15m", 900), ("2h", 7_200), ("7d", 604_800)],
 )
-def test_durations(text, seconds):
-    """A number with a unit, or seconds."""
+def test_durations_are_parsed_into_seconds(text, seconds):
+    """A duration is a number of seconds, or a number with the unit s, m, h or d."""
     assert seconds == Seconds().convert(text, None, None)
 
 
 @pytest.mark.parametrize("text", ["", "-1", "9" * 18 + "d"])
-def test_other_durations_are_usage_errors(text):
-    """Also one that no database could store."""
+def test_invalid_durations_are_usage_errors(text):
+    """An empty, negative or overflowing duration raises `BadParameter`."""
     with pytest.raises(click.BadParameter, match=r"not a duration|more than"):
         Seconds().convert(text, None, None)
 
 
-def test_a_duration_may_have_to_last():
-    """A claim of 0 seconds is a wrong command line, and nothing that the database refuses."""
+def test_a_duration_below_its_minimum_is_a_usage_error():
+    """A duration parameter with a minimum of one second accepts `1s` and rejects `0m`."""
     assert 1 == Seconds(least=1).convert("1s", None, None)
     with pytest.raises(click.BadParameter, match="less than 1 s"):
         Seconds(least=1).convert("0m", None, None)
@@ -56,15 +58,17 @@ def test_a_duration_may_have_to_last():
 @pytest.mark.parametrize(
     "text", ["1769860800", "2026-01-31T12:00Z", "2026-01-31T12:00", "2026-01-31T13:00+01:00"]
 )
-def test_moments(text):
-    """Unix seconds and ISO 8601, in UTC unless it says otherwise."""
+def test_times_are_parsed_from_unix_seconds_or_iso_8601(text):
+    """A time is given in Unix seconds or in ISO 8601, which means UTC unless it has an offset."""
     moment = int(datetime(2026, 1, 31, 12, tzinfo=UTC).timestamp())
 
     assert moment == Moment().convert(text, None, None)
 
 
-def test_a_duration_as_a_moment_is_so_long_ago():
-    """`7d` is seven days before the time of the store; what is no duration stands by itself."""
+def test_a_duration_given_as_a_past_time_means_that_long_ago():
+    """For a parameter that takes a past time, `7d` means seven days before now, while a bare number
+    is a Unix time.
+    """
     assert Cutoff(604_800, ago=True) == PastMoment().convert("7d", None, None)
     assert 2_000_000 - 604_800 == PastMoment().convert("7d", None, None).at(2_000_000)
     assert 0 == PastMoment().convert("0", None, None).at(2_000_000)
@@ -73,8 +77,8 @@ def test_a_duration_as_a_moment_is_so_long_ago():
 
 
 @pytest.mark.parametrize("text", ["yesterday", "2026-13-01", "-5", "7d"])
-def test_other_moments_are_usage_errors(text):
-    """The error says what would do."""
+def test_invalid_times_are_usage_errors(text):
+    """A time that cannot be parsed raises `BadParameter` with the accepted formats."""
     with pytest.raises(click.BadParameter, match="Unix seconds"):
         Moment().convert(text, None, None)
 
@@ -94,23 +98,29 @@ def test_other_moments_are_usage_errors(text):
         (Integer(1), "0", "0 is out of range: it has to be 1 or more"),
     ],
 )
-def test_a_number_that_will_not_do_is_told_the_rule(kind, text, told):
-    """In words, and not as the range of a programming language."""
+def test_an_invalid_number_is_rejected_with_the_rule_in_words(kind, text, told):
+    """A malformed or out-of-range number raises `BadParameter` with a message that states the rule
+    in words.
+    """
     with pytest.raises(click.BadParameter) as caught:
         kind.convert(text, None, None)
     assert caught.value.message.endswith(told)
 
 
-def test_whole_numbers():
-    """The bounds are in."""
+def test_integer_parameters_accept_their_bounds():
+    """Integer parameters accept their minimum and maximum values, and are called INTEGER in the
+    help.
+    """
     assert [1, 10_000] == [LIMIT.convert(text, None, None) for text in ("1", "10000")]
     bounds = [-(2**63), 2**63 - 1]
     assert bounds == [I64.convert(str(bound), None, None) for bound in bounds]
     assert "INTEGER" == I64.name.upper()
 
 
-def test_headers():
-    """A name, and after the first equals sign its value."""
+def test_a_header_is_split_at_the_first_equals_sign():
+    """A header argument is split into name and value at its first `=`, and is rejected
+    without one.
+    """
     assert ("trace", "a=b") == Header().convert("trace=a=b", None, None)
     with pytest.raises(click.BadParameter, match="name=value"):
         Header().convert("trace", None, None)

@@ -1,4 +1,4 @@
-"""What is said of the time between two looks is true."""
+"""Rates of change that the command line computes from two snapshots, and their formatting."""
 
 import pytest
 from attrs import evolve
@@ -19,26 +19,30 @@ STREAM = StreamOverview(
 
 
 def looked(mark, *, queues=(QUEUE,), streams=(STREAM,)):
-    """A look at some second."""
+    """Return a snapshot taken at the time `mark`."""
     seen = Overview(at=1_000, queues=queues, streams=streams, locks=(), schedules=())
     return Snapshot(seen=seen, mark=mark, took=0.0)
 
 
 def rates(**after):
-    """What two looks that lie two seconds apart tell."""
+    """Return the rates between two snapshots taken two seconds apart."""
     return Rates(looked(5.0), looked(7.0, **after))
 
 
-def test_the_backlog_is_all_that_is_not_dead():
-    """A job that moves from one live state to another changes nothing, one that dies does."""
+def test_the_backlog_rate_counts_all_jobs_that_are_not_dead():
+    """Jobs that move between live states do not change the backlog rate. A job that dies moves from
+    the backlog to the dead rate.
+    """
     stats = evolve(STATS, ready=4, delayed=7, processing=1, dead=6)
     queue = evolve(QUEUE, stats=stats)
 
     assert (-0.5, 0.5) == (rates().backlog(queue), rates().dead(queue))
 
 
-def test_a_queue_that_was_not_there_has_no_rate():
-    """Also an outbox of the name of a queue."""
+def test_a_new_queue_has_no_rate():
+    """A queue missing from the earlier snapshot has no rate, nor has a new outbox with an existing
+    queue's name.
+    """
     assert rates().backlog(evolve(QUEUE, name="new")) is None
     assert rates().dead(evolve(QUEUE, kind="outbox")) is None
 
@@ -52,13 +56,17 @@ def test_a_queue_that_was_not_there_has_no_rate():
         (StreamBounds(first=0, last=0, count=0), None),
     ],
 )
-def test_events_are_counted_and_not_offsets(bounds, per_s):
-    """Offsets have gaps; and of a stream that was trimmed meanwhile nobody can tell."""
+def test_the_event_rate_counts_events_instead_of_offsets(bounds, per_s):
+    """A stream's rate comes from its event count, since offsets have gaps. It is `None` if the
+    stream was trimmed between the snapshots.
+    """
     assert per_s == rates().events(evolve(STREAM, bounds=bounds))
 
 
-def test_a_lag_changes():
-    """By consumer; one that was not there has no rate."""
+def test_the_lag_rate_is_computed_per_consumer():
+    """A consumer's lag rate is its change in lag per second, or `None` if the earlier snapshot
+    lacks the consumer or its stream.
+    """
     consumer = evolve(READER, lag=2)
 
     assert -3.0 == rates().lag(STREAM, consumer)
@@ -70,8 +78,10 @@ def test_a_lag_changes():
     ("seconds", "text"),
     [(None, "-"), (0, "0s"), (59, "59s"), (300, "5m"), (3_725, "1h2m"), (2 * 86_400 + 60, "2d")],
 )
-def test_ages(seconds, text):
-    """Two units, the second left out when there is none of it."""
+def test_ages_are_formatted_with_at_most_two_units(seconds, text):
+    """An age is shown in at most two adjacent units, such as `1h2m`, and the second is omitted if
+    it is zero.
+    """
     assert text == age(seconds)
 
 
@@ -79,6 +89,6 @@ def test_ages(seconds, text):
     ("per_second", "text"),
     [(None, "-"), (0.01, "0"), (1.26, "+1.3"), (-2.0, "-2.0"), (-1234.5, "-1,234")],
 )
-def test_rates_have_a_sign(per_second, text):
-    """Growing and shrinking look different."""
+def test_rates_are_formatted_with_a_sign(per_second, text):
+    """A rate is shown with `+` or `-`, a negligible one as `0`, and an unknown one as a dash."""
     assert text == rate(per_second).plain

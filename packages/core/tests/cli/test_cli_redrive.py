@@ -1,10 +1,12 @@
-"""Redriving all dead jobs comes to an end."""
+"""Redriving all dead jobs from the command line terminates."""
 
 from alkstore_core.cli._commands.dead import redriven
 
 
-async def test_what_dies_again_is_not_redriven_again(store):
-    """A worker that fails each job at once does not keep `redrive --all` busy for ever."""
+async def test_a_job_that_dies_again_is_not_redriven_twice(store):
+    """`redrive --all` redrives each dead job once and ends, even if a worker fails every redriven
+    job at once.
+    """
     queue = store.queue("q")
     ids = await queue.enqueue_many(range(3))
     for handle in await queue.claim_batch("w", 3):

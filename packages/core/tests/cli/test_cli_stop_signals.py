@@ -39,15 +39,19 @@ run_until_stopped(work)
 
 
 def test_a_signal_that_does_not_wake_the_event_loop_stops_a_command():
-    """The kernel may deliver it to any thread."""
+    """A SIGTERM that is delivered to a thread other than the event loop's still stops
+    the command.
+    """
     assert (
         0 == subprocess.run([sys.executable, "-c", UNNOTICED], timeout=60, check=False).returncode
     )
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
-def test_a_second_signal_ends_a_close_that_hangs(number):
-    """Nobody has to kill a command whose database does not answer."""
+def test_a_second_signal_ends_a_cleanup_that_hangs(number):
+    """When a command's cleanup hangs after the first signal, a second one makes the process exit
+    with status 130.
+    """
     process = subprocess.Popen(
         [sys.executable, "-c", HANGING], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
     )
@@ -55,7 +59,7 @@ def test_a_second_signal_ends_a_close_that_hangs(number):
         try:
             for line in ("running\n", "closing\n"):
                 assert line == process.stdout.readline()
-                time.sleep(DUPLICATE_S if line == "closing\n" else 0)  # or else it is a duplicate
+                time.sleep(DUPLICATE_S if line == "closing\n" else 0)  # avoid deduplication
                 process.send_signal(number)
             _, err = process.communicate(timeout=20)
         finally:

@@ -1,4 +1,4 @@
-"""Who looks at one stream pays for no other."""
+"""The `alkstore stream` commands."""
 
 import contextlib
 import json
@@ -23,8 +23,10 @@ def consumers(store, monkeypatch):
 
 
 @pytest.mark.parametrize("name", ["s", None])
-async def test_consumers_count_no_job(store, engine, consumers, capsys, name):
-    """Of one stream or of all, however many jobs there are."""
+async def test_listing_consumers_does_not_count_jobs(store, engine, consumers, capsys, name):
+    """`stream consumers` prints offsets and lags without querying queue statistics, for one stream
+    or for all.
+    """
     await store.queue("q").enqueue(1)
     await store.stream("s").publish_many(range(5))
     await store.stream("s").save_offset("c", 2)
@@ -39,8 +41,10 @@ async def test_consumers_count_no_job(store, engine, consumers, capsys, name):
     assert (name is None) == ("names" in engine.calls)
 
 
-async def test_a_stream_that_is_not_there_is_told(store, consumers, capsys):
-    """With what it may have been meant to be; one without consumers is there."""
+async def test_an_unknown_stream_gets_a_spelling_suggestion(store, consumers, capsys):
+    """`stream consumers` suggests a similar name for an unknown stream, but not for a stream that
+    merely has no consumers.
+    """
     await store.stream("orders").publish(1)
 
     await consumers("order")
@@ -51,7 +55,9 @@ async def test_a_stream_that_is_not_there_is_told(store, consumers, capsys):
 
 @pytest.mark.usefixtures("consumers")
 async def test_following_stops_when_a_printed_event_was_lost(store, monkeypatch):
-    """Reading on would skip the new events that reuse the lost offsets."""
+    """`stream read --follow` raises if the database has lost an event that was already printed,
+    since new events may reuse its offset.
+    """
 
     async def has_lost(_, progress):
         return progress.event is not None

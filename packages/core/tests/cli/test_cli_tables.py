@@ -1,4 +1,4 @@
-"""Tables fit the terminal, whatever its width, and hide nothing but the ends of long texts."""
+"""Tables adapt to the width of the terminal, and truncate only long text."""
 
 import io
 
@@ -12,7 +12,7 @@ NAMES = ["mail", "a queue with a long name", "漢字"]
 
 
 def drawn(sheet, width):
-    """The lines of a sheet on a terminal of some width."""
+    """Return the lines of a table as printed on a terminal of this width."""
     file = io.StringIO()
     Console(file=file, width=width, markup=False, highlight=False).print(sheet)
     return file.getvalue().splitlines()
@@ -20,7 +20,7 @@ def drawn(sheet, width):
 
 @pytest.fixture
 def sheet():
-    """A sheet with a name, two numbers and a long text."""
+    """A table whose rows have a name, two numbers and a long error text."""
     columns = [
         Column("name", long=True, wrap=True),
         Column("ready", right=True),
@@ -32,7 +32,7 @@ def sheet():
 
 @pytest.mark.parametrize("width", [12, 20, 40, 50, 80, 200])
 def test_no_line_is_wider_than_the_terminal(sheet, width):
-    """Every number and every name is there at any width, and nothing sticks out."""
+    """At any terminal width, a table's lines fit and its numbers and short names are all shown."""
     lines = drawn(sheet, width)
 
     assert width >= max(map(cell_len, lines))
@@ -42,7 +42,9 @@ def test_no_line_is_wider_than_the_terminal(sheet, width):
 
 
 def test_a_wide_terminal_shows_a_table(sheet):
-    """One line for the titles, and one for each row, whose long text is cut to the room left."""
+    """On a wide terminal a table has a header line and one line per row, with long text truncated
+    to fit.
+    """
     lines = drawn(sheet, 100)
 
     assert ["Queues", "name"] == [lines[0].strip(), lines[1].split()[0]]
@@ -51,7 +53,9 @@ def test_a_wide_terminal_shows_a_table(sheet):
 
 
 def test_a_narrow_terminal_shows_paragraphs(sheet):
-    """Each row begins with its name, and numbers carry their titles."""
+    """On a narrow terminal each table row becomes a paragraph: its name, then its values with their
+    column titles.
+    """
     lines = [line.rstrip() for line in drawn(sheet, 30)]
 
     assert ["mail", "  ready 1,000  oldest 5m"] == lines[1:3]
@@ -59,7 +63,9 @@ def test_a_narrow_terminal_shows_paragraphs(sheet):
 
 
 def test_cells_are_escaped_and_markup_stays_text():
-    """Neither an escape sequence nor what Rich takes for markup does anything."""
+    """In a table cell, a terminal escape sequence is escaped and Rich markup is printed
+    literally.
+    """
     (_, line) = drawn(Sheet("", [Column("name")], [("\x1b[2J[bold]x[/bold]",)]), 80)
 
     assert r"\x1b[2J[bold]x[/bold]" == line.strip()

@@ -8,11 +8,11 @@ from alkstore_core.worker import Consumer
 
 @pytest.fixture
 def consume(store, runs):
-    """Start consumer `c` of stream `s`; it ends with the test."""
+    """Return a function that starts consumer `c` of stream `s` until the test ends."""
     return lambda handler, **options: runs(Consumer(store, "s", "c", handler, **options))
 
 
 @pytest.fixture
 def seen():
-    """A handler that remembers what it was given."""
+    """A handler that records its payloads."""
     return Seen()

@@ -5,18 +5,18 @@ import attrs
 
 @attrs.frozen
 class Order:
-    """A payload."""
+    """A typed payload."""
 
     number: int
 
 
 def offset(engine, stream="s", consumer="c"):
-    """The saved offset."""
+    """Return a consumer's saved offset."""
     return engine.data.offsets.get((stream, consumer), 0)
 
 
 class Seen:
-    """A handler that remembers."""
+    """A handler that records its payloads."""
 
     def __init__(self):
         self.payloads = []

@@ -1,4 +1,4 @@
-"""Backoff: equal jitter below a doubling curve, capped at an hour."""
+"""Retry backoff: a random delay below a limit that doubles with each attempt, up to an hour."""
 
 import random
 
@@ -27,17 +27,17 @@ CURVE = [
 
 
 class Ends(random.Random):
-    """A source that tells which range it was asked for."""
+    """A random source that records the range that it was asked for."""
 
     def randint(self, a, b):
-        """Note the range, give its end."""
+        """Record the range and return its upper end."""
         self.asked = (a, b)
         return b
 
 
 @pytest.mark.parametrize(("base", "attempt", "low", "high"), CURVE)
-def test_the_range_doubles_up_to_an_hour(base, attempt, low, high):
-    """The delay is drawn from `[d // 2, d]` with `d = min(3600, base * 2**(k-1))`."""
+def test_the_backoff_range_doubles_up_to_an_hour(base, attempt, low, high):
+    """A retry delay is drawn from `[d // 2, d]`, where `d = min(3600, base * 2**(attempt-1))`."""
     source = Ends()
     assert backoff_delay(base, attempt, source) == high
     assert source.asked == (low, high)
@@ -45,19 +45,21 @@ def test_the_range_doubles_up_to_an_hour(base, attempt, low, high):
 
 @pytest.mark.parametrize("base", [0, -1, -9_223_372_036_854_775_808])
 @pytest.mark.parametrize("attempt", [1, 50])
-def test_no_base_no_delay(base, attempt):
-    """A base of 0 or less does not wait."""
+def test_a_base_of_zero_or_less_gives_no_delay(base, attempt):
+    """With a backoff base of 0 or less, the retry delay is 0 for any attempt."""
     assert backoff_delay(base, attempt) == 0
 
 
 def test_every_delay_of_the_range_occurs():
-    """Both ends and all between are drawn."""
+    """With a base of 5 s, the first retry's delay takes every value from 2 to 5 over many draws."""
     source = random.Random(1)
     assert {backoff_delay(5, 1, source) for _ in range(300)} == {2, 3, 4, 5}
 
 
-def test_equal_sources_give_equal_delays():
-    """The random source is injectable, so a test can know the delay."""
+def test_equal_random_seeds_give_equal_delays():
+    """`backoff_delay` returns the same delays when it is given random sources with the
+    same seed.
+    """
     first = [backoff_delay(100, k, random.Random(3)) for k in range(1, 9)]
     assert [backoff_delay(100, k, random.Random(3)) for k in range(1, 9)] == first
 

@@ -13,8 +13,12 @@ from alkstore_core import (
 from alkstore_core.worker import PoisonedEvent
 
 
-async def test_events_are_handled_in_order_and_saved_at_the_end(engine, store, consume, seen):
-    """Those that were there and those that come; a stop saves how far it came."""
+async def test_events_are_handled_in_order_and_the_offset_is_saved_on_stop(
+    engine, store, consume, seen
+):
+    """A consumer handles existing and newly published events in order, and saves its offset when it
+    is stopped.
+    """
     await store.stream("s").publish_many([1, 2])
 
     running = consume(seen)
@@ -28,8 +32,12 @@ async def test_events_are_handled_in_order_and_saved_at_the_end(engine, store, c
     assert 3 == offset(engine)
 
 
-async def test_offsets_are_saved_a_second_after(engine, store, consume, seen, clock):
-    """An idle consumer does not keep what it has handled to itself."""
+async def test_an_idle_consumer_saves_its_offset_after_one_second(
+    engine, store, consume, seen, clock
+):
+    """A consumer that has handled all events saves its offset one second later, without being
+    stopped.
+    """
     await store.stream("s").publish_many([1, 2])
 
     consume(seen)
@@ -42,8 +50,10 @@ async def test_offsets_are_saved_a_second_after(engine, store, consume, seen, cl
     assert 0 == before
 
 
-async def test_offsets_are_saved_each_hundred_events(engine, store, consume, seen):
-    """A busy consumer repeats a hundred events at most."""
+async def test_a_busy_consumer_saves_its_offset_every_100_events(engine, store, consume, seen):
+    """While it works through 250 events, a consumer saves its offset after the 100th
+    and the 200th.
+    """
     await store.stream("s").publish_many(range(250))
 
     consume(seen)
@@ -53,8 +63,8 @@ async def test_offsets_are_saved_each_hundred_events(engine, store, consume, see
     assert 2 == engine.calls.count("save_offset")
 
 
-async def test_a_save_that_fails_is_done_again(engine, store, consume, seen, clock, caplog):
-    """It is told, and the next one a second later lands."""
+async def test_a_failed_offset_save_is_retried(engine, store, consume, seen, clock, caplog):
+    """When saving the offset fails, the consumer logs the error and saves it a second later."""
     await store.stream("s").publish(1)
     engine.faults["save_offset"].append(DatabaseError("away"))
 
@@ -67,8 +77,8 @@ async def test_a_save_that_fails_is_done_again(engine, store, consume, seen, clo
     await until(lambda: offset(engine) == 1)
 
 
-async def test_a_consumer_goes_on_behind_its_offset(engine, store, consume, seen):
-    """What was saved does not come again."""
+async def test_a_consumer_resumes_after_its_saved_offset(engine, store, consume, seen):
+    """A consumer that starts with a saved offset handles only the later events."""
     await store.stream("s").publish_many([1, 2, 3])
     await store.stream("s").save_offset("c", 2)
 
@@ -78,8 +88,10 @@ async def test_a_consumer_goes_on_behind_its_offset(engine, store, consume, seen
     assert [3] == seen.payloads
 
 
-async def test_a_handler_gets_what_its_annotations_say(store, consume):
-    """The payload by type, and the event."""
+async def test_a_handler_gets_its_arguments_by_annotation(store, consume):
+    """A consumer passes the `StreamEvent` and the decoded payload to the parameters annotated with
+    those types.
+    """
     await store.stream("s").publish_with_key("k", Order(7))
     seen = []
 
@@ -92,8 +104,10 @@ async def test_a_handler_gets_what_its_annotations_say(store, consume):
     assert [("k", Order(7))] == seen
 
 
-async def test_a_plain_function_runs_in_a_thread(engine, store, consume):
-    """One event at a time, and saved like others."""
+async def test_a_synchronous_handler_runs_in_a_thread(engine, store, consume):
+    """A consumer runs a synchronous handler off the main thread, in event order, and saves the
+    offset.
+    """
     await store.stream("s").publish_many([1, 2])
     seen = []
 
@@ -109,7 +123,9 @@ async def test_a_plain_function_runs_in_a_thread(engine, store, consume):
 
 
 async def test_middlewares_wrap_the_handler(store, consume, seen):
-    """They see the event."""
+    """A consumer's middleware receives the event, and the handler runs when it awaits
+    `call_next`.
+    """
     await store.stream("s").publish("x")
     around = []
 
@@ -123,8 +139,10 @@ async def test_middlewares_wrap_the_handler(store, consume, seen):
     assert [1] == around
 
 
-async def test_a_middleware_that_returns_a_promise_has_called_nothing(store, consume, seen):
-    """The event is not taken for handled."""
+async def test_a_middleware_that_does_not_await_call_next_fails_the_event(store, consume, seen):
+    """When a middleware returns the coroutine of `call_next` without awaiting it, the event fails
+    with an error that says so.
+    """
     await store.stream("s").publish("x")
 
     async def middleware(_, call_next):

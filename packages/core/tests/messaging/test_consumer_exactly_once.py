@@ -10,8 +10,10 @@ from alkstore_core import (
 from alkstore_core.worker import PoisonedEvent
 
 
-async def test_effect_and_offset_commit_together(engine, store, consume):
-    """A handler that asks for the transaction writes in the one that saves the offset."""
+async def test_handler_writes_and_offset_commit_together(engine, store, consume):
+    """A handler with a `TxHandle` parameter writes in the same transaction that saves the event's
+    offset.
+    """
     await store.stream("s").publish_many([1, 2])
     offsets = []
 
@@ -27,8 +29,10 @@ async def test_effect_and_offset_commit_together(engine, store, consume):
     assert [b"1", b"2"] == [job.payload for job in engine.data.jobs.values()]
 
 
-async def test_an_optional_transaction_is_the_open_one(engine, store, consume):
-    """Exactly once is not given up in silence because the annotation says `None`, too."""
+async def test_an_optional_tx_parameter_gets_the_transaction(engine, store, consume):
+    """A handler parameter annotated `TxHandle | None = None` receives the open transaction instead
+    of its default.
+    """
     await store.stream("s").publish(1)
 
     async def handler(number: int, tx: TxHandle | None = None):
@@ -40,8 +44,10 @@ async def test_an_optional_transaction_is_the_open_one(engine, store, consume):
     assert ["next"] == [job.queue for job in engine.data.jobs.values()]
 
 
-async def test_a_failed_effect_is_undone(engine, store, consume, clock):
-    """Neither effect nor offset of an attempt that raised is there; the next one writes once."""
+async def test_writes_of_a_failed_attempt_are_rolled_back(engine, store, consume, clock):
+    """When a transactional handler raises, neither its writes nor the offset are committed, and the
+    retry writes once.
+    """
     await store.stream("s").publish(1)
     failures = [ValueError("bad")]
 
@@ -61,7 +67,9 @@ async def test_a_failed_effect_is_undone(engine, store, consume, clock):
 
 
 async def test_a_handler_that_commits_by_itself_commits_the_offset_too(engine, store, consume):
-    """Whoever commits, effect and offset belong together."""
+    """When a handler calls `tx.commit()` itself, the offset commits with its writes and the event
+    is handled once.
+    """
     await store.stream("s").publish(1)
     calls = []
 
@@ -78,10 +86,12 @@ async def test_a_handler_that_commits_by_itself_commits_the_offset_too(engine, s
     assert 1 == len(engine.data.jobs)
 
 
-async def test_a_handler_that_rolled_back_has_not_handled_its_event(
+async def test_an_event_is_retried_if_its_handler_rolls_back_and_returns(
     engine, store, consume, clock, caplog
 ):
-    """That it returned all the same is no success: its effect is gone, so its event comes again."""
+    """A handler that calls `tx.rollback()` and returns normally has failed, so the consumer logs
+    that and retries the event.
+    """
     await store.stream("s").publish_many([1, 2])
     seen = []
 
@@ -104,7 +114,9 @@ async def test_a_handler_that_rolled_back_has_not_handled_its_event(
 
 
 async def test_a_handler_that_always_rolls_back_is_poison(store, consume):
-    """As one that raises."""
+    """A handler that rolls back on its last attempt causes `PoisonedEvent`, with advice to raise
+    `Retry` or `Fail` instead.
+    """
     await store.stream("s").publish(1)
 
     async def handler(_, tx: TxHandle):
@@ -115,8 +127,10 @@ async def test_a_handler_that_always_rolls_back_is_poison(store, consume):
     assert "raise Retry or Fail instead" in str(caught.value.__cause__)
 
 
-async def test_an_event_that_another_has_passed_is_left_alone(engine, store, consume):
-    """The offset is looked at in the transaction: a stalled consumer repeats nothing."""
+async def test_an_event_at_or_below_the_saved_offset_is_not_handled(engine, store, consume):
+    """A transactional consumer rereads the offset in each transaction, and skips an event that the
+    saved offset has meanwhile passed.
+    """
     await store.stream("s").publish_many([1, 2, 3])
     seen = []
 

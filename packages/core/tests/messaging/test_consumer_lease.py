@@ -16,15 +16,19 @@ from alkstore_core.worker import Consumer, Fail
 
 @pytest.fixture
 async def other(clock, engine):
-    """Another client of the same database."""
+    """A second store on the same data."""
     second = DictEngine(clock, single_writer=False)
     second.data, second.signals = engine.data, engine.signals
     async with Store(second) as opened:
         yield opened
 
 
-async def test_of_two_one_is_live(engine, store, other, consume, runs, seen):
-    """The second one stands by, and goes on where the first one ended, at once."""
+async def test_a_standby_consumer_takes_over_when_the_live_one_stops(
+    engine, store, other, consume, runs, seen
+):
+    """Of two consumers with one name, only the first handles events. When it stops, the second
+    continues from its offset at once.
+    """
     first = consume(seen)
     await until(lambda: first.worker.live)
     late = Seen()
@@ -40,8 +44,12 @@ async def test_of_two_one_is_live(engine, store, other, consume, runs, seen):
     assert [3] == late.payloads
 
 
-async def test_the_successor_of_a_dead_one_waits_for_its_lease(engine, store, consume, seen, clock):
-    """Who vanishes without a word is followed after its lease has lapsed."""
+async def test_a_consumer_waits_for_the_lease_of_a_crashed_one_to_expire(
+    engine, store, consume, seen, clock
+):
+    """When a crashed consumer still holds the lease, its successor handles no event until that
+    lease has expired.
+    """
     await store.stream("s").publish(1)
     await store.try_lock("consumer/s/c", "dead", 30)
 
@@ -55,8 +63,10 @@ async def test_the_successor_of_a_dead_one_waits_for_its_lease(engine, store, co
     await until(lambda: seen.payloads == [1])
 
 
-async def test_the_lease_is_renewed_at_a_third(engine, store, consume, seen, clock):
-    """As long as it lives nobody else can take over."""
+async def test_the_lease_is_renewed_after_a_third_of_its_duration(
+    engine, store, consume, seen, clock
+):
+    """A live consumer renews its 30-second lease every 10 seconds."""
     running = consume(seen)
     await until(lambda: running.worker.live)
     for now in (1_010, 1_020, 1_030, 1_040):
@@ -68,8 +78,10 @@ async def test_the_lease_is_renewed_at_a_third(engine, store, consume, seen, clo
     assert running.worker.lock in engine.data.leases
 
 
-async def test_a_renewal_that_failed_is_tried_again(engine, store, consume, seen, clock, caplog):
-    """One refusal of the database costs no lease."""
+async def test_a_failed_lease_renewal_is_retried(engine, store, consume, seen, clock, caplog):
+    """When one renewal raises a database error, the consumer logs it, renews again and
+    stays live.
+    """
     running = consume(seen)
     await until(lambda: running.worker.live)
     await asleep(clock, 1_010)
@@ -83,7 +95,9 @@ async def test_a_renewal_that_failed_is_tried_again(engine, store, consume, seen
 
 @pytest.mark.parametrize("trouble", ["refused", "hangs"])
 async def test_a_lost_lease_cancels_the_handler(engine, store, consume, clock, caplog, trouble):
-    """Before another one can be live: a second before the lease lapses at the latest."""
+    """When a consumer's lease is gone, or its renewal hangs until a second before expiry, the
+    running handler is cancelled and no offset is saved.
+    """
     await store.stream("s").publish(1)
     reasons = []
 
@@ -117,14 +131,16 @@ async def test_a_lost_lease_cancels_the_handler(engine, store, consume, clock, c
 
 @pytest.mark.parametrize(
     ("cut", "in_tx"),
-    # On an engine with one writer its open transaction keeps others from the lock, too.
+    # No "lock lost" in a transaction: with one writer, nobody else could take the lock meanwhile.
     [("lock lost", False), ("grace over", False), ("grace over", True)],
 )
 @pytest.mark.parametrize("raised", [ValueError("broken off"), Fail("broken off"), None])
-async def test_what_a_handler_makes_of_being_cut_is_no_failure(
+async def test_an_event_whose_handler_the_consumer_cancelled_is_not_skipped(
     engine, store, consume, clock, caplog, cut, raised, in_tx
 ):
-    """Its event comes again: neither skipped nor counted as a try, nor taken for handled."""
+    """When a lost lock or a shutdown cancels a handler, the event is neither skipped nor saved as
+    handled, whether the handler then raises or returns.
+    """
     await store.stream("s").publish(1)
     begun = []
 
@@ -159,8 +175,10 @@ async def test_what_a_handler_makes_of_being_cut_is_no_failure(
     assert 0 == offset(engine)
 
 
-async def test_a_lost_lease_lets_nothing_more_begin(engine, store, consume, clock):
-    """Also when the handler did not heed its cancellation and the next event is there already."""
+async def test_no_event_starts_after_the_lease_is_lost(engine, store, consume, clock):
+    """After losing its lease a consumer does not start the next event, even if the running handler
+    swallowed its cancellation.
+    """
     await store.stream("s").publish_many([1, 2])
     begun, go = [], asyncio.Event()
 
@@ -186,8 +204,12 @@ async def test_a_lost_lease_lets_nothing_more_begin(engine, store, consume, cloc
     assert not live
 
 
-async def test_a_process_that_stood_still_begins_no_event(engine, store, consume, seen, clock):
-    """Its lease is over before it has heard so: the event is the successor's."""
+async def test_a_consumer_that_paused_until_its_lease_ran_out_starts_no_event(
+    engine, store, consume, seen, clock
+):
+    """If the lease has all but expired while events were being read, the consumer stops being live
+    and does not handle them.
+    """
     gate = engine.hold("after", "read")
 
     running = consume(seen)
@@ -201,8 +223,10 @@ async def test_a_process_that_stood_still_begins_no_event(engine, store, consume
     assert [] == seen.payloads
 
 
-def test_locks_of_other_consumers_have_other_names(store, seen):
-    """Slashes in names do not make two consumers one; long names fit."""
+def test_different_consumers_have_different_lock_names(store, seen):
+    """Distinct stream and consumer names give distinct lock names of at most 255 characters, even
+    with slashes or very long names.
+    """
     names = [("a/b", "c"), ("a", "b/c"), ("a%2Fb", "c"), ("x" * 255, "y" * 255), ("x" * 255, "z")]
     locks = [Consumer(store, stream, name, seen).lock for stream, name in names]
 

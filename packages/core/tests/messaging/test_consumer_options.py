@@ -12,11 +12,11 @@ from alkstore_core.worker import Consumer
 
 
 async def in_thread(tx: TxHandle):
-    """A handler that is async, for the next one to be like."""
+    """Accept a transaction, as a valid async handler."""
 
 
 def plain_with_tx(tx: TxHandle):
-    """A handler in a thread with something of the loop."""
+    """Ask for a transaction, which a synchronous handler cannot use."""
 
 
 @pytest.mark.parametrize(
@@ -32,8 +32,10 @@ def plain_with_tx(tx: TxHandle):
     ],
     ids=lambda value: next(iter(value)) if isinstance(value, dict) else None,
 )
-def test_options_out_of_range_are_refused(store, change, error):
-    """Each has its bound, told where the consumer is made."""
+def test_invalid_arguments_are_rejected_by_the_constructor(store, change, error):
+    """`Consumer(...)` raises for an out-of-range option, an invalid name, or a synchronous handler
+    that asks for a `TxHandle`.
+    """
     arguments = {"stream": "s", "name": "c", "handler": in_thread} | change
 
     with pytest.raises(error):
@@ -52,8 +54,10 @@ KINDS = {
 
 @pytest.mark.parametrize("value", [b"5", True, object(), 5j, [5], {"a": 1}])
 @pytest.mark.parametrize("option", KINDS)
-def test_options_of_another_type_are_refused(store, option, value):
-    """The error names the option, what it must be, and what was given."""
+def test_options_of_the_wrong_type_are_rejected(store, option, value):
+    """`Consumer(...)` raises a `TypeError` that names the option, the expected type and the given
+    value.
+    """
     arguments = {"stream": "s", "name": "c", "handler": in_thread, option: value}
 
     with pytest.raises(TypeError) as caught:
@@ -83,8 +87,10 @@ def test_options_of_another_type_are_refused(store, option, value):
         ("on_poison", None, "on_poison must be 'stop' or 'skip', not None"),
     ],
 )
-def test_options_say_their_rule(store, option, value, message):
-    """Where the consumer is made, not when its lock is refused for ever."""
+def test_option_errors_state_the_rule(store, option, value, message):
+    """For an invalid option, `Consumer(...)` raises an error that states the rule and the given
+    value.
+    """
     with pytest.raises((TypeError, ValueError)) as caught:
         Consumer(store, "s", "c", in_thread, **{option: value})
 

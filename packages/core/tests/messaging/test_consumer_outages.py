@@ -17,8 +17,10 @@ from alkstore_core._process.timers import Backoff
 from alkstore_core.worker import Outcome, PoisonedEvent, Retry, ending
 
 
-async def test_an_outage_is_no_attempt(engine, store, consume, caplog):
-    """Trouble with the store's own database never makes an event poison."""
+async def test_a_database_outage_does_not_use_up_attempts(engine, store, consume, caplog):
+    """When beginning the transaction fails three times, an event with `max_attempts=1` is still
+    handled, and the outage is logged once.
+    """
     await store.stream("s").publish(1)
     engine.faults["begin"] += [DatabaseError("away")] * 3
     seen = []
@@ -35,12 +37,16 @@ async def test_an_outage_is_no_attempt(engine, store, consume, caplog):
 
 @pytest.fixture
 def soon(monkeypatch):
-    """Tries follow each other without a pause worth waiting for."""
+    """Shorten the backoff after a database error to a millisecond."""
     monkeypatch.setattr(Backoff, "FIRST", 0.001)
 
 
-async def test_errors_of_the_handler_by_the_stores_own_class_count(engine, store, consume, soon):
-    """A wrong argument is a `DatabaseError` too: from the second one on it is a failed try."""
+async def test_a_repeated_database_error_from_the_handler_counts_as_an_attempt(
+    engine, store, consume, soon
+):
+    """A `DatabaseError` caused by the handler's own invalid argument is retried once for free. The
+    second one counts, so the event is skipped.
+    """
     await store.stream("s").publish_many([2**70, 1])
     outcomes = []
 
@@ -62,8 +68,10 @@ async def test_errors_of_the_handler_by_the_stores_own_class_count(engine, store
     assert 2 == offset(engine)
 
 
-async def test_a_refused_commit_counts(engine, store, consume, soon):
-    """A handler that goes on behind a statement that failed cannot be committed, ever."""
+async def test_a_commit_that_keeps_failing_counts_as_an_attempt(engine, store, consume, soon):
+    """A handler that swallows a failed statement cannot commit. The second such commit counts as an
+    attempt and poisons the event.
+    """
     await store.stream("s").publish(1)
     calls = []
 
@@ -79,8 +87,10 @@ async def test_a_refused_commit_counts(engine, store, consume, soon):
     assert [1, 1] == calls
 
 
-async def test_errors_do_not_count_while_the_database_takes_no_write(engine, store, consume, soon):
-    """It is asked after each, so that an outage skips no event."""
+async def test_handler_database_errors_do_not_count_while_writes_fail(engine, store, consume, soon):
+    """While the consumer's own writes fail too, a handler's `DatabaseError` counts as an outage and
+    uses up no attempt.
+    """
     await store.stream("s").publish(1)
     handler = Failing(DatabaseError("away"), payload=1, times=4)
     engine.faults["save_offset"] += [DatabaseError("away")] * 4
@@ -91,10 +101,10 @@ async def test_errors_do_not_count_while_the_database_takes_no_write(engine, sto
     assert [] == engine.faults["save_offset"]
 
 
-async def test_a_database_that_is_back_at_once_was_in_trouble_all_the_same(
-    engine, store, consume, soon
-):
-    """A lost connection is one error: it does not count, nor does another one much later."""
+async def test_isolated_database_errors_do_not_count_as_attempts(engine, store, consume, soon):
+    """A handler's `DatabaseError` uses up no attempt unless the previous call raised one too, even
+    if the database is back at once.
+    """
     await store.stream("s").publish(1)
     lost = DatabaseError("connection lost")
     answers = [lost, Retry("not yet", delay=0), lost, "begin", lost, None]
@@ -116,10 +126,12 @@ async def test_a_database_that_is_back_at_once_was_in_trouble_all_the_same(
     assert 1 == len(engine.data.jobs)
 
 
-async def test_wakes_that_the_database_refuses_are_tried_again(
+async def test_a_failed_subscription_to_notifications_is_retried(
     engine, store, consume, seen, monkeypatch, caplog
 ):
-    """Who cannot hear of a holder's end attaches later, and works meanwhile."""
+    """When subscribing to notifications fails, the consumer logs the error, stays live and
+    subscribes again.
+    """
     subscribe, tries = engine.signals.subscribe, []
 
     async def failing(topic):
@@ -138,8 +150,12 @@ async def test_wakes_that_the_database_refuses_are_tried_again(
 
 
 @pytest.mark.parametrize("call", ["acquire", "renew", "get_offset", "read"])
-async def test_an_outage_is_waited_out(engine, store, consume, seen, caplog, call):
-    """Whatever the database refuses is told and tried again."""
+async def test_a_failed_database_call_is_logged_and_retried(
+    engine, store, consume, seen, caplog, call
+):
+    """When taking or renewing the lock, or reading the offset or events, fails once, the consumer
+    logs a retry and handles the event.
+    """
     await store.stream("s").publish(1)
     engine.faults[call] += [DatabaseError("away")]
 
@@ -149,10 +165,12 @@ async def test_an_outage_is_waited_out(engine, store, consume, seen, caplog, cal
     assert "retrying: away" in caplog.text
 
 
-async def test_an_outage_that_lets_it_take_the_lock_is_waited_out_ever_longer(
+async def test_backoff_grows_when_reads_fail_but_the_lock_is_available(
     engine, store, consume, seen, monkeypatch
 ):
-    """That it took the lock, and heard itself give it up, is no reason to try again at once."""
+    """When a consumer gets its lock but repeatedly fails to read its offset, the pauses between its
+    retries still double.
+    """
     monkeypatch.setattr(Backoff, "FIRST", 0.02)
     await store.stream("s").publish(1)
     engine.faults["get_offset"] += [DatabaseError("away")] * 3
@@ -169,7 +187,7 @@ async def test_an_outage_that_lets_it_take_the_lock_is_waited_out_ever_longer(
 async def test_a_stop_does_not_wait_for_an_outage(
     engine, store, consume, seen, monkeypatch, caplog, call
 ):
-    """There is nothing to try again for."""
+    """A consumer that is waiting to retry after a database error stops at once when asked to."""
     monkeypatch.setattr(Backoff, "FIRST", 60)
     engine.faults[call] += [DatabaseError("away")]
 

@@ -24,7 +24,9 @@ from alkstore_core.worker import Fail, PoisonedEvent, Retry
 async def test_a_failing_event_blocks_with_backoff(
     engine, store, consume, clock, caplog, error, pauses
 ):
-    """It is tried again and again; nothing behind it is handled, nothing is skipped."""
+    """An event whose handler raises is retried after growing pauses, or the delay of `Retry`. Later
+    events wait until it succeeds.
+    """
     await store.stream("s").publish_many([1, 2, 3])
     handler = Failing(error, times=len(pauses))
 
@@ -47,8 +49,10 @@ async def test_a_failing_event_blocks_with_backoff(
     [Fail("no"), ValueError("bad"), GeneratorExit("mine")],
     ids=["Fail", "attempts", "GeneratorExit"],
 )
-async def test_poison_stops(engine, store, consume, clock, error):
-    """After its tries, or at once on `Fail`, the consumer ends with the event in its error."""
+async def test_a_poison_event_stops_the_consumer(engine, store, consume, clock, error):
+    """After `max_attempts` failures, or at once on `Fail`, the consumer raises `PoisonedEvent`,
+    saves the preceding offset and releases its lock.
+    """
     await store.stream("s").publish_many([1, 2, 3])
     handler = Failing(error)
 
@@ -66,8 +70,10 @@ async def test_poison_stops(engine, store, consume, clock, error):
     assert {} == engine.data.leases
 
 
-async def test_poison_is_skipped(engine, store, consume, caplog):
-    """A payload that does not fit is logged as an error and left behind; later ones follow."""
+async def test_on_poison_skip_skips_an_undecodable_event(engine, store, consume, caplog):
+    """With `on_poison="skip"`, an event whose payload has the wrong type is logged and skipped, and
+    later events are handled.
+    """
     await store.stream("s").publish_many([{"number": 1}, "odd", {"number": 3}])
     seen = []
 
@@ -82,8 +88,8 @@ async def test_poison_is_skipped(engine, store, consume, caplog):
     assert 3 == offset(engine)
 
 
-async def test_a_skipped_event_at_the_end_is_saved(engine, store, consume, clock, caplog):
-    """It does not come again after a restart."""
+async def test_the_offset_of_a_skipped_last_event_is_saved(engine, store, consume, clock, caplog):
+    """When the last event of a stream is skipped as poison, the consumer still saves its offset."""
     await store.stream("s").publish("odd")
 
     async def handler(order: Order, tx: TxHandle):

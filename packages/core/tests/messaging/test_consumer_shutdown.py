@@ -13,8 +13,10 @@ from alkstore_core import (
 )
 
 
-async def test_stop_lets_the_handler_end(engine, store, consume):
-    """The event under way is finished and saved; the next one is left."""
+async def test_stop_waits_for_the_running_handler(engine, store, consume):
+    """A stopped consumer finishes the current event, saves its offset and releases the lock,
+    without starting the next event.
+    """
     await store.stream("s").publish_many([1, 2])
     begun, go, seen = asyncio.Event(), asyncio.Event(), []
 
@@ -36,7 +38,9 @@ async def test_stop_lets_the_handler_end(engine, store, consume):
 
 
 async def test_after_the_grace_period_the_handler_is_cancelled(engine, store, consume, clock):
-    """Its event is not saved; the lock is free at once."""
+    """When a handler outlasts the grace period, the consumer cancels it, saves no offset for its
+    event and releases the lock.
+    """
     await store.stream("s").publish(1)
     begun = asyncio.Event()
 
@@ -56,14 +60,18 @@ async def test_after_the_grace_period_the_handler_is_cancelled(engine, store, co
 
 
 async def unmoved(go):
-    """Wait, whoever cancels that."""
+    """Wait for the event `go`, ignoring cancellation."""
     while not go.is_set():
         with contextlib.suppress(asyncio.CancelledError):
             await go.wait()
 
 
-async def test_a_handler_that_will_not_end_is_left_behind(engine, store, consume, clock, caplog):
-    """The end has a bound, 5 s after the grace period."""
+async def test_a_handler_that_ignores_cancellation_is_abandoned(
+    engine, store, consume, clock, caplog
+):
+    """Five seconds after the grace period a consumer returns without the handler, logs that, and
+    keeps the lock so that no other consumer overlaps.
+    """
     await store.stream("s").publish(1)
     begun, go = asyncio.Event(), asyncio.Event()
 
@@ -86,10 +94,12 @@ async def test_a_handler_that_will_not_end_is_left_behind(engine, store, consume
     assert ["consumer/s/c"] == list(engine.data.leases), "another one would run beside it"
 
 
-async def test_a_handler_left_behind_keeps_the_lock_when_offsets_cannot_be_saved(
+async def test_an_abandoned_handler_keeps_the_lock_when_saving_the_offset_hangs(
     engine, store, consume, clock
 ):
-    """Also an end that gives up on the database leaves the lock to lapse."""
+    """When a handler ignores cancellation and the final offset save hangs, the consumer still
+    returns and does not release its lock.
+    """
     await store.stream("s").publish_many([1, 2])
     begun, go = asyncio.Event(), asyncio.Event()
 
@@ -115,8 +125,12 @@ async def test_a_handler_left_behind_keeps_the_lock_when_offsets_cannot_be_saved
     assert ["consumer/s/c"] == list(engine.data.leases), "another one would run beside it"
 
 
-async def test_a_thread_that_goes_on_keeps_the_lock_until_it_lapses(store, engine, consume, clock):
-    """A plain function cannot be cancelled: nobody begins its event beside it."""
+async def test_the_lock_is_kept_while_a_synchronous_handler_still_runs(
+    store, engine, consume, clock
+):
+    """A thread cannot be cancelled, so a consumer whose synchronous handler outlasts the grace
+    period returns without releasing its lock.
+    """
     await store.stream("s").publish(1)
     begun, go = threading.Event(), threading.Event()
 
@@ -136,10 +150,12 @@ async def test_a_thread_that_goes_on_keeps_the_lock_until_it_lapses(store, engin
     assert ["consumer/s/c"] == leases
 
 
-async def test_a_call_that_never_returns_does_not_hold_up_the_end_for_ever(
+async def test_a_hanging_database_call_does_not_block_shutdown(
     engine, store, consume, seen, clock, caplog
 ):
-    """After the grace period and five seconds a call on its way is left to itself."""
+    """When a database call never returns, a stopped consumer logs that and returns six seconds
+    after its grace period.
+    """
     gate = engine.hold("before", "acquire")
 
     running = consume(seen, grace=7)
@@ -155,7 +171,9 @@ async def test_a_call_that_never_returns_does_not_hold_up_the_end_for_ever(
 
 
 async def test_stop_does_not_wait_for_a_backoff(engine, store, consume):
-    """A blocked consumer ends at once, and its event stays."""
+    """A consumer that is waiting to retry a failed event stops at once, without saving that event's
+    offset.
+    """
     await store.stream("s").publish(2)
     handler = Failing(ValueError("bad"))
 
@@ -166,8 +184,8 @@ async def test_stop_does_not_wait_for_a_backoff(engine, store, consume):
     assert 0 == offset(engine)
 
 
-async def test_a_cancelled_run_frees_the_lock(engine, store, consume, seen):
-    """Cancelling `run` is a stop without grace, and is re-raised."""
+async def test_cancelling_run_releases_the_lock(engine, store, consume, seen):
+    """Cancelling `Consumer.run` releases the consumer's lock and raises `CancelledError`."""
     running = consume(seen)
     await until(lambda: running.worker.live)
     running.task.cancel()
@@ -177,8 +195,8 @@ async def test_a_cancelled_run_frees_the_lock(engine, store, consume, seen):
     assert {} == engine.data.leases
 
 
-async def test_a_store_that_closes_ends_its_consumers_with_an_error(store, consume, seen):
-    """`run` raises `Closed`."""
+async def test_closing_the_store_makes_run_raise_closed(store, consume, seen):
+    """When the store is closed under a live consumer, `Consumer.run` raises `Closed`."""
     running = consume(seen)
     await until(lambda: running.worker.live)
     assert ("s", "c") == (running.worker.stream, running.worker.name)

@@ -11,7 +11,9 @@ from alkstore_core import (
 
 
 async def test_lock_excludes_others(store):
-    """While a lease is live nobody else gets the lock; afterwards the token is higher."""
+    """While one owner holds a lock, `try_lock` returns `None` to others. After the release, the
+    next owner gets a higher token.
+    """
     lock = await store.try_lock("l", "a", 10)
     assert ("l", "a", 1) == (lock.name, lock.owner, lock.token)
     assert None is await store.try_lock("l", "b", 10)
@@ -23,8 +25,10 @@ async def test_lock_excludes_others(store):
     assert 2 == other.token
 
 
-async def test_owner_gets_its_lease_unrefreshed(clock, store):
-    """The owner's second `try_lock` is a handle on the same lease, which ends when it would."""
+async def test_locking_again_does_not_extend_the_lease(clock, store):
+    """A second `try_lock` by the same owner returns the same token and leaves the
+    expiry unchanged.
+    """
     first = await store.try_lock("l", "a", 10)
     await clock.advance(8)
 
@@ -35,8 +39,10 @@ async def test_owner_gets_its_lease_unrefreshed(clock, store):
     assert await store.try_lock("l", "b", 10)
 
 
-async def test_handle_is_fenced_by_its_token(clock, store):
-    """After its lease lapsed a handle does nothing, also when its owner locked again."""
+async def test_an_expired_lock_handle_cannot_renew_or_release(clock, store):
+    """After a lease has expired, its handle's `renew` and `release` return `False`, even if the
+    same owner has locked again.
+    """
     stale = await store.try_lock("l", "a", 10)
     await clock.advance(10)
     assert await stale.renew(10)
@@ -47,8 +53,8 @@ async def test_handle_is_fenced_by_its_token(clock, store):
     assert True is await fresh.renew(10)
 
 
-async def test_lock_block_releases(store):
-    """Leaving the block frees the lock, whatever happened in it."""
+async def test_leaving_a_lock_block_releases_the_lock(store):
+    """An `async with` block on a lock releases it at the end, whether or not the block raises."""
     async with await store.try_lock("l", "a", 10):
         assert None is await store.try_lock("l", "b", 10)
     with pytest.raises(ValueError, match="mine"):
@@ -59,7 +65,9 @@ async def test_lock_block_releases(store):
 
 
 async def test_failed_release_does_not_hide_the_error(engine, store):
-    """The block's own error leaves it, not the release's."""
+    """If releasing a lock fails after its block raised, the block's error propagates. After a clean
+    block, the release's error does.
+    """
     engine.faults["release_lock"] += [DatabaseError("connection lost")] * 2
     with pytest.raises(ValueError, match="mine"):
         async with await store.try_lock("l", "a", 10):
@@ -69,8 +77,10 @@ async def test_failed_release_does_not_hide_the_error(engine, store):
             pass
 
 
-async def test_cancelled_block_releases_first(engine, store):
-    """A block that is cancelled while it releases still frees the lock."""
+async def test_a_lock_is_released_even_if_its_task_is_cancelled(engine, store):
+    """A task that is cancelled while its `async with` block releases a lock still frees
+    the lock.
+    """
     gate = engine.hold("before", "release_lock")
 
     async def work():

@@ -25,7 +25,9 @@ async def deliver(_):
 
 
 async def test_messages_get_the_outbox_defaults(store, outbox):
-    """Messages are stamped 60 s, 5 attempts, backoff from 5 s, in and outside a transaction."""
+    """An outbox message gets a 60 s visibility timeout, 5 attempts and a 5 s backoff base, inside
+    or outside a transaction.
+    """
     numbers = [
         await outbox.enqueue({"to": "a"}, EnqueueOpts(priority=1)),
         await store.with_tx(lambda tx: tx.outbox_enqueue_tx("mail", {"to": "b"})),
@@ -38,8 +40,8 @@ async def test_messages_get_the_outbox_defaults(store, outbox):
         assert "__alkstore_outbox:mail" == job.queue
 
 
-async def test_nothing_to_deliver(outbox):
-    """Without a message `run_once` is `False` and delivers nothing."""
+async def test_run_once_returns_false_on_an_empty_outbox(outbox):
+    """Without a message, `run_once` returns `False` and does not call the delivery function."""
 
     async def forbidden(_):
         raise AssertionError
@@ -47,8 +49,10 @@ async def test_nothing_to_deliver(outbox):
     assert False is await outbox.run_once("w", forbidden)
 
 
-async def test_delivered_message_is_gone(outbox):
-    """The delivery gets the job's handle; when it returns the message is acked."""
+async def test_a_delivered_message_is_deleted(outbox):
+    """`run_once` passes the message's `JobHandle` to the delivery function, and acks the message
+    when that returns.
+    """
     await outbox.enqueue("hello")
     seen = []
 
@@ -63,7 +67,9 @@ async def test_delivered_message_is_gone(outbox):
 
 
 async def test_failed_delivery_is_retried_with_backoff(outbox):
-    """A delivery that raises is tried again later, with the error in the job; `True` as ever."""
+    """When the delivery function raises, `run_once` returns `True` and the message is rescheduled
+    with the error stored.
+    """
     await outbox.enqueue(1)
 
     async def fail(_):
@@ -76,8 +82,10 @@ async def test_failed_delivery_is_retried_with_backoff(outbox):
     assert 1_002 <= job.run_at <= 1_005
 
 
-async def test_a_plain_function_is_refused_once_it_has_delivered(outbox):
-    """A delivery that is no async function raises, and its message does not go out again."""
+async def test_a_synchronous_delivery_function_is_rejected_without_redelivery(outbox):
+    """If the delivery function turns out to be synchronous, `run_once` raises but deletes the
+    message, which has already been sent.
+    """
     sent = []
     await outbox.enqueue("hello")
 
@@ -88,8 +96,10 @@ async def test_a_plain_function_is_refused_once_it_has_delivered(outbox):
     assert [] == await outbox.backing.jobs()
 
 
-async def test_message_is_dead_after_five_deliveries(clock, outbox):
-    """The fifth failed delivery is the last; the message can be redriven."""
+async def test_a_message_is_dead_after_five_failed_deliveries(clock, outbox):
+    """After five failed deliveries an outbox message is dead. Once redriven, it is
+    delivered again.
+    """
     await outbox.enqueue(1)
 
     async def fail(_):
@@ -106,8 +116,10 @@ async def test_message_is_dead_after_five_deliveries(clock, outbox):
 
 
 @pytest.mark.parametrize("outcome", ["returns", "raises"])
-async def test_settled_handle_is_left_alone(outbox, outcome):
-    """A delivery that settled its handle has decided."""
+async def test_run_once_keeps_the_outcome_that_the_delivery_function_chose(outbox, outcome):
+    """When the delivery function calls `handle.fail`, the message stays dead with that error,
+    whether the function then returns or raises.
+    """
     await outbox.enqueue(1)
 
     async def settle(handle):
@@ -122,7 +134,9 @@ async def test_settled_handle_is_left_alone(outbox, outcome):
 
 
 async def test_cancelled_delivery_is_neither_acked_nor_failed(outbox):
-    """A cancelled delivery leaves its message claimed until the claim lapses."""
+    """When `run_once` is cancelled during a delivery, the message stays claimed and has
+    no error.
+    """
     await outbox.enqueue(1)
     inside = asyncio.Event()
 
@@ -139,8 +153,10 @@ async def test_cancelled_delivery_is_neither_acked_nor_failed(outbox):
     assert (JobState.PROCESSING, 1, None) == (job.state, job.attempts, job.last_error)
 
 
-async def test_late_delivery_is_no_error(clock, outbox):
-    """A delivery slower than its claim may be repeated; `run_once` is `True` all the same."""
+async def test_a_delivery_that_outlasts_its_claim_is_repeated(clock, outbox):
+    """When a delivery takes longer than its claim, `run_once` still returns `True` and the next
+    call delivers the message again.
+    """
     await outbox.enqueue(1)
 
     async def dawdle(_):
@@ -150,8 +166,8 @@ async def test_late_delivery_is_no_error(clock, outbox):
     assert True is await outbox.run_once("w", deliver)
 
 
-async def test_database_failure_is_no_value(engine, outbox):
-    """When the claim or the ack fails, `run_once` raises."""
+async def test_run_once_raises_database_errors(engine, outbox):
+    """When claiming or acking the message fails, `run_once` raises the `DatabaseError`."""
     await outbox.enqueue(1)
     engine.faults["claim"].append(DatabaseError("connection lost"))
     with pytest.raises(DatabaseError):
@@ -162,7 +178,7 @@ async def test_database_failure_is_no_value(engine, outbox):
 
 
 def test_backing_queue_cannot_enqueue(store):
-    """The backing queue has everything but a way in."""
+    """`Outbox.backing` is a `JobSource`, which has no `enqueue` method."""
     outbox = store.outbox("o")
 
     assert isinstance(outbox, Outbox)

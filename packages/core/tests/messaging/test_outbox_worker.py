@@ -11,12 +11,14 @@ from alkstore_core.worker import Fail, OutboxWorker, Worker
 
 @pytest.fixture
 def deliver(store, runs):
-    """Start a worker on outbox `mail`; it ends with the test."""
+    """Return a function that starts a worker on outbox `mail` until the test ends."""
     return lambda handler, **options: runs(OutboxWorker(store, "mail", handler, **options))
 
 
-async def test_a_message_is_delivered_and_gone(engine, store, deliver):
-    """Messages enqueued in a transaction and beside it reach the handler."""
+async def test_messages_are_delivered_and_deleted(engine, store, deliver):
+    """An `OutboxWorker` handles and deletes messages that were enqueued inside or outside a
+    transaction.
+    """
     seen = []
 
     async def handler(message):
@@ -33,7 +35,7 @@ async def test_a_message_is_delivered_and_gone(engine, store, deliver):
 
 
 async def test_the_log_names_the_outbox(engine, store, deliver, caplog):
-    """Not the queue under a reserved name that is behind it."""
+    """The log line of a failed message names the outbox, and not its internal backing queue."""
     await store.outbox("mail").enqueue(1)
 
     async def handler(handle: JobHandle):
@@ -49,8 +51,10 @@ async def test_the_log_names_the_outbox(engine, store, deliver, caplog):
     assert "__alkstore" not in caplog.text
 
 
-async def test_a_queue_of_the_outbox_s_name_is_another(engine, store, deliver, runs):
-    """A worker on queue `mail` gets none of the outbox's messages."""
+async def test_a_queue_and_an_outbox_with_one_name_are_separate(engine, store, deliver, runs):
+    """With a queue and an outbox both called `mail`, each worker gets only the items of its own
+    kind.
+    """
     await store.outbox("mail").enqueue("message")
     await store.queue("mail").enqueue("job")
     seen = {}

@@ -1,4 +1,4 @@
-"""Queues and job handles: what core decides before the engine stores."""
+"""`Queue` and `JobHandle`: enqueueing, claiming, settling and listing jobs."""
 
 import pytest
 
@@ -16,18 +16,18 @@ from alkstore_core import (
 
 @pytest.fixture
 def queue(store):
-    """A queue of two attempts."""
+    """A queue whose jobs have two attempts and a 10-second visibility timeout."""
     return store.queue("q", QueueOpts(visibility_timeout_s=10, max_attempts=2, backoff_base_s=8))
 
 
 async def claimed(queue, payload=1):
-    """A handle on a fresh job."""
+    """Enqueue a job, claim it and return its handle."""
     await queue.enqueue(payload)
     return await queue.claim_one("w")
 
 
-async def test_handle_options_are_stamped(engine, queue):
-    """A job carries the options of the handle that enqueued it."""
+async def test_a_job_gets_the_options_of_its_queue(engine, queue):
+    """A new job stores the `QueueOpts` of the queue object that enqueued it."""
     await queue.enqueue({"a": [1, None]})
 
     expected = Job(
@@ -54,8 +54,10 @@ async def test_handle_options_are_stamped(engine, queue):
     assert expected == await queue.get_job(1)
 
 
-async def test_enqueue_options_go_over_the_handle(queue):
-    """Options of one enqueue win over the handle's."""
+async def test_enqueue_options_override_the_queue_options(queue):
+    """The `EnqueueOpts` of one call are stored on the job and take precedence over the queue's
+    options.
+    """
     opts = EnqueueOpts(delay=5, priority=3, max_attempts=9, expires=60, headers={"trace": "x"})
     number = await queue.enqueue(1, opts)
 
@@ -64,8 +66,10 @@ async def test_enqueue_options_go_over_the_handle(queue):
     assert {"trace": "x"} == job.headers
 
 
-async def test_transaction_stamps_plain_defaults(store, queue):
-    """`enqueue_tx` knows no handle: it stamps 300 s, 3 attempts, backoff from 5 s."""
+async def test_enqueue_tx_by_name_uses_the_default_options(store, queue):
+    """Given only a queue name, `enqueue_tx` stores the defaults: a 300 s visibility timeout, 3
+    attempts and a 5 s backoff base.
+    """
     number = await store.with_tx(lambda tx: tx.enqueue_tx("q", 1))
 
     job = await queue.get_job(number)
@@ -93,8 +97,8 @@ async def test_enqueue_many_names_the_payload_that_failed(engine, queue):
     assert {} == engine.data.jobs
 
 
-async def test_claim_without_extent_touches_nothing(engine, queue):
-    """A claim of 0 or fewer jobs is empty and does not reach the engine."""
+async def test_claiming_zero_jobs_does_not_call_the_engine(engine, queue):
+    """`claim_batch` with a count of 0 or less returns an empty list without calling the engine."""
     engine.calls.clear()
 
     assert [] == await queue.claim_batch("w", 0)
@@ -103,8 +107,8 @@ async def test_claim_without_extent_touches_nothing(engine, queue):
     assert [] == engine.calls
 
 
-async def test_claim_of_any_size_is_one_bounded_call(engine, queue, monkeypatch):
-    """A claim of 2**63-1 jobs is one call for at most 100,000."""
+async def test_a_huge_claim_is_capped_at_100000_jobs(engine, queue, monkeypatch):
+    """`claim_batch` for 2**63-1 jobs makes one engine call, for 100,000 jobs."""
     limits = []
 
     async def claim(queue, worker, limit):
@@ -117,8 +121,10 @@ async def test_claim_of_any_size_is_one_bounded_call(engine, queue, monkeypatch)
     assert [100_000] == limits
 
 
-async def test_claims_come_as_handles(queue):
-    """A claim gives handles in claim order, each with the job as it was claimed."""
+async def test_claim_batch_returns_handles_in_order(queue):
+    """`claim_batch` returns `JobHandle`s in claim order, whose jobs show the worker, the attempt
+    and the claim's expiry.
+    """
     await queue.enqueue_many(["a", "b"])
 
     first, second = await queue.claim_batch("w", 5)
@@ -133,8 +139,10 @@ async def test_claims_come_as_handles(queue):
     assert None is await queue.claim_one("w")
 
 
-async def test_ack_is_one_shot(engine, queue):
-    """`ack` deletes; afterwards the handle is settled and every call gives `False`."""
+async def test_an_acked_handle_does_nothing_more(engine, queue):
+    """`ack` deletes the job. Every later call on the handle returns `False` without calling the
+    engine.
+    """
     handle = await claimed(queue)
     assert not handle.settled
 
@@ -153,8 +161,10 @@ async def test_ack_is_one_shot(engine, queue):
     assert None is await queue.get_job(1)
 
 
-async def test_failed_call_may_be_repeated(engine, queue):
-    """A settling call that raised has not settled the handle."""
+async def test_a_failed_ack_can_be_repeated(engine, queue):
+    """When `ack` raises a database error, the handle stays unsettled and a second `ack`
+    succeeds.
+    """
     handle = await claimed(queue)
     engine.faults["ack"].append(DatabaseError("connection lost"))
     with pytest.raises(DatabaseError):
@@ -164,8 +174,10 @@ async def test_failed_call_may_be_repeated(engine, queue):
     assert await handle.ack()
 
 
-async def test_lapsed_claim_is_refused(clock, queue):
-    """After the deadline every call gives `False` and changes nothing."""
+async def test_calls_on_an_expired_claim_return_false(clock, queue):
+    """After a claim has expired, `ack`, `retry`, `fail` and `heartbeat` return `False` and leave
+    the job as it is.
+    """
     await queue.enqueue_many([1, 2, 3, 4])
     ack, retry, fail, beat = await queue.claim_batch("w", 4)
     await clock.advance(11)
@@ -194,7 +206,9 @@ async def test_retry_waits_with_backoff(queue):
 
 @pytest.mark.parametrize(("delay", "run_at"), [(30, 1_030), (0, 1_000), (-(2**63), 1_000)])
 async def test_retry_after_a_given_delay(queue, delay, run_at):
-    """A given delay wins over the backoff; 0 or less means at once."""
+    """`retry(delay=...)` uses that delay instead of the backoff. With 0 or less, the job is ready
+    at once.
+    """
     handle = await claimed(queue)
 
     await handle.retry(delay=delay)
@@ -204,8 +218,10 @@ async def test_retry_after_a_given_delay(queue, delay, run_at):
 
 
 @pytest.mark.parametrize(("error", "last_error"), [("e", "e"), (None, "max attempts exceeded")])
-async def test_retry_without_attempts_left_buries(queue, error, last_error):
-    """A retry after the last attempt is a dead job, with its error or the engine's."""
+async def test_retry_on_the_last_attempt_dead_letters_the_job(queue, error, last_error):
+    """`retry` without attempts left makes the job dead, with the given error or "max attempts
+    exceeded".
+    """
     handle = await claimed(queue)
     await handle.retry(delay=0)
     handle = await queue.claim_one("w")
@@ -217,8 +233,8 @@ async def test_retry_without_attempts_left_buries(queue, error, last_error):
 
 
 @pytest.mark.parametrize(("error", "last_error"), [("e", "e"), ("", ""), (None, "failed")])
-async def test_fail_buries_at_once(queue, error, last_error):
-    """`fail` makes a dead job whatever attempts are left."""
+async def test_fail_dead_letters_the_job_at_once(queue, error, last_error):
+    """`fail` makes the job dead although it has attempts left, with the given error or "failed"."""
     handle = await claimed(queue)
 
     assert await handle.fail(error)
@@ -227,8 +243,10 @@ async def test_fail_buries_at_once(queue, error, last_error):
     assert (JobState.DEAD, last_error) == (job.state, job.last_error)
 
 
-async def test_error_texts_may_hold_anything(queue):
-    """A text that no database stores is escaped and cut, and the move lands."""
+async def test_an_unstorable_error_text_is_escaped_and_truncated(queue):
+    """`fail` succeeds with a huge error text that contains NUL and a surrogate, which is escaped
+    and cut to 8,192 characters.
+    """
     handle = await claimed(queue)
 
     assert await handle.fail("\0\ud800" + "x" * 100_000)
@@ -238,8 +256,8 @@ async def test_error_texts_may_hold_anything(queue):
     assert 8192 == len(error)
 
 
-async def test_exceptions_are_error_texts(queue):
-    """An exception is as good as its text."""
+async def test_an_exception_is_stored_as_its_type_and_message(queue):
+    """Given an exception, `retry` stores its type and message as the job's `last_error`."""
     handle = await claimed(queue)
 
     await handle.retry(ValueError("no"))
@@ -247,8 +265,10 @@ async def test_exceptions_are_error_texts(queue):
     assert "ValueError: no" == (await queue.get_job(1)).last_error
 
 
-async def test_heartbeat_sets_the_deadline_anew(queue):
-    """A heartbeat is repeatable and counts from now, not from the old deadline."""
+async def test_heartbeat_sets_the_claim_expiry_from_now(queue):
+    """Each `heartbeat` sets the claim to expire that many seconds from now, even if that is earlier
+    than before.
+    """
     handle = await claimed(queue)
 
     assert await handle.heartbeat(100)
@@ -259,7 +279,9 @@ async def test_heartbeat_sets_the_deadline_anew(queue):
 
 
 async def test_release_restores_the_attempt(queue):
-    """A released job is as if never claimed."""
+    """`release` makes a claimed job pending again with its attempt count and run time as before the
+    claim.
+    """
     handle = await claimed(queue)
 
     assert await handle.release()
@@ -268,8 +290,8 @@ async def test_release_restores_the_attempt(queue):
     assert (JobState.PENDING, 0, 1_000) == (job.state, job.attempts, job.run_at)
 
 
-async def test_a_lapsed_claim_is_not_given_back(clock, queue):
-    """A claim that lapsed has used its attempt: `release` is refused like every other call."""
+async def test_an_expired_claim_cannot_be_released(clock, queue):
+    """After a claim has expired, `release` returns `False` and the attempt stays used."""
     handle = await claimed(queue)
     await clock.advance(11)
 
@@ -280,7 +302,9 @@ async def test_a_lapsed_claim_is_not_given_back(clock, queue):
 
 
 async def test_ack_batch_counts_what_it_deleted(clock, store, queue):
-    """Handles by their claim, ids by worker; strangers and repeats are ignored."""
+    """`ack_batch` takes handles and ids and returns how many jobs it deleted. It ignores
+    duplicates, unclaimed jobs and those of other workers or queues.
+    """
     await queue.enqueue_many(range(6))
     other = store.queue("other")
     await other.enqueue(1)
@@ -300,8 +324,10 @@ async def test_ack_batch_counts_what_it_deleted(clock, store, queue):
     assert await d.ack()
 
 
-async def test_ack_batch_fences_handles_by_claim(clock, queue):
-    """A handle whose job was claimed again acks nothing, even for the same worker."""
+async def test_ack_batch_ignores_a_stale_handle(clock, queue):
+    """When a job was claimed again, even by the same worker, `ack_batch` acks the new handle but
+    not the old one.
+    """
     stale = await claimed(queue)
     await clock.advance(11)
     fresh = await queue.claim_one("w")
@@ -310,8 +336,10 @@ async def test_ack_batch_fences_handles_by_claim(clock, queue):
     assert 1 == await queue.ack_batch([fresh], "w")
 
 
-async def test_ack_batch_takes_any_number(engine, queue):
-    """Any number of handles and ids goes in pieces of 1,000."""
+async def test_ack_batch_works_in_batches_of_1000(engine, queue):
+    """`ack_batch` accepts any number of handles and ids, and sends them to the engine 1,000 at a
+    time.
+    """
     await queue.enqueue_many(range(2_500))
     handles = await queue.claim_batch("w", 2_500)
     engine.calls.clear()
@@ -321,7 +349,9 @@ async def test_ack_batch_takes_any_number(engine, queue):
 
 
 async def test_ack_batch_that_failed_can_be_repeated(engine, queue):
-    """What a failed piece did not settle is settled by the next call."""
+    """After `ack_batch` has raised a database error, a second call with the same handles acks all
+    of the jobs.
+    """
     await queue.enqueue_many(range(1_500))
     handles = await queue.claim_batch("w", 1_500)
     gone = engine.hold("after", "ack")
@@ -333,8 +363,10 @@ async def test_ack_batch_that_failed_can_be_repeated(engine, queue):
     assert 1_500 == await queue.ack_batch(handles, "w")
 
 
-async def test_release_batch_gives_back(store, queue):
-    """Jobs of this queue are given back and counted; settled and foreign ones are ignored."""
+async def test_release_batch_releases_and_counts_live_claims(store, queue):
+    """`release_batch` releases and counts this queue's claims, ignores settled handles and those of
+    other queues, and rejects bare ids.
+    """
     await queue.enqueue_many([1, 2, 3])
     a, b, c = await queue.claim_batch("w", 3)
     await c.ack()
@@ -347,8 +379,10 @@ async def test_release_batch_gives_back(store, queue):
         await queue.release_batch([1])
 
 
-async def test_heartbeat_batch_extends_what_is_live(engine, store, queue, clock):
-    """Several claims in one round trip; returned are those that are still ours, by id."""
+async def test_heartbeat_batch_extends_only_live_claims(engine, store, queue, clock):
+    """`heartbeat_batch` extends this queue's live claims in one engine call, and returns their
+    handles in id order.
+    """
     await queue.enqueue_many([1, 2, 3, 4])
     a, b, c, d = await queue.claim_batch("w", 4)
     await c.ack()
@@ -365,8 +399,8 @@ async def test_heartbeat_batch_extends_what_is_live(engine, store, queue, clock)
     assert [] == await queue.heartbeat_batch([a, b], 1_000)
 
 
-async def test_heartbeat_batch_works_in_pieces(engine, queue):
-    """Any number, in pieces of 1,000."""
+async def test_heartbeat_batch_works_in_batches_of_1000(engine, queue):
+    """`heartbeat_batch` extends 2,500 claims in three engine calls."""
     await queue.enqueue_many(range(2_500))
     handles = await queue.claim_batch("w", 2_500)
 
@@ -376,15 +410,19 @@ async def test_heartbeat_batch_works_in_pieces(engine, queue):
 
 @pytest.mark.parametrize("extend", [0, -1, True, 1.5])
 async def test_heartbeat_batch_checks_its_arguments(queue, extend):
-    """A duration above 0, and handles."""
+    """`heartbeat_batch` rejects a duration that is not a positive integer, and ids in place of
+    handles.
+    """
     with pytest.raises(DatabaseError, match="extend must be"):
         await queue.heartbeat_batch([], extend)
     with pytest.raises(DatabaseError, match="heartbeat_batch takes job handles, not int"):
         await queue.heartbeat_batch([1], 60)
 
 
-async def test_sweep_works_in_pieces(engine, clock, store):
-    """A sweep moves every expired job and then deletes what is past its retention."""
+async def test_sweep_expired_works_in_batches(engine, clock, store):
+    """`sweep_expired` dead-letters all expired jobs, 1,000 per engine call, and deletes dead jobs
+    that are past their retention.
+    """
     queue = store.queue("q", QueueOpts(dead_letter_retention_s=50))
     await queue.enqueue_many(range(2_500), EnqueueOpts(expires=10))
     await queue.enqueue(1)
@@ -400,8 +438,10 @@ async def test_sweep_works_in_pieces(engine, clock, store):
     assert 1 == (await queue.stats()).ready
 
 
-async def test_listing_by_state(queue):
-    """Jobs are listed by state, from an id on, and at most so many."""
+async def test_jobs_are_listed_by_state_limit_and_id(queue):
+    """`Queue.jobs` filters by state, starts after `after_id`, returns at most `limit` jobs and
+    rejects an unknown state.
+    """
     await queue.enqueue_many(range(5))
     handle = await queue.claim_one("w")
     await queue.claim_one("w")
@@ -420,7 +460,9 @@ async def test_listing_by_state(queue):
 
 
 async def test_redrive_makes_a_fresh_job(queue):
-    """A redriven job has a new id; what is not a dead job of this queue is `None`."""
+    """`redrive` turns a dead job into a new one with a new id and no attempts. For an id that is
+    not a dead job it returns `None`.
+    """
     handle = await claimed(queue)
     await handle.fail()
 
@@ -430,8 +472,10 @@ async def test_redrive_makes_a_fresh_job(queue):
     assert 0 == (await queue.get_job(2)).attempts
 
 
-async def test_purge_dead_works_in_pieces(engine, clock, queue):
-    """Dead jobs that died before a time are deleted, or all of them."""
+async def test_purge_dead_deletes_jobs_that_died_before_a_time(engine, clock, queue):
+    """`purge_dead(before=...)` deletes all 1,200 jobs that died before that second, and none that
+    died in it.
+    """
     await queue.enqueue_many(range(1_200), EnqueueOpts(expires=5))
     await clock.advance(5)
     await queue.sweep_expired()
@@ -442,7 +486,9 @@ async def test_purge_dead_works_in_pieces(engine, clock, queue):
 
 
 async def test_cancel_deletes_a_live_job_of_this_queue(store, queue):
-    """Live jobs of this queue are deleted, claimed or not; no others."""
+    """`Queue.cancel` deletes a pending or claimed job, and returns `False` for an unknown id or
+    another queue's job.
+    """
     handle = await claimed(queue)
     await queue.enqueue(2)
 
@@ -452,8 +498,10 @@ async def test_cancel_deletes_a_live_job_of_this_queue(store, queue):
 
 
 @pytest.mark.parametrize("value", [2**63, -(2**63) - 1, True, 1.0, "1", None])
-async def test_numbers_are_i64_at_every_entry(engine, store, queue, value):
-    """What is no i64 raises before storage is touched, with the detail as cause."""
+async def test_every_integer_argument_must_fit_64_bits(engine, store, queue, value):
+    """Each method that takes an integer raises `DatabaseError` for another type or an overflow,
+    before calling the engine.
+    """
     handle = await claimed(queue)
     lock = await store.try_lock("l", "o", 5)
     tx = await store.begin_tx()
@@ -500,8 +548,10 @@ async def test_numbers_are_i64_at_every_entry(engine, store, queue, value):
 
 
 @pytest.mark.parametrize("value", [0, -1, -(2**63)])
-async def test_durations_are_above_zero(engine, store, queue, value):
-    """A lease or a claim of no length is refused."""
+async def test_durations_must_be_positive(engine, store, queue, value):
+    """A heartbeat, lock or visibility timeout of 0 seconds or less raises `DatabaseError` before
+    the engine is called.
+    """
     handle = await claimed(queue)
     lock = await store.try_lock("l", "o", 5)
     engine.calls.clear()
@@ -519,8 +569,10 @@ async def test_durations_are_above_zero(engine, store, queue, value):
     assert [] == engine.calls
 
 
-async def test_heartbeat_batch_tells_claims_of_one_job_apart(clock, queue):
-    """A lapsed claim is not live because a later one of the same job is."""
+async def test_heartbeat_batch_ignores_an_expired_claim_of_a_reclaimed_job(clock, queue):
+    """Given an expired and a live claim of the same job, `heartbeat_batch` returns only the live
+    one.
+    """
     await queue.enqueue(1)
     lapsed = await queue.claim_one("w")
     await clock.advance(301)

@@ -1,4 +1,6 @@
-"""Boundaries: each passed one fires once, at most 64 at a time."""
+"""`due_boundaries`: each run time of a schedule that has passed fires once, at most 64
+at a time.
+"""
 
 import pytest
 from hypothesis import given
@@ -20,21 +22,27 @@ LAST = 9_223_372_036_854_775_807
         (-15, 10, 0, (-15, -5), 5),
     ],
 )
-def test_passed_boundaries_fire_and_keep_the_rhythm(next_fire_at, interval, now, fires, then):
-    """Every boundary up to and including now fires; the next is a whole interval later."""
+def test_past_run_times_are_due_and_the_next_is_one_interval_later(
+    next_fire_at, interval, now, fires, then
+):
+    """Every run time up to and including now is due, and the next one is one interval after the
+    last of those.
+    """
     assert due_boundaries(next_fire_at, interval, now) == (fires, then)
 
 
-def test_64_missed_boundaries_all_fire():
-    """As many as the cap are caught up, none skipped."""
+def test_64_missed_runs_are_all_due():
+    """When a schedule has missed exactly 64 runs, which is the cap, none is skipped."""
     due = due_boundaries(1000, 10, 1630)
     assert len(due.fires) == 64
     assert due.fires[-1] == 1630
     assert due.next_fire_at == 1640
 
 
-def test_beyond_the_cap_it_skips_forward():
-    """The earliest 64 fire, the others never; the next boundary lies after now, in rhythm."""
+def test_missed_runs_beyond_64_are_skipped():
+    """When more than 64 runs were missed, the earliest 64 are due and the schedule moves to its
+    first run time after now.
+    """
     due = due_boundaries(1000, 10, 101_005)
     assert len(due.fires) == 64
     assert due.fires[0] == 1000
@@ -42,24 +50,28 @@ def test_beyond_the_cap_it_skips_forward():
     assert due.next_fire_at == 101_010
 
 
-def test_the_cap_can_be_given():
-    """A smaller cap fires fewer and skips as far."""
+def test_a_custom_cap_limits_the_missed_runs():
+    """With `cap=2`, only two missed runs are due and the next run time is still after now."""
     assert due_boundaries(0, 1, 9, cap=2) == ((0, 1), 10)
 
 
-def test_a_sum_past_the_range_saturates():
-    """A next boundary beyond i64 stands at its end."""
+def test_the_next_run_time_is_clamped_to_64_bits():
+    """A next run time that would overflow a signed 64-bit integer becomes the largest
+    such integer.
+    """
     assert due_boundaries(100, LAST, 200) == ((100,), LAST)
 
 
-def test_a_boundary_at_the_end_of_the_range_is_never():
-    """What saturated does not fire, not even at that very second."""
+def test_the_largest_run_time_is_never_due():
+    """A run time of 2**63-1 means never: it is not due even when the clock has that value."""
     assert due_boundaries(LAST, 10, LAST) == ((), LAST)
 
 
 @given(st.integers(-(2**62), 2**62), st.integers(1, 2**40), st.integers(-(2**62), 2**62))
-def test_nothing_fires_twice(next_fire_at, interval, now):
-    """Asked again at the same time, nothing is due; fires are distinct, past and in rhythm."""
+def test_no_run_time_is_due_twice(next_fire_at, interval, now):
+    """For any schedule, the due run times are distinct and not in the future, and a second call at
+    the same time finds none.
+    """
     fires, then = due_boundaries(next_fire_at, interval, now)
     assert due_boundaries(then, interval, now) == ((), then)
     assert then > now

@@ -1,4 +1,4 @@
-"""The spec grammar: `@every <n><unit>` and nothing else."""
+"""Parsing of the schedule spec `@every <n><unit>`."""
 
 import pickle
 
@@ -26,8 +26,8 @@ from alkstore_core.errors import InvalidSpec
         ("@every 106751991167300d", 9_223_372_036_854_720_000),
     ],
 )
-def test_the_grammar_gives_seconds(spec, seconds):
-    """A legal spec is its interval in elapsed seconds, up to the end of i64."""
+def test_a_valid_spec_is_parsed_into_seconds(spec, seconds):
+    """`parse_every` returns the interval of an `@every` spec in seconds, up to 2**63-1."""
     assert parse_every(spec) == seconds
 
 
@@ -75,14 +75,16 @@ def test_the_grammar_gives_seconds(spec, seconds):
         b"@every 5m",
     ],
 )
-def test_all_else_is_an_invalid_spec(spec):
-    """Other digits, spaces, units, signs, cron and overflow are refused."""
+def test_a_malformed_spec_raises_invalid_spec(spec):
+    """`parse_every` rejects non-ASCII digits, stray whitespace, unknown units, signs, cron
+    expressions and overflowing intervals.
+    """
     with pytest.raises(InvalidSpec):
         parse_every(spec)
 
 
-def test_the_error_names_the_grammar():
-    """The message shows the spec and what would be one."""
+def test_the_error_explains_the_spec_format():
+    """The message of `InvalidSpec` quotes the rejected spec and describes the accepted format."""
     with pytest.raises(InvalidSpec) as caught:
         parse_every("*/5 * * * *")
     assert str(caught.value) == (
@@ -93,15 +95,17 @@ def test_the_error_names_the_grammar():
     assert caught.value.spec == "*/5 * * * *"
 
 
-def test_the_error_survives_pickling():
-    """An unpickled error has the same spec and message."""
+def test_invalid_spec_survives_pickling():
+    """An unpickled `InvalidSpec` has the same spec and message as the original."""
     copy = pickle.loads(pickle.dumps(InvalidSpec("@hourly")))
     assert (copy.spec, str(copy)) == ("@hourly", str(InvalidSpec("@hourly")))
 
 
 @given(st.text(max_size=20))
-def test_no_text_does_anything_but_parse_or_refuse(spec):
-    """Any text gives an interval above 0 or `InvalidSpec`."""
+def test_any_text_is_parsed_or_raises_invalid_spec(spec):
+    """For any text after `@every`, `parse_every` returns a positive interval or raises
+    `InvalidSpec`.
+    """
     try:
         seconds = parse_every(f"@every {spec}")
     except InvalidSpec:

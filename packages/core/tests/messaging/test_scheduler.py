@@ -1,4 +1,4 @@
-"""Schedules: who fires them, when, and what happens when things go wrong."""
+"""`Store.schedule` and `run_schedules`: firing, leader election and failures."""
 
 import asyncio
 
@@ -22,21 +22,21 @@ from alkstore_core._store import scheduler as scheduler_module
 
 
 class Running:
-    """A runner under way."""
+    """A call of `run_schedules` that is running in a task."""
 
     def __init__(self, store):
         self.stop = StopToken()
         self.task = asyncio.create_task(store.run_schedules(self.stop))
 
     async def end(self):
-        """Stop and wait."""
+        """Stop the scheduler and wait for it to end."""
         self.stop.stop()
         return await self.task
 
 
 @pytest.fixture
 async def run(store):
-    """Start a runner; it ends with the test."""
+    """Return a function that starts a scheduler, which is stopped when the test ends."""
     runners = []
 
     def start(on=store):
@@ -55,12 +55,12 @@ def fired(engine, queue="q"):
 
 
 async def leading(engine):
-    """Wait until somebody leads and has looked at the schedules."""
+    """Wait until a scheduler is the leader and has read the schedules."""
     await until(lambda: engine.data.leases and "list_schedules" in engine.calls)
 
 
 async def test_schedule_is_stored_and_returned(store):
-    """`schedule` returns what is stored; its first boundary is one interval from now."""
+    """`Store.schedule` returns the stored schedule, whose first run is one interval from now."""
     opts = ScheduleOpts(priority=2, expires=9, headers={"a": "b"})
     schedule = await store.schedule("nightly", "@every  2m", "q", {"n": 1}, opts)
 
@@ -79,8 +79,10 @@ async def test_schedule_is_stored_and_returned(store):
     assert [expected] == await store.schedules()
 
 
-async def test_same_spec_keeps_the_rhythm(clock, store):
-    """The same spec updates all but the boundary; another one starts anew."""
+async def test_updating_a_schedule_keeps_its_next_run_unless_the_spec_changes(clock, store):
+    """Scheduling a name again with the same spec updates its queue and payload but keeps the next
+    run time. A new spec counts from now.
+    """
     await store.schedule("s", "@every 60s", "q", 1)
     await clock.advance(30)
 
@@ -92,39 +94,41 @@ async def test_same_spec_keeps_the_rhythm(clock, store):
 
 
 @pytest.mark.parametrize("spec", ["", "@every", "@every 0s", "@every 5", "* * * * *", None, 5])
-async def test_bad_spec_is_refused(engine, store, spec):
-    """What is not in the grammar is refused before anything is stored."""
+async def test_an_invalid_spec_is_rejected(engine, store, spec):
+    """`Store.schedule` raises `InvalidSpec` for a malformed spec and stores nothing."""
     with pytest.raises(InvalidSpec):
         await store.schedule("s", spec, "q", 1)
 
     assert {} == engine.data.schedules
 
 
-async def test_bad_payload_is_refused(engine, store):
-    """A payload that is no JSON is refused before anything is stored."""
+async def test_a_non_json_payload_is_rejected(engine, store):
+    """`Store.schedule` raises `CodecError` for a payload that is not JSON and stores nothing."""
     with pytest.raises(CodecError):
         await store.schedule("s", "@every 1s", "q", {1})
 
     assert {} == engine.data.schedules
 
 
-async def test_unschedule(store):
-    """A schedule is deleted once."""
+async def test_unschedule_reports_whether_it_deleted(store):
+    """`unschedule` returns `True` for an existing schedule, and `False` when called again."""
     await store.schedule("s", "@every 1s", "q", 1)
 
     assert [True, False] == [await store.unschedule("s"), await store.unschedule("s")]
 
 
 async def test_nothing_fires_without_a_runner(clock, engine, store):
-    """There is no timer of its own."""
+    """A due schedule enqueues no job unless `run_schedules` is running."""
     await store.schedule("s", "@every 1s", "q", 1)
     await clock.advance(10)
 
     assert 0 == fired(engine)
 
 
-async def test_boundaries_fire_as_jobs(clock, engine, store, run):
-    """Each boundary is one job, with the schedule's options over a plain queue's defaults."""
+async def test_each_run_time_enqueues_one_job(clock, engine, store, run):
+    """At each of a schedule's run times the scheduler enqueues one job, with the schedule's options
+    and queue defaults for the rest.
+    """
     await store.schedule("s", "@every 10s", "q", {"n": 1}, ScheduleOpts(max_attempts=7, expires=5))
     run()
     await leading(engine)
@@ -147,8 +151,10 @@ async def test_boundaries_fire_as_jobs(clock, engine, store, run):
     await until(lambda: fired(engine) == 2)
 
 
-async def test_missed_boundaries_fire_up_to_64(clock, engine, store, run):
-    """Missed boundaries fire, 64 at most; then the rhythm goes on ahead of now."""
+async def test_at_most_64_missed_runs_are_enqueued(clock, engine, store, run):
+    """A scheduler that starts late enqueues up to 64 missed runs per schedule, then continues with
+    the next future run time.
+    """
     await store.schedule("few", "@every 10s", "few", 1)
     await store.schedule("many", "@every 1s", "many", 1)
     await clock.advance(105)
@@ -162,7 +168,7 @@ async def test_missed_boundaries_fire_up_to_64(clock, engine, store, run):
 
 
 async def test_fired_jobs_wake_workers(clock, engine, store, run):
-    """Workers of the queue wake when a boundary fires."""
+    """When the scheduler enqueues a job, a receiver of the queue's `wakes()` is woken."""
     await store.schedule("s", "@every 10s", "q", 1)
     async with store.queue("q").wakes() as wakes:
         run()
@@ -173,7 +179,9 @@ async def test_fired_jobs_wake_workers(clock, engine, store, run):
 
 
 async def test_nearer_schedule_wakes_a_sleeping_leader(clock, engine, store, run):
-    """A schedule that is added with a nearer boundary is not slept over."""
+    """A schedule that is added while the leader sleeps fires on time, even if it is due before the
+    leader would have woken.
+    """
     run()
     await asleep(clock, 1_020)
 
@@ -185,7 +193,7 @@ async def test_nearer_schedule_wakes_a_sleeping_leader(clock, engine, store, run
 
 
 async def test_stop_releases_the_leadership(engine, store, run):
-    """A stopped runner returns `None`; the leadership is free at once."""
+    """When its token is stopped, `run_schedules` releases the scheduler lock and returns `None`."""
     runner = run()
     await leading(engine)
     assert "__alkstore_scheduler" == (await store.locks())[0].name
@@ -196,7 +204,9 @@ async def test_stop_releases_the_leadership(engine, store, run):
 
 
 async def test_stopped_token_ends_at_once(engine, store):
-    """A runner with a stopped token returns without leading."""
+    """Given a token that is already stopped, `run_schedules` returns without taking the scheduler
+    lock.
+    """
     stop = StopToken()
     stop.stop()
 
@@ -206,7 +216,7 @@ async def test_stopped_token_ends_at_once(engine, store):
 
 
 async def test_cancelled_runner_releases_the_leadership(engine, store, run):
-    """A cancelled runner gives the leadership back before it ends."""
+    """Cancelling `run_schedules` releases the scheduler lock before `CancelledError` is raised."""
     runner = run()
     await leading(engine)
     runner.task.cancel()
@@ -217,7 +227,9 @@ async def test_cancelled_runner_releases_the_leadership(engine, store, run):
 
 
 async def test_second_runner_stands_by_and_takes_over(clock, engine, store, run):
-    """One leads, the other takes over when the leader stops."""
+    """A second scheduler waits while the first is the leader, and takes the lock when the first
+    stops.
+    """
     first = run()
     await leading(engine)
     second = run()
@@ -231,8 +243,10 @@ async def test_second_runner_stands_by_and_takes_over(clock, engine, store, run)
     await second.end()
 
 
-async def test_standby_takes_over_when_the_lease_lapses(clock, engine, store, run):
-    """A leader that died without a word is replaced the second after its lease."""
+async def test_standby_takes_over_when_the_lease_expires(clock, engine, store, run):
+    """When a crashed leader still holds the lock, a standby takes over one second after the lease
+    expires and enqueues the missed runs.
+    """
     await engine.auto.acquire("__alkstore_scheduler", "dead", 60)
     await store.schedule("s", "@every 10s", "q", 1)
     run()
@@ -245,8 +259,8 @@ async def test_standby_takes_over_when_the_lease_lapses(clock, engine, store, ru
     await until(lambda: fired(engine) == 6)
 
 
-async def test_lease_is_renewed_at_a_third(clock, engine, store, run):
-    """An idle leader renews every 20 s and so leads for ever."""
+async def test_the_leader_renews_its_lease_every_20_seconds(clock, engine, store, run):
+    """An idle scheduler renews its 60-second lease every 20 seconds, and so stays the leader."""
     run()
     for due in range(1_020, 1_200, 20):
         await asleep(clock, due)
@@ -257,7 +271,9 @@ async def test_lease_is_renewed_at_a_third(clock, engine, store, run):
 
 
 async def test_lost_lease_raises_and_fires_nothing(clock, engine, store, run):
-    """A leader that slept over its lease raises `LeadershipLost`; nothing was fired."""
+    """A leader that wakes only after its lease has expired raises `LeadershipLost` and enqueues no
+    job.
+    """
     await store.schedule("s", "@every 10s", "q", 1)
     runner = run()
     await asleep(clock, 1_010)
@@ -269,7 +285,9 @@ async def test_lost_lease_raises_and_fires_nothing(clock, engine, store, run):
 
 
 async def test_lease_lost_between_renewal_and_firing_fires_nothing(clock, engine, store, run):
-    """The lease is checked again in the very transaction that fires."""
+    """If the lease expires just before the transaction that enqueues a job begins, the scheduler
+    raises `LeadershipLost` and enqueues nothing.
+    """
     await store.schedule("s", "@every 10s", "q", 1)
     runner = run()
     await asleep(clock, 1_010)
@@ -285,8 +303,10 @@ async def test_lease_lost_between_renewal_and_firing_fires_nothing(clock, engine
     assert set() == engine.open_transactions
 
 
-async def test_boundary_fired_by_another_is_not_fired_again(clock, engine, store, run):
-    """The advance of a boundary is compare-and-set: who comes second inserts nothing."""
+async def test_a_run_fired_by_another_scheduler_is_not_fired_again(clock, engine, store, run):
+    """If a schedule's next run time has already been advanced when the scheduler tries to advance
+    it, the scheduler enqueues no job.
+    """
     schedule = await store.schedule("s", "@every 10s", "q", 1)
     run()
     await asleep(clock, 1_010)
@@ -302,7 +322,9 @@ async def test_boundary_fired_by_another_is_not_fired_again(clock, engine, store
 
 
 async def test_schedule_changed_before_its_tick_fires_as_changed(clock, engine, store, run):
-    """What is fired is what stands in the row when its transaction reads it."""
+    """If a schedule's payload changes just before the scheduler's transaction begins, the job gets
+    the new payload.
+    """
     await store.schedule("s", "@every 10s", "q", "old")
     run()
     await asleep(clock, 1_010)
@@ -317,8 +339,12 @@ async def test_schedule_changed_before_its_tick_fires_as_changed(clock, engine, 
     assert b'"new"' == engine.data.jobs[1].payload
 
 
-async def test_broken_row_stops_no_other(clock, engine, store, run, caplog):
-    """A row that cannot be understood is told once; the others fire."""
+async def test_an_invalid_stored_schedule_does_not_stop_the_others(
+    clock, engine, store, run, caplog
+):
+    """A stored schedule with an invalid spec or queue name is logged once, and the valid schedule
+    keeps firing.
+    """
     good = await store.schedule("good", "@every 10s", "q", 1)
     engine.data.schedules["cron"] = attrs.evolve(good, name="cron", spec="* * * * *")
     engine.data.schedules["evil"] = attrs.evolve(good, name="evil", queue="__alkstore_outbox:o")
@@ -333,8 +359,12 @@ async def test_broken_row_stops_no_other(clock, engine, store, run, caplog):
     assert 1 == caplog.text.count("'evil'")
 
 
-async def test_failing_schedule_stops_no_other(clock, engine, store, run, caplog, monkeypatch):
-    """When one schedule's rows cannot be written, the others of the same tick fire."""
+async def test_a_failing_schedule_does_not_stop_the_others(
+    clock, engine, store, run, caplog, monkeypatch
+):
+    """When one schedule's job cannot be inserted, that is logged and the other schedules due at
+    that time still fire.
+    """
     for name in ("a", "b", "c"):
         await store.schedule(name, "@every 10s", name, 1)
     insert = type(engine.auto).insert_jobs
@@ -355,7 +385,7 @@ async def test_failing_schedule_stops_no_other(clock, engine, store, run, caplog
 
 
 async def test_short_outage_does_not_end_the_runner(clock, engine, store, run, monkeypatch):
-    """A leader whose database does not answer tries again, and goes on leading."""
+    """After three failed lease renewals, the scheduler keeps running and enqueues the due job."""
     monkeypatch.setattr(scheduler_module, "RETRY_S", 0.001)
     await store.schedule("s", "@every 10s", "q", 1)
     runner = run()
@@ -369,7 +399,7 @@ async def test_short_outage_does_not_end_the_runner(clock, engine, store, run, m
     assert not runner.task.done()
 
 
-async def test_long_outage_is_lost_leadership(clock, engine, store, run, monkeypatch):
+async def test_a_long_outage_raises_leadership_lost(clock, engine, store, run, monkeypatch):
     """An outage that outlasts the lease ends a leader with `LeadershipLost`."""
     monkeypatch.setattr(scheduler_module, "LEASE_S", 0)
     monkeypatch.setattr(scheduler_module, "RETRY_S", 0)
@@ -380,8 +410,10 @@ async def test_long_outage_is_lost_leadership(clock, engine, store, run, monkeyp
     assert isinstance(caught.value.__cause__, DatabaseError)
 
 
-async def test_outage_of_a_standby_is_told(engine, store, run, monkeypatch):
-    """A runner that cannot even ask for the leadership raises the database's error."""
+async def test_a_standby_raises_the_error_of_a_long_outage(engine, store, run, monkeypatch):
+    """When taking the scheduler lock keeps failing for the length of a lease, `run_schedules`
+    raises the `DatabaseError`.
+    """
     monkeypatch.setattr(scheduler_module, "LEASE_S", 0)
     monkeypatch.setattr(scheduler_module, "RETRY_S", 0)
     engine.faults["acquire"] += [DatabaseError("connection lost")] * 100
@@ -391,7 +423,7 @@ async def test_outage_of_a_standby_is_told(engine, store, run, monkeypatch):
 
 
 async def test_close_ends_runners_and_frees_the_leadership(clock):
-    """A runner of a store that closes raises `Closed`, and its leadership is free."""
+    """Closing the store makes `run_schedules` raise `Closed`, and releases the scheduler lock."""
     engine = DictEngine(clock)
     async with Store(engine) as store:
         runner = Running(store)
@@ -404,7 +436,7 @@ async def test_close_ends_runners_and_frees_the_leadership(clock):
 
 
 async def test_runner_leaves_no_task(engine, store):
-    """A runner that ended leaves no task and no topic behind."""
+    """After `run_schedules` has ended, none of its asyncio tasks or subscriptions remain."""
     before = asyncio.all_tasks()
     runner = Running(store)
     await leading(engine)
@@ -414,8 +446,10 @@ async def test_runner_leaves_no_task(engine, store):
     assert {} == engine.signals._topics
 
 
-async def test_runner_waits_for_the_writer(clock, engine, store, run):
-    """A tick takes its turn behind an open transaction and then fires."""
+async def test_runner_waits_for_the_write_lock(clock, engine, store, run):
+    """A schedule that comes due while a transaction holds the write lock fires after that
+    transaction ends.
+    """
     await store.schedule("s", "@every 10s", "q", 1)
     run()
     await asleep(clock, 1_010)
@@ -427,15 +461,19 @@ async def test_runner_waits_for_the_writer(clock, engine, store, run):
     await until(lambda: fired(engine) == 1)
 
 
-async def test_runner_in_a_transaction_of_its_own_is_refused(store):
-    """A task that holds the writer cannot run schedules: it would wait for itself."""
+async def test_runner_inside_a_transaction_is_rejected(store):
+    """`run_schedules` raises in a task that has an open transaction, since it would wait for its
+    own write lock.
+    """
     async with store.begin_tx():
         with pytest.raises(DatabaseError, match="run it in another task"):
             await store.run_schedules(StopToken())
 
 
 async def test_close_does_not_wait_for_a_runner_behind_a_transaction(clock):
-    """`close` rolls back the transaction that a runner waits for."""
+    """While the scheduler waits for an open transaction, `Store.close` returns, and both the
+    scheduler and the commit raise `Closed`.
+    """
     engine = DictEngine(clock)
     store = Store(engine)
     await store.open()

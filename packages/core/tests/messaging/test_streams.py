@@ -1,4 +1,4 @@
-"""Streams: publishing, places, and receivers that lose nothing."""
+"""Streams: publishing, saved offsets, and subscriptions that lose no event."""
 
 import asyncio
 
@@ -15,12 +15,14 @@ def stream(store):
 
 
 async def received(receiver, n):
-    """The offsets of the next events."""
+    """Receive `n` events and return their offsets."""
     return [(await receiver.recv()).offset for _ in range(n)]
 
 
-async def test_events_come_as_they_went_in(stream):
-    """Payload, key and headers come back; offsets ascend."""
+async def test_published_events_are_read_back_unchanged(stream):
+    """`read_since` returns events with the payload, key and headers that were published, at
+    ascending offsets.
+    """
     await stream.publish({"ä": 1}, headers={"trace": "x"})
     await stream.publish_with_key("k", None)
     assert [3, 4] == await stream.publish_many([1, 2])
@@ -38,8 +40,8 @@ async def test_events_come_as_they_went_in(stream):
     assert ("k", None) == (second.key, second.payload_as(type(None)))
 
 
-async def test_batch_that_is_no_json_publishes_nothing(engine, stream):
-    """A payload that is no JSON fails its whole batch before anything is written."""
+async def test_a_batch_with_a_non_json_payload_publishes_nothing(engine, stream):
+    """If one payload is not JSON, `publish_many` raises `CodecError` and stores no event."""
     with pytest.raises(CodecError):
         await stream.publish_many([1, {1, 2}])
 
@@ -47,8 +49,8 @@ async def test_batch_that_is_no_json_publishes_nothing(engine, stream):
     assert [] == await stream.publish_many([])
 
 
-async def test_reads_without_extent_touch_nothing(engine, stream):
-    """A limit of 0 or less reads nothing and does not reach the engine."""
+async def test_reading_zero_events_does_not_call_the_engine(engine, stream):
+    """A read with a limit of 0 or less returns an empty list without calling the engine."""
     await stream.publish(1)
     engine.calls.clear()
 
@@ -60,7 +62,9 @@ async def test_reads_without_extent_touch_nothing(engine, stream):
 
 
 async def test_saved_offsets_only_advance(stream):
-    """A lower offset changes nothing; a negative one leaves the consumer at 0."""
+    """Saving a lower offset than the stored one changes nothing, and saving a negative one leaves
+    the consumer at 0.
+    """
     await stream.save_offset("c", 5)
     await stream.save_offset("c", 3)
     await stream.save_offset("d", -7)
@@ -73,8 +77,8 @@ async def test_saved_offsets_only_advance(stream):
     assert expected == await stream.consumers()
 
 
-async def test_trim_works_in_pieces(engine, stream):
-    """A trim deletes up to and including the horizon, in pieces of 1,000."""
+async def test_trim_to_works_in_batches_of_1000(engine, stream):
+    """`trim_to` deletes events up to and including the given offset, 1,000 per engine call."""
     await stream.publish_many(range(2_500))
 
     assert 0 == await stream.trim_to(-(2**63))
@@ -85,8 +89,10 @@ async def test_trim_works_in_pieces(engine, stream):
     assert StreamBounds(first=2_002, last=2_500, count=499) == await stream.bounds()
 
 
-async def test_subscription_goes_on_from_the_saved_offset(stream):
-    """A receiver begins above its consumer's saved offset."""
+async def test_a_subscription_starts_after_the_saved_offset(stream):
+    """`subscribe` delivers the events after the consumer's saved offset, or all events for a new
+    consumer.
+    """
     await stream.publish_many("abcd"[n] for n in range(4))
     await stream.save_offset("c", 2)
 
@@ -96,7 +102,9 @@ async def test_subscription_goes_on_from_the_saved_offset(stream):
 
 
 async def test_new_events_wake_the_receiver(store, stream):
-    """A receiver at the end waits and gets each event that is committed later."""
+    """A `recv` that waits at the end of a stream returns a new event once that event's transaction
+    commits.
+    """
     async with stream.subscribe("c") as events:
         task = asyncio.ensure_future(events.recv())
         async with store.transaction() as tx:
@@ -107,8 +115,10 @@ async def test_new_events_wake_the_receiver(store, stream):
         assert '"first"' == (await task).payload.decode()
 
 
-async def test_event_published_between_attach_and_read_is_not_lost(engine, stream):
-    """An event that commits while the receiver looks for its place is delivered."""
+async def test_an_event_published_during_subscribe_is_delivered(engine, stream):
+    """An event that is published while `subscribe` is reading the saved offset is still
+    delivered.
+    """
     gate = engine.hold("after", "get_offset")
 
     async def subscribe():
@@ -123,7 +133,9 @@ async def test_event_published_between_attach_and_read_is_not_lost(engine, strea
 
 
 async def test_event_published_while_reading_is_not_lost(engine, stream):
-    """An event that commits while a page is being read is delivered by the next one."""
+    """An event that is published just after `recv` has read an empty page is still returned by that
+    `recv`.
+    """
     async with stream.subscribe("c") as events:
         gate = engine.hold("after", "read")
         task = asyncio.ensure_future(events.recv())
@@ -144,8 +156,10 @@ async def test_receiver_reads_in_pages(engine, stream):
     assert 3 == engine.calls.count("read")
 
 
-async def test_nothing_is_saved_without_asking(stream):
-    """`save_offset` saves the event that `recv` gave last, and nothing else ever does."""
+async def test_a_subscription_saves_its_offset_only_on_request(stream):
+    """A receiver's `save_offset` saves the offset of the last event received. Receiving events and
+    closing save nothing.
+    """
     await stream.publish_many(range(5))
     async with stream.subscribe("c") as events:
         await events.save_offset()
@@ -158,7 +172,9 @@ async def test_nothing_is_saved_without_asking(stream):
 
 
 async def test_cancelled_recv_loses_no_event(engine, stream):
-    """A `recv` cancelled while reading or waiting leaves its event to the next one."""
+    """After `recv` is cancelled while reading or waiting, the next `recv` still returns
+    the event.
+    """
     async with stream.subscribe("c") as events:
         gate = engine.hold("after", "read")
         reading = asyncio.ensure_future(events.recv())
@@ -176,7 +192,9 @@ async def test_cancelled_recv_loses_no_event(engine, stream):
 
 
 async def test_failed_read_loses_no_event(engine, stream):
-    """A failed `recv` raises; the next one goes on at the same place."""
+    """When a read fails, `recv` raises, and later calls return the events from the same
+    position.
+    """
     await stream.publish_many([1, 2])
     async with stream.subscribe("c") as events:
         engine.faults["read"].append(DatabaseError("connection lost"))
@@ -186,8 +204,10 @@ async def test_failed_read_loses_no_event(engine, stream):
         assert [1, 2] == await received(events, 2)
 
 
-async def test_receiver_ends_when_wakes_ended_and_reading_fails(engine, stream):
-    """A reader of a lost database is not told of failures for ever: its receiver ends."""
+async def test_a_receiver_ends_when_notifications_have_ended_and_reads_fail(engine, stream):
+    """A failed read makes `recv` raise. If the engine's notifications have ended as well, `recv`
+    returns `None` from then on.
+    """
     async with stream.subscribe("c") as events:
         engine.faults["read"] += [DatabaseError("lost"), DatabaseError("lost")]
         with pytest.raises(DatabaseError):
@@ -220,8 +240,10 @@ async def test_iteration_ends_with_the_receiver(stream):
     assert [1, 2, 3] == offsets
 
 
-async def test_ended_receiver_gives_nothing_from_its_buffer(stream):
-    """After the end `recv` is `None`, also when a page was read ahead; the events are unsaved."""
+async def test_a_closed_receiver_returns_no_buffered_events(stream):
+    """After a receiver is closed, `recv` returns `None` although events were read ahead. A new
+    subscription gets the unsaved events again.
+    """
     await stream.publish_many(range(3))
     async with stream.subscribe("c") as events:
         await received(events, 1)
@@ -231,8 +253,10 @@ async def test_ended_receiver_gives_nothing_from_its_buffer(stream):
         assert [1] == await received(again, 1)
 
 
-async def test_failed_subscribe_leaves_nothing(engine, stream):
-    """A subscription that cannot find its place detaches."""
+async def test_a_failed_subscribe_leaves_no_subscription(engine, stream):
+    """When reading the saved offset fails, `subscribe` raises and stops listening for
+    notifications.
+    """
     engine.faults["get_offset"].append(DatabaseError("connection lost"))
     with pytest.raises(DatabaseError):
         await stream.subscribe("c")
@@ -240,8 +264,10 @@ async def test_failed_subscribe_leaves_nothing(engine, stream):
     assert {} == engine.signals._topics
 
 
-async def test_reconnect_reads_again(engine, stream):
-    """After a reconnect the receiver reads, whatever it may have missed."""
+async def test_a_receiver_reads_again_after_a_reconnect(engine, stream):
+    """When the engine reports a reconnect, a waiting receiver reads again and finds an event whose
+    notification was lost.
+    """
     async with stream.subscribe("c") as events:
         task = asyncio.ensure_future(events.recv())
         await until(lambda: engine.calls[-1] == "read")
@@ -252,14 +278,14 @@ async def test_reconnect_reads_again(engine, stream):
 
 
 def engine_reconnected():
-    """What a listener tells after an outage."""
+    """Return the signal that an engine fires after it has reconnected."""
     from alkstore_core.spi import Fired  # noqa: PLC0415
 
     return Fired.RECONNECTED
 
 
 async def hidden_event(stream, engine):
-    """An event whose wake was lost."""
+    """Return an event, by offset, to be stored without a notification."""
     event = StreamEvent(
         offset=1, stream=stream.name, key=None, payload=b"1", headers=None, created_at=1_000
     )

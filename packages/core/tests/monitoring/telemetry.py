@@ -1,4 +1,4 @@
-"""OpenTelemetry's own SDK, that keeps in memory what is recorded."""
+"""The OpenTelemetry SDK, set up to keep spans and metrics in memory."""
 
 from opentelemetry.sdk.metrics import MeterProvider
 from opentelemetry.sdk.metrics.export import InMemoryMetricReader
@@ -8,7 +8,7 @@ from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanE
 
 
 class Telemetry:
-    """Providers, and what they were told."""
+    """Tracer and meter providers, with access to what they have recorded."""
 
     def __init__(self):
         self._exporter = InMemorySpanExporter()
@@ -23,15 +23,15 @@ class Telemetry:
 
     @property
     def spans(self):
-        """All spans that have ended, in that order."""
+        """The finished spans, in the order in which they ended."""
         return self._exporter.get_finished_spans()
 
     def named(self, name):
-        """The spans of a name."""
+        """Return the spans with this name."""
         return [span for span in self.spans if span.name == name]
 
     def one(self, name):
-        """The one span of a name."""
+        """Return the only span with this name."""
         (span,) = self.named(name)
         return span
 
@@ -51,6 +51,6 @@ class Telemetry:
 
 
 def traceparent(span):
-    """The header that says: this span is the parent."""
+    """Return the `traceparent` header that names this span as the parent."""
     context = span.get_span_context()
     return f"00-{context.trace_id:032x}-{context.span_id:016x}-{context.trace_flags:02x}"

@@ -1,4 +1,4 @@
-"""Handlers that are traced: in the trace of who sent, with what became of the message."""
+"""Tracing of handlers: each span continues the sender's trace and records the outcome."""
 
 import asyncio
 
@@ -17,7 +17,7 @@ ERRORS = {"retried", "dead", "lost"}
 
 @pytest.fixture
 def telemetry():
-    """What is recorded."""
+    """An in-memory recorder of spans and metrics."""
     return Telemetry()
 
 
@@ -30,27 +30,27 @@ def traced(store, telemetry):
 
 @pytest.fixture
 def tracing(telemetry):
-    """The middleware."""
+    """The middleware that traces jobs."""
     return otel.trace_jobs(**telemetry.providers)
 
 
 def parent_of(span):
-    """The ids of a span's trace and of its parent in it."""
+    """Return a span's trace id and its parent's span id."""
     return span.context.trace_id, None if span.parent is None else span.parent.span_id
 
 
 def ids(span):
-    """The ids of a span's trace and of itself in it."""
+    """Return a span's trace id and span id."""
     return span.context.trace_id, span.context.span_id
 
 
 def linked(span):
-    """The ids of what a span links to."""
+    """Return the trace and span ids of a span's links."""
     return [(link.context.trace_id, link.context.span_id) for link in span.links]
 
 
 def plain(seen):
-    """A handler that runs in a thread, and notes what is current there."""
+    """Return a synchronous handler that records its payload and the current span."""
 
     def handler(payload):
         seen.append((payload, trace.get_current_span().get_span_context()))
@@ -59,7 +59,7 @@ def plain(seen):
 
 
 def asynchronous(seen):
-    """A handler that notes what is current."""
+    """Return an async handler that records its payload and the current span."""
 
     async def handler(payload):
         await asyncio.sleep(0)
@@ -69,8 +69,10 @@ def asynchronous(seen):
 
 
 @pytest.mark.parametrize("kind", [asynchronous, plain])
-async def test_from_a_transaction_to_the_handler(traced, telemetry, tracing, runs, kind):
-    """One trace: the request, the enqueue in its transaction, the handler, also in a thread."""
+async def test_a_trace_runs_from_the_request_to_the_handler(traced, telemetry, tracing, runs, kind):
+    """A request, its enqueue in a transaction and the job's handler form one chain of spans, for
+    async and synchronous handlers.
+    """
     seen = []
     with telemetry.tracer.start_as_current_span("request"):
         async with traced.transaction() as tx:
@@ -104,7 +106,9 @@ async def _wait_for(happened):
 
 
 async def test_each_attempt_is_a_span(traced, telemetry, tracing, runs):
-    """All of them are children of the one enqueue, and say which attempt they are."""
+    """Each attempt of a job has its own span under the enqueue span, with the attempt's number and
+    outcome.
+    """
     await traced.queue("work").enqueue(1)
     tries = []
 
@@ -124,8 +128,10 @@ async def test_each_attempt_is_a_span(traced, telemetry, tracing, runs):
     assert [1, "retried", 2, "retried", 3, "acked"] == said
 
 
-async def test_a_batch_s_handlers_are_siblings(traced, telemetry, tracing, runs):
-    """Each job of an `enqueue_many` is handled in a span of its own, below the one enqueue."""
+async def test_jobs_of_one_batch_have_sibling_spans(traced, telemetry, tracing, runs):
+    """Each job of an `enqueue_many` is handled in its own span, as a child of the single enqueue
+    span.
+    """
     await traced.queue("work").enqueue_many([1, 2, 3])
     runs(Worker(traced, "work", asynchronous([]), middlewares=[tracing]))
     await until(lambda: len(telemetry.named("process work")) == 3)
@@ -135,8 +141,10 @@ async def test_a_batch_s_handlers_are_siblings(traced, telemetry, tracing, runs)
     assert {"1", "2", "3"} == {span.attributes["messaging.message.id"] for span in handled}
 
 
-async def test_through_an_outbox(traced, telemetry, tracing, runs):
-    """The outbox has its own name, not that of the queue behind it."""
+async def test_an_outbox_message_continues_the_trace(traced, telemetry, tracing, runs):
+    """An outbox handler's span is a child of the enqueue span, and is named after the outbox
+    instead of its backing queue.
+    """
     async with traced.transaction() as tx:
         await tx.outbox_enqueue_tx("mail", 1)
     runs(OutboxWorker(traced, "mail", asynchronous([]), middlewares=[tracing]))
@@ -147,8 +155,10 @@ async def test_through_an_outbox(traced, telemetry, tracing, runs):
     assert "outbox" == handled.attributes["messaging.alkstore.destination.kind"]
 
 
-async def test_through_a_stream(traced, telemetry, runs):
-    """An event's handler goes on with the publisher's trace, and names its consumer."""
+async def test_a_stream_event_continues_the_trace(traced, telemetry, runs):
+    """Each attempt to handle an event has a span under the publish span, with the consumer's name,
+    the attempt and the outcome.
+    """
     async with traced.transaction() as tx:
         await tx.publish_tx("orders", 1)
     tracing = otel.trace_events(**telemetry.providers)
@@ -180,8 +190,10 @@ async def test_through_a_stream(traced, telemetry, runs):
     } == second.attributes
 
 
-async def test_consumers_that_share_a_middleware(traced, telemetry, runs):
-    """Each tells its own name, in spans and in metrics."""
+async def test_consumers_that_share_a_middleware_are_traced_by_name(traced, telemetry, runs):
+    """When two consumers share one `trace_events` middleware, spans and metrics carry each
+    consumer's own name.
+    """
     await traced.stream("orders").publish(1)
     tracing = otel.trace_events(**telemetry.providers)
     for name in ("billing", "search"):
@@ -196,8 +208,10 @@ async def test_consumers_that_share_a_middleware(traced, telemetry, runs):
     assert {"billing", "search"} == {said[group] for said, _ in counted if group in said}
 
 
-async def test_an_event_beside_any_consumer(traced, telemetry):
-    """A loop of one's own has no consumer's name to tell."""
+async def test_an_event_traced_outside_a_consumer_has_no_consumer_name(traced, telemetry):
+    """Called directly, the `trace_events` middleware returns the handler's result and records a
+    span without a consumer name.
+    """
     await traced.stream("orders").publish(1)
     (event,) = await traced.stream("orders").read_since(0, 1)
 
@@ -208,8 +222,8 @@ async def test_an_event_beside_any_consumer(traced, telemetry):
     assert "messaging.consumer.group.name" not in telemetry.one("process orders").attributes
 
 
-async def test_what_a_handler_sends_is_its_child(traced, telemetry, tracing, runs):
-    """A job that a handler enqueues goes on with the same trace."""
+async def test_an_enqueue_in_a_handler_is_a_child_span(traced, telemetry, tracing, runs):
+    """When a handler enqueues a job, the enqueue span is a child of the handler's span."""
     await traced.queue("first").enqueue(1)
 
     async def handler(_):
@@ -222,8 +236,12 @@ async def test_what_a_handler_sends_is_its_child(traced, telemetry, tracing, run
 
 
 @pytest.mark.parametrize("scene", ENDINGS)
-async def test_what_became_of_the_job(engine, store, runs, clock, telemetry, tracing, scene):
-    """The span, and the metrics, have the outcome and the error; what failed is an error."""
+async def test_spans_and_metrics_record_the_outcome_of_a_job(
+    engine, store, runs, clock, telemetry, tracing, scene
+):
+    """For each way a job can end, its span and metrics record the outcome and error type. Retried,
+    dead and lost jobs mark the span as an error.
+    """
     await Scenes(engine, store, runs, clock).play(scene, [tracing])
     await until(lambda: telemetry.spans)
     outcome, _, error = ENDINGS[scene]
@@ -252,8 +270,12 @@ async def test_what_became_of_the_job(engine, store, runs, clock, telemetry, tra
     assert not any("error.type" in labels for labels, _ in failures)
 
 
-async def test_the_exception_is_recorded(engine, store, runs, clock, telemetry, tracing):
-    """With its type, its text and where it came from."""
+async def test_a_handler_exception_is_recorded_on_the_span(
+    engine, store, runs, clock, telemetry, tracing
+):
+    """When a handler raises, its span gets an exception event with the type, message and stack
+    trace.
+    """
     await Scenes(engine, store, runs, clock).play("retried", [tracing])
     span = telemetry.one("process q")
     (event,) = span.events
@@ -265,8 +287,8 @@ async def test_the_exception_is_recorded(engine, store, runs, clock, telemetry, 
     assert "in handler" in event.attributes["exception.stacktrace"]
 
 
-async def test_link_only_begins_a_trace_of_its_own(traced, telemetry, runs):
-    """Who wants short traces gets a link instead of a parent."""
+async def test_link_only_starts_a_new_trace(traced, telemetry, runs):
+    """With `link_only=True`, the handler's span has no parent and links to the enqueue span."""
     tracing = otel.trace_jobs(link_only=True, **telemetry.providers)
     await traced.queue("work").enqueue(1)
     runs(Worker(traced, "work", asynchronous([]), middlewares=[tracing]))
@@ -279,8 +301,12 @@ async def test_link_only_begins_a_trace_of_its_own(traced, telemetry, runs):
 
 
 @pytest.mark.parametrize("link_only", [True, False])
-async def test_the_current_span_is_not_lost(traced, telemetry, runs, link_only):
-    """What runs the worker in a span finds it as a link, or, with `link_only`, as the parent."""
+async def test_a_span_around_the_worker_becomes_a_link_or_the_parent(
+    traced, telemetry, runs, link_only
+):
+    """If a worker runs inside a span, handler spans link to that span, or have it as their parent
+    with `link_only`.
+    """
     tracing = otel.trace_jobs(link_only=link_only, **telemetry.providers)
     await traced.queue("work").enqueue(1)
     with telemetry.tracer.start_as_current_span("ambient") as ambient:
@@ -298,8 +324,12 @@ async def test_the_current_span_is_not_lost(traced, telemetry, runs, link_only):
 
 
 @pytest.mark.parametrize("headers", [None, {"traceparent": "nonsense"}, {"tenant": "17"}])
-async def test_a_message_without_a_trace_begins_one(store, telemetry, tracing, runs, headers):
-    """Also what was enqueued by somebody who traces nothing, or something else."""
+async def test_a_job_without_a_trace_context_starts_a_new_trace(
+    store, telemetry, tracing, runs, headers
+):
+    """If a job's `traceparent` header is missing or invalid, the handler's span has no parent and
+    no links.
+    """
     await store.queue("work").enqueue(1, EnqueueOpts(headers=headers))
     runs(Worker(store, "work", asynchronous([]), middlewares=[tracing]))
     await until(lambda: telemetry.spans)
@@ -309,8 +339,10 @@ async def test_a_message_without_a_trace_begins_one(store, telemetry, tracing, r
     assert () == handled.links
 
 
-async def test_header_names_are_the_same_in_any_case(store, telemetry, tracing, runs):
-    """A message that was sent on with the headers of a request goes on with its trace."""
+async def test_the_traceparent_header_is_read_case_insensitively(store, telemetry, tracing, runs):
+    """A job with a capitalised `Traceparent` header is handled in the trace that the
+    header names.
+    """
     trace_id, span_id = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
     headers = {"Traceparent": f"00-{trace_id}-{span_id}-01"}
     await store.queue("work").enqueue(1, EnqueueOpts(headers=headers))
@@ -320,8 +352,8 @@ async def test_header_names_are_the_same_in_any_case(store, telemetry, tracing, 
     assert (int(trace_id, 16), int(span_id, 16)) == parent_of(telemetry.one("process work"))
 
 
-async def test_baggage_travels_along(traced, tracing, runs):
-    """What the producer put into it is there in the handler."""
+async def test_baggage_reaches_the_handler(traced, tracing, runs):
+    """OpenTelemetry baggage that is set when a job is enqueued can be read in its handler."""
     token = context.attach(baggage.set_baggage("tenant", "17"))
     try:
         await traced.queue("work").enqueue(1)
@@ -338,8 +370,10 @@ async def test_baggage_travels_along(traced, tracing, runs):
     assert ["17"] == seen
 
 
-async def test_by_run_once(traced, telemetry, tracing):
-    """A loop of one's own may call the middleware itself."""
+async def test_the_middleware_can_be_called_from_run_once(traced, telemetry, tracing):
+    """Called directly from an `Outbox.run_once` delivery, the middleware continues the trace and
+    records the failure.
+    """
     outbox = traced.outbox("mail")
     await outbox.enqueue(1)
 
@@ -356,8 +390,10 @@ async def test_by_run_once(traced, telemetry, tracing):
     assert StatusCode.ERROR is handled.status.status_code
 
 
-async def test_nothing_stays_current(traced, tracing, runs):
-    """The next job of the same worker does not find itself in the trace of the one before."""
+async def test_a_job_span_does_not_leak_into_the_next_job(traced, tracing, runs):
+    """Consecutive jobs of one worker each run in their own span, and no span stays current outside
+    the worker.
+    """
     await traced.queue("work").enqueue_many([1, 2])
     seen = []
     runs(Worker(traced, "work", asynchronous(seen), concurrency=1, middlewares=[tracing]))

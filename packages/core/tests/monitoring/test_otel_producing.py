@@ -1,4 +1,4 @@
-"""Producers that are traced: a span for each sending, its context in the headers."""
+"""Tracing of producers: each enqueue or publish has a span, whose context goes into the headers."""
 
 import logging
 import subprocess
@@ -19,7 +19,7 @@ CUSTOM = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
 
 @pytest.fixture
 def telemetry():
-    """What is recorded."""
+    """An in-memory recorder of spans and metrics."""
     return Telemetry()
 
 
@@ -31,25 +31,25 @@ def traced(store, telemetry):
 
 
 class Sending:
-    """Each way of sending one message with headers, by name."""
+    """One method for each API that sends a single message with headers."""
 
     def __init__(self, store):
         self.store = store
 
     async def enqueue(self, headers):
-        """A job, committed."""
+        """Enqueue a job."""
         await self.store.queue("work").enqueue(1, EnqueueOpts(headers=headers))
 
     async def outbox_enqueue(self, headers):
-        """A message, committed."""
+        """Enqueue an outbox message."""
         await self.store.outbox("work").enqueue(1, EnqueueOpts(headers=headers))
 
     async def publish(self, headers):
-        """An event, committed."""
+        """Publish an event."""
         await self.store.stream("work").publish(1, headers)
 
     async def publish_with_key(self, headers):
-        """An event with a key, committed."""
+        """Publish an event with a key."""
         await self.store.stream("work").publish_with_key("key", 1, headers)
 
     async def enqueue_tx(self, headers):
@@ -58,7 +58,7 @@ class Sending:
             await tx.enqueue_tx("work", 1, EnqueueOpts(headers=headers))
 
     async def enqueue_many_tx(self, headers):
-        """Several jobs in a transaction, though it is one."""
+        """Enqueue a batch of one job in a transaction."""
         async with self.store.transaction() as tx:
             await tx.enqueue_many_tx("work", [1], EnqueueOpts(headers=headers))
 
@@ -83,21 +83,23 @@ each_way = pytest.mark.parametrize("way", WAYS)
 
 
 def sent_by(way):
-    """The name of the span, and the kind of the destination."""
+    """Return the span name and the destination kind that this way of sending should record."""
     if "publish" in way:
         return "publish work", "stream"
     return "enqueue work", "outbox" if "outbox" in way else "queue"
 
 
 def stored_headers(engine):
-    """The headers of all that is stored."""
+    """Return the headers of all stored jobs and events."""
     stored = [*engine.data.jobs.values(), *engine.data.events.values()]
     return [item.headers for item in stored]
 
 
 @each_way
-async def test_every_way_of_sending_takes_its_span_along(engine, traced, telemetry, way):
-    """The headers name the span of the sending, which is a child of the current one."""
+async def test_every_way_of_sending_stores_its_span_in_the_headers(engine, traced, telemetry, way):
+    """Each enqueue or publish method records a producer span under the current one, and adds its
+    `traceparent` to the stored headers.
+    """
     with telemetry.tracer.start_as_current_span("request") as request:
         await getattr(Sending(traced), way)({"tenant": "17"})
     name, kind = sent_by(way)
@@ -118,8 +120,10 @@ async def test_every_way_of_sending_takes_its_span_along(engine, traced, telemet
 
 
 @each_way
-async def test_a_trace_context_of_the_caller_s_own_stays(engine, traced, telemetry, way):
-    """It is sent as it is, and the span of the sending links to it."""
+async def test_a_traceparent_from_the_caller_is_kept(engine, traced, telemetry, way):
+    """If the caller passes a `traceparent` header, it is stored unchanged and the send span links
+    to it.
+    """
     await getattr(Sending(traced), way)({"traceparent": CUSTOM})
     span = telemetry.one(sent_by(way)[0])
 
@@ -129,8 +133,10 @@ async def test_a_trace_context_of_the_caller_s_own_stays(engine, traced, telemet
 
 
 @each_way
-async def test_header_names_are_the_same_in_any_case(engine, traced, telemetry, way):
-    """What a web framework calls `Traceparent` is a trace context, and gets no second one."""
+async def test_a_capitalised_traceparent_from_the_caller_is_kept(engine, traced, telemetry, way):
+    """If the caller passes a `Traceparent` header, no second one is added and the send span links
+    to it.
+    """
     await getattr(Sending(traced), way)({"Traceparent": CUSTOM})
     span = telemetry.one(sent_by(way)[0])
 
@@ -139,14 +145,18 @@ async def test_header_names_are_the_same_in_any_case(engine, traced, telemetry, 
 
 
 def traceparent_of(link):
-    """The header that a link's context came in."""
+    """Return the `traceparent` header for a link's context."""
     return f"00-{link.context.trace_id:032x}-{link.context.span_id:016x}-01"
 
 
 @each_way
 @pytest.mark.parametrize("room", [0, 60])
-async def test_headers_without_room_stay_as_they_are(engine, traced, telemetry, caplog, way, room):
-    """A trace context makes no error of what is legal without it, and says so to who debugs."""
+async def test_headers_at_the_size_limit_are_sent_without_a_trace_context(
+    engine, traced, telemetry, caplog, way, room
+):
+    """If a trace context would exceed the size limit of the headers, the message is sent without it
+    and a DEBUG line says so.
+    """
     caplog.set_level(logging.DEBUG, "alkstore_core.otel")
     filler = MAX_HEADERS_BYTES - room - len(encode_headers({"filler": ""}))
     headers = {"filler": "x" * filler}
@@ -157,8 +167,10 @@ async def test_headers_without_room_stay_as_they_are(engine, traced, telemetry, 
     assert [f"{kind} 'work': no room in the headers for a trace context"] == caplog.messages
 
 
-async def test_what_still_fits_is_sent(engine, traced, caplog):
-    """Baggage that is too long does not keep the trace context back."""
+async def test_oversized_baggage_is_dropped_but_the_trace_context_is_sent(engine, traced, caplog):
+    """If the baggage does not fit in the headers, the job is stored with only `traceparent` and a
+    DEBUG line says so.
+    """
     caplog.set_level(logging.DEBUG, "alkstore_core.otel")
     long = baggage.set_baggage("one", "x" * 3_000, baggage.set_baggage("other", "x" * 3_000))
     token = context.attach(long)
@@ -179,8 +191,10 @@ async def test_what_still_fits_is_sent(engine, traced, caplog):
         ({"Baggage": "tenant=mine"}, {"traceparent"}),
     ],
 )
-async def test_no_header_of_the_caller_s_is_replaced(engine, traced, own, added):
-    """Nothing is mixed into a context of the caller's own; other headers keep their values."""
+async def test_tracing_replaces_no_header_of_the_caller(engine, traced, own, added):
+    """The caller's `traceparent` or `baggage` header keeps its value, and nothing is added beside a
+    caller's `traceparent`.
+    """
     token = context.attach(baggage.set_baggage("tenant", "ours"))
     try:
         await traced.queue("work").enqueue(1, EnqueueOpts(headers=own))
@@ -192,8 +206,10 @@ async def test_no_header_of_the_caller_s_is_replaced(engine, traced, own, added)
     assert own == {key: headers[key] for key in own}
 
 
-async def test_a_forked_child_is_refused_as_ever(clock, telemetry):
-    """There is no span of what was not tried."""
+async def test_an_enqueue_in_a_forked_child_raises_without_a_span(clock, telemetry):
+    """In a forked child, an enqueue on a traced store raises the usual `DatabaseError` and records
+    no span.
+    """
     store = Store(DictEngine(clock))
     await store.open()
     otel.instrument(store, **telemetry.providers)
@@ -205,7 +221,9 @@ async def test_a_forked_child_is_refused_as_ever(clock, telemetry):
 
 
 async def test_a_batch_is_one_span(engine, traced, telemetry):
-    """All its jobs, or events, carry the context of the one sending."""
+    """`enqueue_many` and `publish_many` each record one span with the batch size, and every message
+    carries that span's context.
+    """
     await traced.queue("work").enqueue_many([1, 2, 3])
     await traced.stream("facts").publish_many([1, 2])
     jobs, events = telemetry.one("enqueue work"), telemetry.one("publish facts")
@@ -219,8 +237,8 @@ async def test_a_batch_is_one_span(engine, traced, telemetry):
     assert "messaging.message.id" not in jobs.attributes
 
 
-async def test_a_refused_sending_is_an_error(engine, traced, telemetry):
-    """The span tells the error, which reaches the caller as it was."""
+async def test_a_failed_enqueue_marks_its_span_as_an_error(engine, traced, telemetry):
+    """When the database rejects an enqueue, the caller gets the error and the span records it."""
     engine.faults["insert_jobs"].append(DatabaseError("the disk is full"))
     with pytest.raises(DatabaseError, match="the disk is full"):
         await traced.queue("work").enqueue(1)
@@ -232,8 +250,8 @@ async def test_a_refused_sending_is_an_error(engine, traced, telemetry):
     assert ["exception"] == [event.name for event in span.events]
 
 
-async def test_sendings_are_counted(traced, telemetry):
-    """By destination: how many messages, and how long the calls took."""
+async def test_sent_messages_and_call_durations_are_measured(traced, telemetry):
+    """The metrics count the messages sent to a queue, and record one duration per enqueue call."""
     await traced.queue("work").enqueue(1)
     await traced.queue("work").enqueue_many([1, 2, 3])
     said = {
@@ -249,8 +267,10 @@ async def test_sendings_are_counted(traced, telemetry):
     )
 
 
-async def test_before_or_after_open(clock, telemetry):
-    """It does not matter when a store is instrumented, or if it is twice."""
+async def test_a_store_can_be_instrumented_before_or_after_open(clock, telemetry):
+    """`instrument` works before the store is opened, and calling it again afterwards does not
+    duplicate spans.
+    """
     store = Store(DictEngine(clock))
     otel.instrument(store, **telemetry.providers)
     async with store:
@@ -264,8 +284,10 @@ async def test_before_or_after_open(clock, telemetry):
     assert 2 == len(telemetry.named("enqueue late"))
 
 
-def test_a_blocking_store_is_traced(engine, telemetry):
-    """As the asynchronous store within it, which may be given as well."""
+def test_a_sync_store_can_be_instrumented(engine, telemetry):
+    """An instrumented `SyncStore` records spans for an enqueue and for a publish in a
+    transaction.
+    """
     with SyncStore(Store(engine)) as store:
         otel.instrument(store, **telemetry.providers)
         store.queue("work").enqueue(1)
@@ -275,30 +297,32 @@ def test_a_blocking_store_is_traced(engine, telemetry):
     assert ["enqueue work", "publish facts"] == [span.name for span in telemetry.spans]
 
 
-def test_what_is_no_store_is_refused(store):
-    """With what would be one."""
+def test_instrument_rejects_an_object_that_is_not_a_store(store):
+    """Given a queue, `instrument` raises a `TypeError` that asks for a `Store` or `SyncStore`."""
     with pytest.raises(TypeError, match="takes a Store or a SyncStore, not a Queue"):
         otel.instrument(store.queue("work"))
 
 
-async def test_a_closed_store_is_refused(clock):
-    """None of it opens again, so tracing it is a mistake."""
+async def test_instrument_rejects_a_closed_store(clock):
+    """Given a closed store, `instrument` raises `Closed`."""
     async with Store(DictEngine(clock)) as store:
         pass
     with pytest.raises(Closed, match="construct and open a new one"):
         otel.instrument(store)
 
 
-async def test_another_store_of_the_class_is_not_traced(clock, traced, telemetry):
-    """Who instruments one store has instrumented one store."""
+async def test_instrumenting_one_store_does_not_trace_another(clock, traced, telemetry):
+    """After one store is instrumented, an enqueue on a second store records no span."""
     async with Store(DictEngine(clock)) as other:
         await other.queue("work").enqueue(1)
 
     assert () == telemetry.spans
 
 
-async def test_a_program_without_an_sdk_sends_nothing_along(engine, store):
-    """The API alone has no trace: no header is stored for it."""
+async def test_no_header_is_added_without_an_sdk(engine, store):
+    """With only the OpenTelemetry API and no SDK configured, an instrumented store adds no trace
+    headers.
+    """
     otel.instrument(store)
     await store.queue("work").enqueue(1)
     await store.stream("work").publish(1, {"tenant": "17"})
@@ -313,8 +337,8 @@ print(sorted(m for m in sys.modules if m.startswith(("opentelemetry", "prometheu
 """
 
 
-def test_core_and_its_workers_import_neither():
-    """Who does not ask for telemetry does not load it, whether it is installed or not."""
+def test_core_does_not_import_telemetry_libraries():
+    """Importing core and its workers loads neither `opentelemetry` nor `prometheus_client`."""
     done = subprocess.run([sys.executable, "-c", OFF], capture_output=True, check=True, text=True)
     assert "[]" == done.stdout.strip()
 
@@ -330,8 +354,10 @@ for name in ("otel", "prometheus"):
 """
 
 
-def test_what_is_missing_is_said():
-    """Without its extra a module says which one to install."""
+def test_a_missing_telemetry_library_names_the_extra_to_install():
+    """Without its library, importing `alkstore_core.otel` or `alkstore_core.prometheus` raises an
+    error with the pip command.
+    """
     command = [sys.executable, "-c", MISSING]
     done = subprocess.run(command, capture_output=True, check=True, text=True)
     assert "pip install 'alkstore-core[otel]'" in done.stdout

@@ -1,4 +1,4 @@
-"""Tracing that fails: what is traced neither fails with it nor ends otherwise."""
+"""A failure in OpenTelemetry does not change the result of the traced operation."""
 
 import logging
 
@@ -35,7 +35,7 @@ each_point = pytest.mark.parametrize("points", [*([point] for point in POINTS), 
 
 
 class UnspeakableError(Exception):
-    """An error without a text."""
+    """An exception whose `str` and `repr` raise."""
 
     def __str__(self):
         raise ValueError("no text")
@@ -44,7 +44,7 @@ class UnspeakableError(Exception):
 
 
 class Unspeakable:
-    """A reason without a text."""
+    """A reason for `Retry` or `Fail` whose `str` and `repr` raise."""
 
     def __str__(self):
         raise ValueError("no text")
@@ -54,18 +54,18 @@ class Unspeakable:
 
 @pytest.fixture
 def telemetry():
-    """What is recorded."""
+    """An in-memory recorder of spans and metrics."""
     return Telemetry()
 
 
 @pytest.fixture
 def breaking(monkeypatch):
-    """Let parts of OpenTelemetry raise from now on."""
+    """Return a function that makes the named OpenTelemetry calls raise."""
 
     def breaks(points):
         for point in points:
             where, name = POINTS[point]
-            # What an abstract class of metrics declares, its one kind of instrument does.
+            # The metric classes are abstract, so patch their subclasses as well.
             for kind in (where, *getattr(where, "__subclasses__", list)()):
                 if name in vars(kind):
                     monkeypatch.setattr(kind, name, _raise)
@@ -79,7 +79,7 @@ def _raise(*_, **__):
 
 NO_TEXT = "Unspeakable whose text cannot be had"
 
-# By name: how a handler ends; where its job stands then, whether later than by backoff, and why.
+# What the handler raises, then the job's state, whether it has the requested delay, and its error.
 ENDS = {
     "returns": (None, None),
     "raises": (ValueError("no route"), ("pending", False, "ValueError: no route")),
@@ -96,7 +96,7 @@ each_end = pytest.mark.parametrize("end", ENDS)
 
 
 async def handled(store, runs, telemetry, end):
-    """What became of a job whose traced handler ended so."""
+    """Run one traced job that ends as `ENDS[end]` says, and return its stored state."""
     error, _ = ENDS[end]
     queue = store.queue("work")
     job_id = await queue.enqueue(1, EnqueueOpts(headers={"traceparent": CUSTOM}))
@@ -117,16 +117,22 @@ async def handled(store, runs, telemetry, end):
 
 @each_end
 @each_point
-async def test_a_handler_ends_as_without_tracing(store, runs, telemetry, breaking, points, end):
-    """Its result and its errors go through; retries keep their delay, failures are final."""
+async def test_a_broken_tracer_does_not_change_the_outcome_of_a_job(
+    store, runs, telemetry, breaking, points, end
+):
+    """Whichever OpenTelemetry call raises, a job is acked, retried or dead-lettered just as it
+    would be without tracing.
+    """
     breaking(points)
 
     assert ENDS[end][1] == await handled(store, runs, telemetry, end)
 
 
 @each_end
-async def test_errors_without_text_are_told(store, runs, telemetry, end):
-    """Whatever the handler raised, there is a span of it, and it is counted."""
+async def test_an_unprintable_error_is_still_traced(store, runs, telemetry, end):
+    """A handler gets a span and is counted in the metrics however it ends, even if `str` fails on
+    its exception.
+    """
     await handled(store, runs, telemetry, end)
     span = telemetry.one("process work")
 
@@ -137,8 +143,12 @@ async def test_errors_without_text_are_told(store, runs, telemetry, end):
 
 
 @pytest.mark.parametrize("point", ["set_attributes", "set_status", "record_exception"])
-async def test_a_failing_step_takes_no_other_along(store, runs, telemetry, breaking, point):
-    """The span ends and the metrics are recorded, with what could be told."""
+async def test_a_failing_span_call_does_not_prevent_the_span_or_metrics(
+    store, runs, telemetry, breaking, point
+):
+    """When setting a span's attributes, status or exception raises, the span still ends and the
+    job's outcome is still counted.
+    """
     breaking([point])
     await handled(store, runs, telemetry, "fails")
 
@@ -150,7 +160,9 @@ async def test_a_failing_step_takes_no_other_along(store, runs, telemetry, break
 async def test_a_message_whose_context_cannot_be_read_begins_a_trace(
     store, runs, telemetry, breaking
 ):
-    """Its handler is measured as others are."""
+    """When extracting the trace context from a job's headers raises, the handler still gets a span,
+    without a parent.
+    """
     breaking(["extract"])
     await handled(store, runs, telemetry, "returns")
 
@@ -158,8 +170,10 @@ async def test_a_message_whose_context_cannot_be_read_begins_a_trace(
 
 
 @each_point
-async def test_what_is_sent_is_sent(engine, store, telemetry, breaking, points):
-    """No call fails, and none says that it did after it had sent."""
+async def test_a_broken_tracer_does_not_prevent_sending(engine, store, telemetry, breaking, points):
+    """Whichever OpenTelemetry call raises, enqueueing and publishing succeed and keep the caller's
+    headers.
+    """
     otel.instrument(store, **telemetry.providers)
     breaking(points)
 
@@ -175,8 +189,12 @@ async def test_what_is_sent_is_sent(engine, store, telemetry, breaking, points):
 
 
 @each_point
-async def test_what_is_refused_is_refused_as_it_was(engine, store, telemetry, breaking, points):
-    """The error that the caller gets is that of the database."""
+async def test_a_broken_tracer_does_not_replace_a_database_error(
+    engine, store, telemetry, breaking, points
+):
+    """When an enqueue fails and OpenTelemetry raises too, the caller gets only the
+    `DatabaseError`.
+    """
     otel.instrument(store, **telemetry.providers)
     breaking(points)
     engine.faults["insert_jobs"].append(DatabaseError("the disk is full"))
@@ -186,8 +204,10 @@ async def test_what_is_refused_is_refused_as_it_was(engine, store, telemetry, br
     assert caught.value.__context__ is None
 
 
-async def test_an_error_without_text_ends_the_span_of_a_sending(engine, store, telemetry):
-    """It reaches the caller, and the span is there."""
+async def test_an_unprintable_enqueue_error_is_raised_and_traced(engine, store, telemetry):
+    """When an enqueue raises an exception whose `str` fails, the caller gets that exception and the
+    span ends as an error.
+    """
     otel.instrument(store, **telemetry.providers)
     engine.faults["insert_jobs"].append(UnspeakableError())
 
@@ -198,8 +218,12 @@ async def test_an_error_without_text_ends_the_span_of_a_sending(engine, store, t
     assert "UnspeakableError whose text cannot be had" == span.status.description
 
 
-async def test_a_failure_is_a_warning_once(store, telemetry, breaking, caplog):
-    """A tracer that is broken does not fill the log; who debugs sees each of its failures."""
+async def test_a_repeated_tracer_failure_is_logged_as_a_warning_once(
+    store, telemetry, breaking, caplog
+):
+    """Each kind of tracing failure is logged once as a warning with a traceback, and at DEBUG level
+    after that.
+    """
     caplog.set_level(logging.DEBUG, "alkstore_core.otel")
     otel.instrument(store, **telemetry.providers)
     breaking(["end", "add"])

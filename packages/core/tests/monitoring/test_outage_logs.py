@@ -29,7 +29,7 @@ DENIED = failure(sqlite3.OperationalError("not authorized"))
 
 
 class Rig:
-    """One store's incidents, on a clock that the test advances."""
+    """Drives one store's outage log on a clock that the test advances."""
 
     def __init__(self, caplog):
         self.now, self.timers, self.caplog = 0, [], caplog
@@ -71,8 +71,10 @@ def rig(caplog, monkeypatch):
     return rig
 
 
-def test_loops_share_a_start_a_reminder_and_an_end(rig):
-    """Two loops fail for 70 s. Three lines are above DEBUG, and each record keeps its event."""
+def test_an_outage_logs_one_start_one_reminder_and_one_end(rig):
+    """When two background loops fail for 70 s, only the start, a reminder after 60 s and the
+    recovery are logged above DEBUG.
+    """
     claim, beat = rig.loop("claim"), rig.loop("heartbeat")
     rig.run(1, failing=[(claim, DOWN)])
     rig.run(69, failing=[(beat, failure(TimeoutError("timed out"))), (claim, DOWN)])
@@ -92,7 +94,9 @@ def test_loops_share_a_start_a_reminder_and_an_end(rig):
 
 
 def test_only_a_lasting_success_of_a_failed_loop_ends_an_outage(rig):
-    """Reads work while writes fail, and one loop has nothing to write at times. Nothing ends."""
+    """While writes keep failing, no recovery is logged, although reads succeed and one failed loop
+    succeeds briefly in between.
+    """
     read, chore, save = rig.loop("read"), rig.loop("chore"), rig.loop("save")
     for _ in range(5):
         rig.run(1, failing=[(chore, DOWN), (save, DOWN)])
@@ -103,7 +107,9 @@ def test_only_a_lasting_success_of_a_failed_loop_ends_an_outage(rig):
 
 
 def test_a_call_that_waits_for_the_lock_keeps_an_outage_open(rig):
-    """Each write waits 20 s before it fails, and a chore has nothing to write. Nothing ends."""
+    """When each write waits 20 s for the lock before failing, the quiet gaps are not logged as a
+    recovery. It is logged once writes succeed.
+    """
     store = Runtime(SimpleNamespace(busy_timeout=20)).outages
     chore, save = rig.loop("chore", store), rig.loop("save", store)
     for _ in range(2):
@@ -115,7 +121,9 @@ def test_a_call_that_waits_for_the_lock_keeps_an_outage_open(rig):
 
 
 def test_another_error_and_an_outage_do_not_hide_each_other(rig):
-    """A privilege is missing before, during and after an outage, in which a bug also shows."""
+    """A permission error and a bug that overlap with a database outage are each logged separately
+    from the outage.
+    """
     prune, claim, report = rig.loop("prune"), rig.loop("claim"), rig.loop("report")
     rig.run(5, failing=[(prune, DENIED)], working=[claim])
     rig.run(5, failing=[(claim, DOWN), (prune, DOWN), (report, KeyError("bug"))])
@@ -131,7 +139,9 @@ def test_another_error_and_an_outage_do_not_hide_each_other(rig):
 
 
 def test_a_chore_that_fails_once_a_minute_does_not_flap(rig):
-    """A chore skips its work between failures. It ends only once the failures have stopped."""
+    """A background loop that fails once a minute and succeeds in between is logged as one incident,
+    which ends after the failures stop.
+    """
     prune = rig.loop("prune")
     for _ in range(2):
         rig.run(1, failing=[(prune, DENIED)])
@@ -145,7 +155,9 @@ def test_a_chore_that_fails_once_a_minute_does_not_flap(rig):
 
 
 def test_a_listener_that_cannot_connect_is_not_an_outage(rig):
-    """Only the listener fails, before and after an outage. The outage has its own start and end."""
+    """A notification listener that cannot connect gets its own log line. An outage starts and ends
+    only with the failures of other loops.
+    """
     listen, claim = rig.loop("listen", optional=True), rig.loop("claim")
     rig.run(5, failing=[(listen, DOWN)], working=[claim])
     rig.run(5, failing=[(listen, DOWN), (claim, DOWN)])
@@ -158,7 +170,9 @@ def test_a_listener_that_cannot_connect_is_not_an_outage(rig):
 
 
 async def test_a_cancelled_loop_keeps_no_outage_open(rig):
-    """The only failing loop is cancelled. No end is claimed, and the next failure is a start."""
+    """When the only failing loop is cancelled, no recovery is logged, and the next failure starts a
+    new outage.
+    """
 
     async def work():
         raise DOWN
@@ -173,7 +187,9 @@ async def test_a_cancelled_loop_keeps_no_outage_open(rig):
 
 
 def test_each_shard_has_its_own_outage(rig):
-    """Two stores fail and one returns. Each line names its store."""
+    """When two shards fail and one recovers, each log line names its shard, and only the recovered
+    one logs an end.
+    """
     other = outages.Outages()
     rig.outages.shard, other.shard = "main", "eu"
     main, eu = rig.loop("claim"), rig.loop("claim", other)
@@ -187,7 +203,9 @@ def test_each_shard_has_its_own_outage(rig):
 
 
 def test_synchronous_callers_share_an_outage(caplog):
-    """Two calls wait without an event loop. The last one to succeed logs the end, but no URL."""
+    """Two synchronous calls that fail on one URL log one outage, which ends when the last succeeds.
+    The password is not logged.
+    """
     caplog.set_level(logging.INFO, LOG.name)
     url = "postgresql://shop:secret@db/shop"
     with outage_log(url, LOG, "waiting") as first:

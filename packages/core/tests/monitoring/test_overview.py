@@ -1,4 +1,4 @@
-"""What is in a store, in one look."""
+"""`overview`: a snapshot of a store's queues, streams, locks and schedules."""
 
 from __future__ import annotations
 
@@ -8,14 +8,16 @@ from alkstore_core import QueueStats
 from alkstore_core.overview import ConsumerOverview, QueueOverview, overview, stream_overview
 
 
-async def test_an_empty_store(store):
-    """Nothing is there."""
+async def test_the_overview_of_an_empty_store_is_empty(store):
+    """The overview of an empty store has no queues, streams, locks or schedules."""
     seen = await overview(store)
     assert ((), (), (), ()) == (seen.queues, seen.streams, seen.locks, seen.schedules)
 
 
-async def test_queues_and_outboxes_are_told_apart(store):
-    """Each is named as its user named it, with its own counts."""
+async def test_a_queue_and_an_outbox_with_one_name_are_listed_separately(store):
+    """The overview lists a queue and an outbox of the same name as two entries, each with its kind
+    and counts.
+    """
     await store.queue("mails").enqueue_many([1, 2])
     await store.outbox("mails").enqueue(1)
     await store.queue("mails").claim_one("w")
@@ -32,8 +34,10 @@ async def test_queues_and_outboxes_are_told_apart(store):
     ("saved", "trimmed", "lag"),
     [(0, 0, 5), (2, 0, 3), (5, 0, 0), (9, 0, 0), (1, 3, 2), (0, 5, 0)],
 )
-async def test_lag(store, saved, trimmed, lag):
-    """A consumer's lag is what is stored and not yet behind it."""
+async def test_lag_counts_the_stored_events_after_the_offset(store, saved, trimmed, lag):
+    """A consumer's lag is the number of events after its saved offset that have not
+    been trimmed.
+    """
     stream = store.stream("s")
     await stream.publish_many(range(5))
     await stream.save_offset("c", saved)
@@ -43,8 +47,10 @@ async def test_lag(store, saved, trimmed, lag):
     assert 5 - trimmed == seen.bounds.count
 
 
-async def test_one_stream_alone(store, engine):
-    """It is as in the whole, and nothing else is counted; of one that is not there all is 0."""
+async def test_stream_overview_reads_only_one_stream(store, engine):
+    """`stream_overview` returns the stream's entry of the full overview without counting jobs, and
+    zeros for an unknown stream.
+    """
     await store.queue("q").enqueue(1)
     await store.stream("s").publish_many(range(5))
     await store.stream("s").save_offset("c", 2)
@@ -52,15 +58,17 @@ async def test_one_stream_alone(store, engine):
     engine.calls.clear()
 
     assert seen == await stream_overview(store, "s")
-    # An event that comes in between makes a lag greater, never negative.
+    # In this order, a concurrent publish can only increase a lag, and never makes it negative.
     assert ["list_consumers", "bounds"] == engine.calls[:2]
     assert "stats" not in engine.calls
     nothing = await stream_overview(store, "x")
     assert ((), 0) == (nothing.consumers, nothing.bounds.count)
 
 
-async def test_locks_and_schedules(store, clock):
-    """Live leases and schedules are there, and the time by which they end and fire."""
+async def test_the_overview_lists_locks_and_schedules(store, clock):
+    """The overview has the held locks with their expiry, the schedules, and the store's current
+    time.
+    """
     await store.try_lock("l", "me", 5)
     await store.schedule("nightly", "@every 1d", "q", None)
     seen = await overview(store)

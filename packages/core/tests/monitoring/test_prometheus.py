@@ -1,4 +1,4 @@
-"""What Prometheus is told of a store, and over which wire."""
+"""The Prometheus metrics of a store, and the ASGI application that serves them."""
 
 import asyncio
 import sys
@@ -14,7 +14,7 @@ from alkstore_core.prometheus import metrics_app, metrics_text
 
 
 def samples(text):
-    """Each series and its value."""
+    """Parse metrics text into a value for each series."""
     return {
         (sample.name, *sorted(sample.labels.items())): sample.value
         for family in text_string_to_metric_families(text)
@@ -23,12 +23,14 @@ def samples(text):
 
 
 async def shown(store, **options):
-    """The series of a store alone."""
+    """Return the store's series, without those of any registry."""
     return samples(await metrics_text(store, registry=None, **options))
 
 
-async def test_jobs_by_state(clock, store):
-    """Every queue and outbox, with how many jobs stand where and the oldest one's age."""
+async def test_queue_metrics_count_jobs_by_state(clock, store):
+    """The metrics show a queue's job count in each state, and the age of the oldest ready job of
+    each queue and outbox.
+    """
     queue = store.queue("mails")
     await queue.enqueue_many([1, 2, 3])
     await queue.enqueue(4, EnqueueOpts(delay=60))
@@ -47,8 +49,10 @@ async def test_jobs_by_state(clock, store):
     assert 7 == seen[age, ("kind", "outbox"), ("queue", "mails")]
 
 
-async def test_nothing_ready_is_an_age_of_0(store):
-    """A series that vanished would keep an alert from ending."""
+async def test_the_oldest_ready_age_is_0_without_ready_jobs(store):
+    """A queue with only delayed jobs reports an oldest ready age of 0 instead of omitting the
+    series, so that alerts can clear.
+    """
     await store.queue("mails").enqueue(1, EnqueueOpts(delay=60))
     seen = await shown(store)
 
@@ -56,8 +60,10 @@ async def test_nothing_ready_is_an_age_of_0(store):
     assert 0 == seen[age, ("kind", "queue"), ("queue", "mails")]
 
 
-async def test_streams_and_consumers(store):
-    """How many events there are, and how far behind each consumer is."""
+async def test_stream_metrics_show_events_offsets_and_lag(store):
+    """The metrics show a stream's event count and last offset, and each consumer's
+    offset and lag.
+    """
     stream = store.stream("orders")
     await stream.publish_many(range(5))
     await stream.save_offset("billing", 2)
@@ -70,8 +76,8 @@ async def test_streams_and_consumers(store):
     assert 3 == seen["alkstore_consumer_lag_events", ("consumer", "billing"), name]
 
 
-async def test_locks_and_schedules(store):
-    """How many leases are held, and when each schedule fires next."""
+async def test_metrics_show_held_locks_and_next_schedule_runs(store):
+    """The metrics show how many locks are held and when each schedule fires next."""
     await store.try_lock("l", "me", 5)
     await store.schedule("nightly", "@every 1d", "q", None)
     seen = await shown(store)
@@ -81,8 +87,10 @@ async def test_locks_and_schedules(store):
     assert 1_000 + 86_400 == seen[next_fire, ("schedule", "nightly")]
 
 
-async def test_names_with_every_character(store):
-    """A name comes back from the text as it is."""
+async def test_special_characters_in_a_queue_name_survive_as_a_label(store):
+    """A queue name with quotes, a newline, a backslash and non-ASCII letters is parsed back from
+    the metrics text unchanged.
+    """
     name = 'a "quoted"\nname\\with {everything}, ünï'
     await store.queue(name).enqueue(1)
     seen = await shown(store)
@@ -92,16 +100,18 @@ async def test_names_with_every_character(store):
 
 
 @pytest.mark.parametrize("limit", [0, -1])
-async def test_a_limit_that_shows_nothing_is_refused(store, limit):
-    """A negative one would cut from the end; the application says so before it serves."""
+async def test_a_limit_below_1_is_rejected(store, limit):
+    """`metrics_text` and `metrics_app` raise `ValueError` for a `limit` of 0 or less."""
     with pytest.raises(ValueError, match=f"limit must be at least 1, not {limit}"):
         await metrics_text(store, limit=limit)
     with pytest.raises(ValueError, match=f"limit must be at least 1, not {limit}"):
         metrics_app(store, limit=limit)
 
 
-async def test_series_are_bounded(store):
-    """Beyond the limit nothing is shown but how many more there are."""
+async def test_limit_caps_the_number_of_series(store):
+    """With `limit=2`, the metrics show two queues and two consumers, and `alkstore_omitted` counts
+    the rest.
+    """
     for number in range(5):
         await store.queue(f"q{number}").enqueue(1)
         await store.stream("s").save_offset(f"c{number}", 1)
@@ -116,8 +126,10 @@ async def test_series_are_bounded(store):
     assert 0 == seen["alkstore_omitted", ("what", "streams")]
 
 
-async def test_what_the_process_counts_comes_along(store):
-    """The text has the store's gauges and the registry's metrics, each family once."""
+async def test_metrics_text_includes_the_registry(store):
+    """`metrics_text` includes the metrics of the given registry, and declares each metric family
+    once.
+    """
     registry = CollectorRegistry()
     Counter("my_things", "Mine.", registry=registry).inc(3)
     text = await metrics_text(store, registry=registry)
@@ -128,7 +140,7 @@ async def test_what_the_process_counts_comes_along(store):
 
 
 async def ask(app, method="GET", kind="http"):
-    """The status, the headers and the body of an answer."""
+    """Send one request to an ASGI application, and return the status, headers and body."""
     sent = []
 
     async def receive():
@@ -143,7 +155,7 @@ async def ask(app, method="GET", kind="http"):
 
 
 async def test_the_app_serves_the_text(store):
-    """A GET gets the text with the type that Prometheus asks for."""
+    """A GET on `metrics_app` returns the text of `metrics_text`, with Prometheus's content type."""
     await store.queue("mails").enqueue(1)
     status, headers, body = await ask(metrics_app(store, registry=None))
 
@@ -154,34 +166,38 @@ async def test_the_app_serves_the_text(store):
 
 
 async def test_head_has_no_body(store):
-    """A HEAD gets the headers alone."""
+    """A HEAD request on `metrics_app` returns 200 with a content length and an empty body."""
     status, headers, body = await ask(metrics_app(store), "HEAD")
     assert (200, b"") == (status, body)
     assert int(headers[b"content-length"]) > 0
 
 
-async def test_other_methods_are_refused(store):
-    """Nothing is changed here."""
+async def test_post_is_not_allowed(store):
+    """A POST on `metrics_app` returns 405, with GET and HEAD as the allowed methods."""
     status, headers, _ = await ask(metrics_app(store), "POST")
     assert (405, b"GET, HEAD") == (status, headers[b"allow"])
 
 
-async def test_a_database_that_refuses_fails_the_scrape(engine, store):
-    """No numbers rather than old or empty ones."""
+async def test_a_database_error_fails_the_scrape(engine, store):
+    """When the database raises, `metrics_app` returns 503 with the error instead of stale or empty
+    metrics.
+    """
     engine.faults["names"].append(DatabaseError("the disk is gone"))
     status, _, body = await ask(metrics_app(store))
     assert (503, b"the disk is gone\n") == (status, body)
 
 
 async def test_a_store_that_is_not_open_fails_the_scrape(clock):
-    """It says so."""
+    """For a store that was never opened, `metrics_app` returns 503 with "not open"."""
     status, _, body = await ask(metrics_app(Store(DictEngine(clock))))
     assert 503 == status
     assert b"not open" in body
 
 
-async def test_scrapes_at_the_same_time_are_one_count(engine, store):
-    """Many scrapes of a slow database ask it once, and the next one asks again."""
+async def test_concurrent_scrapes_share_one_set_of_queries(engine, store):
+    """Twenty concurrent scrapes query the database once, even if the first is cancelled. A later
+    scrape queries it again.
+    """
     app = metrics_app(store, registry=None)
     gate = engine.hold("before", "names")
     scrapes = [asyncio.create_task(ask(app)) for _ in range(20)]
@@ -200,8 +216,10 @@ async def test_scrapes_at_the_same_time_are_one_count(engine, store):
     assert asked < engine.calls.count("names")
 
 
-async def test_a_silent_database_fails_the_scrape(engine, monkeypatch, store):
-    """It is not waited for for ever, and scrapes that give up leave one count behind, not each."""
+async def test_an_unresponsive_database_fails_the_scrape(engine, monkeypatch, store):
+    """When a query hangs, each scrape times out with 503, and repeated scrapes start no further
+    query.
+    """
     monkeypatch.setattr("alkstore_core.prometheus._scrape.DATABASE_TIMEOUT_S", 0.01)
     engine.hold("before", "names")
     app = metrics_app(store)
@@ -212,7 +230,9 @@ async def test_a_silent_database_fails_the_scrape(engine, monkeypatch, store):
 
 
 async def test_a_shard_that_is_down_does_not_hide_the_others(store):
-    """Each metric is described once, and the shard is reported as down."""
+    """With one shard down, the metrics page returns 200 and `alkstore_database_up` 0 for that
+    shard. With all down it returns 503.
+    """
 
     async def opened():
         return store
@@ -228,8 +248,8 @@ async def test_a_shard_that_is_down_does_not_hide_the_others(store):
     assert (503, "shard 'us': connection refused\n") == (status, text)
 
 
-async def test_the_page_says_what_to_install(monkeypatch):
-    """The commands work without Prometheus' client."""
+async def test_the_metrics_page_names_the_missing_extra(monkeypatch):
+    """Without `prometheus_client`, the metrics page returns 501 with the pip command."""
     for name in [name for name in sys.modules if name.startswith("alkstore_core.prometheus")]:
         monkeypatch.delitem(sys.modules, name)
     monkeypatch.setitem(sys.modules, "prometheus_client", None)
@@ -237,8 +257,10 @@ async def test_the_page_says_what_to_install(monkeypatch):
     assert (501, True) == (status, "pip install 'alkstore-core[prometheus]'" in text)
 
 
-async def test_a_server_may_ask_before_it_begins_and_ends(store):
-    """The application answers the lifespan protocol, so that it can stand alone."""
+async def test_the_app_answers_the_asgi_lifespan_protocol(store):
+    """`metrics_app` acknowledges lifespan startup and shutdown, so a server can run it
+    on its own.
+    """
     asked = ["lifespan.startup", "lifespan.shutdown"]
     sent = []
 
@@ -252,7 +274,7 @@ async def test_a_server_may_ask_before_it_begins_and_ends(store):
     assert ["lifespan.startup.complete", "lifespan.shutdown.complete"] == sent
 
 
-async def test_no_other_protocol(store):
-    """A websocket is refused."""
+async def test_a_websocket_request_is_rejected(store):
+    """`metrics_app` raises `ValueError` for a WebSocket connection."""
     with pytest.raises(ValueError, match="only http requests, not websocket"):
         await ask(metrics_app(store), kind="websocket")

@@ -1,4 +1,4 @@
-"""What Prometheus is told of handlers."""
+"""`WorkerMetrics`: the Prometheus counters and histograms of job and event handlers."""
 
 import pytest
 from dict_engine import until
@@ -11,19 +11,21 @@ from alkstore_core.worker import Consumer, OutboxWorker, Outcome, Retry
 
 @pytest.fixture
 def registry():
-    """A registry of its own."""
+    """An empty Prometheus registry."""
     return CollectorRegistry()
 
 
 @pytest.fixture
 def metrics(registry):
-    """Counters there."""
+    """Worker metrics in the test's registry."""
     return WorkerMetrics(registry=registry)
 
 
 @pytest.mark.parametrize("scene", ENDINGS)
-async def test_jobs_by_outcome(engine, store, runs, clock, registry, metrics, scene):
-    """Each call is counted once, by what became of its job, and measured. The rest start at 0."""
+async def test_jobs_are_counted_by_outcome(engine, store, runs, clock, registry, metrics, scene):
+    """A handled job adds 1 to the counter of its outcome and one duration sample. The counters of
+    the other outcomes are present at 0.
+    """
     await Scenes(engine, store, runs, clock).play(scene, [metrics.jobs])
     outcome, timed_out, _ = ENDINGS[scene]
     job = {"queue": "q", "kind": "queue"}
@@ -39,8 +41,10 @@ async def test_jobs_by_outcome(engine, store, runs, clock, registry, metrics, sc
     assert 1 == registry.get_sample_value("alkstore_job_duration_seconds_count", job)
 
 
-async def test_messages_of_an_outbox(store, runs, registry, metrics):
-    """They have the outbox's name, and are told from a queue's of that name."""
+async def test_outbox_messages_are_counted_as_their_own_kind(store, runs, registry, metrics):
+    """A handled outbox message is counted under the outbox's name, with the label
+    `kind="outbox"`.
+    """
     await store.outbox("mail").enqueue(1)
 
     async def handler(_):
@@ -51,8 +55,10 @@ async def test_messages_of_an_outbox(store, runs, registry, metrics):
     await until(lambda: registry.get_sample_value("alkstore_jobs_handled_total", labels))
 
 
-async def test_events_by_outcome(store, runs, registry, metrics):
-    """By stream and consumer."""
+async def test_events_are_counted_by_outcome(store, runs, registry, metrics):
+    """An event that is retried and then acked is counted once per outcome, labelled with its stream
+    and consumer.
+    """
     await store.stream("orders").publish(1)
     tries = []
 
@@ -73,8 +79,12 @@ async def test_events_by_outcome(store, runs, registry, metrics):
     assert 2 == registry.get_sample_value("alkstore_event_duration_seconds_count", event)
 
 
-async def test_consumers_that_share_a_middleware(store, runs, registry, metrics):
-    """Each is counted under its own name; a loop of one's own has none."""
+async def test_consumers_that_share_a_middleware_are_counted_by_name(
+    store, runs, registry, metrics
+):
+    """Consumers that share `metrics.events` are each counted under their own name. A direct call is
+    counted under an empty name.
+    """
     await store.stream("orders").publish(1)
 
     async def handler(_):
@@ -95,8 +105,12 @@ async def test_consumers_that_share_a_middleware(store, runs, registry, metrics)
     assert [1, 1, 1] == [handled(name) for name in ("billing", "search", "")]
 
 
-async def test_both_kinds_in_one_text(engine, store, runs, clock, registry, metrics):
-    """What stands in the store, and what this process did."""
+async def test_metrics_text_has_store_and_worker_metrics(
+    engine, store, runs, clock, registry, metrics
+):
+    """One `metrics_text` call returns both the queue's job counts and the counters of the handlers
+    in this process.
+    """
     await Scenes(engine, store, runs, clock).play("retried", [metrics.jobs])
     text = await metrics_text(store, registry=registry)
 
@@ -104,7 +118,9 @@ async def test_both_kinds_in_one_text(engine, store, runs, clock, registry, metr
     assert 'alkstore_queue_jobs{kind="queue",queue="q",state="delayed"} 1.0' in text
 
 
-def test_twice_in_one_registry_is_refused(registry, metrics):
-    """Two objects would count into the same series."""
+def test_a_second_worker_metrics_in_one_registry_is_rejected(registry, metrics):
+    """Creating a second `WorkerMetrics` in the same registry raises `ValueError` for the duplicated
+    series.
+    """
     with pytest.raises(ValueError, match="Duplicated timeseries"):
         WorkerMetrics(registry=registry)

@@ -18,20 +18,22 @@ LAYERS = ("_app", "worker", "tasks", "_state", "_attempts", "_process", "support
 
 
 def told(caplog, name):
-    """The one record of an event."""
+    """Return the only log record with this event name."""
     (record,) = [r for r in caplog.records if r.event_name == f"alkstore.{name}"]
     return record
 
 
 @pytest.fixture
 def scenes(engine, store, runs, clock, caplog):
-    """Jobs that end in all ways, with everything logged."""
+    """The scenarios in which a job can end, with the worker's logger at DEBUG level."""
     caplog.set_level(logging.DEBUG, "alkstore_core.worker")
     return Scenes(engine, store, runs, clock)
 
 
-async def test_a_failed_job_is_told_with_what_follows(engine, scenes, caplog):
-    """The pause in the line, and in the field, is the one that the job gets."""
+async def test_a_failed_job_is_logged_with_its_retry_delay(engine, scenes, caplog):
+    """When a handler raises, `job.failed` is logged with the traceback, the attempt and the delay
+    that the job actually gets.
+    """
     await scenes.play("retried", [])
     record = told(caplog, "job.failed")
     pause = engine.data.jobs[1].run_at - engine.clock.now()
@@ -49,8 +51,10 @@ async def test_a_failed_job_is_told_with_what_follows(engine, scenes, caplog):
     assert engine.calls.count("requeue") == 1
 
 
-async def test_a_retry_of_the_handler_s_own(engine, scenes, caplog):
-    """Its delay is told, and no traceback."""
+async def test_raising_retry_is_logged_without_a_traceback(engine, scenes, caplog):
+    """When a handler raises `Retry`, `job.failed` is logged with the requested delay and no
+    traceback.
+    """
     await scenes.play("retried_by_retry", [])
     record = told(caplog, "job.failed")
 
@@ -67,8 +71,10 @@ async def test_a_retry_of_the_handler_s_own(engine, scenes, caplog):
         ("dead_by_its_payload", "1 of 3", "the payload is no int"),
     ],
 )
-async def test_a_dead_job_is_told_as_such(scenes, caplog, scene, attempts, text):
-    """Whoever reads the line need not look the job up."""
+async def test_a_dead_job_is_logged_as_dead(scenes, caplog, scene, attempts, text):
+    """When a failure dead-letters a job, the `job.failed` line says "marked as dead" and includes
+    the error.
+    """
     await scenes.play(scene, [])
     record = told(caplog, "job.failed")
 
@@ -79,8 +85,10 @@ async def test_a_dead_job_is_told_as_such(scenes, caplog, scene, attempts, text)
     assert ("dead", None) == (record.outcome, record.delay_s)
 
 
-async def test_traceback_of_a_death_that_is_not_saved(store, runs, caplog):
-    """The last attempt's traceback is logged even if its claim is no longer valid."""
+async def test_a_last_failure_is_logged_even_if_the_job_was_deleted(store, runs, caplog):
+    """When a job is deleted during its failing last attempt, the traceback is still logged, along
+    with `settling.late`.
+    """
     await store.queue("q", QueueOpts(max_attempts=1)).enqueue(1)
 
     async def handler(_):
@@ -94,8 +102,10 @@ async def test_traceback_of_a_death_that_is_not_saved(store, runs, caplog):
     assert [1] == told(caplog, "settling.late").job_ids
 
 
-async def test_a_timeout_is_told_as_one(scenes, caplog):
-    """How long it took is a field."""
+async def test_a_timeout_is_logged_with_its_duration(scenes, caplog):
+    """When a handler times out, the `job.failed` record has `timed_out` set and the elapsed time in
+    `duration_s`.
+    """
     await scenes.play("timed_out", [])
     record = told(caplog, "job.failed")
 
@@ -103,8 +113,10 @@ async def test_a_timeout_is_told_as_one(scenes, caplog):
     assert (True, 5) == (record.timed_out, record.duration_s)
 
 
-async def test_a_job_that_is_done_is_told_to_who_debugs(scenes, caplog):
-    """With how long it took; at any other level nothing is said."""
+async def test_a_successful_job_is_logged_at_debug_level(scenes, caplog):
+    """A successful job logs `job.done` with its duration at DEBUG level, and nothing at a higher
+    level.
+    """
     await scenes.play("acked", [])
     record = told(caplog, "job.done")
 
@@ -113,8 +125,10 @@ async def test_a_job_that_is_done_is_told_to_who_debugs(scenes, caplog):
     assert not [r for r in caplog.records if r.levelno > logging.DEBUG]
 
 
-async def test_what_is_given_back_at_the_end_is_told(scenes, caplog):
-    """One line for all jobs that another worker has now."""
+async def test_jobs_released_at_shutdown_are_logged(scenes, caplog):
+    """Jobs that a stopping worker releases are logged in one INFO record, `jobs.released`, with
+    their count and ids.
+    """
     await scenes.play("released", [])
     record = told(caplog, "jobs.released")
 
@@ -122,8 +136,10 @@ async def test_what_is_given_back_at_the_end_is_told(scenes, caplog):
     assert (logging.INFO, 1, [1]) == (record.levelno, record.count, record.job_ids)
 
 
-async def test_a_lost_claim_is_told(scenes, caplog):
-    """With the reason, and no failure beside it."""
+async def test_a_lost_claim_is_logged_without_a_failure(scenes, caplog):
+    """When a running job loses its claim, `job.lost` is logged with the reason, and `job.failed` is
+    not.
+    """
     await scenes.play("lost", [])
     record = told(caplog, "job.lost")
 
@@ -135,8 +151,10 @@ async def test_a_lost_claim_is_told(scenes, caplog):
     assert not [r for r in caplog.records if r.event_name == "alkstore.job.failed"]
 
 
-async def test_a_thread_that_is_left_is_no_failure(scenes, caplog):
-    """Its job comes back when its claim lapses, and that is what is told."""
+async def test_a_thread_still_running_at_shutdown_is_not_logged_as_a_failure(scenes, caplog):
+    """A synchronous handler that outlasts the shutdown logs `job.left_running` and
+    `jobs.unsettled`, but not `job.failed`.
+    """
     await scenes.play("released_to_its_lapse", [])
 
     assert 1 == told(caplog, "job.left_running").job_id
@@ -144,8 +162,8 @@ async def test_a_thread_that_is_left_is_no_failure(scenes, caplog):
     assert not [r for r in caplog.records if r.event_name == "alkstore.job.failed"]
 
 
-async def test_an_outbox_has_a_field_of_its_own(engine, store, runs, caplog):
-    """The queue behind it is never named."""
+async def test_outbox_records_have_an_outbox_field(engine, store, runs, caplog):
+    """The log record of a failed outbox message has an `outbox` field and no `queue` field."""
     await store.outbox("mail").enqueue(1)
 
     async def handler(_):
@@ -159,8 +177,10 @@ async def test_an_outbox_has_a_field_of_its_own(engine, store, runs, caplog):
     assert not hasattr(record, "queue")
 
 
-async def test_events_that_fail(store, runs, caplog):
-    """By stream, consumer, offset and attempt; then as skipped."""
+async def test_a_failing_event_is_logged_as_failed_then_skipped(store, runs, caplog):
+    """An event that fails on both attempts logs `event.failed` and then `event.skipped`, each with
+    the stream, consumer and offset.
+    """
     await store.stream("s").publish(1)
     tries = []
 
@@ -182,8 +202,10 @@ async def test_events_that_fail(store, runs, caplog):
     )
 
 
-def test_each_line_has_a_name():
-    """Workers and tasks log nothing without the `extra` that holds the event's name."""
+def test_every_log_call_passes_an_event_name():
+    """Every logging call in the source of workers and tasks passes `extra`, which holds the event
+    name.
+    """
     calls = {
         f"{path.relative_to(PACKAGE)}:{node.lineno}": {keyword.arg for keyword in node.keywords}
         for layer in LAYERS

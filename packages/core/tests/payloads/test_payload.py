@@ -1,4 +1,4 @@
-"""Payloads: what comes back equals what went in, or nothing is stored."""
+"""Encoding and decoding of payloads: a value round-trips unchanged, or encoding raises."""
 
 import collections
 import dataclasses
@@ -63,7 +63,7 @@ class Order:
 
 @attrs.define
 class Node:
-    """An attrs class that says nothing about its field."""
+    """An attrs class with a field of type `Any`."""
 
     child: typing.Any = None
 
@@ -86,7 +86,7 @@ class Point(typing.NamedTuple):
 
 
 def nested(levels):
-    """Lists within lists."""
+    """Return lists nested this many levels deep."""
     value = []
     for _ in range(levels - 1):
         value = [value]
@@ -112,8 +112,10 @@ def nested(levels):
         (2**70, b"1180591620717411303424"),
     ],
 )
-def test_the_bytes_are_compact_utf8(value, data):
-    """No spaces, keys in their order, non-ASCII as it is; these exact bytes decode back."""
+def test_payloads_are_encoded_as_compact_utf8_json(value, data):
+    """A payload is encoded without spaces, with its key order kept and non-ASCII text unescaped,
+    and decodes to the same value.
+    """
     assert encode_payload(value) == data
     assert repr(decode_payload(data)) == repr(value)
 
@@ -131,7 +133,7 @@ JSON = st.recursive(
 
 @given(JSON)
 def test_every_json_value_round_trips(value):
-    """The value, its types and the order of its keys come back."""
+    """Any JSON value is decoded with the same types and key order as it was encoded with."""
     assert repr(decode_payload(encode_payload(value))) == repr(value)
 
 
@@ -165,8 +167,10 @@ def test_every_json_value_round_trips(value):
     ],
     ids=range(24),
 )
-def test_what_json_would_change_is_refused(value, message):
-    """Everything that would not come back equal is a `CodecError` that gives place and type."""
+def test_a_value_that_json_would_change_is_rejected(value, message):
+    """Encoding a value that would not decode equal, such as a tuple or NaN, raises a `CodecError`
+    that gives its type and path.
+    """
     with pytest.raises(CodecError) as caught:
         encode_payload(value)
     assert message in str(caught.value)
@@ -184,12 +188,14 @@ def test_what_json_would_change_is_refused(value, message):
     ],
 )
 def test_a_subclass_that_equals_its_plain_value_is_stored_as_it(value, data):
-    """Members of `StrEnum` and `IntEnum` and dicts of other classes lose their class only."""
+    """`StrEnum` and `IntEnum` members and dict subclasses are encoded as the plain string, integer
+    or dict.
+    """
     assert encode_payload(value) == data
 
 
-def test_a_subclass_that_does_not_equal_its_plain_value_is_refused():
-    """A str that claims to be something else would not come back as what it was."""
+def test_a_subclass_that_does_not_equal_its_plain_value_is_rejected():
+    """Encoding a `str` subclass that does not compare equal to its own text raises `CodecError`."""
 
     class Secretive(str):
         __slots__ = ()
@@ -203,36 +209,44 @@ def test_a_subclass_that_does_not_equal_its_plain_value_is_refused():
 
 
 def test_typed_objects_round_trip():
-    """Instances of attrs and data classes, nested ones too, come back equal by `structure`."""
+    """Nested attrs and dataclass instances are equal to the original after encoding and
+    `structure`.
+    """
     assert structure(encode_payload(ORDER), Order) == ORDER
 
 
-def test_typed_objects_may_stand_inside_json():
-    """Instances inside dicts and lists are unstructured where they stand."""
+def test_typed_objects_can_be_nested_in_dicts_and_lists():
+    """An attrs instance inside a plain dict or list is encoded as a JSON object in that
+    position.
+    """
     data = encode_payload({"lines": [Line("a", 2, ("x",))], "n": 1})
     assert data == b'{"lines":[{"sku":"a","count":2,"tags":["x"]}],"n":1}'
 
 
-def test_a_typed_field_json_cannot_carry_is_refused():
-    """What an instance holds follows the same rule; the place counts from the payload."""
+def test_an_unencodable_field_of_a_typed_object_is_rejected():
+    """A `Decimal` in an untyped field of an attrs instance raises a `CodecError` with its path from
+    the root of the payload.
+    """
     with pytest.raises(CodecError, match=r"type Decimal, found at \$\.a\[0\]\.child in"):
         encode_payload({"a": [Node(decimal.Decimal(1))]})
 
 
-def test_500_levels_round_trip():
-    """Deep nesting comes back, up to the documented 500 levels."""
+def test_500_levels_of_nesting_round_trip():
+    """Lists nested 500 levels deep, the documented limit, are encoded and decoded unchanged."""
     assert decode_payload(encode_payload(nested(500))) == nested(500)
 
 
 @pytest.mark.parametrize("levels", [501, 2000, 200_000])
-def test_deeper_nesting_is_refused(levels):
-    """Beyond 500 levels it is a `CodecError`, never a crash."""
+def test_nesting_beyond_500_levels_is_rejected(levels):
+    """Encoding lists nested more than 500 levels deep raises `CodecError`, however deep
+    they are.
+    """
     with pytest.raises(CodecError):
         encode_payload(nested(levels))
 
 
-def test_nesting_of_typed_objects_is_refused():
-    """A long chain of instances is a `CodecError` as well."""
+def test_deeply_nested_typed_objects_are_rejected():
+    """Encoding a chain of 5,000 nested attrs instances raises `CodecError`."""
     node = Node()
     for _ in range(5000):
         node = Node(node)
@@ -254,7 +268,9 @@ def test_cycles_are_refused():
 
 
 def test_shared_references_are_no_cycle():
-    """The same list twice is stored twice."""
+    """A payload that contains the same list several times is encoded with a copy at
+    each position.
+    """
     shared = [1]
     assert encode_payload([shared, {"a": shared}, shared]) == b'[[1],{"a":[1]},[1]]'
 
@@ -268,8 +284,10 @@ def digits_limit():
 
 
 @pytest.mark.parametrize("limit", [4300, 640, 0, 100_000])
-def test_4300_digits_whatever_the_interpreters_limit(digits_limit, limit):
-    """Integers of 4,300 digits round-trip and longer ones do not, under every setting."""
+def test_integers_are_limited_to_4300_digits(digits_limit, limit):
+    """Integers of 4,300 digits round-trip and longer ones raise `CodecError`, whatever Python's own
+    digit limit is set to.
+    """
     digits_limit(limit)
     value = {"é": [10**4300 - 1, {"b": -(10**4300) + 1}], "a": [1.5, "x", None, True]}
     assert decode_payload(encode_payload(value)) == value
@@ -297,8 +315,8 @@ def test_4300_digits_whatever_the_interpreters_limit(digits_limit, limit):
     ],
     ids=range(12),
 )
-def test_what_is_no_json_does_not_decode(data):
-    """Stored bytes that are not JSON are a `CodecError`."""
+def test_invalid_json_does_not_decode(data):
+    """Decoding stored bytes that are not valid JSON raises `CodecError`."""
     with pytest.raises(CodecError):
         decode_payload(data)
 
@@ -335,8 +353,10 @@ def test_what_is_no_json_does_not_decode(data):
         (b"not json", int),
     ],
 )
-def test_a_mismatch_is_refused(data, target):
-    """A payload that is not the wanted type is a `CodecError`; nothing is converted silently."""
+def test_a_payload_of_the_wrong_type_is_rejected(data, target):
+    """`structure` raises `CodecError` for JSON that does not match the target type, instead of
+    coercing it.
+    """
     with pytest.raises(CodecError):
         structure(data, target)
 
@@ -356,15 +376,19 @@ def test_a_mismatch_is_refused(data, target):
         (b"[1,2]", tuple[int, ...], (1, 2)),
     ],
 )
-def test_a_match_is_built(data, target, value):
-    """JSON of the wanted type becomes it; fields the class does not know are ignored."""
+def test_a_matching_payload_is_built_as_the_target_type(data, target, value):
+    """`structure` builds the target type from matching JSON, and ignores fields that the class does
+    not declare.
+    """
     built = structure(data, target)
     assert built == value
     assert type(built) is type(value)
 
 
-def test_a_mismatch_names_the_place():
-    """The message says what was expected where."""
+def test_a_type_error_gives_the_path_of_each_mismatch():
+    """When nested fields are missing or mistyped, the `CodecError` gives the path and expected type
+    of each.
+    """
     with pytest.raises(CodecError) as caught:
         structure(b'[{"sku":"a"},{"count":"7"}]', list[Line])
     assert str(caught.value).endswith(
@@ -384,8 +408,10 @@ def test_a_mismatch_names_the_place():
         (b"1", Level, "the payload is an int, not a Level"),
     ],
 )
-def test_a_mismatch_says_what_is_there(data, target, told):
-    """Of which type the payload is, and of which it should be."""
+def test_a_type_error_names_the_actual_and_expected_type(data, target, told):
+    """When a whole payload has the wrong type, the `CodecError` names both its type and the
+    expected one.
+    """
     with pytest.raises(CodecError) as caught:
         structure(data, target)
     assert told == str(caught.value)
@@ -405,7 +431,9 @@ def test_a_mismatch_says_what_is_there(data, target, told):
     ids=range(7),
 )
 def test_no_error_quotes_the_payload(attempt):
-    """Neither the message nor the shown cause holds a value of the payload."""
+    """A `CodecError` from encoding or decoding includes no payload value, in its message or in a
+    chained exception.
+    """
     with pytest.raises(CodecError) as caught:
         attempt()
     assert "s3cret" not in str(caught.value)
@@ -413,8 +441,10 @@ def test_no_error_quotes_the_payload(attempt):
     assert caught.value.__context__ is None or caught.value.__suppress_context__
 
 
-def test_types_are_learned_in_parallel():
-    """Threads that meet a type for the first time together all check it strictly."""
+def test_threads_that_first_use_a_type_together_all_validate_it():
+    """When several threads decode into a new class at the same time, every one of them rejects a
+    mismatched payload.
+    """
     targets = [attrs.make_class(f"New{n}", {"a": attrs.field(type=list[str])}) for n in range(50)]
     silent = []
 

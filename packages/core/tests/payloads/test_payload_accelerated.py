@@ -33,16 +33,20 @@ def numbers(rounds):
         yield rng.choice((1, -1)) * rng.getrandbits(rng.randint(60, 70))
 
 
-def test_numbers():
-    """Each number is spelled as the json module spells it, and comes back exactly."""
+def test_numbers_are_encoded_like_the_json_module():
+    """Integers and floats are encoded exactly as the json module encodes them, and decode to the
+    same value.
+    """
     for number in numbers(5000):
         data = encode_payload([number])
         assert data == standard([number])
         assert repr(decode_payload(data)) == repr([number])
 
 
-def test_every_character():
-    """Keys and strings are escaped as the json module escapes them."""
+def test_every_character_is_encoded_like_the_json_module():
+    """Every Unicode character in a payload's keys and strings is escaped as the json module escapes
+    it.
+    """
     text = "".join(map(chr, (*range(0xD800), *range(0xE000, 0x110000))))
     assert encode_payload({text: text}) == standard({text: text})
     assert decode_payload(standard({text: text})) == {text: text}
@@ -52,21 +56,23 @@ def test_every_character():
     "data",
     [b' {"a": 1, "b": 0, "a": 2}\n', b'"\\ud800"', b'"\\ud83d\\ude00"', b"-0", b"1E2", b"1e-999"],
 )
-def test_json_from_other_writers(data):
-    """Text that alkstore would not write is read as the json module reads it."""
+def test_unusual_json_is_decoded_like_the_json_module(data):
+    """Valid JSON that alkstore would not write, such as duplicate keys, is decoded as the json
+    module decodes it.
+    """
     assert repr(decode_payload(data)) == repr(json.loads(data))
 
 
 @pytest.mark.parametrize("number", [math.nan, math.inf, -math.inf])
 def test_non_finite_numbers_do_not_become_null(number):
-    """They are rejected at any depth."""
+    """Encoding NaN or an infinity raises `CodecError`, at the top level or nested."""
     for value in (number, [number], {"a": [1.5, {"b": number}]}):
         with pytest.raises(CodecError, match="not finite"):
             encode_payload(value)
 
 
-def test_without_msgspec():
-    """Interpreters that cannot install it use the json module."""
+def test_payloads_round_trip_without_msgspec():
+    """When msgspec cannot be imported, a payload still decodes and encodes to the same bytes."""
     program = (
         "import sys; sys.modules['msgspec'] = None\n"
         "from alkstore_core.payload import decode_payload, encode_payload\n"

@@ -1,4 +1,4 @@
-"""What is shown of a payload is what is stored, laid out."""
+"""`laid_out` indents a stored payload for display, and changes nothing but whitespace."""
 
 import json
 import re
@@ -23,8 +23,10 @@ VALUES = st.recursive(
 
 
 @given(VALUES)
-def test_payloads_are_laid_out_as_pythons_json_does(value):
-    """Two spaces for each level, empty objects and arrays on one line."""
+def test_payloads_are_indented_like_the_json_module(value):
+    """`laid_out` gives the same text as `json.dumps` with `indent=2` for any JSON value within the
+    size limit.
+    """
     expected = json.dumps(value, ensure_ascii=False, indent=2)
     if len(expected) <= BODY_LIMIT:
         assert (expected, False) == laid_out(encode_payload(value))
@@ -37,8 +39,10 @@ def test_payloads_are_laid_out_as_pythons_json_does(value):
         *("0.1000000000000000055511151231257827", "12345678901234567890.123", "9" * 4_300),
     ],
 )
-def test_numbers_stand_as_they_are_stored(number):
-    """Also those that Python has no equal of, or would write in another way."""
+def test_numbers_are_shown_exactly_as_stored(number):
+    """`laid_out` keeps the spelling of each number, even one that Python cannot represent or would
+    format differently.
+    """
     assert (number, False) == laid_out(number.encode())
     assert f'{{\n  "n": [\n    {number}\n  ]\n}}' == laid_out(f'{{"n":[{number}]}}'.encode())[0]
 
@@ -52,8 +56,10 @@ def test_numbers_stand_as_they_are_stored(number):
         '"\u2028\u202e\u00a0"',
     ],
 )
-def test_only_the_space_between_is_ours(text):
-    """Escapes, repeated keys and whatever strings hold are as others have stored them."""
+def test_only_whitespace_between_tokens_changes(text):
+    """`laid_out` keeps escapes, duplicate keys and the contents of strings exactly as they are
+    stored.
+    """
 
     def parts(given):
         return re.findall(r'"(?:\\.|[^"\\])*"|\S', given)
@@ -66,7 +72,7 @@ def test_only_the_space_between_is_ours(text):
 
 
 @pytest.mark.parametrize("wrong", ["", "NaN", "[Infinity]", "[1,]", "1 2", "9" * 4_301])
-def test_what_is_no_json_is_not_laid_out(wrong):
-    """It is shown in another way."""
+def test_invalid_json_raises_codec_error(wrong):
+    """`laid_out` raises `CodecError` for bytes that are not valid JSON."""
     with pytest.raises(CodecError):
         laid_out(wrong.encode())

@@ -138,7 +138,9 @@ def model(annotation, default=..., **config):
     ],
 )
 def test_typed_values_round_trip(annotation, value):
-    """A value comes back with its type, as a field and as a value with an annotation."""
+    """A value of each supported type round-trips with its type, both as a dataclass field and
+    through `to_json` and `from_json`.
+    """
     check_decodable(annotation)
     kind = holder(annotation)
     check_decodable(kind)
@@ -166,7 +168,9 @@ def test_typed_values_round_trip(annotation, value):
     ],
 )
 def test_the_stored_format_is_stable(annotation, value, stored):
-    """Readers in other releases and languages depend on these bytes."""
+    """Each typed value is encoded as a fixed JSON form, which other releases and languages depend
+    on.
+    """
     assert encode_payload(holder(annotation)(value)) == encode_payload({"x": stored})
 
 
@@ -202,13 +206,17 @@ def test_the_stored_format_is_stable(annotation, value, stored):
     ],
 )
 def test_a_lossy_value_is_rejected(annotation, value, message):
-    """Encoding raises instead of dropping or garbling data."""
+    """Encoding raises `CodecError` if decoding would lose data or change the type, as for a
+    subclass in a field declared as its base.
+    """
     with pytest.raises(CodecError, match=message):
         encode_payload(holder(annotation)(value))
 
 
 def test_a_changed_field_without_init_is_rejected():
-    """The reader's constructor would compute another value."""
+    """Encoding a dataclass raises `CodecError` if an `init=False` field differs from what the
+    constructor would compute.
+    """
     total = _Total(2)
     total.gross = 5
     with pytest.raises(CodecError, match="gross has init=False"):
@@ -219,7 +227,9 @@ def test_a_changed_field_without_init_is_rejected():
     ("annotation", "value"), [(int, "1"), (Decimal, 1.5), (dict, {"at": WHEN}), (Any, Refund(1))]
 )
 def test_a_value_must_match_its_annotation(annotation, value):
-    """`to_json` raises when the reader would get an error or another value."""
+    """`to_json` raises `CodecError` if the value would not decode to itself under the given
+    annotation.
+    """
     with pytest.raises(CodecError):
         to_json(value, annotation)
 
@@ -271,7 +281,9 @@ def test_every_well_typed_value_round_trips(typed, data):
 @settings(max_examples=200, deadline=None)
 @given(st.recursive(TYPED | LOSSY, _unions, max_leaves=4), st.data())
 def test_every_value_is_preserved_or_rejected(typed, data):
-    """With subclasses and arbitrary unions, the reader gets the value or all of its fields."""
+    """With subclasses and arbitrary unions, encoding either raises `CodecError` or stores a payload
+    that decodes with every field intact.
+    """
     value = holder(typed[0])(data.draw(typed[1]))
     try:
         stored = encode_payload(value)
@@ -292,13 +304,17 @@ def test_every_value_is_preserved_or_rejected(typed, data):
         model(pydantic.Json[list[int]])(x="[1]"),
     ],
 )
-def test_a_models_configuration_is_honoured(value):
-    """Aliases, strict mode and extra fields round-trip."""
+def test_pydantic_model_configuration_is_honoured(value):
+    """Pydantic models with aliases, strict mode, extra fields or `Json` fields round-trip
+    unchanged.
+    """
     assert structure(encode_payload(value), type(value)) == value
 
 
-def test_an_invalid_member_does_not_become_another():
-    """The error names the field but not its value, and no smaller class takes over."""
+def test_an_invalid_union_member_is_not_decoded_as_another():
+    """A payload with an invalid `Gift` field is not decoded as the smaller `Item` of the union. The
+    error names the field but not its value.
+    """
     with pytest.raises(CodecError, match=r"Gift\.until") as caught:
         structure(b'{"price":"1","until":"s3cret"}', Item | Gift)
     assert "s3cret" not in str(caught.value)
@@ -306,7 +322,9 @@ def test_an_invalid_member_does_not_become_another():
 
 
 def test_sqlmodel_rows_round_trip():
-    """Rows that a commit expired are loaded, and decoded rows have typed fields."""
+    """A SQLModel row round-trips with typed fields, even after a commit expired it. An expired row
+    without a session raises `CodecError`.
+    """
     fields = {"id": ID, "total": PRICE, "due": DAY}
     engine = sqlmodel.create_engine("sqlite://")
     _Invoice.__table__.create(engine)
@@ -324,7 +342,9 @@ def test_sqlmodel_rows_round_trip():
 
 
 def test_attrs_converters_get_a_value_they_accept():
-    """A converter may parse the JSON itself or expect the declared type."""
+    """Decoding an attrs class works whether a field's converter expects the raw JSON value or the
+    declared type.
+    """
 
     @attrs.define
     class Payment:
@@ -349,7 +369,9 @@ def test_attrs_converters_get_a_value_they_accept():
     ],
 )
 async def test_an_undecodable_annotation_fails_at_construction(store, annotation):
-    """No job or event is used up to discover it."""
+    """`Worker` and `Consumer` raise `TypeError` on construction if the handler's payload annotation
+    cannot be decoded from JSON.
+    """
 
     async def handle(payload: annotation):
         pass

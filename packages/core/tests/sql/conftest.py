@@ -1,4 +1,4 @@
-"""Ops on a real SQLite database, in a time that moves by hand."""
+"""Fixtures that run SQL operations on a real SQLite database, at a time that the test sets."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from alkstore_core.sql.tables import ddl
 
 
 class Database:
-    """`db(op, *args)` runs an op and gives its value; `now` is the time it sees."""
+    """`db(op, *args)` runs an operation at the time `db.now` and returns its result."""
 
     def __init__(self, connection):
         self.connection = connection
@@ -23,7 +23,7 @@ class Database:
         return run_on(self.connection, lambda: self.now, op, *args)
 
     def rows(self, sql):
-        """Rows of a statement in plain SQL."""
+        """Run plain SQL and return its rows."""
         return [tuple(row) for row in self.connection.exec_driver_sql(sql)]
 
 
@@ -61,7 +61,7 @@ def spec():
 
 @pytest.fixture
 def put(db, spec):
-    """Store jobs in queue `q` and give their ids."""
+    """Return a function that inserts jobs, by default into queue `q`, and returns their ids."""
 
     def store(*payloads, queue="q", **changed):
         return db(insert_jobs, queue, payloads or (b"1",), spec(**changed))
@@ -71,7 +71,7 @@ def put(db, spec):
 
 @pytest.fixture
 def take(db):
-    """Claim jobs of queue `q`."""
+    """Return a function that claims jobs, by default from queue `q`."""
 
     def claim_some(limit=100, worker="w", queue="q"):
         return db(claim, queue, worker, limit)

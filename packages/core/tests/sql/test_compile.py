@@ -1,4 +1,4 @@
-"""What a compiled statement says of itself."""
+"""A compiled statement knows whether it returns rows."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ table = Table(
 
 
 def gives_rows(compiler, statement):
-    """Whether rows are fetched after it."""
+    """Return whether the driver would fetch rows after this statement."""
     return compiler.request(statement, {"v": 1, "id": 1}).gives_rows
 
 
@@ -26,8 +26,10 @@ def gives_rows(compiler, statement):
 @pytest.mark.parametrize(
     "change", [insert(table).values(v=1), update(table).values(v=1), delete(table)]
 )
-def test_returning_added_later(dialect, change):
-    """A statement gives rows when it has a RETURNING, whichever it was made of, in any order."""
+def test_a_write_returns_rows_only_with_returning(dialect, change):
+    """An INSERT, UPDATE or DELETE is compiled as returning rows only if it has RETURNING, even when
+    it derives from one compiled without.
+    """
     compiler = Compiler(dialect)
     assert not gives_rows(compiler, change)
     assert gives_rows(compiler, change.returning(table.c.id))
@@ -35,6 +37,6 @@ def test_returning_added_later(dialect, change):
     assert not gives_rows(compiler, change)
 
 
-def test_select_gives_rows():
-    """A query always does."""
+def test_a_select_returns_rows():
+    """A compiled SELECT is marked as returning rows."""
     assert gives_rows(Compiler(sqlite.dialect()), select(table.c.id))

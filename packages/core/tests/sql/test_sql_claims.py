@@ -1,4 +1,4 @@
-"""The claim: order, deadlines, and what it does with what it does not hand out."""
+"""The SQL claim operation: order, claim expiry, and expired or exhausted jobs."""
 
 import pytest
 
@@ -16,18 +16,18 @@ def ids(jobs):
 
 
 def states(db):
-    """How many rows stand in which state."""
+    """Return the number of job rows in each state."""
     return dict(db.rows("SELECT state, count(*) FROM __alkstore_jobs GROUP BY state"))
 
 
 @pytest.fixture
 def small_chunks(monkeypatch):
-    """Three rows are a full chunk."""
+    """Make a claim process three rows per chunk."""
     monkeypatch.setattr(claims, "CHUNK", 3)
 
 
-def test_best_first(db, put, take):
-    """Priority descending, then ready time, then id; a batch comes back in that order."""
+def test_jobs_are_claimed_by_priority_then_run_time_then_id(db, put, take):
+    """A claim returns jobs in order of descending priority, then run time, then id."""
     low = put(priority=-5)
     late = put(run_at=900)
     early = put(run_at=100)
@@ -37,8 +37,10 @@ def test_best_first(db, put, take):
     assert [*late, *low, *least] == ids(take(10))
 
 
-def test_a_claim_is_stamped(db, put, take):
-    """A claim adds an attempt, names its worker and lasts the visibility timeout from now."""
+def test_a_claim_records_the_attempt_worker_and_expiry(db, put, take):
+    """Claiming a job counts an attempt, stores the worker id and sets the claim to expire one
+    visibility timeout from now.
+    """
     (job_id,) = put(visibility_timeout_s=60)
     db.now = 1_050
     (job,) = take(worker="me")
@@ -55,21 +57,25 @@ def test_a_claim_is_stamped(db, put, take):
 
 
 @pytest.mark.parametrize("count", [1, 2])
-def test_a_claim_may_last_for_ever(db, put, take, count):
-    """A deadline beyond the last second is the last second."""
+def test_a_claim_expiry_is_clamped_to_64_bits(db, put, take, count):
+    """With a visibility timeout of 2**63-1, the claim's expiry is stored as that integer instead of
+    overflowing.
+    """
     put(*[b"1"] * count, visibility_timeout_s=FOREVER)
     assert [FOREVER] * count == [job.claim_expires_at for job in take()]
     assert {("integer",)} == set(db.rows("SELECT typeof(claim_expires_at) FROM __alkstore_jobs"))
 
 
 def test_a_claim_takes_from_its_queue_only(db, put, take):
-    """Jobs of other queues are not seen."""
+    """A claim on one queue returns no job of another queue."""
     put(queue="other")
     assert [] == take()
 
 
-def test_delayed_jobs_are_claimable_from_their_second_on(db, put, take):
-    """A delayed job is handed out when its time has come, and by its place in the order."""
+def test_a_delayed_job_is_claimable_from_its_run_time(db, put, take):
+    """A delayed job cannot be claimed a second before its run time. From then on it is claimed in
+    priority order.
+    """
     delayed = put(delay=10, priority=1)
     plain = put()
     db.now = 1_009
@@ -79,8 +85,10 @@ def test_delayed_jobs_are_claimable_from_their_second_on(db, put, take):
     assert [*delayed, *more] == ids(take())
 
 
-def test_a_claim_lapses_after_its_last_second(db, put, take):
-    """While now is the deadline the claim is live; a second later somebody else may have it."""
+def test_a_claim_expires_after_its_last_second(db, put, take):
+    """In the second of a claim's expiry no other worker can claim the job. One second later another
+    can, as attempt 2.
+    """
     put()
     take(worker="first")
     db.now = 1_300
@@ -95,8 +103,8 @@ def test_a_claim_lapses_after_its_last_second(db, put, take):
     )
 
 
-def test_lapsed_jobs_keep_their_place(db, put, take):
-    """What lapsed is ordered among what is ready as if it had never been claimed."""
+def test_a_job_whose_claim_expired_keeps_its_place_in_the_order(db, put, take):
+    """A job whose claim has expired is claimed again before a ready job with a later run time."""
     first = put(run_at=10)
     take()
     second = put(run_at=20)
@@ -104,8 +112,10 @@ def test_lapsed_jobs_keep_their_place(db, put, take):
     assert [*first, *second] == ids(take())
 
 
-def test_lapsed_without_attempts_left_is_dead_at_the_claim(db, put, take):
-    """Even when the claim would not have reached it."""
+def test_an_expired_claim_without_attempts_left_is_dead_lettered(db, put, take):
+    """The next claim dead-letters a job whose last attempt's claim has expired, even if it returns
+    only a higher-priority job.
+    """
     exhausted = put(max_attempts=1, priority=-1)
     take()
     plain = put()
@@ -121,8 +131,10 @@ def test_lapsed_without_attempts_left_is_dead_at_the_claim(db, put, take):
     )
 
 
-def test_expired_jobs_are_set_aside_and_never_handed_out(db, put, take):
-    """Ready, delayed or lapsed: past its expiry a job waits for the sweep."""
+def test_expired_jobs_are_never_claimed(db, put, take):
+    """A claim marks jobs past their expiry time as expired and skips them, whether they were ready,
+    delayed or had an expired claim.
+    """
     put(expires=10)
     put(delay=5, expires=10)
     put(priority=9, expires=10)
@@ -134,8 +146,8 @@ def test_expired_jobs_are_set_aside_and_never_handed_out(db, put, take):
     assert JobState.PENDING is db(queues.get_job, "q", 1).state
 
 
-def test_expiry_is_exclusive(db, put, take):
-    """A job is expired in the second of its expiry."""
+def test_a_job_expires_in_the_second_of_its_expiry(db, put, take):
+    """A job cannot be claimed in the second of its `expires_at`, but can one second before."""
     put(expires=10)
     db.now = 1_010
     assert [] == take()
@@ -144,7 +156,9 @@ def test_expiry_is_exclusive(db, put, take):
 
 
 def test_an_exhausted_expired_job_waits_for_the_sweep(db, put, take):
-    """Expiry comes before exhaustion: only the sweep moves an expired row."""
+    """A job that is both past its expiry and out of attempts is marked as expired by a claim, which
+    leaves dead-lettering to the sweep.
+    """
     put(max_attempts=1, expires=10)
     take()
     db.now = 1_301
@@ -152,8 +166,10 @@ def test_an_exhausted_expired_job_waits_for_the_sweep(db, put, take):
     assert {"expired": 1} == states(db)
 
 
-def test_pending_without_attempts_left_is_buried_and_made_up_for(db, put, take):
-    """A job loaded with its attempts used up is dead at the claim; others are handed out."""
+def test_a_pending_job_without_attempts_left_is_dead_lettered_by_a_claim(db, put, take):
+    """A claim dead-letters imported pending jobs that have no attempts left, and fills its batch
+    with other jobs.
+    """
     put(b"1", b"2", max_attempts=1)
     take()
     records = [
@@ -170,8 +186,10 @@ def test_pending_without_attempts_left_is_buried_and_made_up_for(db, put, take):
     ]
 
 
-def test_order_holds_when_more_comes_due_than_a_chunk(db, put, take, small_chunks):
-    """However many jobs come due at once, the best of all are handed out first."""
+def test_priority_order_holds_when_more_jobs_come_due_than_fit_a_chunk(db, put, take, small_chunks):
+    """When more delayed jobs come due than a claim processes in one chunk, they are still claimed
+    in priority order.
+    """
     for priority in (1, 5, 2, 9, 3, 7, 4, 8, 6, 0):
         put(delay=10 - priority, priority=priority)
     db.now = 2_000
@@ -180,8 +198,10 @@ def test_order_holds_when_more_comes_due_than_a_chunk(db, put, take, small_chunk
     assert [4, 3, 2, 1, 0] == [job.priority for job in take(10)]
 
 
-def test_order_holds_when_more_lapse_than_a_chunk(db, put, take, small_chunks):
-    """However many claims lapse at once, the best of all are handed out first."""
+def test_priority_order_holds_when_more_claims_expire_than_fit_a_chunk(db, put, take, small_chunks):
+    """When more claims expire than a claim processes in one chunk, their jobs are still claimed in
+    priority order.
+    """
     for priority in (1, 5, 2, 9, 3, 7, 4, 8, 6, 0):
         put(priority=priority, visibility_timeout_s=100 + priority)
     take(10)
@@ -192,7 +212,9 @@ def test_order_holds_when_more_lapse_than_a_chunk(db, put, take, small_chunks):
 
 
 def test_a_claim_finds_work_behind_any_number_of_expired_jobs(db, put, take, small_chunks):
-    """More expired rows at the front than a chunk hide nothing."""
+    """A claim returns the live jobs even if several chunks of expired jobs come first in the claim
+    order.
+    """
     put(*[b"1"] * 10, priority=9, expires=1)
     put(*[b"1"] * 10, priority=9, delay=1, expires=2)
     plain = put()
@@ -201,8 +223,10 @@ def test_a_claim_finds_work_behind_any_number_of_expired_jobs(db, put, take, sma
     assert [*plain, *late] == ids(take(5))
 
 
-def test_a_claim_finds_work_behind_any_number_of_spent_jobs(db, put, take, small_chunks):
-    """More exhausted claims than a chunk hide nothing, and are all buried in the end."""
+def test_a_claim_finds_work_behind_any_number_of_exhausted_jobs(db, put, take, small_chunks):
+    """A claim returns a live job even if several chunks of jobs without attempts come first, and
+    those all end up dead.
+    """
     put(*[b"1"] * 10, max_attempts=1, visibility_timeout_s=1)
     good = put(visibility_timeout_s=2)
     take(11)
@@ -214,14 +238,18 @@ def test_a_claim_finds_work_behind_any_number_of_spent_jobs(db, put, take, small
 
 
 def test_a_batch_larger_than_a_chunk_is_filled(db, put, take, small_chunks):
-    """The chunk bounds the work, not the batch."""
+    """A claim for 15 newly due jobs returns all 15, although it processes only three rows per
+    chunk.
+    """
     put(*[b"1"] * 20, delay=5)
     db.now = 1_005
     assert list(range(1, 16)) == ids(take(15))
 
 
-def test_waiting_jobs_cost_a_claim_nothing(db, put, take):
-    """A claim with nothing due is a question, a look and a change."""
+def test_delayed_jobs_add_no_statements_to_a_claim(db, put, take):
+    """With 50 delayed jobs that are not yet due, claiming a ready job takes just three statements:
+    probe, select and update.
+    """
     put(*[b"1"] * 50, delay=500, priority=9)
     put()
     statements = []
@@ -241,8 +269,10 @@ def test_waiting_jobs_cost_a_claim_nothing(db, put, take):
     assert [claims.PROBE, claims.BEST, claims.CLAIM] == statements
 
 
-def test_a_stale_handle_cannot_touch_the_next_claim(db, put, take):
-    """The same worker's earlier claim is another one: it is told by its attempt."""
+def test_an_expired_claim_cannot_ack_a_reclaimed_job(db, put, take):
+    """When the same worker claims a job again after its claim expired, only the claim with the new
+    attempt number can ack it.
+    """
     put()
     (old,) = take(worker="me")
     db.now = 1_301
@@ -262,8 +292,12 @@ def test_a_stale_handle_cannot_touch_the_next_claim(db, put, take):
         ("backoff_base_s", "9e999", 0),
     ],
 )
-def test_numbers_that_somebody_wrote_as_something_else(db, put, take, column, stored, read):
-    """Such a row holds up no other: the queue would stand still, or its worker end."""
+def test_a_row_with_a_non_integer_column_does_not_block_the_queue(
+    db, put, take, column, stored, read
+):
+    """When outside SQL has stored text, a blob or a float in a job's integer column, a claim still
+    succeeds and returns the other job.
+    """
     odd, good = put(b"1", b"2")
     db.rows(f"UPDATE __alkstore_jobs SET {column} = {stored} WHERE id = {odd} RETURNING id")
 

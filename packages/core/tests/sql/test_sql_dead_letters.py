@@ -1,4 +1,4 @@
-"""Dead jobs: how they get there, what is done with them, how they leave."""
+"""SQL operations on dead jobs: dead-lettering, sweeping, listing, redriving and purging."""
 
 import pytest
 
@@ -11,7 +11,7 @@ FOREVER = 2**63 - 1
 
 @pytest.fixture
 def kill(db, put, take):
-    """Store a job, claim it and bury it; give its id."""
+    """Return a function that inserts, claims and dead-letters a job, and returns its id."""
 
     def run(error="boom", **options):
         (job_id,) = put(**options)
@@ -22,8 +22,10 @@ def kill(db, put, take):
     return run
 
 
-def test_bury_moves_a_live_claims_job(db, kill):
-    """A dead job keeps id, payload, headers, stamps and attempts, and says why and when."""
+def test_bury_moves_a_claimed_job_to_the_dead_jobs(db, kill):
+    """`bury` moves a claimed job to the dead jobs' table with its fields intact, and records the
+    error and the time of death.
+    """
     job_id = kill("boom", priority=4, headers='{"a":"b"}', max_attempts=7)
     job = db(queues.get_job, "q", job_id)
     assert (JobState.DEAD, "boom", 1_000, 1) == (
@@ -42,8 +44,8 @@ def test_bury_moves_a_live_claims_job(db, kill):
     assert [] == db.rows("SELECT * FROM __alkstore_jobs")
 
 
-def test_bury_is_fenced(db, put, take):
-    """A stale, lapsed or foreign claim moves nothing."""
+def test_bury_requires_a_live_claim(db, put, take):
+    """`bury` does nothing if the claim has the wrong attempt or queue, or has expired."""
     put()
     (job,) = take()
     assert not db(dead_letters.bury, "q", Claim(job.id, 2), "boom")
@@ -54,7 +56,9 @@ def test_bury_is_fenced(db, put, take):
 
 
 def test_sweep_moves_every_expired_job_in_any_state(db, put, take):
-    """Ready, delayed, processing or set aside: past its expiry a job is dead, others stay."""
+    """`sweep` dead-letters a queue's jobs that are past their expiry, whether ready, delayed or
+    claimed, and leaves the rest.
+    """
     put(expires=100)
     take()
     put(expires=10)
@@ -75,15 +79,17 @@ def test_sweep_moves_every_expired_job_in_any_state(db, put, take):
     assert [kept[0][0], kept[2][0]] == left
 
 
-def test_sweep_is_bounded(db, put):
-    """A sweep moves at most as many as it is told."""
+def test_sweep_respects_its_limit(db, put):
+    """Each `sweep` dead-letters at most as many expired jobs as its limit."""
     put(*[b"1"] * 5, expires=1)
     db.now = 1_001
     assert [2, 2, 1, 0] == [db(dead_letters.sweep, "q", 2) for _ in range(4)]
 
 
-def test_retired_jobs_leave_after_their_retention(db, kill):
-    """A dead job is deleted once it is older than its retention, and only then."""
+def test_dead_jobs_are_deleted_after_their_retention(db, kill):
+    """`purge_retired` deletes a dead job only once it is older than its retention, and never if it
+    has none.
+    """
     kill(dead_letter_retention_s=60)
     kill(dead_letter_retention_s=0)
     kill(dead_letter_retention_s=FOREVER)
@@ -100,8 +106,10 @@ def test_retired_jobs_leave_after_their_retention(db, kill):
     assert 0 == db(dead_letters.purge_retired, "q", 100)
 
 
-def test_purge_dead_takes_the_oldest_deaths(db, kill):
-    """Those that died before a time are deleted, or all; a chunk at a time."""
+def test_purge_dead_deletes_by_time_of_death_up_to_a_limit(db, kill):
+    """`purge_dead` deletes at most `limit` of a queue's jobs that died before the given time, or at
+    any time if none is given.
+    """
     for now in (1_000, 1_010, 1_020, 1_030):
         db.now = now
         kill()
@@ -113,7 +121,9 @@ def test_purge_dead_takes_the_oldest_deaths(db, kill):
 
 
 def test_list_dead_pages_by_id(db, kill):
-    """Dead jobs of a queue, by id, after an id."""
+    """`list_dead` returns a page of one queue's dead jobs in id order, starting after
+    the given id.
+    """
     ids = [kill() for _ in range(4)]
     pages = [db(dead_letters.list_dead, "q", 2, after) for after in (0, ids[1], ids[3])]
     assert [ids[:2], ids[2:], []] == [[job.id for job in page] for page in pages]
@@ -121,7 +131,9 @@ def test_list_dead_pages_by_id(db, kill):
 
 
 def test_redrive_makes_a_fresh_job(db, kill, take):
-    """Payload, headers, priority and stamps live on; attempts, times and expiry start anew."""
+    """`redrive` replaces a dead job with a new one that keeps its payload, headers and options, and
+    resets its attempts, times and expiry.
+    """
     job_id = kill(
         priority=4,
         expires=500,
@@ -162,7 +174,7 @@ def test_redrive_makes_a_fresh_job(db, kill, take):
 
 
 def test_redrive_needs_a_dead_job_of_the_queue(db, kill, put):
-    """A live job, another queue's or nobody's: nothing happens."""
+    """`redrive` returns `None` for a live job, an unknown id or another queue's dead job."""
     job_id = kill()
     (alive,) = put()
     assert None is db(dead_letters.redrive, "other", job_id)

@@ -1,4 +1,4 @@
-"""When a busy writer leaves the lock alone, and when it need not."""
+"""When a busy writer pauses so that other processes can take the database's write lock."""
 
 import itertools
 
@@ -13,7 +13,7 @@ from alkstore_core.sql.drivers.fairness import (
 
 
 def pauses(busy, gap, groups):
-    """The pauses that are asked for when groups and the gaps between them take so long."""
+    """Simulate transactions of `busy` seconds, `gap` apart, and return the times of the pauses."""
     fairness, now, found = LockFairness(), 1_000.0, []
     for _ in range(groups):
         pause = fairness.pause(now)
@@ -28,7 +28,9 @@ def pauses(busy, gap, groups):
 
 
 def test_continuous_writing_pauses_regularly():
-    """Whoever waits for the lock gets a moment that is as long as its longest wait."""
+    """A writer that holds the lock continuously pauses for 3 ms each time it has held it for
+    `MAX_HOLD_SECONDS`.
+    """
     found = pauses(0.01, 0.0, 61)
     assert 10 == len(found)
     between = [later - earlier for earlier, later in itertools.pairwise(found)]
@@ -38,20 +40,26 @@ def test_continuous_writing_pauses_regularly():
 @pytest.mark.parametrize(
     ("gap", "pausing"), [(0.9, True), (1.1, False)], ids=["a little less", "a little more"]
 )
-def test_gaps_are_as_good_as_a_pause(gap, pausing):
-    """From a quarter of the time on, others find the lock free often enough."""
+def test_a_writer_with_enough_idle_time_does_not_pause(gap, pausing):
+    """A writer pauses only if the lock is free for less than `FREE_SHARE` of the time between its
+    transactions.
+    """
     cycle = 0.002
     free = FREE_SHARE * gap * cycle
     assert pausing == bool(pauses(cycle - free, free, 500))
 
 
-def test_one_long_gap_begins_anew():
-    """What came before it does not count."""
+def test_a_long_gap_resets_the_time_held():
+    """A writer that leaves the lock free for 4 ms just before each `MAX_HOLD_SECONDS` is up never
+    has to pause.
+    """
     assert [] == pauses(MAX_HOLD_SECONDS * 0.9, 0.004, 50)
 
 
-def test_a_lock_that_others_had_for_long_begins_anew():
-    """Then the next streak is this one's first."""
+def test_waiting_for_the_lock_resets_the_time_held():
+    """A writer that gets the lock back only after 10 ms counts its time held from zero, and so does
+    not pause yet.
+    """
     fairness = LockFairness()
     fairness.acquired(10.0)
     fairness.released(10.04)
@@ -61,7 +69,9 @@ def test_a_lock_that_others_had_for_long_begins_anew():
 
 
 def test_writers_that_share_an_instance_pause_together():
-    """The pause of one is not for the others of its process, whoever of them asks, and when."""
+    """Writers that share a `LockFairness` all wait until the same pause ends, whenever during it
+    they ask.
+    """
     fairness = LockFairness()
     fairness.acquired(10.0)
     fairness.released(10.06)
@@ -73,7 +83,9 @@ def test_writers_that_share_an_instance_pause_together():
 
 @pytest.mark.parametrize(("waits", "pause"), [([0.01] * 50, 0.15), ([0.01] * 9, 0), ([2], 0)])
 def test_competing_writers_pause_at_the_end_of_the_period(waits, pause):
-    """Rare waits and one long transaction cause no pause, and neither does an earlier period."""
+    """A writer that often waited for the lock pauses at the end of that period. Rare waits, one
+    long wait or an earlier period cause no pause.
+    """
     shared = SharedPause()
     shared.pause(24.1)
     for seconds in waits:

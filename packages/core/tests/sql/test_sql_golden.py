@@ -42,7 +42,7 @@ NOUNS = (
 
 
 def statements(noun):
-    """The statements of a module, by name."""
+    """Return the statements of a module in `sql.ops`, by name."""
     module = importlib.import_module(f"alkstore_core.sql.ops.{noun}")
     kinds = (Select, CompoundSelect, Insert, Update, Delete)
     return {
@@ -53,12 +53,12 @@ def statements(noun):
 
 
 def text(compiled):
-    """SQL as it is, without the blanks at the ends of lines."""
+    """Return compiled SQL without trailing whitespace."""
     return "\n".join(line.rstrip() for line in str(compiled).strip().splitlines()) + ";\n"
 
 
 def check(name, content):
-    """Compare with the file, or write it."""
+    """Compare `content` with its golden file, rewriting the file first if updates are on."""
     path = GOLDEN / f"{name}.sql"
     if os.environ.get("ALKSTORE_UPDATE_GOLDEN"):
         path.parent.mkdir(parents=True, exist_ok=True)
@@ -67,8 +67,10 @@ def check(name, content):
 
 
 @pytest.mark.parametrize("noun", NOUNS)
-def test_statements(noun):
-    """The statements of each noun compile to what is written in its file."""
+def test_statements_match_their_golden_files(noun):
+    """The statements of each `sql.ops` module compile, for SQLite, to the SQL in that module's
+    golden file.
+    """
     dialect = sqlite.dialect(paramstyle="named")
     content = "\n".join(
         f"-- {name}\n{text(statement.compile(dialect=dialect))}"
@@ -77,8 +79,8 @@ def test_statements(noun):
     check(noun, content)
 
 
-def test_schema():
-    """The tables and their indexes are what is written in the file."""
+def test_the_schema_matches_its_golden_file():
+    """The DDL of all tables and indexes for SQLite equals the golden file `tables.sql`."""
     dialect = sqlite.dialect()
     content = ""
     for table in metadata.sorted_tables:
@@ -91,8 +93,10 @@ def test_schema():
 
 
 @pytest.mark.parametrize("noun", NOUNS)
-def test_every_value_comes_with_the_call(noun):
-    """No statement binds a constant: the drivers put in what the op gives, and the time."""
+def test_no_statement_binds_a_constant(noun):
+    """No statement in `sql.ops` has a parameter with a preset value, because drivers bind only the
+    call's values and the time.
+    """
     dialect = sqlite.dialect()
     for name, statement in statements(noun).items():
         compiled = statement.compile(dialect=dialect)
@@ -100,6 +104,6 @@ def test_every_value_comes_with_the_call(noun):
         assert (name, set()) == (name, bound)
 
 
-def test_no_file_is_left_over():
-    """Every golden file belongs to a noun."""
+def test_no_golden_file_is_left_over():
+    """Every golden file belongs to a listed `sql.ops` module or to the schema."""
     assert {*NOUNS, "tables"} == {path.stem for path in GOLDEN.iterdir()}

@@ -1,4 +1,4 @@
-"""Counts, pages, names and the next due time."""
+"""SQL operations that inspect queues: counts, job lists, names and the next due time."""
 
 import pytest
 
@@ -10,8 +10,10 @@ FOREVER = 2**63 - 1
 
 
 @pytest.mark.parametrize("claimed_before", [False, True], ids=["before a claim", "after one"])
-def test_stats_are_disjoint_and_complete(db, put, take, claimed_before):
-    """Every row of a queue is in one count, also what no claim has turned yet."""
+def test_stats_count_each_job_in_exactly_one_state(db, put, take, claimed_before):
+    """`stats` counts every job of a queue in exactly one state, whether or not a claim has yet
+    updated the due and expired rows.
+    """
     put(visibility_timeout_s=5_000, priority=9)
     put(visibility_timeout_s=5_000, priority=9, expires=10)
     put(priority=8, expires=10, visibility_timeout_s=1)
@@ -44,15 +46,17 @@ def test_stats_are_disjoint_and_complete(db, put, take, claimed_before):
 
 
 def test_stats_of_an_empty_queue(db):
-    """Nothing is zeros, and nothing is the age of nothing."""
+    """For an empty queue, `stats` returns zero counts and `None` as the oldest ready age."""
     expected = QueueStats(
         ready=0, delayed=0, processing=0, lapsed=0, expired=0, dead=0, oldest_ready_age_s=None
     )
     assert expected == db(inspection.stats, "q")
 
 
-def test_due_jobs_have_an_age(db, put):
-    """A delayed job that came due is ready since then, before any claim."""
+def test_a_delayed_job_ages_from_its_run_time(db, put):
+    """`stats` measures the age of a delayed job from the time it came due, even before any claim
+    has run.
+    """
     put(delay=10)
     db.now = 1_009
     assert None is db(inspection.stats, "q").oldest_ready_age_s
@@ -61,7 +65,9 @@ def test_due_jobs_have_an_age(db, put):
 
 
 def test_list_jobs_pages_by_id_and_state(db, put, take):
-    """Live jobs of a queue in the order of their ids, in one state or in any."""
+    """`list_jobs` returns a page of a queue's live jobs in id order, optionally
+    filtered by state.
+    """
     put(priority=1)
     put(delay=50)
     put(expires=10, priority=2)
@@ -84,8 +90,10 @@ def test_list_jobs_pages_by_id_and_state(db, put, take):
     assert [5] == listed(JobState.PROCESSING, after=1)
 
 
-def test_next_due_is_the_nearest_of_both(db, put, take):
-    """The next delayed job or the second after a deadline, in seconds from now."""
+def test_next_due_is_the_earliest_run_time_or_claim_expiry(db, put, take):
+    """`next_due` returns, per queue, the seconds until a delayed job comes due or a claim expires,
+    whichever is first.
+    """
     put(queue="delayed", delay=50)
     put(queue="delayed", delay=40)
     put(queue="lapsing", visibility_timeout_s=30)
@@ -103,8 +111,8 @@ def test_next_due_is_the_nearest_of_both(db, put, take):
     assert {} == db(inspection.next_due, [])
 
 
-def test_next_due_passes_over_expired_jobs(db, put, take):
-    """What is past its expiry comes due no more."""
+def test_next_due_ignores_expired_jobs(db, put, take):
+    """`next_due` ignores delayed and claimed jobs that are past their expiry time."""
     put(delay=50, expires=10)
     put(delay=60)
     put(expires=10, visibility_timeout_s=20)
@@ -113,8 +121,10 @@ def test_next_due_passes_over_expired_jobs(db, put, take):
     assert {"q": 45} == db(inspection.next_due, ["q"])
 
 
-def test_next_due_of_never(db, put, take):
-    """A delay or claim for ever is far away, not an error."""
+def test_next_due_does_not_overflow(db, put, take):
+    """With a delay or visibility timeout of 2**63-1 seconds, `next_due` returns a huge number
+    instead of failing.
+    """
     put(delay=FOREVER)
     assert {"q": FOREVER - 1_000} == db(inspection.next_due, ["q"])
     put(visibility_timeout_s=FOREVER)
@@ -123,8 +133,10 @@ def test_next_due_of_never(db, put, take):
     assert {"q": FOREVER} == db(inspection.next_due, ["q"])
 
 
-def test_names_of_whatever_holds_a_row(db, put, take):
-    """Queues with live jobs of any state or dead ones; streams with events or positions."""
+def test_names_lists_queues_and_streams_that_have_rows(db, put, take):
+    """`names` lists the queues that have live or dead jobs, and the streams that have events or
+    saved offsets.
+    """
     put(queue="ready")
     put(queue="ready")
     put(queue="delayed", delay=50)

@@ -1,4 +1,4 @@
-"""Locks: who holds them, for how long, under which token."""
+"""SQL operations on locks: owners, expiry and fencing tokens."""
 
 from alkstore_core import LockInfo
 from alkstore_core.sql.ops import locks
@@ -7,14 +7,18 @@ FOREVER = 2**63 - 1
 
 
 def test_one_owner_at_a_time(db):
-    """A free lock is taken, a held one is not; another name is another lock."""
+    """`acquire` returns `None` for a lock that another owner holds, and a higher token for a lock
+    of another name.
+    """
     token = db(locks.acquire, "l", "a", 60)
     assert None is db(locks.acquire, "l", "b", 60)
     assert db(locks.acquire, "m", "b", 60) > token
 
 
 def test_the_owner_gets_its_token_again_without_refresh(db):
-    """Asking for a lock one holds changes nothing."""
+    """When the owner acquires its lock again, it gets the same token and the expiry
+    does not move.
+    """
     token = db(locks.acquire, "l", "a", 60)
     db.now = 1_050
     assert token == db(locks.acquire, "l", "a", 60)
@@ -23,7 +27,9 @@ def test_the_owner_gets_its_token_again_without_refresh(db):
 
 
 def test_a_lease_lasts_through_its_last_second(db):
-    """While now is the deadline the lock is held; a second later it is free."""
+    """In the second of a lease's expiry the lock is still held. One second later another owner can
+    take it.
+    """
     token = db(locks.acquire, "l", "a", 60)
     db.now = 1_060
     assert db(locks.holds, "l", token)
@@ -34,7 +40,9 @@ def test_a_lease_lasts_through_its_last_second(db):
 
 
 def test_tokens_only_grow(db):
-    """No token is given twice: not after a release, a lapse or the last lock's end."""
+    """Each acquisition gets a higher token than all before it, even after a release, an expiry or
+    the deletion of every lock.
+    """
     tokens = [db(locks.acquire, "l", "a", 60)]
     assert db(locks.release_lock, "l", tokens[-1])
     tokens.append(db(locks.acquire, "l", "a", 60))
@@ -46,8 +54,10 @@ def test_tokens_only_grow(db):
     assert sorted(set(tokens)) == tokens
 
 
-def test_the_same_owner_after_a_lapse_holds_another_lease(db):
-    """An old handle stays old, also when its owner's name holds the lock anew."""
+def test_an_old_token_stays_invalid_when_its_owner_locks_again(db):
+    """After a lease expires and the same owner locks again, the old token can neither renew nor
+    release the lock.
+    """
     old = db(locks.acquire, "l", "a", 60)
     db.now = 1_061
     new = db(locks.acquire, "l", "a", 60)
@@ -58,7 +68,7 @@ def test_the_same_owner_after_a_lapse_holds_another_lease(db):
 
 
 def test_renew_counts_from_now(db):
-    """A live lease ends `ttl` from now; a lapsed one stays lapsed."""
+    """`renew` sets a live lease to expire `ttl` seconds from now, and fails on an expired lease."""
     token = db(locks.acquire, "l", "a", 60)
     db.now = 1_060
     assert db(locks.renew, "l", token, 5)
@@ -70,7 +80,9 @@ def test_renew_counts_from_now(db):
 
 
 def test_release_frees_a_live_lease_only(db):
-    """What was released is free; what lapsed is nobody's to release."""
+    """`release_lock` succeeds once for a live lease, and returns `False` for a released or expired
+    one.
+    """
     token = db(locks.acquire, "l", "a", 60)
     assert db(locks.release_lock, "l", token)
     assert not db(locks.release_lock, "l", token)
@@ -79,8 +91,10 @@ def test_release_frees_a_live_lease_only(db):
     assert not db(locks.release_lock, "l", token)
 
 
-def test_a_lease_may_last_for_ever(db):
-    """A deadline beyond the last second is the last second."""
+def test_a_lease_expiry_is_clamped_to_64_bits(db):
+    """With a `ttl` of 2**63-1, `acquire` and `renew` store that integer as the expiry instead of
+    overflowing.
+    """
     token = db(locks.acquire, "l", "a", FOREVER)
     expected = [LockInfo(name="l", owner="a", token=token, expires_at=FOREVER)]
     assert expected == db(locks.list_locks)
@@ -88,8 +102,10 @@ def test_a_lease_may_last_for_ever(db):
     assert expected == db(locks.list_locks)
 
 
-def test_live_leases_by_name(db):
-    """The list shows who holds what now."""
+def test_list_locks_returns_live_leases_by_name(db):
+    """`list_locks` returns the unexpired locks in name order, with their owner, token
+    and expiry.
+    """
     db(locks.acquire, "c", "a", 5)
     b = db(locks.acquire, "b", "x", 60)
     a = db(locks.acquire, "a", "y", 60)

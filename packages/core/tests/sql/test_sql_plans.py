@@ -1,4 +1,4 @@
-"""How SQLite finds the rows: by the right index, whatever else is in the tables."""
+"""SQLite's query plans for the frequent statements use the intended indexes."""
 
 import random
 import re
@@ -76,7 +76,7 @@ PLANS = {
     "delete unclaimed": (job_control.DELETE_UNCLAIMED, {BY_ID}),
     "get records": (records.GET, {BY_KEY}),
     "scan records": (records.SCAN, {f"{RECORD} (key>? AND key<?)"}),
-    # It sorts its own batch.
+    # This statement sorts its input batch, not the table.
     "add records": (records.ADD, {BY_KEY, "USE TEMP B-TREE FOR ORDER BY"}),
     "get previews": (record_previews.GET, {BY_KEY}),
     "scan previews": (record_previews.SCAN, {f"{RECORD} (key>? AND key<?)"}),
@@ -178,14 +178,14 @@ def plan(db, statement):
 
 
 def one_queue(db, put, take):
-    """Everything is ready and in one queue; nearly all events are in one stream."""
+    """Insert 50,000 ready jobs into one queue, and nearly all events into one stream."""
     put(*[b"1"] * 50_000)
     db(streams.append, "s", [Entry(b"1")] * 50_000)
     db(streams.append, "t", [Entry(b"1")])
 
 
 def skewed(db, put, take):
-    """A little of everything in a few queues, most of it delayed, and all kinds of rest."""
+    """Insert jobs in every state into a few queues, most of them delayed, and fill two streams."""
     chance = random.Random(7)
     put(*[b"1"] * 30_000, delay=500, priority=9)
     for queue in ("q", "r", "s"):
@@ -205,8 +205,10 @@ def skewed(db, put, take):
 
 @pytest.mark.parametrize("analyze", [False, True], ids=["no statistics", "analyzed"])
 @pytest.mark.parametrize("fill", [one_queue, skewed])
-def test_plans(db, put, take, fill, analyze):
-    """No step of a hot statement goes through a whole table or sorts."""
+def test_frequent_statements_use_their_indexes(db, put, take, fill, analyze):
+    """With large uniform or skewed tables, analyzed or not, SQLite's plan for each frequent
+    statement has exactly the expected steps.
+    """
     fill(db, put, take)
     if analyze:
         db.connection.exec_driver_sql("ANALYZE")
@@ -215,8 +217,10 @@ def test_plans(db, put, take, fill, analyze):
     assert {name: steps for name, (_, steps) in PLANS.items()} == found
 
 
-def test_statistics_of_yesterday(db, put, take):
-    """Statistics taken when everything was ready do no harm when nothing is any more."""
+def test_stale_statistics_do_not_change_the_plans(db, put, take):
+    """The query plans stay as expected when `ANALYZE` ran while all jobs were ready and all have
+    since been claimed.
+    """
     one_queue(db, put, take)
     db.connection.exec_driver_sql("ANALYZE")
     db.connection.commit()

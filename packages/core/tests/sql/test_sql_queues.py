@@ -1,4 +1,4 @@
-"""Jobs between enqueue and their end."""
+"""SQL operations on live jobs: insert, ack, extend, requeue, release and delete."""
 
 import pytest
 
@@ -10,12 +10,14 @@ FOREVER = 2**63 - 1
 
 
 def claim_of(job):
-    """The claim that made a handle of `job`."""
+    """Return the claim that a claimed job is under."""
     return Claim(job.id, job.attempts)
 
 
-def test_a_plain_job_is_pending_now(db, put):
-    """Without options a job is ready at once, never expires and carries what it was given."""
+def test_a_new_job_is_pending_with_its_fields(db, put):
+    """A job without a delay or expiry is stored as pending and due now, with the given payload and
+    options and no claim.
+    """
     (job_id,) = put(b'{"n":1}', priority=7, headers='{"a":"b"}', dead_letter_retention_s=60)
     job = db(queues.get_job, "q", job_id)
     assert (b'{"n":1}', {"a": "b"}, JobState.PENDING) == (job.payload, job.headers, job.state)
@@ -57,8 +59,12 @@ def test_a_plain_job_is_pending_now(db, put):
         ({"delay": 5, "expires": 9}, 1_005, 1_009, "delayed"),
     ],
 )
-def test_times_are_stamped_and_saturate(db, put, payloads, options, run_at, expires_at, stored):
-    """Ready time and expiry are integers of the range, whatever is added to now."""
+def test_run_time_and_expiry_are_computed_and_clamped(
+    db, put, payloads, options, run_at, expires_at, stored
+):
+    """Inserting computes `run_at`, `expires_at` and the ready or delayed state from the options,
+    and clamps the times to 64 bits.
+    """
     put(*payloads, **options)
     expected = (run_at, "integer", expires_at, stored)
     found = db.rows(
@@ -68,7 +74,9 @@ def test_times_are_stamped_and_saturate(db, put, payloads, options, run_at, expi
 
 
 def test_ids_come_in_input_order_and_are_never_given_twice(db, put):
-    """A batch's ids ascend with its payloads, also after the table was emptied."""
+    """The ids of a batch match its payloads in order, and no id is reused after the jobs table is
+    emptied.
+    """
     payloads = [b"%d" % number for number in range(1_000)]
     ids = put(*payloads)
     assert payloads == [db(queues.get_job, "q", job_id).payload for job_id in ids]
@@ -78,7 +86,7 @@ def test_ids_come_in_input_order_and_are_never_given_twice(db, put):
 
 
 def test_nothing_is_stored_for_no_payloads(db, spec):
-    """An empty batch is an empty list."""
+    """`insert_jobs` with an empty list of payloads returns an empty list of ids."""
     assert [] == db(queues.insert_jobs, "q", [], spec())
 
 
@@ -102,8 +110,10 @@ def test_the_exact_bytes_come_back(db, put, payload):
 
 
 @pytest.mark.parametrize("others", [0, 2], ids=["one", "many"])
-def test_ack_is_fenced_by_claim_and_deadline(db, put, take, others):
-    """Only a live claim acks, through the last second of its deadline, and only once."""
+def test_ack_requires_a_live_claim(db, put, take, others):
+    """`ack` succeeds once, and only with the right queue and attempt, up to and including the last
+    second of the claim.
+    """
     put(*[b"1"] * (1 + others))
     claims = [claim_of(job) for job in take()]
     stale = [Claim(claim.id, claim.attempt + 1) for claim in claims]
@@ -117,7 +127,9 @@ def test_ack_is_fenced_by_claim_and_deadline(db, put, take, others):
 
 
 def test_ack_counts_each_job_once(db, put, take):
-    """Strangers and repeats in a batch are ignored."""
+    """A batch `ack` ignores duplicate claims, unknown ids and wrong attempts, and returns how many
+    jobs it deleted.
+    """
     put(b"1", b"2", b"3")
     first, second, third = [claim_of(job) for job in take()]
     batch = [first, first, Claim(999, 1), Claim(third.id, 2), second]
@@ -127,7 +139,9 @@ def test_ack_counts_each_job_once(db, put, take):
 
 @pytest.mark.parametrize("again", [[1], [0, 2], [0, 1, 2]])
 def test_a_batch_may_hold_claims_of_several_attempts(db, put, take, again):
-    """Each claim of a batch is acked by its own attempt, and only by that."""
+    """When some jobs of a batch were claimed again, `ack` deletes only those whose current attempt
+    matches the given claim.
+    """
     put(b"1", b"2", b"3")
     claims = [claim_of(job) for job in take()]
     for index in again:
@@ -137,14 +151,16 @@ def test_a_batch_may_hold_claims_of_several_attempts(db, put, take, again):
     assert len(again) == db(queues.ack, "q", [newer.get(claim.id, claim) for claim in claims])
 
 
-def test_many_acks_are_one_statement(db, put, take):
-    """Forty thousand claims are acked at once."""
+def test_40000_claims_can_be_acked_in_one_call(db, put, take):
+    """One `ack` call with 40,000 claims deletes all of their jobs."""
     put(*[b"1"] * 40_000)
     assert 40_000 == db(queues.ack, "q", [claim_of(job) for job in take(40_000)])
 
 
-def test_bare_ids_are_fenced_by_worker_and_deadline(db, put, take):
-    """An id acks while the worker who names it holds a live claim on it."""
+def test_ack_ids_requires_a_live_claim_of_that_worker(db, put, take):
+    """`ack_ids` deletes only the jobs of that queue on which the given worker holds an unexpired
+    claim.
+    """
     put(b"1", b"2", b"3")
     (mine,) = take(1, "me")
     (theirs,) = take(1, "they")
@@ -159,7 +175,9 @@ def test_bare_ids_are_fenced_by_worker_and_deadline(db, put, take):
 
 @pytest.mark.parametrize("others", [0, 2], ids=["one", "many"])
 def test_extend_counts_from_now(db, put, take, others):
-    """A live claim ends `seconds` from now, not from its old deadline; a lapsed one stays."""
+    """`extend` sets live claims to expire the given seconds from now, and leaves expired claims
+    unchanged.
+    """
     ids = put(*[b"1"] * (1 + others))
     claims = [claim_of(job) for job in take()]
     db.now = 1_300
@@ -173,8 +191,10 @@ def test_extend_counts_from_now(db, put, take, others):
     assert 1_301 == db(queues.get_job, "q", ids[0]).claim_expires_at
 
 
-def test_requeue_makes_pending_again(db, put, take):
-    """A retried job waits its delay, keeps its attempts and expiry, and says why it failed."""
+def test_requeue_makes_a_job_pending_after_a_delay(db, put, take):
+    """`requeue` clears the claim, stores the error and delays the job, and keeps its attempt count
+    and expiry.
+    """
     put(expires=9_000)
     (job,) = take()
     db.now = 1_010
@@ -199,15 +219,15 @@ def test_requeue_makes_pending_again(db, put, take):
 
 @pytest.mark.parametrize("delay", [0, -(2**63)])
 def test_requeue_without_delay_is_claimable_at_once(db, put, take, delay):
-    """A delay of 0 or less leaves nothing to wait for."""
+    """A job that is requeued with a delay of 0 or less is returned by the next claim."""
     put()
     (job,) = take()
     assert db(queues.requeue, "q", claim_of(job), delay, None)
     assert [job.id] == [again.id for again in take()]
 
 
-def test_requeue_is_fenced(db, put, take):
-    """A stale or lapsed claim changes nothing."""
+def test_requeue_requires_a_live_claim(db, put, take):
+    """`requeue` leaves the job unchanged if the claim has the wrong attempt or has expired."""
     put()
     (job,) = take()
     assert not db(queues.requeue, "q", Claim(job.id, 2), 0, "boom")
@@ -216,8 +236,10 @@ def test_requeue_is_fenced(db, put, take):
     assert job == db(queues.get_job, "q", job.id)
 
 
-def test_release_is_as_if_never_claimed(db, put, take):
-    """A job that is given back has its attempt again and its place in the queue."""
+def test_release_undoes_the_claim(db, put, take):
+    """`release` makes a job pending, clears its claim and refunds the attempt, and keeps the error
+    of an earlier attempt.
+    """
     put(b"1", b"2")
     jobs = take()
     db(queues.requeue, "q", claim_of(jobs[0]), 0, "boom")
@@ -234,8 +256,10 @@ def test_release_is_as_if_never_claimed(db, put, take):
     )
 
 
-def test_release_of_a_lapsed_claim_is_refused(db, put, take):
-    """A claim that has lapsed has used its attempt."""
+def test_release_requires_a_live_claim(db, put, take):
+    """`release` does nothing for an expired claim or the wrong queue, and succeeds in the claim's
+    last second.
+    """
     put()
     (job,) = take()
     db.now = 1_301
@@ -245,8 +269,10 @@ def test_release_of_a_lapsed_claim_is_refused(db, put, take):
     assert 1 == db(queues.release, "q", [claim_of(job)])
 
 
-def test_unseen_claims_are_given_back_unless_another_came(db, put, take):
-    """A claim nobody got to see cannot be late; once somebody else claimed, it is theirs."""
+def test_release_unseen_releases_an_expired_claim_unless_the_job_was_reclaimed(db, put, take):
+    """`release_unseen`, for claims that never reached a caller, releases even an expired claim, but
+    not a job that was claimed again.
+    """
     put(b"1", b"2")
     first, second = take()
     db.now = 5_000
@@ -257,7 +283,9 @@ def test_unseen_claims_are_given_back_unless_another_came(db, put, take):
 
 
 def test_release_before_the_ready_time_waits_for_it(db, put, take):
-    """A job given back when time stands before its `run_at` is delayed, not ready."""
+    """If the clock has gone back to before a job's `run_at`, `release` stores the job as delayed
+    instead of ready.
+    """
     put(delay=10)
     db.now = 1_010
     (job,) = take()
@@ -267,7 +295,9 @@ def test_release_before_the_ready_time_waits_for_it(db, put, take):
 
 
 def test_delete_and_get_see_one_queue(db, put, take):
-    """`get_job` and `delete_job` know the jobs of their queue only, in any live state."""
+    """`get_job` and `delete_job` find a pending or claimed job only under the name of its own
+    queue.
+    """
     first, second = put(b"1", b"2")
     take(1)
     assert None is db(queues.get_job, "other", first)

@@ -1,4 +1,4 @@
-"""Group commit: what callers share, what they do not, and what becomes of them in trouble."""
+"""The SQL `Runner` commits concurrent calls as one group, and handles their errors separately."""
 
 import asyncio
 import sqlite3
@@ -22,33 +22,33 @@ NUMBERS = select(notes.c.number).order_by(notes.c.number)
 
 
 def put(number):
-    """Add a note; ten times its number."""
+    """Insert a note and return ten times its number."""
     yield PUT, {"n": number}
     return number * 10
 
 
 def put_all(calls):
-    """Add the notes of several callers at once."""
+    """Insert the notes of several merged calls, and return 100 times each number."""
     for (number,) in calls:
         yield PUT, {"n": number}
     return [number * 100 for (number,) in calls]
 
 
 def numbers():
-    """All notes."""
+    """Return the numbers of all notes."""
     return [number for (number,) in (yield NUMBERS, {}).rows]
 
 
 class BusyError(Exception):
-    """Somebody else holds the lock."""
+    """Another connection holds the write lock."""
 
 
 class BrokenError(Exception):
-    """The connection is no good any more."""
+    """The connection is broken."""
 
 
 def classify(error):
-    """What the fake driver's errors mean."""
+    """Classify an error of the fake driver."""
     kinds = {BusyError: Fault.BUSY, BrokenError: Fault.CONNECTION}
     return kinds.get(type(error), Fault.STATEMENT)
 
@@ -61,12 +61,12 @@ class Gate:
         self.opened = threading.Event()
 
     async def arrival(self):
-        """Wait for the thread."""
+        """Wait until the runner's thread has reached the gate."""
         assert await asyncio.to_thread(self.reached.wait, 30)
 
 
 class Database:
-    """A file behind connections that fail and stop as a test wishes; keeps what was executed."""
+    """A SQLite file whose connections log each statement, and can pause or fail at one."""
 
     def __init__(self, path):
         self.path = path
@@ -85,12 +85,12 @@ class Database:
         return Connection(self)
 
     def gate(self, statement):
-        """Stop at the next such statement."""
+        """Return a gate that pauses the next execution of this statement."""
         self.gates[statement] = Gate()
         return self.gates[statement]
 
     def meet(self, statement):
-        """Note a statement; stop or fail there if the test wants it."""
+        """Log a statement, then pause or raise if the test has asked for that."""
         self.log.append(statement)
         gate = self.gates.pop(statement, None)
         if gate is not None:
@@ -101,7 +101,7 @@ class Database:
 
 
 class Connection:
-    """One of them."""
+    """A connection to the test's `Database`."""
 
     def __init__(self, database):
         self._database = database
@@ -167,18 +167,22 @@ async def start(make):
 
 
 async def outcomes(*futures):
-    """Values and errors."""
+    """Wait for the futures and return their results or exceptions."""
     async with asyncio.timeout(30):
         return await asyncio.gather(*futures, return_exceptions=True)
 
 
 def puts(runner, *given):
-    """Ask for notes in one turn of the loop."""
+    """Submit one insert per number within one iteration of the event loop, and return
+    the futures.
+    """
     return [runner.run(Mode.WRITE, put, number) for number in given]
 
 
-async def test_calls_of_one_turn_share_a_commit(database, start):
-    """Callers of one loop turn ride in one transaction, in their order, each with its value."""
+async def test_concurrent_calls_share_a_commit(database, start):
+    """Writes submitted in the same event loop iteration run in order in one transaction, and each
+    caller gets its own result.
+    """
     runner = await start()
 
     assert [10, 20, 30] == await outcomes(*puts(runner, 1, 2, 3))
@@ -186,7 +190,7 @@ async def test_calls_of_one_turn_share_a_commit(database, start):
 
 
 async def test_calls_return_after_the_commit_only(database, start):
-    """No caller goes on before the commit of its group."""
+    """No call in a group returns until the group's COMMIT has finished."""
     runner = await start()
     gate = database.gate("COMMIT")
     futures = puts(runner, 1, 2)
@@ -197,8 +201,10 @@ async def test_calls_return_after_the_commit_only(database, start):
     assert [10, 20] == await outcomes(*futures)
 
 
-async def test_one_callers_error_is_nobody_elses(database, start):
-    """A refused statement rolls the group back; then its calls run one by one."""
+async def test_a_failing_call_does_not_fail_the_rest_of_its_group(database, start):
+    """When one statement fails, the runner rolls the group back and reruns each call in its own
+    transaction, so only that call fails.
+    """
     runner = await start()
     database.faults["INSERT 2"] = [ValueError("no"), ValueError("no")]
 
@@ -207,7 +213,7 @@ async def test_one_callers_error_is_nobody_elses(database, start):
     assert [10, 30] == [first, third]
     assert isinstance(second, DatabaseError)
     assert [1, 3] == await runner.run(Mode.READ, numbers)
-    # The group, and then each by itself.
+    # First the whole group, then each call in its own transaction.
     assert [
         *("BEGIN", "INSERT 1", "INSERT 2", "ROLLBACK"),
         *("BEGIN", "INSERT 1", "COMMIT"),
@@ -216,8 +222,10 @@ async def test_one_callers_error_is_nobody_elses(database, start):
     ] == database.log[:13]
 
 
-async def test_an_exit_leaves_no_transaction_behind(database, start):
-    """It would keep the lock for as long as the process lives."""
+async def test_system_exit_in_a_statement_leaves_no_open_transaction(database, start):
+    """When a statement raises `SystemExit`, its caller gets a `DatabaseError` and the next write
+    succeeds.
+    """
     runner = await start()
     database.faults["INSERT 1"] = [SystemExit(3)]
 
@@ -229,7 +237,9 @@ async def test_an_exit_leaves_no_transaction_behind(database, start):
 
 
 async def test_merged_calls_get_their_own_values(database, start):
-    """Calls of equal key become one op; each caller gets its own value, others theirs."""
+    """Calls with the same merge key run as one operation, and each caller still gets its own
+    result.
+    """
     merges = {put: Merge(lambda arguments: arguments[0] % 2, put_all)}
     runner = await start(merges=merges)
 
@@ -238,8 +248,10 @@ async def test_merged_calls_get_their_own_values(database, start):
     )
 
 
-async def test_a_merged_op_that_fails_runs_one_by_one(database, start):
-    """When what was merged is refused, each call is judged by itself."""
+async def test_calls_of_a_failed_merged_operation_run_one_by_one(database, start):
+    """When a merged operation fails, the runner reruns its calls separately, and only the faulty
+    one gets the error.
+    """
     runner = await start(merges={put: Merge(lambda _: 0, put_all)})
     database.faults["INSERT 2"] = [ValueError("no"), ValueError("no")]
 
@@ -250,7 +262,9 @@ async def test_a_merged_op_that_fails_runs_one_by_one(database, start):
 
 
 async def test_urgent_calls_go_first(database, start):
-    """What was asked later but urgently runs before what else waits."""
+    """An urgent call runs before ordinary writes that were submitted earlier and are
+    still waiting.
+    """
     runner = await start()
     gate = database.gate("INSERT 1")
     busy = puts(runner, 1)
@@ -268,8 +282,10 @@ async def test_urgent_calls_go_first(database, start):
     assert ["INSERT 1", "INSERT 4", "INSERT 2", "INSERT 3"] == inserts
 
 
-async def test_a_busy_database_is_asked_again(database, start):
-    """While others hold the lock nothing is done and nothing is lost."""
+async def test_begin_is_retried_while_the_database_is_locked(database, start):
+    """While BEGIN fails because the database is locked, the runner retries it, and then runs each
+    call once.
+    """
     runner = await start()
     database.faults["BEGIN"] = [BusyError(), BusyError()]
 
@@ -277,8 +293,10 @@ async def test_a_busy_database_is_asked_again(database, start):
     assert ["BEGIN", "BEGIN", "BEGIN", "INSERT 1", "INSERT 2", "COMMIT"] == database.log
 
 
-async def test_a_database_that_stays_busy_is_an_error_in_time(database, start):
-    """After `busy_timeout` the wait for the lock ends, nothing was done, others are served."""
+async def test_a_database_locked_beyond_busy_timeout_raises(database, start):
+    """A call that waits for the lock longer than `busy_timeout` raises `DatabaseError` and writes
+    nothing. Later calls succeed.
+    """
     runner = await start(busy_timeout=0.01)
     database.faults["BEGIN"] = [BusyError("held") for _ in range(100_000)]
 
@@ -291,8 +309,10 @@ async def test_a_database_that_stays_busy_is_an_error_in_time(database, start):
     assert [2] == await runner.run(Mode.READ, numbers)
 
 
-async def test_patience_is_each_callers_own(database, start):
-    """A call whose time is over leaves the group; the others wait on and run."""
+async def test_each_call_has_its_own_busy_timeout(database, start):
+    """When the database is locked, the call in a group whose timeout has run out fails, and the
+    other one waits and succeeds.
+    """
     runner = await start()
     gate = database.gate("INSERT 1")
     busy = puts(runner, 1)
@@ -313,7 +333,9 @@ async def test_patience_is_each_callers_own(database, start):
 
 
 async def test_a_call_cancelled_while_it_waits_for_the_lock_never_runs(database, start):
-    """As long as its transaction has not begun, a cancelled call leaves no trace."""
+    """A call that is cancelled before its transaction has begun writes nothing, and the rest of its
+    group commits.
+    """
     runner = await start()
     database.faults["BEGIN"] = [BusyError()]
     gate = database.gate("BEGIN")
@@ -339,9 +361,9 @@ async def test_a_call_that_has_begun_runs_to_its_end(database, start):
     assert [1] == await runner.run(Mode.READ, numbers)
 
 
-async def test_a_failed_commit_is_unknown_to_all_and_never_tried_again(database, start):
-    """Every caller of a group hears that its COMMIT failed; nothing is retried, and the next
-    call works on a new connection.
+async def test_a_failed_commit_fails_every_call_and_is_not_retried(database, start):
+    """When COMMIT fails, every call in the group raises that its outcome is unknown. Nothing is
+    retried, and the next call uses a new connection.
     """
     runner = await start()
     database.faults["COMMIT"] = [OSError("disk I/O error")]
@@ -356,8 +378,10 @@ async def test_a_failed_commit_is_unknown_to_all_and_never_tried_again(database,
     assert [4] == await runner.run(Mode.READ, numbers)
 
 
-async def test_a_failing_connection_is_given_up(database, start):
-    """After an error of the connection the calls run on a new one."""
+async def test_a_broken_connection_is_replaced(database, start):
+    """When a statement fails with a connection error, the runner closes the connection and reruns
+    the calls on a new one.
+    """
     runner = await start()
     database.faults["INSERT 2"] = [BrokenError("gone")]
 
@@ -365,8 +389,10 @@ async def test_a_failing_connection_is_given_up(database, start):
     assert (2, 1) == (database.connections, database.closed)
 
 
-async def test_a_rollback_that_fails_gives_the_connection_up(database, start):
-    """A connection that may still be in a transaction is not used again."""
+async def test_a_connection_whose_rollback_fails_is_replaced(database, start):
+    """When ROLLBACK fails, the runner closes the connection and uses a new one for the
+    next call.
+    """
     runner = await start()
     database.faults["INSERT 1"] = [ValueError("no")]
     database.faults["ROLLBACK"] = [ValueError("no")]
@@ -379,8 +405,10 @@ async def test_a_rollback_that_fails_gives_the_connection_up(database, start):
     assert [2] == await runner.run(Mode.READ, numbers)
 
 
-async def test_a_connection_that_cannot_be_made_again_is_an_error(database, start, monkeypatch):
-    """While no new connection can be made calls fail; they work again when it can."""
+async def test_calls_fail_while_reconnecting_fails(database, start, monkeypatch):
+    """While the runner cannot replace a broken connection, calls raise `DatabaseError`. They
+    succeed once it can connect again.
+    """
     runner = await start()
     database.faults["COMMIT"] = [BrokenError("gone")]
     await outcomes(*puts(runner, 1))
@@ -397,8 +425,10 @@ async def test_a_connection_that_cannot_be_made_again_is_an_error(database, star
     assert [30] == await outcomes(*puts(runner, 3))
 
 
-async def test_a_failed_check_begins_nothing(database, start):
-    """When the database is no longer what was opened, all hear it and no statement runs."""
+async def test_a_failed_database_check_runs_no_statement(database, start):
+    """When the runner's check before a transaction raises, every call gets that error with "Nothing
+    was written", and no SQL runs.
+    """
 
     def check():
         raise DatabaseError("replaced")
@@ -410,8 +440,10 @@ async def test_a_failed_check_begins_nothing(database, start):
     assert [] == database.log
 
 
-async def test_a_long_group_ends_early(database, start, monkeypatch):
-    """What does not fit into a group's time goes into the next one, in order."""
+async def test_a_group_that_exceeds_its_time_limit_is_split(database, start, monkeypatch):
+    """When a group runs longer than `GROUP_SECONDS`, the runner commits and runs the remaining
+    calls in the next transaction.
+    """
     monkeypatch.setattr(runner_module, "GROUP_SECONDS", -1)
     runner = await start()
 
@@ -420,7 +452,7 @@ async def test_a_long_group_ends_early(database, start, monkeypatch):
 
 
 def time_by_statements(database, monkeypatch):
-    """Each insert takes 3 ms, and pauses take theirs; returns the list of those."""
+    """Make each insert take 3 ms on a fake clock, and return the list of the runner's sleeps."""
     slept = []
 
     def now():
@@ -431,8 +463,12 @@ def time_by_statements(database, monkeypatch):
 
 
 @pytest.mark.parametrize(("gives_way", "pauses"), [(True, {0.003}), (False, set())])
-async def test_a_long_streak_gives_way(database, start, monkeypatch, gives_way, pauses):
-    """A runner that locks others out pauses after a streak; one that does not never does."""
+async def test_continuous_writing_pauses_only_if_the_runner_yields_the_lock(
+    database, start, monkeypatch, gives_way, pauses
+):
+    """During continuous writes, a runner with `gives_way=True` pauses for 3 ms so that others can
+    take the lock. Without it, it never pauses.
+    """
     slept = time_by_statements(database, monkeypatch)
     runner = await start(gives_way=gives_way)
     for number in range(40):
@@ -441,8 +477,10 @@ async def test_a_long_streak_gives_way(database, start, monkeypatch, gives_way, 
     assert pauses == {round(seconds, 6) for seconds in slept}
 
 
-async def test_calls_that_run_one_by_one_give_way(database, start, monkeypatch):
-    """They may be many: whoever waits for the lock comes in between them, too."""
+async def test_the_lock_is_yielded_while_calls_are_rerun_one_by_one(database, start, monkeypatch):
+    """While a runner with `gives_way=True` reruns the calls of a failed group separately, it still
+    pauses for other writers.
+    """
     slept = time_by_statements(database, monkeypatch)
     runner = await start(gives_way=True)
     database.faults["INSERT 7"] = [ValueError("no"), ValueError("no")]
@@ -452,7 +490,9 @@ async def test_calls_that_run_one_by_one_give_way(database, start, monkeypatch):
 
 
 async def test_calls_that_run_one_by_one_are_answered_one_by_one(database, start):
-    """Whoever is done need not wait for the commits of the others."""
+    """When a failed group is rerun call by call, each caller gets its result without waiting for
+    the later calls.
+    """
     runner = await start()
     database.faults["INSERT 2"] = [ValueError("no"), ValueError("no")]
     gate = database.gate("INSERT 3")
@@ -464,8 +504,8 @@ async def test_calls_that_run_one_by_one_are_answered_one_by_one(database, start
     assert 10 == (await outcomes(*futures))[0]
 
 
-async def test_a_closed_runner_refuses(start):
-    """A call after the end raises; it does not wait for a thread that is gone."""
+async def test_a_closed_runner_rejects_calls(start):
+    """After `close`, `Runner.run` raises `DatabaseError` at once."""
     runner = await start()
     await runner.close()
 
@@ -473,8 +513,10 @@ async def test_a_closed_runner_refuses(start):
         runner.run(Mode.WRITE, put, 1)
 
 
-async def test_close_finishes_what_was_accepted(database, start):
-    """Calls accepted before the end are answered, however late they were."""
+async def test_close_finishes_the_calls_already_submitted(database, start):
+    """`Runner.close` lets running and queued calls finish with their results, and closes the
+    connection.
+    """
     runner = await start()
     gate = database.gate("INSERT 1")
     futures = puts(runner, 1)
@@ -490,7 +532,9 @@ async def test_close_finishes_what_was_accepted(database, start):
 
 
 async def test_a_thread_that_does_not_start_is_an_error(make, monkeypatch):
-    """Without a thread `start` raises, `close` returns, and `start` may be tried again."""
+    """If the runner's thread cannot be started, `start` raises, `close` returns, and a second
+    `start` can succeed.
+    """
     runner = make()
     with monkeypatch.context() as patch:
         patch.setattr(threading.Thread, "start", _no_thread)
@@ -508,7 +552,9 @@ def _no_thread(_):
 
 
 async def test_a_first_connection_that_fails_is_an_error(database, make, monkeypatch):
-    """Without a connection `start` raises, leaves no thread, and may be tried again."""
+    """If the first connection fails, `Runner.start` raises and leaves no thread, and a second
+    `start` can succeed.
+    """
     runner = make()
     before = threading.active_count()
     connect = runner._connect

@@ -1,4 +1,4 @@
-"""Schedules: what is stored, and the compare-and-set that fires a boundary once."""
+"""SQL operations on schedules, including the compare-and-set that fires each run once."""
 
 from alkstore_core import Schedule
 from alkstore_core.spi import ScheduleEntry
@@ -8,7 +8,7 @@ FOREVER = 2**63 - 1
 
 
 def entry(**changed):
-    """A schedule every minute."""
+    """Return an entry for a schedule that runs every minute."""
     defaults = {
         "name": "n",
         "spec": "@every 60s",
@@ -24,7 +24,9 @@ def entry(**changed):
 
 
 def test_a_new_schedule_fires_one_interval_from_now(db):
-    """Everything that was given is stored."""
+    """`put_schedule` stores all of a new schedule's fields, and sets its first run to one interval
+    from now.
+    """
     stored = db(
         schedules.put_schedule,
         entry(payload=b'"x"', priority=3, max_attempts=4, expires=5, headers='{"a":"b"}'),
@@ -44,8 +46,10 @@ def test_a_new_schedule_fires_one_interval_from_now(db):
     assert [expected] == db(schedules.list_schedules)
 
 
-def test_the_same_spec_keeps_its_rhythm(db):
-    """Queue, payload and options are updated, the next boundary stays."""
+def test_an_update_with_the_same_spec_keeps_the_next_run_time(db):
+    """Storing a schedule again with the same spec replaces its queue, payload and options, but
+    keeps `next_fire_at`.
+    """
     db(schedules.put_schedule, entry(priority=3, max_attempts=4, expires=5))
     db.now = 1_030
     stored = db(schedules.put_schedule, entry(queue="r", payload=b"2", headers='{"a":"b"}'))
@@ -61,21 +65,27 @@ def test_the_same_spec_keeps_its_rhythm(db):
     assert 1 == len(db(schedules.list_schedules))
 
 
-def test_another_spec_starts_from_now(db):
-    """A changed interval takes effect at once."""
+def test_an_update_with_a_new_spec_counts_from_now(db):
+    """Storing a schedule again with a different spec sets its next run to one new interval from
+    now.
+    """
     db(schedules.put_schedule, entry())
     db.now = 1_030
     stored = db(schedules.put_schedule, entry(spec="@every 5s", every=5))
     assert ("@every 5s", 1_035) == (stored.spec, stored.next_fire_at)
 
 
-def test_an_interval_may_never_end(db):
-    """A boundary beyond the last second is the last second."""
+def test_the_next_run_time_is_clamped_to_64_bits(db):
+    """With an interval of 2**63-1 seconds, `next_fire_at` is stored as that integer instead of
+    overflowing.
+    """
     assert FOREVER == db(schedules.put_schedule, entry(every=FOREVER)).next_fire_at
 
 
-def test_a_boundary_is_advanced_once(db):
-    """Of two who saw the same boundary one advances it."""
+def test_a_run_time_is_advanced_only_once(db):
+    """Of two `advance` calls that expect the same run time, only the first succeeds. An unknown
+    schedule is not advanced.
+    """
     db(schedules.put_schedule, entry())
     assert db(schedules.advance, "n", 1_060, 1_120)
     assert not db(schedules.advance, "n", 1_060, 1_120)
@@ -83,8 +93,10 @@ def test_a_boundary_is_advanced_once(db):
     assert [1_120] == [stored.next_fire_at for stored in db(schedules.list_schedules)]
 
 
-def test_delete_and_list(db):
-    """Schedules are listed by name; a deleted one is gone."""
+def test_schedules_are_listed_by_name_and_can_be_deleted(db):
+    """`list_schedules` sorts by name, and `delete_schedule` removes a schedule and returns whether
+    it existed.
+    """
     db(schedules.put_schedule, entry(name="b"))
     db(schedules.put_schedule, entry(name="a"))
     assert ["a", "b"] == [stored.name for stored in db(schedules.list_schedules)]

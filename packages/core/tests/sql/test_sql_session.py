@@ -1,4 +1,6 @@
-"""Sessions over ops: who is woken, when, and with which mark."""
+"""`SqlSession` fires wake-ups after successful writes, each with a sequence number if
+it has one.
+"""
 
 import pytest
 
@@ -14,7 +16,7 @@ LOCK = Topic("lock", "l")
 
 
 class Woken(list):
-    """What was fired, in order."""
+    """Records each topic that is fired, with its sequence number."""
 
     def __call__(self, topic, mark):
         self.append((topic, mark))
@@ -28,17 +30,19 @@ def woken():
 
 @pytest.fixture
 def session(db, woken):
-    """A session each of whose calls is on its own."""
+    """A session outside any transaction."""
     return SqlSession(ConnectionDriver(db.connection, lambda: db.now), woken)
 
 
-async def test_every_primitive_is_there(session):
-    """The session can be made: nothing of the seam is left abstract."""
+async def test_sql_session_implements_the_whole_session_interface(session):
+    """`SqlSession` can be instantiated, so it leaves no method of `Session` abstract."""
     assert isinstance(session, Session)
 
 
-async def test_what_changed_wakes(session, spec, woken):
-    """Topics of a call that did something are fired, a stream's with its last offset."""
+async def test_a_write_fires_its_topics(session, spec, woken):
+    """Each successful write fires its topics: a stream with its last offset, a channel with a
+    rising number, and a queue with none.
+    """
     await session.insert_jobs("q", [b"1"], spec(), wake=(QUEUE,))
     offsets = await session.append("s", [Entry(b"1"), Entry(b"2")], wake=(STREAM,))
     await session.signal((CHANNEL,))
@@ -52,14 +56,18 @@ async def test_what_changed_wakes(session, spec, woken):
     ] == woken
 
 
-async def test_a_channel_beside_a_change_gets_its_mark(session, spec, woken):
-    """A call may wake a channel too, which then is noted in the database with it."""
+async def test_a_write_can_also_fire_a_channel(session, spec, woken):
+    """When an insert is asked to wake a queue and a channel, both are fired, the channel with its
+    sequence number.
+    """
     await session.insert_jobs("q", [b"1"], spec(), wake=(QUEUE, CHANNEL))
     assert [(QUEUE, None), (CHANNEL, 1)] == woken
 
 
-async def test_what_changed_nothing_wakes_nobody(session, spec, woken, db):
-    """A stale claim, a lost lease, an empty batch: no news."""
+async def test_a_call_that_changes_nothing_fires_no_topic(session, spec, woken, db):
+    """A call with a stale claim, an unknown id or an empty batch fires no topic and writes no
+    channel row.
+    """
     assert not await session.requeue("q", Claim(1, 1), 0, None, wake=(QUEUE, CHANNEL))
     assert 0 == await session.release("q", [Claim(1, 1)], wake=(QUEUE,))
     assert None is await session.redrive("q", 1, wake=(QUEUE,))
@@ -71,7 +79,9 @@ async def test_what_changed_nothing_wakes_nobody(session, spec, woken, db):
 
 
 async def test_a_transaction_wakes_after_its_commit(db, spec, woken):
-    """Nothing is fired before the commit returned, each topic once, with its newest mark."""
+    """A transaction fires nothing until its commit has returned, and then fires each of its topics
+    once.
+    """
     happened = []
 
     async def commit():
@@ -95,8 +105,8 @@ async def test_a_transaction_wakes_after_its_commit(db, spec, woken):
     assert [(QUEUE, None), (STREAM, None), (CHANNEL, None)] == woken
 
 
-async def test_a_rollback_wakes_nobody(db, woken):
-    """A rollback forgets the wakes, and happens once."""
+async def test_a_rolled_back_transaction_fires_no_topic(db, woken):
+    """A rollback discards the transaction's wake-ups, and a second `rollback` does nothing."""
     happened = []
 
     async def commit():
@@ -116,16 +126,18 @@ async def test_a_rollback_wakes_nobody(db, woken):
     assert [] == db.rows("SELECT * FROM __alkstore_channels")
 
 
-async def test_a_driver_error_is_opaque(db, session):
-    """What the database refuses is a `DatabaseError` with the driver's error as its cause."""
+async def test_a_driver_error_is_wrapped_in_database_error(db, session):
+    """When a statement fails, the session raises `DatabaseError` with the driver's error as its
+    cause.
+    """
     db.connection.exec_driver_sql("DROP TABLE __alkstore_jobs")
     with pytest.raises(DatabaseError, match="no such table") as caught:
         await session.get_job("q", 1)
     assert "OperationalError" == type(caught.value.__cause__).__name__
 
 
-async def test_an_op_sees_one_time(db, session):
-    """The clock is read once however many statements an op has."""
+async def test_an_operation_reads_the_clock_once(db, session):
+    """Each session call reads the clock once, however many statements it runs."""
     ticks = iter(range(1_000, 2_000))
     session = SqlSession(ConnectionDriver(db.connection, lambda: next(ticks)), Woken())
     token = await session.acquire("l", "a", 10)

@@ -1,4 +1,4 @@
-"""Channels in the database, and what a watcher looks at."""
+"""SQL for notification channels, and the queries that a watcher polls for changes."""
 
 import json
 
@@ -12,12 +12,14 @@ def channel(name):
 
 
 def look(statement, given=None):
-    """An op that gives a statement's rows."""
+    """Run a statement as an operation and return its rows."""
     return (yield statement, given or {}).rows
 
 
 def test_each_notify_has_a_higher_number(db):
-    """A channel keeps one row, whose number is above every earlier one."""
+    """Each `notify` gives its channel's single row a sequence number above all earlier ones, by
+    which a watcher finds the new ones.
+    """
     first = db(signals.notify, [channel("a"), channel("b")])
     second = db(signals.notify, [channel("a")])
     numbers = [first[channel("a")], first[channel("b")], second[channel("a")]]
@@ -27,15 +29,17 @@ def test_each_notify_has_a_higher_number(db):
     assert [(numbers[2],)] == db(look, signals.LAST_NOTIFY)
 
 
-def test_numbers_never_fall_back(db):
-    """Not even when every channel is gone."""
+def test_notify_numbers_keep_rising_after_all_channels_are_deleted(db):
+    """After every channel row is deleted, the next `notify` still gets a higher sequence number
+    than before.
+    """
     before = db(signals.notify, [channel("a")])[channel("a")]
     db.connection.exec_driver_sql("DELETE FROM __alkstore_channels")
     assert db(signals.notify, [channel("b")])[channel("b")] > before
 
 
-def test_idle_channels_are_forgotten(db):
-    """After an hour without a notify a channel's row goes, two at most with each notify."""
+def test_idle_channels_are_deleted(db):
+    """A `notify` deletes the rows of channels that have been idle for more than an hour."""
     for name in "abc":
         db(signals.notify, [channel(name)])
     db.now = 4_600
@@ -46,16 +50,20 @@ def test_idle_channels_are_forgotten(db):
     assert ["a"] == [name for _, name in db(look, signals.CHANNELS_SINCE, {"after": 0})]
 
 
-def test_tails_of_streams(db):
-    """The last offset of each stream asked for, nothing for an empty one."""
+def test_stream_tails_returns_the_last_offset_of_each_stream(db):
+    """The `STREAM_TAILS` query returns the last offset of each requested stream, and NULL for an
+    empty one.
+    """
     db(streams.append, "a", [Entry(b"1"), Entry(b"2")])
     db(streams.append, "b", [Entry(b"3")])
     found = db(look, signals.STREAM_TAILS, {"streams": json.dumps(["a", "b", "c"])})
     assert [("a", 2), ("b", 3), ("c", None)] == found
 
 
-def test_queues_with_ready_work(db, put, take):
-    """Those of the queues asked for that hold a ready job."""
+def test_ready_queues_returns_only_queues_with_a_ready_job(db, put, take):
+    """The `READY_QUEUES` query returns the requested queues that have a ready job, and not those
+    with only delayed or claimed jobs.
+    """
     put(queue="ready")
     put(queue="ready too")
     put(queue="delayed", delay=5)
@@ -66,8 +74,10 @@ def test_queues_with_ready_work(db, put, take):
     assert [("ready",), ("ready too",)] == found
 
 
-def test_an_op_that_did_nothing_announces_nothing(db):
-    """Wakes are for what changed."""
+def test_an_operation_that_changed_nothing_notifies_no_channel(db):
+    """`announced` notifies its channels only if the wrapped operation returns a true value, and
+    passes that value on.
+    """
 
     def nothing():
         return False

@@ -1,4 +1,4 @@
-"""Streams: offsets, reads, positions, trims."""
+"""SQL operations on streams: appending, reading, saved offsets and trimming."""
 
 import pytest
 
@@ -25,8 +25,10 @@ def offsets(events):
 
 
 @pytest.mark.parametrize("others", [0, 1], ids=["one", "many"])
-def test_an_event_is_what_was_published(db, others):
-    """Key, payload, headers, stream and second come back exactly."""
+def test_an_event_is_read_back_unchanged(db, others):
+    """An event appended alone or in a batch is read back with its exact key, payload, headers and
+    creation time.
+    """
     payload = '"\\u0000 😀 \\" ü"'.encode()
     entry = Entry(payload, "k ü", '{"a":"b"}')
     db(streams.append, "s", [entry, *[Entry(b"1")] * others])
@@ -44,7 +46,9 @@ def test_an_event_is_what_was_published(db, others):
 
 
 def test_offsets_ascend_in_input_order_and_are_never_given_twice(db, publish):
-    """A batch's offsets are its events' order, also after the stream was emptied."""
+    """A batch's offsets ascend in input order, and no offset is reused after the stream is trimmed
+    to empty.
+    """
     payloads = [b"%d" % number for number in range(500)]
     given = publish(*payloads)
     assert given == sorted(given)
@@ -54,8 +58,10 @@ def test_offsets_ascend_in_input_order_and_are_never_given_twice(db, publish):
     assert [] == publish()
 
 
-def test_reads_are_strictly_after_ascending_and_bounded(db, publish):
-    """A read begins behind its offset and never sees another stream."""
+def test_read_returns_later_events_in_order_up_to_the_limit(db, publish):
+    """`read` returns at most `limit` events of one stream, strictly after the given offset and in
+    ascending order.
+    """
     a1, a2 = publish(b"1"), publish(b"2")
     publish(b"3", stream="other")
     a3 = publish(b"4")
@@ -65,8 +71,10 @@ def test_reads_are_strictly_after_ascending_and_bounded(db, publish):
     assert [] == db(streams.read, "s", FOREVER, 10)
 
 
-def test_a_consumer_reads_behind_its_position(db, publish):
-    """An unknown consumer stands at the beginning, a known one where it saved."""
+def test_read_from_starts_after_the_saved_offset(db, publish):
+    """`read_from` returns the events after a consumer's saved offset, or from the start for an
+    unknown consumer.
+    """
     given = publish(b"1", b"2", b"3")
     assert given == offsets(db(streams.read_from, "s", "c", 10))
     db(streams.save_offset, "s", "c", given[0])
@@ -75,8 +83,10 @@ def test_a_consumer_reads_behind_its_position(db, publish):
     assert given == offsets(db(streams.read_from, "s", "another", 10))
 
 
-def test_positions_never_go_back(db):
-    """A lower save is a no-op that writes nothing; positions are per stream and consumer."""
+def test_saved_offsets_never_go_back(db):
+    """Saving a lower offset changes nothing, and each pair of stream and consumer has its own
+    offset.
+    """
     assert 0 == db(streams.get_offset, "s", "c")
     db(streams.save_offset, "s", "c", 5)
     db(streams.save_offset, "s", "c", 3)
@@ -91,7 +101,9 @@ def test_positions_never_go_back(db):
 
 
 def test_a_save_that_is_not_ahead_changes_no_row(db):
-    """Nobody is woken by a save that saves nothing."""
+    """Saving an offset that is equal to or lower than the stored one modifies no row in the
+    database.
+    """
     db(streams.save_offset, "s", "c", 5)
     db.connection.commit()
     ((before,),) = db.rows("SELECT total_changes()")
@@ -100,14 +112,16 @@ def test_a_save_that_is_not_ahead_changes_no_row(db):
     assert [(before,)] == db.rows("SELECT total_changes()")
 
 
-def test_a_position_below_zero_is_zero(db):
-    """Everybody starts at 0, so no save lies before it."""
+def test_a_negative_offset_is_saved_as_zero(db):
+    """After a consumer saves a negative offset, `get_offset` returns 0."""
     db(streams.save_offset, "s", "c", -7)
     assert 0 == db(streams.get_offset, "s", "c")
 
 
-def test_trim_is_exact_bounded_and_lowest_first(db, publish):
-    """Up to and including the horizon, nothing of another stream, what is left keeps offsets."""
+def test_trim_deletes_the_oldest_events_up_to_an_offset(db, publish):
+    """`trim` deletes at most `limit` of one stream's events up to and including an offset, oldest
+    first. The rest keep their offsets.
+    """
     given = publish(b"1", b"2", b"3", b"4")
     publish(b"5", stream="other")
     assert 0 == db(streams.trim, "s", -1, 10)
@@ -119,8 +133,10 @@ def test_trim_is_exact_bounded_and_lowest_first(db, publish):
     assert 1 == len(db(streams.read, "other", 0, 10))
 
 
-def test_consumers_by_name(db):
-    """Who saved an offset of this stream, and where."""
+def test_list_consumers_returns_offsets_by_name(db):
+    """`list_consumers` returns the consumers of one stream in name order, with their
+    saved offsets.
+    """
     db(streams.save_offset, "s", "b", 5)
     db(streams.save_offset, "s", "a", 6)
     db(streams.save_offset, "t", "c", 7)
@@ -131,8 +147,10 @@ def test_consumers_by_name(db):
     assert expected == db(streams.list_consumers, "s")
 
 
-def test_bounds(db, publish):
-    """First, last and count; zeros when there is nothing."""
+def test_bounds_returns_the_first_and_last_offset_and_the_count(db, publish):
+    """`bounds` returns a stream's first offset, last offset and event count, or zeros if it is
+    empty.
+    """
     assert StreamBounds(first=0, last=0, count=0) == db(streams.bounds, "s")
     publish(b"1", b"2", b"3")
     publish(b"4", stream="other")

@@ -1,4 +1,4 @@
-"""Moving stored rows between databases."""
+"""The SQL `dump` and `load` operations, which copy rows between databases."""
 
 import pytest
 
@@ -8,7 +8,9 @@ from alkstore_core.sql.ops import dead_letters, inspection, queues, schedules, s
 
 
 def test_jobs_keep_their_fields(db, put, take):
-    """Everything but the id and the finer state survives; ids ascend in input order."""
+    """Jobs that are dumped and loaded keep every field except their ids, which are new and ascend
+    in input order.
+    """
     put('"😀\\u0000"'.encode(), headers='{"a":"b"}', expires=500, dead_letter_retention_s=9)
     put(delay=50)
     put(expires=1, delay=1)
@@ -29,7 +31,9 @@ def test_jobs_keep_their_fields(db, put, take):
 
 
 def test_pending_jobs_become_ready_or_delayed_by_the_time_of_the_load(db, put):
-    """What came due on the way is ready on arrival."""
+    """On loading, a delayed job whose run time has passed since the dump is stored as ready, and a
+    later one as delayed.
+    """
     put(delay=50)
     put(delay=500)
     records = db(transfer.dump, "jobs", None, 10)
@@ -39,8 +43,10 @@ def test_pending_jobs_become_ready_or_delayed_by_the_time_of_the_load(db, put):
     assert [("ready",), ("delayed",)] == found
 
 
-def test_a_claim_without_a_deadline_is_none(db, put, take):
-    """A processing record that could never lapse is pending."""
+def test_a_claimed_job_without_a_claim_expiry_is_loaded_as_pending(db, put, take):
+    """A dumped job in the processing state with no `claim_expires_at` is loaded as pending, since
+    its claim could never expire.
+    """
     put()
     take()
     (record,) = db(transfer.dump, "jobs", None, 10)
@@ -49,8 +55,10 @@ def test_a_claim_without_a_deadline_is_none(db, put, take):
     assert JobState.PENDING is db(queues.get_job, "q", job_id).state
 
 
-def test_dead_jobs_get_ids_of_their_own(db, put, take):
-    """A loaded dead job has an id no live job has or will have, and keeps its retention."""
+def test_loaded_dead_jobs_get_new_unique_ids(db, put, take):
+    """A loaded dead job gets an id that no live job will reuse, and keeps its error, time of death
+    and retention.
+    """
     put(dead_letter_retention_s=60)
     take()
     db(dead_letters.bury, "q", Claim(1, 1), "boom")
@@ -70,8 +78,10 @@ def test_dead_jobs_get_ids_of_their_own(db, put, take):
     assert ["q"] == db(inspection.names, "queue")
 
 
-def test_events_and_positions(db):
-    """Events get offsets that ascend in input order; positions are kept as they are."""
+def test_events_and_saved_offsets_survive_dump_and_load(db):
+    """Loaded events keep their contents and get new ascending offsets. Consumers' saved offsets are
+    loaded unchanged.
+    """
     db(streams.append, "s", [Entry(b"1", "k", '{"a":"b"}'), Entry(b"2")])
     db(streams.save_offset, "s", "c", 1)
     db(streams.save_offset, "s", "d", 2)
@@ -90,8 +100,10 @@ def test_events_and_positions(db):
     assert 2 == db(streams.get_offset, "s", "d")
 
 
-def test_schedules_keep_their_boundary(db):
-    """A schedule goes on where it stood; one of the same name is replaced."""
+def test_a_loaded_schedule_keeps_its_next_run_time(db):
+    """Loading a schedule replaces the one of the same name, and restores the dumped
+    `next_fire_at`.
+    """
     stored = db(
         schedules.put_schedule,
         ScheduleEntry("n", "@every 60s", 60, "q", b"1", 1, 2, 3, '{"a":"b"}'),
@@ -103,14 +115,18 @@ def test_schedules_keep_their_boundary(db):
 
 
 @pytest.mark.parametrize("kind", ["jobs", "dead_jobs", "events", "consumers", "schedules"])
-def test_nothing_is_nothing(db, kind):
-    """An empty database dumps to nothing and nothing loads."""
+def test_an_empty_table_dumps_and_loads_nothing(db, kind):
+    """For each kind of row, dumping an empty database and loading an empty list both return an
+    empty list.
+    """
     assert [] == db(transfer.dump, kind, None, 10)
     assert [] == db(transfer.load, kind, [])
 
 
 def test_dumps_come_in_pages(db, put):
-    """A page ends at the limit; the next begins after its last position."""
+    """`dump` returns at most `limit` rows, and the next page starts after the last position of the
+    previous one.
+    """
     put(*[b"1"] * 5)
     first = db(transfer.dump, "jobs", None, 3)
     rest = db(transfer.dump, "jobs", first[-1].position, 3)

@@ -1,4 +1,4 @@
-"""A cancelled call is whole or absent, and a cancelled claim strands no job."""
+"""Cancelling a claim or a release leaves no job stranded under a claim that nobody holds."""
 
 import asyncio
 
@@ -8,8 +8,10 @@ from dict_engine import until
 from alkstore_core import DatabaseError, JobState, QueueOpts, Store
 
 
-async def test_cancelled_claim_under_way_is_given_back(engine, store):
-    """A claim cancelled while the database works on it is given back, attempt restored."""
+async def test_a_claim_cancelled_in_flight_is_released(engine, store):
+    """When `claim_one` is cancelled after the database has claimed a job, the job is released with
+    its attempt refunded.
+    """
     queue = store.queue("q")
     await queue.enqueue(1)
     gate = engine.hold("after", "claim")
@@ -25,15 +27,17 @@ async def test_cancelled_claim_under_way_is_given_back(engine, store):
     assert (JobState.PENDING, 0, None) == (job.state, job.attempts, job.worker_id)
 
 
-async def test_cancellation_between_result_and_resumption_gives_back(engine, store):
-    """A claim whose result came, but not to the cancelled task, is given back."""
+async def test_a_claim_cancelled_before_its_caller_resumes_is_released(engine, store):
+    """When a task is cancelled after its claim has finished but before it resumes, the job is
+    released with its attempt refunded.
+    """
     queue = store.queue("q")
     await queue.enqueue(1)
     gate = engine.hold("after", "claim")
     task = asyncio.create_task(queue.claim_batch("w", 10))
     await gate.reached.wait()
     gate.open()
-    # One turn: the claim has ended, its caller has not resumed yet.
+    # After one loop iteration the claim has finished, but its caller has not resumed.
     await asyncio.sleep(0)
     assert 1 == engine.data.jobs[1].attempts
     task.cancel()
@@ -44,8 +48,10 @@ async def test_cancellation_between_result_and_resumption_gives_back(engine, sto
     assert JobState.PENDING is engine.data.jobs[1].state
 
 
-async def test_given_back_job_wakes_its_queue(engine, store):
-    """Workers that wait learn of a job that was given back."""
+async def test_releasing_a_cancelled_claim_wakes_the_queue(engine, store):
+    """When the job of a cancelled claim is released, a receiver of the queue's
+    `wakes()` is woken.
+    """
     queue = store.queue("q")
     await queue.enqueue(1)
     gate = engine.hold("after", "claim")
@@ -59,8 +65,8 @@ async def test_given_back_job_wakes_its_queue(engine, store):
         assert "q" == (await waiting).channel
 
 
-async def test_cancelled_claim_of_nothing_gives_nothing_back(engine, store):
-    """Without a job there is nothing to release."""
+async def test_a_cancelled_claim_that_found_no_job_releases_nothing(engine, store):
+    """When a claim on an empty queue is cancelled, the engine's `release` is not called."""
     gate = engine.hold("after", "claim")
     task = asyncio.create_task(store.queue("q").claim_one("w"))
     await gate.reached.wait()
@@ -72,8 +78,8 @@ async def test_cancelled_claim_of_nothing_gives_nothing_back(engine, store):
     assert "release" not in engine.calls
 
 
-async def test_cancelled_claim_that_fails_is_quiet(engine, store, caplog):
-    """A claim that was cancelled and then fails bothers nobody but the log."""
+async def test_an_error_in_a_cancelled_claim_is_logged(engine, store, caplog):
+    """When a claim is cancelled and its database call then fails, the error goes to the log."""
     gate = engine.hold("before", "claim")
     engine.faults["claim"].append(DatabaseError("connection lost"))
     task = asyncio.create_task(store.queue("q").claim_one("w"))
@@ -85,8 +91,8 @@ async def test_cancelled_claim_that_fails_is_quiet(engine, store, caplog):
     await until(lambda: "connection lost" in caplog.text)
 
 
-async def test_close_waits_for_give_backs(engine):
-    """A job claimed by a cancelled call is given back before `close` returns."""
+async def test_close_waits_for_cancelled_claims_to_be_released(engine):
+    """`Store.close` releases the job of a cancelled claim before it closes the engine."""
     store = Store(engine)
     await store.open()
     queue = store.queue("q")
@@ -105,8 +111,10 @@ async def test_close_waits_for_give_backs(engine):
     assert ["release", "close"] == engine.calls[-2:]
 
 
-async def test_give_back_waits_for_the_writer(engine, store):
-    """A give-back takes its turn behind an open transaction."""
+async def test_releasing_a_cancelled_claim_waits_for_the_write_lock(engine, store):
+    """While a transaction holds the write lock, the job of a cancelled claim is released only after
+    that transaction ends.
+    """
     queue = store.queue("q")
     await queue.enqueue(1)
     gate = engine.hold("after", "claim")
@@ -123,8 +131,10 @@ async def test_give_back_waits_for_the_writer(engine, store):
     await until(lambda: "release" in engine.calls)
 
 
-async def test_given_back_job_of_a_later_claim_stays(engine, clock, store):
-    """A give-back that comes too late leaves the job to whoever claimed it since."""
+async def test_a_late_release_does_not_affect_a_newer_claim(engine, clock, store):
+    """If a cancelled claim is released only after another worker has claimed the job again, the
+    newer claim stays valid.
+    """
     queue = store.queue("q", QueueOpts(visibility_timeout_s=5))
     await queue.enqueue(1)
     release = engine.hold("before", "release")
@@ -144,8 +154,8 @@ async def test_given_back_job_of_a_later_claim_stays(engine, clock, store):
     assert await handle.ack()
 
 
-async def test_claim_costs_no_task_once_it_is_over(engine, store):
-    """A thousand cancelled claims leave no task behind."""
+async def test_cancelled_claims_leave_no_task_behind(engine, store):
+    """After 1,000 claims are cancelled, no asyncio task of theirs remains."""
     before = asyncio.all_tasks()
     queue = store.queue("q")
     tasks = [asyncio.create_task(queue.claim_one("w")) for _ in range(1_000)]
@@ -159,9 +169,11 @@ async def test_claim_costs_no_task_once_it_is_over(engine, store):
 
 @pytest.mark.parametrize("batch", [False, True])
 @pytest.mark.parametrize("how", ["cancelled", "refused"])
-async def test_release_in_doubt_is_the_last_call(engine, store, how, batch):
-    """Once a release is on its way its handle does nothing any more, for the job may have gone to
-    somebody else, whose claim has the same attempt.
+async def test_a_handle_is_unusable_after_a_release_with_an_unknown_outcome(
+    engine, store, how, batch
+):
+    """After a release is cancelled or raises, every call on the handle does nothing, because
+    another worker may hold the same attempt of the job.
     """
     queue = store.queue("q")
     await queue.enqueue(1)

@@ -1,4 +1,4 @@
-"""Clocks: never early, cancellable, and in tests moved by hand."""
+"""`ManualClock` and `SystemClock`: sleeps never end early and can be cancelled."""
 
 import asyncio
 import threading
@@ -13,25 +13,25 @@ FOREVER = 9_223_372_036_854_775_807
 
 
 class Log:
-    """Tells in which order sleepers went on."""
+    """Records the order in which sleeping tasks woke."""
 
     def __init__(self, clock):
         self.clock = clock
         self.entries = []
 
     async def sleep(self, t):
-        """Sleep, then note when it was meant to end and when it did."""
+        """Sleep until `t`, then record `t` and the actual time."""
         await self.clock.sleep_until(t)
         self.entries.append((t, self.clock.now()))
 
 
-def test_manual_time_stands_still():
-    """Without `advance` the time is the start."""
+def test_a_manual_clock_starts_at_the_given_time():
+    """Until it is advanced, a `ManualClock` returns its start time."""
     assert ManualClock(start=1000).now() == 1000
 
 
 async def test_advance_moves_time():
-    """Time is the start plus all that was advanced; 0 moves nothing."""
+    """A `ManualClock` returns its start time plus the sum of all advances, which may be 0."""
     clock = ManualClock(start=1000)
     await clock.advance(5)
     await clock.advance(0)
@@ -40,15 +40,17 @@ async def test_advance_moves_time():
 
 
 async def test_time_cannot_go_back():
-    """A negative advance is a `ValueError` and time has not moved."""
+    """A negative `advance` raises `ValueError` and leaves the time unchanged."""
     clock = ManualClock(start=1000)
     with pytest.raises(ValueError, match=r"cannot move the clock backwards: advance\(-1\)"):
         await clock.advance(-1)
     assert clock.now() == 1000
 
 
-async def test_time_saturates():
-    """At the end of i64 time stands still, and who waits for that second goes on."""
+async def test_manual_time_is_clamped_to_64_bits():
+    """Advancing a `ManualClock` beyond 2**63-1 stops at that value and wakes a task that sleeps
+    until then.
+    """
     clock = ManualClock(start=1000)
     sleeper = asyncio.create_task(clock.sleep_until(FOREVER))
     await asyncio.sleep(0)
@@ -58,7 +60,9 @@ async def test_time_saturates():
 
 
 async def test_sleepers_have_run_when_advance_returns():
-    """Who came due has gone on to its next await, earliest first; the others still sleep."""
+    """When `advance` returns, the tasks that came due have resumed, earliest first, and later ones
+    are still asleep.
+    """
     clock = ManualClock(start=1000)
     log = Log(clock)
     tasks = [asyncio.create_task(log.sleep(t)) for t in (1030, 1010, 1020, 1031)]
@@ -71,7 +75,9 @@ async def test_sleepers_have_run_when_advance_returns():
 
 
 async def test_a_sleeper_is_not_woken_early():
-    """One second before its time a sleeper sleeps."""
+    """A task sleeping on a `ManualClock` stays asleep one second before its time, and wakes at that
+    time.
+    """
     clock = ManualClock(start=1000)
     task = asyncio.create_task(clock.sleep_until(1010))
     await asyncio.sleep(0)
@@ -82,7 +88,9 @@ async def test_a_sleeper_is_not_woken_early():
 
 
 async def test_the_parent_of_a_sleeper_has_run_too():
-    """A task that waits for a sleeping child, with a timeout or for the first of two, went on."""
+    """When `advance` returns, a task that awaits a sleeper through `asyncio.wait_for` or
+    `asyncio.wait` has resumed as well.
+    """
     clock = ManualClock(start=1000)
     seen = []
 
@@ -105,7 +113,7 @@ async def test_the_parent_of_a_sleeper_has_run_too():
 
 
 async def test_a_loop_of_sleeps_advances_step_by_step():
-    """A periodic sleeper runs once per advance that reaches it."""
+    """A task that sleeps 10 seconds in a loop runs once for each 10-second `advance`."""
     clock = ManualClock(start=1000)
     ticks = []
 
@@ -122,8 +130,10 @@ async def test_a_loop_of_sleeps_advances_step_by_step():
     task.cancel()
 
 
-async def test_a_time_that_has_come_still_gives_others_a_turn():
-    """Sleeping until the past returns, after another task could run."""
+async def test_sleeping_until_a_past_time_yields_to_the_event_loop():
+    """On both clocks, `sleep_until` with a time that has passed lets other callbacks run once and
+    then returns.
+    """
     clock = ManualClock(start=1000)
     for source, past in ((clock, 1000), (clock, -FOREVER), (SystemClock(), 0)):
         turns = []
@@ -133,7 +143,7 @@ async def test_a_time_that_has_come_still_gives_others_a_turn():
 
 
 async def test_a_cancelled_sleep_leaves_nothing_behind():
-    """A cancelled sleeper is forgotten and does not hold `advance` up."""
+    """A cancelled sleep is removed from the `ManualClock` and does not block a later `advance`."""
     clock = ManualClock(start=1000)
     task = asyncio.create_task(clock.sleep_until(1010))
     await asyncio.sleep(0)
@@ -143,8 +153,10 @@ async def test_a_cancelled_sleep_leaves_nothing_behind():
     await clock.advance(100)
 
 
-async def test_a_sleep_cancelled_while_it_is_released_ends_cancelled():
-    """Advance and cancel in the same turn: the task is cancelled and `advance` returns."""
+async def test_a_sleep_cancelled_while_it_is_woken_ends_cancelled():
+    """When a sleeper is woken and cancelled in the same event loop iteration, it ends cancelled and
+    `advance` returns.
+    """
     clock = ManualClock(start=1000)
     task = asyncio.create_task(clock.sleep_until(1010))
     await asyncio.sleep(0)
@@ -154,8 +166,8 @@ async def test_a_sleep_cancelled_while_it_is_released_ends_cancelled():
     assert task.cancelled()
 
 
-async def test_sleepers_of_other_loops_have_run_as_well():
-    """`advance` waits for sleepers on the loops of other threads."""
+async def test_advance_waits_for_sleepers_on_other_event_loops():
+    """When `advance` returns, due sleepers on the event loops of other threads have resumed."""
     clock = ManualClock(start=1000)
     ready = threading.Barrier(4)
     seen = []
@@ -182,8 +194,8 @@ async def test_sleepers_of_other_loops_have_run_as_well():
         thread.join(10)
 
 
-async def test_a_loop_that_closed_around_its_sleeper_does_not_hinder():
-    """`advance` returns although a sleeper's loop is gone."""
+async def test_advance_ignores_a_sleeper_whose_loop_is_closed():
+    """When a sleeper's event loop has been closed, `advance` drops the sleeper and returns."""
     clock = ManualClock(start=1000)
 
     def elsewhere():
@@ -202,8 +214,8 @@ async def test_a_loop_that_closed_around_its_sleeper_does_not_hinder():
     sleeping.close()
 
 
-async def test_a_loop_that_ends_with_its_sleeper_does_not_hinder():
-    """A sleeper that is the last its loop runs is waited for no longer than it runs."""
+async def test_advance_returns_when_a_woken_sleeper_ends_its_loop():
+    """When waking a sleeper makes its thread's event loop finish, `advance` still returns."""
     clock = ManualClock(start=1000)
     ready = threading.Event()
 
@@ -219,8 +231,10 @@ async def test_a_loop_that_ends_with_its_sleeper_does_not_hinder():
     assert not thread.is_alive()
 
 
-async def test_a_blocked_loop_is_an_error(monkeypatch):
-    """A sleeper whose loop does not run makes `advance` a `TimeoutError`, not a hang."""
+async def test_advance_times_out_if_a_sleepers_loop_is_not_running(monkeypatch):
+    """When a due sleeper's event loop is not running, `advance` moves the time and raises
+    `TimeoutError` instead of hanging.
+    """
     monkeypatch.setattr(clock_module, "_SETTLE_TIMEOUT", 0.01)
     clock = ManualClock(start=1000)
     loop = asyncio.new_event_loop()
@@ -239,14 +253,14 @@ async def test_a_blocked_loop_is_an_error(monkeypatch):
     sleeping.close()
 
 
-def test_system_time_is_the_hosts_truncated(monkeypatch):
-    """Seconds are cut, not rounded."""
+def test_system_time_is_truncated_to_seconds(monkeypatch):
+    """`SystemClock.now` truncates the host's time to whole seconds instead of rounding it."""
     monkeypatch.setattr(time, "time", lambda: 1000.999)
     assert SystemClock().now() == 1000
 
 
 class Host:
-    """A host whose wall clock a test sets and whose sleeps it counts."""
+    """Fakes the wall clock and `asyncio.sleep`, and records each sleep."""
 
     def __init__(self, monkeypatch, wall):
         self.wall = wall
@@ -256,21 +270,25 @@ class Host:
         monkeypatch.setattr(clock_module.asyncio, "sleep", self.sleep)
 
     async def sleep(self, seconds):
-        """Let the wall clock do in no time what it would do in `seconds`."""
+        """Advance the wall clock by `seconds` at once, plus any jump planned for this sleep."""
         self.slept.append(seconds)
         self.wall += seconds
         self.wall += self.jumps.pop(len(self.slept), 0)
 
 
-def test_system_sleep_goes_in_slices(monkeypatch):
-    """A sleep asks the wall clock at least once a second and ends at its time."""
+def test_system_sleep_checks_the_time_every_second(monkeypatch):
+    """`SystemClock.sleep_until` sleeps at most one second at a time, and ends exactly at the target
+    time.
+    """
     host = Host(monkeypatch, 1000.5)
     asyncio.run(SystemClock().sleep_until(1003))
     assert host.slept == [0, 1.0, 1.0, 0.5]
 
 
 def test_system_sleep_survives_a_clock_set_forward(monkeypatch):
-    """A clock that jumps past the time ends the sleep within a second."""
+    """When the wall clock jumps past the target time, `SystemClock.sleep_until` ends within a
+    second.
+    """
     host = Host(monkeypatch, 1000.0)
     host.jumps = {2: 100_000}
     asyncio.run(SystemClock().sleep_until(5000))
@@ -278,7 +296,9 @@ def test_system_sleep_survives_a_clock_set_forward(monkeypatch):
 
 
 def test_system_sleep_survives_a_clock_set_back(monkeypatch):
-    """A clock that jumps back makes the sleep longer: it never ends early."""
+    """When the wall clock jumps back, `SystemClock.sleep_until` sleeps longer and does not end
+    early.
+    """
     host = Host(monkeypatch, 1000.0)
     host.jumps = {2: -2}
     asyncio.run(SystemClock().sleep_until(1002))
@@ -288,7 +308,9 @@ def test_system_sleep_survives_a_clock_set_back(monkeypatch):
 
 @pytest.mark.parametrize("t", [FOREVER, 10**12])
 async def test_a_far_future_can_be_slept_for(t):
-    """A time at the end of i64 is waited for like any other, until cancelled."""
+    """`SystemClock.sleep_until` accepts times up to 2**63-1 without error, and sleeps until it is
+    cancelled.
+    """
     task = asyncio.create_task(SystemClock().sleep_until(t))
     for _ in range(3):
         await asyncio.sleep(0)

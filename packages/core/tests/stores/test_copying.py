@@ -1,4 +1,4 @@
-"""A copy is whole or it is refused, wherever it was interrupted."""
+"""`copy_store` makes a complete copy or raises, and can resume after any interruption."""
 
 import asyncio
 import io
@@ -30,7 +30,7 @@ from alkstore_core._store.copy_marker import MARK
 
 @pytest.fixture
 def other(clock):
-    """The engine that is copied to."""
+    """The engine of the target store."""
     return DictEngine(clock)
 
 
@@ -43,7 +43,7 @@ async def target(other):
 
 @pytest.fixture
 async def filled(store, clock):
-    """A store with something of each kind; nobody works on it."""
+    """An idle store with jobs in every state, an outbox, events, consumers and a schedule."""
     queue = store.queue("work", QueueOpts(visibility_timeout_s=10))
     await queue.enqueue("gone")
     await (await queue.claim_one("w")).ack()
@@ -69,8 +69,10 @@ async def filled(store, clock):
     return store
 
 
-async def test_everything_arrives_as_it_was(filled, target):
-    """Each kind has all its fields on the other side; numbers alone are new."""
+async def test_everything_is_copied_with_its_fields(filled, target):
+    """`copy_store` copies jobs, dead jobs, outboxes, events and schedules with their fields, and
+    changes only ids and offsets.
+    """
     report = await copy_store(filled, target)
 
     counted = (report.jobs, report.dead_jobs, report.events, report.consumers, report.schedules)
@@ -95,8 +97,10 @@ async def test_everything_arrives_as_it_was(filled, target):
     assert await filled.schedules() == await target.schedules()
 
 
-async def test_consumers_stand_where_they_stood(filled, target):
-    """Each is at the last copied event that it had passed, before the first one at 0."""
+async def test_consumer_offsets_are_mapped_to_the_copied_events(filled, target):
+    """In the target, each consumer's offset is that of the last copied event that it had passed, or
+    0 if there is none.
+    """
     await copy_store(filled, target)
 
     stream = target.stream("orders")
@@ -107,7 +111,9 @@ async def test_consumers_stand_where_they_stood(filled, target):
 
 
 async def test_the_source_is_only_read(engine, filled, target):
-    """Nothing that writes is called on it; the one transaction that begins does nothing."""
+    """`copy_store` calls only read methods on the source, apart from an empty transaction that it
+    rolls back.
+    """
     engine.calls.clear()
     await copy_store(filled, target)
 
@@ -115,16 +121,20 @@ async def test_the_source_is_only_read(engine, filled, target):
     assert reads | {"begin", "rollback"} == set(engine.calls)
 
 
-async def test_a_target_says_nothing_of_the_copy_once_it_is_whole(filled, target):
-    """The mark is gone, and no lock is left."""
+async def test_a_finished_copy_leaves_no_marker_or_lock(filled, target):
+    """After a successful copy, the target has neither the progress marker among its schedules nor
+    any lock.
+    """
     await copy_store(filled, target)
 
     assert ["s"] == [schedule.name for schedule in await target.schedules()]
     assert [] == await target.locks()
 
 
-async def test_where_each_row_went_is_told(filled, target):
-    """Calls and lines of JSON say the same: kind, name, and both numbers."""
+async def test_map_to_receives_the_old_and_new_id_of_each_row(filled, target):
+    """`map_to` gets each job's and event's kind, name, and old and new number, either as calls or
+    as lines of JSON in a file.
+    """
     calls, lines = [], io.StringIO()
     await copy_store(filled, target, map_to=calls.append)
     await copy_store(filled, target, map_to=lines)
@@ -136,8 +146,10 @@ async def test_where_each_row_went_is_told(filled, target):
     assert calls == [Moved(**json.loads(line)) for line in lines.getvalue().splitlines()]
 
 
-async def test_progress_is_told(filled, target):
-    """Every step ends at its total."""
+async def test_progress_is_reported_up_to_the_total(filled, target):
+    """The last `progress` report of the reading, copying and verifying steps has the full row
+    count.
+    """
     told = []
     await copy_store(filled, target, progress=told.append, batch=1)
 
@@ -147,15 +159,17 @@ async def test_progress_is_told(filled, target):
     assert last["copying", "consumers"] == (5, 5)
 
 
-async def test_empty_copies_to_empty(store, target):
-    """Nothing is a copy of nothing."""
+async def test_copying_an_empty_store_copies_nothing(store, target):
+    """Copying an empty store succeeds and reports no jobs, events or schedules."""
     report = await copy_store(store, target)
 
     assert 0 == report.jobs + report.dead_jobs + report.events + report.schedules
 
 
-async def test_a_copy_again_writes_nothing(filled, target, other):
-    """A target that already is the copy is verified, as after a kill behind the last commit."""
+async def test_repeating_a_finished_copy_writes_nothing(filled, target, other):
+    """When the target is already a complete copy, `copy_store` reports it as resumed and writes
+    nothing.
+    """
     await copy_store(filled, target)
     other.calls.clear()
     report = await copy_store(filled, target)
@@ -165,29 +179,33 @@ async def test_a_copy_again_writes_nothing(filled, target, other):
 
 
 async def refused(source, target, why, **options):
-    """The copy is refused, for this reason."""
+    """Assert that `copy_store` raises `CopyRefused` with a message that matches `why`."""
     with pytest.raises(CopyRefused, match=why):
         await copy_store(source, target, **options)
 
 
-async def test_a_live_claim_is_refused(filled, target, other):
-    """Somebody is at work there; nothing was written."""
+async def test_a_source_with_a_live_claim_is_refused(filled, target, other):
+    """If a worker holds a claim in the source, `copy_store` raises `CopyRefused` and
+    copies no job.
+    """
     await filled.queue("work").claim_one("w")
 
     await refused(filled, target, "1 live claims")
     assert not other.data.jobs
 
 
-async def test_a_live_claim_of_an_outbox_is_refused(filled, target):
-    """Deliveries are work as well."""
+async def test_a_source_with_a_claimed_outbox_message_is_refused(filled, target):
+    """If an outbox message is being delivered in the source, `copy_store` raises `CopyRefused`."""
     await filled.outbox("mail").backing.claim_one("w")
 
     await refused(filled, target, "1 live claims")
 
 
 @pytest.mark.parametrize("leading", ["source", "target"])
-async def test_a_leading_scheduler_is_refused(filled, target, leading):
-    """It would fire meanwhile, here or there."""
+async def test_a_running_scheduler_is_refused(filled, target, leading):
+    """If a scheduler is running on the source or on the target, `copy_store` raises
+    `CopyRefused`.
+    """
     stop = StopToken()
     led = filled if leading == "source" else target
     running = asyncio.create_task(led.run_schedules(stop))
@@ -200,8 +218,10 @@ async def test_a_leading_scheduler_is_refused(filled, target, leading):
     await running
 
 
-async def test_one_database_is_refused(filled, engine):
-    """Also by way of two stores."""
+async def test_copying_a_database_onto_itself_is_refused(filled, engine):
+    """`copy_store` raises `CopyRefused` if source and target are one database, through the same
+    store object or two.
+    """
     async with Store(engine) as again:
         await refused(filled, again, "are one database")
         await refused(filled, filled, "are one database")
@@ -216,8 +236,10 @@ USES = {
 
 
 @pytest.mark.parametrize("use", USES)
-async def test_a_target_in_use_is_refused(filled, target, other, use):
-    """Whatever it holds stays as it is."""
+async def test_a_non_empty_target_is_refused(filled, target, other, use):
+    """If the target has a job, event, saved offset or schedule, `copy_store` raises `CopyRefused`
+    and leaves that data unchanged.
+    """
     await USES[use](target)
     before = other.data.copy()
 
@@ -227,8 +249,10 @@ async def test_a_target_in_use_is_refused(filled, target, other, use):
 
 @pytest.mark.parametrize("step", ["copying", "verifying"])
 @pytest.mark.parametrize("use", USES)
-async def test_a_moving_source_is_refused(filled, target, use, step):
-    """What came in while it was copied is not left out silently."""
+async def test_a_source_that_changes_during_the_copy_is_refused(filled, target, use, step):
+    """A write to the source while it is copied or verified raises `CopyRefused`, and the next
+    attempt asks for an empty target.
+    """
     hits = asyncio.Event()
 
     def hit(at):
@@ -245,8 +269,10 @@ async def test_a_moving_source_is_refused(filled, target, use, step):
     await refused(filled, target, "start with an empty target")
 
 
-async def test_what_is_claimed_at_the_very_end_is_refused(filled, target, engine):
-    """A claim that begins when all jobs have been compared is still seen."""
+async def test_a_claim_made_late_in_the_copy_is_refused(filled, target, engine):
+    """If a source job is claimed after all jobs have been copied, `copy_store` still notices and
+    raises `CopyRefused`.
+    """
 
     def claim_last(at):
         if (at.step, at.kind) == ("copying", "consumers"):
@@ -258,8 +284,10 @@ async def test_what_is_claimed_at_the_very_end_is_refused(filled, target, engine
 
 
 @pytest.mark.parametrize("write", ["publish_tx", "enqueue_tx"])
-async def test_an_open_transaction_is_refused(filled, target, write, clock):
-    """What it is about to commit would be missing from the copy."""
+async def test_a_source_with_an_open_transaction_is_refused(filled, target, write, clock):
+    """While a transaction is open on the source, `copy_store` raises `CopyRefused`. After the
+    commit, the copy includes its writes.
+    """
     begun, end = asyncio.Event(), asyncio.Event()
 
     async def writer():
@@ -279,8 +307,10 @@ async def test_an_open_transaction_is_refused(filled, target, write, clock):
     ] == [job.payload_as(int) for job in await target.queue("late").jobs()]
 
 
-async def test_an_unfinished_copy_is_no_source(filled, target, other, engine):
-    """A copy of what is not whole would look whole."""
+async def test_an_unfinished_copy_cannot_be_a_source(filled, target, other, engine):
+    """The target of an interrupted copy is reported by `diagnose` and refused as a source, and
+    resuming the copy clears the finding.
+    """
     other.faults["delete_schedule"].append(DatabaseError("no"))
     with pytest.raises(DatabaseError, match="no"):
         await copy_store(filled, target)
@@ -294,8 +324,10 @@ async def test_an_unfinished_copy_is_no_source(filled, target, other, engine):
     assert [] == await target.diagnose()
 
 
-async def test_the_mark_of_another_copy_is_refused(filled, target, other, engine):
-    """What was begun from elsewhere is not gone on with."""
+async def test_an_unfinished_copy_of_another_source_is_refused(filled, target, other, engine):
+    """If the target holds an unfinished copy of a different source, `copy_store` raises
+    `CopyRefused` instead of resuming.
+    """
     other.faults["delete_schedule"].append(DatabaseError("no"))
     with pytest.raises(DatabaseError, match="no"):
         await copy_store(filled, target)
@@ -305,8 +337,10 @@ async def test_the_mark_of_another_copy_is_refused(filled, target, other, engine
 
 
 @pytest.mark.parametrize("payload", [b"1", b'{"source":1}', b"no json"])
-async def test_a_mark_of_another_version_is_refused(filled, target, other, payload):
-    """It cannot be told how far that one was."""
+async def test_an_unreadable_progress_marker_is_refused(filled, target, other, payload):
+    """If the target's progress marker has an unknown format, `copy_store` raises `CopyRefused` and
+    blames an incompatible release.
+    """
     other.faults["delete_schedule"].append(DatabaseError("no"))
     with pytest.raises(DatabaseError, match="no"):
         await copy_store(filled, target)
@@ -317,7 +351,9 @@ async def test_a_mark_of_another_version_is_refused(filled, target, other, paylo
 
 
 async def test_two_copies_into_one_target_do_not_mix(filled, other):
-    """One of them ends it; the other, which finds the mark moved, writes nothing more."""
+    """When a second copy finishes while the first is paused, the first raises `CopyRefused` and
+    writes nothing more.
+    """
     stopped, go_on = asyncio.Event(), asyncio.Event()
     steps = []
 
@@ -342,7 +378,9 @@ async def test_two_copies_into_one_target_do_not_mix(filled, other):
 
 
 async def test_a_target_that_loses_a_row_is_refused(filled, target, other):
-    """What was written is read back before anything is said, and the mark stays."""
+    """If a copied event disappears from the target, verification raises `CopyRefused` and the
+    target stays marked as unfinished.
+    """
 
     def lose(at):
         if (at.step, at.kind, at.done) == ("copying", "events", 4):
@@ -354,7 +392,9 @@ async def test_a_target_that_loses_a_row_is_refused(filled, target, other):
 
 @pytest.mark.parametrize("kind", ["jobs", "dead_jobs", "events", "consumers", "schedules"])
 async def test_a_target_that_changes_a_row_is_refused(filled, target, other, kind, monkeypatch):
-    """An engine that does not keep a field does not get away with it."""
+    """If the target engine stores a field incorrectly, in any kind of row, verification raises
+    `CopyRefused`.
+    """
     store = type(other.auto).store
 
     def forgetful(session, into, fields):
@@ -368,7 +408,9 @@ async def test_a_target_that_changes_a_row_is_refused(filled, target, other, kin
 
 
 async def test_a_row_that_changes_before_it_is_copied_is_refused(filled, target, engine):
-    """Both sides are equal then, but not to what was there at the beginning."""
+    """If a source job changes after the copy began but before that job is copied, `copy_store`
+    raises `CopyRefused`.
+    """
 
     def change(at):
         if (at.step, at.kind, at.done) == ("copying", "jobs", 1):
@@ -377,10 +419,12 @@ async def test_a_row_that_changes_before_it_is_copied_is_refused(filled, target,
     await refused(filled, target, "has changed while", progress=change, batch=1)
 
 
-async def test_a_target_that_is_taken_into_use_at_the_last_moment_is_refused(
+async def test_a_target_that_gets_a_job_just_before_the_first_write_is_refused(
     filled, target, engine, other
 ):
-    """It is looked at once more in the transaction that puts the mark."""
+    """If a job appears in the target just before the copy's first transaction, `copy_store` raises
+    `CopyRefused` and writes nothing.
+    """
     theirs = dict(list(engine.data.jobs.items())[:1])
 
     async def gate(when, name):
@@ -408,8 +452,12 @@ BROKEN = {
 
 
 @pytest.mark.parametrize("fault", BROKEN)
-async def test_an_engine_that_dumps_wrongly_is_told(filled, target, engine, monkeypatch, fault):
-    """A copy neither runs for ever nor guesses what was meant."""
+async def test_a_source_engine_that_pages_wrongly_raises(
+    filled, target, engine, monkeypatch, fault
+):
+    """If the source's `dump` repeats rows or returns them out of order, `copy_store` raises
+    `DatabaseError` instead of looping.
+    """
     change, told = BROKEN[fault]
     dump = engine.auto.dump
 
@@ -422,8 +470,12 @@ async def test_an_engine_that_dumps_wrongly_is_told(filled, target, engine, monk
 
 
 @pytest.mark.parametrize("change", [lambda ids: ids[::-1], lambda ids: ids[:-1]])
-async def test_a_target_that_numbers_wrongly_is_told(filled, target, other, monkeypatch, change):
-    """Numbers that do not ascend would change the order; the batch is not committed."""
+async def test_a_target_engine_that_returns_wrong_ids_raises(
+    filled, target, other, monkeypatch, change
+):
+    """If the target's `load` returns descending or too few ids, `copy_store` raises `DatabaseError`
+    and commits no job.
+    """
     load = type(other.auto).load
 
     async def broken(session, kind, records):
@@ -436,14 +488,16 @@ async def test_a_target_that_numbers_wrongly_is_told(filled, target, other, monk
 
 
 @pytest.mark.parametrize("batch", [0, -1])
-async def test_a_batch_has_rows(filled, target, batch):
-    """A copy that would never end is not begun."""
+async def test_a_batch_size_below_1_is_rejected(filled, target, batch):
+    """`copy_store` raises `DatabaseError` for a `batch` of 0 or less."""
     with pytest.raises(DatabaseError, match="at least 1 row"):
         await copy_store(filled, target, batch=batch)
 
 
 async def test_pages_shrink_with_large_payloads(store, target, monkeypatch, engine):
-    """A page of large rows is soon a small one, so that memory does not grow with payloads."""
+    """With one-megabyte payloads, `copy_store` reduces its page size from 10 rows to 4 to limit
+    memory use.
+    """
     await store.queue("q").enqueue_many(["x" * 1_000_000] * 40)
     limits = []
     dump = type(engine.auto).dump
@@ -461,14 +515,16 @@ async def test_pages_shrink_with_large_payloads(store, target, monkeypatch, engi
 # -- interruptions --------------------------------------------------------------------------
 
 
-class Killed(DatabaseError):  # noqa: N818 - as processes are
-    """The process ended here."""
+class Killed(DatabaseError):  # noqa: N818 - named like a killed process
+    """Simulates the death of the copying process."""
 
 
 def kill_at(engine, moment):
-    """Fail at the given one of the moments before and after calls; count them."""
+    """Raise `Killed` at the nth point before or after an engine call. Return the count
+    of points.
+    """
     seen = [0]
-    # Nothing of a process that ended stays open.
+    # A killed process leaves no transaction open.
     engine.open_transactions.clear()
 
     async def gate(when, name):
@@ -480,8 +536,10 @@ def kill_at(engine, moment):
     return seen
 
 
-async def test_a_copy_is_whole_wherever_it_was_interrupted(filled, clock):
-    """At each moment before and after every call on the target, its commits among them."""
+async def test_a_copy_resumes_correctly_after_an_interruption_at_any_point(filled, clock):
+    """After being killed before or after any call on the target, a second `copy_store` produces the
+    same data as an uninterrupted copy.
+    """
     calm = DictEngine(clock)
     async with Store(calm) as target:
         moments = kill_at(calm, None)
@@ -499,7 +557,7 @@ async def test_a_copy_is_whole_wherever_it_was_interrupted(filled, clock):
 
 
 def contents(engine):
-    """Everything but the numbers counted up, which skip what was rolled back."""
+    """Return an engine's data without its id counters, which rollbacks may have advanced."""
     data = engine.data
     return data.jobs, data.events, data.offsets, data.schedules
 
@@ -520,7 +578,7 @@ ACTIONS = st.one_of(
 
 
 async def act(store, clock, action, name, *rest):
-    """Do one thing to a store."""
+    """Apply one generated action to a store."""
     queue, stream = store.queue(name) if action != "wait" else None, None
     if action == "enqueue":
         payload, priority, delay = rest
@@ -546,7 +604,7 @@ async def act(store, clock, action, name, *rest):
 
 
 async def unread(store):
-    """What each consumer has before it."""
+    """Return each consumer's unread events."""
     found = {}
     for name in await store.streams():
         for place in await store.stream(name).consumers():
@@ -556,7 +614,7 @@ async def unread(store):
 
 
 async def claims(store):
-    """What workers get, in their order; it empties the queues."""
+    """Claim and ack every ready job, and return them per queue in claim order."""
     found = defaultdict(list)
     for name in await store.queues():
         while handle := await store.queue(name).claim_one("w"):
@@ -568,7 +626,7 @@ async def claims(store):
 
 @asynccontextmanager
 async def opened(*engines):
-    """Stores on engines."""
+    """Open a store on each engine."""
     stores = [Store(engine) for engine in engines]
     for store in stores:
         await store.open()
@@ -583,8 +641,10 @@ async def opened(*engines):
     batch=st.integers(1, 5),
 )
 @settings(deadline=None, max_examples=60)
-def test_readers_and_workers_go_on_as_they_would_have(actions, kills, batch):
-    """Each consumer's unread events and each queue's order of claims are equal on both sides."""
+def test_a_copy_keeps_unread_events_and_claim_order(actions, kills, batch):
+    """For random stores and interruptions, source and target end with the same unread events per
+    consumer and the same claim order per queue.
+    """
 
     async def scenario():
         clock = ManualClock(start=1_000)

@@ -10,8 +10,10 @@ from alkstore_core import spi
 @pytest.mark.parametrize(
     "part", ["RecordSession", "SearchSession", "BatchSession", "PreviewSession"]
 )
-def test_abstract_mixin(part):
-    """A mixin that is also an `ABC` combines with `Session`, and its methods take precedence."""
+def test_an_abstract_mixin_can_be_combined_with_session(part):
+    """A mixin that extends one part of `Session` and `ABC` can be combined with `Session`, and its
+    methods take precedence.
+    """
 
     class Mixin(getattr(spi, part), ABC):
         async def get_records(self, keys): ...

@@ -1,4 +1,4 @@
-"""Error texts: whatever is given, text is stored."""
+"""`storable_error` turns any value into text that a database can store."""
 
 import pytest
 from hypothesis import given
@@ -8,28 +8,28 @@ from alkstore_core._policy.error_text import storable_error
 
 
 class BrokenError(Exception):
-    """Has no text."""
+    """An exception whose `__str__` raises."""
 
     def __str__(self):
         raise RuntimeError("no text for you")
 
 
 class LeavingError(Exception):
-    """Has a text that ends the process of who asks for it."""
+    """An exception whose `__str__` raises `SystemExit`."""
 
     def __str__(self):
         raise SystemExit
 
 
 class WrongError(Exception):
-    """Has a text that is none."""
+    """An exception whose `__str__` does not return a string."""
 
     def __str__(self):
         return 7  # noqa: PLE0307 - that is the point.
 
 
 class Shout(str):
-    """Claims another text than it has."""
+    """A string whose `__str__` differs from its value."""
 
     __slots__ = ()
 
@@ -57,7 +57,9 @@ class Shout(str):
     ],
 )
 def test_anything_becomes_text(error, text):
-    """Texts stay, unstorable characters are escaped, exceptions read as type and text."""
+    """`storable_error` keeps strings, escapes unstorable characters and gives an exception's type
+    and message, even if its `__str__` fails.
+    """
     assert storable_error(error) == text
 
 
@@ -75,11 +77,13 @@ def test_anything_becomes_text(error, text):
     ids=["fits", "one over", "megabytes", "2 bytes", "odd", "4 bytes", "escaped"],
 )
 def test_a_long_text_is_cut_at_8_kib(error, text):
-    """At most 8,192 bytes of UTF-8 stay, and no character is cut in two."""
+    """`storable_error` keeps at most 8,192 bytes of UTF-8, and never splits a character."""
     assert storable_error(error) == text
 
 
 @given(st.text(st.characters(codec=None), max_size=50))
 def test_every_text_is_storable(error):
-    """The result encodes as UTF-8 and has no NUL."""
+    """For any string, the result of `storable_error` can be encoded as UTF-8 and
+    contains no NUL.
+    """
     assert b"\0" not in storable_error(error).encode()

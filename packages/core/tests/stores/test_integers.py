@@ -1,4 +1,4 @@
-"""Integers: i64 or an error before storage."""
+"""Validation of integer arguments, which must fit a signed 64-bit column."""
 
 import enum
 
@@ -12,26 +12,28 @@ from alkstore_core.values import EnqueueOpts, QueueOpts
 
 
 class Priority(enum.IntEnum):
-    """An int that is more than one."""
+    """An `IntEnum`, whose members are a subclass of `int`."""
 
     HIGH = 7
 
 
 @pytest.mark.parametrize("value", [0, 1, -1, 9_223_372_036_854_775_807, -9_223_372_036_854_775_808])
-def test_every_i64_passes(value):
-    """Both ends of the range and what lies between come back."""
+def test_64_bit_integers_are_accepted(value):
+    """`check_i64` returns any integer from -2**63 to 2**63-1 unchanged."""
     assert check_i64("n", value) == value
 
 
 def test_an_enum_member_becomes_a_plain_int():
-    """Drivers get an int, not a subclass of it."""
+    """`check_i64` converts an `IntEnum` member to a plain `int`, which is what drivers expect."""
     assert check_i64("priority", Priority.HIGH) == 7
     assert type(check_i64("priority", Priority.HIGH)) is int
 
 
 @pytest.mark.parametrize("value", [True, False, 1.0, float("nan"), "1", None, b"1", [1]])
-def test_what_is_no_int_is_refused(value):
-    """Bools, floats and the rest are a `DatabaseError` caused by a `TypeError`."""
+def test_a_non_integer_is_rejected(value):
+    """For a bool, float or other non-integer, `check_i64` raises a `DatabaseError` caused by a
+    `TypeError`.
+    """
     with pytest.raises(DatabaseError) as caught:
         check_i64("limit", value)
     assert isinstance(caught.value.__cause__, TypeError)
@@ -43,8 +45,10 @@ def test_what_is_no_int_is_refused(value):
     [9_223_372_036_854_775_808, -9_223_372_036_854_775_809, 10**5000, -(10**5000)],
     ids=["above", "below", "far above", "far below"],
 )
-def test_what_is_out_of_range_is_refused(value):
-    """A wider int is a `DatabaseError` caused by an `OverflowError`, however many digits."""
+def test_an_integer_beyond_64_bits_is_rejected(value):
+    """For an integer outside the 64-bit range, however long, `check_i64` raises a `DatabaseError`
+    caused by an `OverflowError`.
+    """
     with pytest.raises(DatabaseError) as caught:
         check_i64("delay", value)
     assert isinstance(caught.value.__cause__, OverflowError)
@@ -52,8 +56,8 @@ def test_what_is_out_of_range_is_refused(value):
 
 
 @pytest.mark.parametrize("value", [0, -1, -9_223_372_036_854_775_808])
-def test_a_duration_of_nothing_is_refused(value):
-    """Durations of 0 or less are a `DatabaseError` with the detail in its cause."""
+def test_a_duration_below_one_second_is_rejected(value):
+    """For 0 or less, `check_duration` raises a `DatabaseError` caused by a `ValueError`."""
     with pytest.raises(DatabaseError) as caught:
         check_duration("ttl", value)
     assert isinstance(caught.value.__cause__, ValueError)
@@ -61,14 +65,16 @@ def test_a_duration_of_nothing_is_refused(value):
 
 
 @pytest.mark.parametrize("value", [True, 1.5, "1", 9_223_372_036_854_775_808])
-def test_a_duration_is_an_i64(value):
-    """Durations follow the rules of integers first."""
+def test_a_duration_must_be_a_64_bit_integer(value):
+    """`check_duration` raises `DatabaseError` for a bool, a float, a string or an integer beyond 64
+    bits.
+    """
     with pytest.raises(DatabaseError):
         check_duration("ttl", value)
 
 
 def test_a_positive_duration_passes():
-    """One second and the longest there is come back."""
+    """`check_duration` returns both 1 and 2**63-1 unchanged."""
     assert check_duration("ttl", 1) == 1
     assert check_duration("ttl", 9_223_372_036_854_775_807) == 9_223_372_036_854_775_807
 
@@ -84,18 +90,22 @@ def test_a_positive_duration_passes():
     ],
 )
 def test_sums_saturate(a, b, total):
-    """A sum that leaves the range stays at its end."""
+    """`saturating_add` returns the sum, or the nearest end of the 64-bit range if the sum would
+    overflow.
+    """
     assert saturating_add(a, b) == total
 
 
 @pytest.mark.parametrize(("wanted", "told"), [(EnqueueOpts, "an EnqueueOpts"), (QueueOpts, "a Qu")])
-def test_another_class_is_told_in_english(wanted, told):
-    """With the article that the name of the class takes."""
+def test_a_wrong_class_error_uses_the_right_article(wanted, told):
+    """The error of `check_class` says "an EnqueueOpts" but "a QueueOpts", and names the
+    given type.
+    """
     with pytest.raises(DatabaseError, match=f"opts must be {told}.*, not dict"):
         check_class("opts", {}, wanted)
 
 
 @given(st.integers(-(2**63), 2**63 - 1), st.integers(-(2**63), 2**63 - 1))
 def test_sums_never_leave_the_range(a, b):
-    """Whatever is added, the sum is an i64."""
+    """For any two 64-bit integers, the result of `saturating_add` fits in 64 bits."""
     assert -9_223_372_036_854_775_808 <= saturating_add(a, b) <= 9_223_372_036_854_775_807

@@ -1,4 +1,4 @@
-"""A store's life: opened once, closed once, on one loop of one process."""
+"""Opening and closing a `Store`, its clock, and its restriction to one event loop and process."""
 
 import asyncio
 import gc
@@ -13,7 +13,7 @@ from alkstore_core import Closed, DatabaseError, LockInfo, StopToken, Store
 
 
 async def every_call(store):
-    """One call of each kind, as coroutines not yet awaited."""
+    """Return one unawaited coroutine for each public call."""
     queue, stream, outbox = store.queue("q"), store.stream("s"), store.outbox("o")
 
     async def enter(context):
@@ -74,14 +74,16 @@ async def every_call(store):
     ]
 
 
-async def test_every_call_before_open_is_closed(engine):
-    """Calls before `open` raise `Closed` and say what to do; handles may be made."""
+async def test_every_call_before_open_raises_closed(engine):
+    """Before `open`, queue and stream objects can be created, but every call raises `Closed` with
+    advice to open the store.
+    """
     for call in await every_call(Store(engine)):
         with pytest.raises(Closed, match=r"call open\(\) first; in a worker.s handler"):
             await call
 
 
-async def test_every_call_after_close_is_closed(engine):
+async def test_every_call_after_close_raises_closed(engine):
     """Every call after `close` raises `Closed`, without reaching the engine."""
     store = Store(engine)
     async with store:
@@ -107,7 +109,7 @@ async def test_open_is_idempotent(engine):
 
 
 async def test_failed_open_can_be_repeated(engine):
-    """After a failed `open` the store is as new, so the next one may succeed."""
+    """After `open` has raised a database error, opening the same store again succeeds."""
     engine.faults["open"].append(DatabaseError("no such directory"))
     store = Store(engine)
     with pytest.raises(DatabaseError):
@@ -118,7 +120,9 @@ async def test_failed_open_can_be_repeated(engine):
 
 
 async def test_close_is_idempotent_and_final(engine):
-    """`close` may be called again, also at the same time; `open` after it is `Closed`."""
+    """Repeated and concurrent calls of `close` close the engine once, and a later `open` raises
+    `Closed`.
+    """
     store = Store(engine)
     await store.open()
 
@@ -140,7 +144,9 @@ async def test_close_of_a_new_store_touches_nothing(engine):
 
 
 async def test_close_ends_open_receivers(store):
-    """Receivers that wait end: `recv` gives `None` and iteration stops."""
+    """Closing the store makes waiting receivers return `None` from `recv`, and ends iteration over
+    them.
+    """
     wakes = await store.listen("c")
     due = await store.queue("q").wakes()
     events = await store.stream("s").subscribe("c")
@@ -155,7 +161,7 @@ async def test_close_ends_open_receivers(store):
 
 
 async def test_close_rolls_open_transactions_back(engine, store):
-    """A transaction open at `close` is undone, and its handle says that the store closed."""
+    """Closing the store rolls back an open transaction, whose later calls raise `Closed`."""
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", 1)
 
@@ -182,7 +188,9 @@ async def test_close_leaves_no_task(engine):
 
 
 async def test_close_waits_for_a_begin_under_way(engine, store):
-    """A begin that is under way at `close` ends in `Closed`, with its transaction undone."""
+    """If the store closes while `begin_tx` is in progress, that call raises `Closed` and its
+    transaction is rolled back first.
+    """
     gate = engine.hold("after", "begin")
     beginning = asyncio.ensure_future(enter_tx(store))
     await gate.reached.wait()
@@ -198,12 +206,12 @@ async def test_close_waits_for_a_begin_under_way(engine, store):
 
 
 async def enter_tx(store):
-    """A transaction, as a coroutine."""
+    """Begin a transaction. Unlike `begin_tx` itself, this is a coroutine."""
     return await store.begin_tx()
 
 
-async def test_lost_store_is_collected(engine):
-    """A store that is dropped, open or not, is not kept alive by its own tasks."""
+async def test_an_unreferenced_open_store_is_garbage_collected(engine):
+    """An open store is garbage-collected once the last reference to it is dropped."""
     store = Store(engine)
     await store.open()
     reference = weakref.ref(store)
@@ -213,8 +221,10 @@ async def test_lost_store_is_collected(engine):
     assert reference() is None
 
 
-async def test_foreign_loop_is_refused(store):
-    """Every call from another event loop is refused, and the store is unharmed."""
+async def test_calls_from_another_event_loop_are_rejected(store):
+    """Calls on a store, transaction or receiver from another event loop raise `DatabaseError`, and
+    the store keeps working on its own loop.
+    """
     tx = await store.begin_tx()
     wakes = await store.listen("c")
     errors = []
@@ -251,7 +261,7 @@ async def test_foreign_loop_is_refused(store):
 
 
 def refusal_in_child(store, tx, pipe):
-    """What a forked child is told."""
+    """In a forked child, send the parent whether each call's error mentions the fork."""
     told = []
 
     async def call():
@@ -267,8 +277,10 @@ def refusal_in_child(store, tx, pipe):
 
 
 @pytest.mark.filterwarnings("ignore:.*multi-threaded:DeprecationWarning")
-async def test_fork_is_refused(store):
-    """A child that was forked is refused, and the parent's store is unharmed."""
+async def test_calls_from_a_forked_child_are_rejected(store):
+    """In a forked child, calls on the parent's store and transaction raise `DatabaseError`, and the
+    parent can still commit.
+    """
     tx = await store.begin_tx()
     fork = multiprocessing.get_context("fork")
     ours, theirs = fork.Pipe()
@@ -287,8 +299,10 @@ async def test_fork_is_refused(store):
     assert 1 == (await store.queue("q").stats()).ready
 
 
-async def test_what_is_there(engine, store):
-    """Operators see queues, outboxes, streams, locks and findings; outboxes are no queues."""
+async def test_a_store_lists_its_queues_outboxes_streams_and_locks(engine, store):
+    """`queues`, `outboxes`, `streams` and `locks` list what the store holds, and an outbox is not
+    listed as a queue.
+    """
     await store.queue("b").enqueue(1)
     await store.queue("a").enqueue(1)
     await store.outbox("mail").enqueue(1)
@@ -312,7 +326,9 @@ async def test_two_stores_in_one_loop_are_independent(clock):
 
 
 async def test_check_raises_what_calls_would(engine):
-    """Nothing on an open store; `Closed` before and after; `DatabaseError` on another loop."""
+    """`Store.check` passes on an open store. It raises `Closed` before opening and after closing,
+    and `DatabaseError` on another event loop.
+    """
     store = Store(engine)
     with pytest.raises(Closed, match="not open"):
         store.check()
@@ -328,8 +344,10 @@ async def test_check_raises_what_calls_would(engine):
         store.check()
 
 
-async def test_marks_move_with_the_injected_clock(store, clock):
-    """`sleep_until` returns when the store's time has come to a mark, and not before."""
+async def test_mark_and_sleep_until_follow_the_injected_clock(store, clock):
+    """With a `ManualClock`, `Store.sleep_until(mark + 10)` returns after the clock has advanced 10
+    seconds, and not after 9.
+    """
     mark = store.mark()
     sleeping = asyncio.create_task(store.sleep_until(mark + 10))
     await until(lambda: clock._sleepers)
@@ -343,16 +361,18 @@ async def test_marks_move_with_the_injected_clock(store, clock):
     await store.sleep_until(mark)
 
 
-async def test_now_is_the_time_that_stamps(store, clock):
-    """Not the host's: it moves with the injected clock, and nothing else moves it."""
+async def test_now_follows_the_injected_clock(store, clock):
+    """`Store.now` and a new job's `created_at` both equal the time of the injected clock."""
     await clock.advance(7)
     job = await store.queue("q").get_job(await store.queue("q").enqueue(1))
 
     assert clock.now() == await store.now() == job.created_at
 
 
-async def test_marks_are_real_time_without_a_clock():
-    """To the fraction of a second."""
+async def test_mark_and_sleep_until_use_real_time_without_a_clock():
+    """Without an injected clock, `Store.sleep_until` waits in real time, to fractions
+    of a second.
+    """
     async with Store(DictEngine(None)) as store:
         mark = store.mark()
         await store.sleep_until(mark + 0.01)

@@ -1,4 +1,4 @@
-"""Names are checked at every entry, before anything is opened or written."""
+"""Every public method validates the names that it is given before it calls the engine."""
 
 import pytest
 
@@ -9,7 +9,7 @@ RESERVED = ["__alkstore_", "__alkstore_outbox:o", "__alkstore_listener_reconnect
 
 
 def named_calls(store, tx):
-    """Each entry that takes one of the six kinds of name."""
+    """Return each call that takes a queue, stream, outbox, channel, lock or schedule name."""
     return [
         store.queue,
         store.stream,
@@ -36,7 +36,7 @@ def named_calls(store, tx):
 
 
 def labelled_calls(store, tx):
-    """Each entry that takes a worker id, an owner, a consumer or a key; a `None` key is valid."""
+    """Return each call that takes a worker id, an owner, a consumer or an event key."""
 
     async def deliver(_):
         return None
@@ -60,14 +60,16 @@ def labelled_calls(store, tx):
 
 
 async def refused(call, name, error):
-    """A call raises, plain or awaited."""
+    """Assert that calling and awaiting `call(name)` raises `error`."""
     with pytest.raises(error):
         await call(name)
 
 
 @pytest.mark.parametrize("name", BAD)
-async def test_bad_names_are_invalid_everywhere(engine, store, name):
-    """A name that is no legal string is `InvalidName` and nothing reaches the engine."""
+async def test_every_method_rejects_an_invalid_name(engine, store, name):
+    """Every method that takes a name raises `InvalidName` for a blank, too long, unstorable or
+    non-string one, without calling the engine.
+    """
     tx = await store.begin_tx()
     engine.calls.clear()
     for call in named_calls(store, tx) + labelled_calls(store, tx):
@@ -77,8 +79,10 @@ async def test_bad_names_are_invalid_everywhere(engine, store, name):
 
 
 @pytest.mark.parametrize("name", RESERVED)
-async def test_reserved_names_are_refused_everywhere(engine, store, name):
-    """A name of the library's own is `ReservedName` for all six kinds."""
+async def test_every_method_rejects_a_reserved_name(engine, store, name):
+    """A queue, stream, outbox, channel, lock or schedule name that starts with `__alkstore_` raises
+    `ReservedName`, without an engine call.
+    """
     tx = await store.begin_tx()
     engine.calls.clear()
     for call in named_calls(store, tx):
@@ -87,8 +91,8 @@ async def test_reserved_names_are_refused_everywhere(engine, store, name):
     assert [] == engine.calls
 
 
-async def test_labels_may_look_reserved(store):
-    """Worker ids, owners, consumers and keys have no reserved prefix."""
+async def test_worker_ids_owners_and_keys_may_use_the_reserved_prefix(store):
+    """A worker id, a lock owner and an event key that start with `__alkstore_` are accepted."""
     await store.queue("q").enqueue(1)
 
     assert await store.queue("q").claim_one("__alkstore_w")
@@ -97,7 +101,9 @@ async def test_labels_may_look_reserved(store):
 
 
 def test_bad_names_raise_where_the_handle_is_made(engine):
-    """`queue`, `stream` and `outbox` refuse a name at once, on a store that is not open."""
+    """`queue`, `stream` and `outbox` raise `InvalidName` for an empty name at once, even on a store
+    that is not open.
+    """
     store = Store(engine)
     for make in (store.queue, store.stream, store.outbox):
         with pytest.raises(InvalidName):
@@ -105,8 +111,10 @@ def test_bad_names_raise_where_the_handle_is_made(engine):
 
 
 @pytest.mark.parametrize("name", [" a ", "A", "ä/b:c%\n", "x" * 255, "$[0]", "'; DROP TABLE"])
-async def test_any_other_name_is_taken_as_it_is(store, name):
-    """Names are not trimmed, folded or interpreted."""
+async def test_unusual_names_are_stored_unchanged(store, name):
+    """Queue, stream and outbox names with spaces, capitals or SQL syntax are listed exactly as they
+    were given.
+    """
     await store.queue(name).enqueue(1)
     await store.stream(name).publish(1)
     await store.outbox(name).enqueue(1)

@@ -1,4 +1,4 @@
-"""Names: the same rules for the six kinds, and the looser ones for labels."""
+"""The rules for names of queues, streams and the like, and for labels such as worker ids."""
 
 import enum
 import pickle
@@ -13,7 +13,7 @@ LABELS = ["worker id", "owner", "consumer", "key"]
 
 
 class Queue(enum.StrEnum):
-    """How a program may keep its names together."""
+    """An enum of queue names, as an application might define."""
 
     MAIL = "mail"
 
@@ -38,7 +38,9 @@ class Queue(enum.StrEnum):
     ],
 )
 def test_a_legal_name_is_returned_as_it_is(kind, name):
-    """A legal name passes for every kind, untrimmed and case kept, the second time as well."""
+    """`check_name` returns a valid name of any kind without trimming it or changing its case, also
+    on a repeated call.
+    """
     assert check_name(kind, name) == name
     assert check_name(kind, name) == name
 
@@ -51,8 +53,10 @@ def test_a_legal_name_is_returned_as_it_is(kind, name):
         *(None, 7, b"mail", ["mail"], {"a": 1}),
     ],
 )
-def test_an_illegal_name_is_invalid(kind, name):
-    """Empty, whitespace, NUL, lone surrogates, over 255 bytes and other types are refused."""
+def test_an_invalid_name_is_rejected(kind, name):
+    """`check_name` raises `InvalidName` for a blank name, NUL, a lone surrogate, more than 255
+    bytes or a non-string.
+    """
     for _ in range(2):
         with pytest.raises(InvalidName):
             check_name(kind, name)
@@ -60,8 +64,10 @@ def test_an_illegal_name_is_invalid(kind, name):
 
 @pytest.mark.parametrize("kind", LABELS)
 @pytest.mark.parametrize("value", ["", " ", "a\0b", "a\ud800", "x" * 256, None, 7, b"w"])
-def test_an_illegal_label_is_invalid(kind, value):
-    """Worker ids, owners, consumers and keys follow the rules of names."""
+def test_an_invalid_label_is_rejected(kind, value):
+    """A worker id, owner, consumer or key that is blank, unstorable, too long or not a string
+    raises `InvalidName`.
+    """
     with pytest.raises(InvalidName):
         check_label(kind, value)
 
@@ -71,33 +77,35 @@ def test_an_illegal_label_is_invalid(kind, value):
     "name", ["__alkstore_", "__alkstore_x", "__alkstore_listener_reconnected__"]
 )
 def test_the_librarys_namespace_is_reserved(kind, name):
-    """A name under `__alkstore_` is refused for every kind."""
+    """`check_name` raises `ReservedName` for any kind of name that starts with `__alkstore_`."""
     with pytest.raises(ReservedName):
         check_name(kind, name)
 
 
 @pytest.mark.parametrize("kind", LABELS)
 def test_a_label_may_be_under_the_reserved_prefix(kind):
-    """Labels are the caller's own: no reserved rule."""
+    """`check_label` accepts a worker id, owner, consumer or key that starts with `__alkstore_`."""
     assert check_label(kind, "__alkstore_x") == "__alkstore_x"
 
 
 def test_a_name_accepted_as_a_label_is_still_reserved():
-    """What was accepted once as a label is not remembered as a name."""
+    """A string with the reserved prefix is rejected as a queue name even after it was accepted as
+    an event key.
+    """
     check_label("key", "__alkstore_once")
     with pytest.raises(ReservedName):
         check_name("queue", "__alkstore_once")
 
 
-def test_an_enum_member_becomes_the_string_it_is():
-    """A `StrEnum` member names a queue as a plain str, also before the plain one was seen."""
+def test_an_enum_member_becomes_a_plain_string():
+    """`check_name` and `check_label` convert a `StrEnum` member to a plain `str` with its value."""
     assert type(check_name("queue", Queue.MAIL)) is str
     assert check_name("queue", Queue.MAIL) == "mail"
     assert type(check_label("owner", Queue.MAIL)) is str
 
 
 def test_the_message_names_kind_value_and_problem():
-    """The error says which kind of name, which value, and what is wrong with it."""
+    """`InvalidName` says which kind of name is wrong, its value or type, and the problem."""
     with pytest.raises(InvalidName) as caught:
         check_name("stream", "a\0b")
     assert str(caught.value) == r"stream 'a\x00b' contains a NUL character"
@@ -107,7 +115,7 @@ def test_the_message_names_kind_value_and_problem():
 
 
 def test_the_message_of_a_reserved_name_says_what_to_do():
-    """The error names the prefix to stay away from."""
+    """The message of `ReservedName` names the reserved prefix and says to choose another name."""
     with pytest.raises(ReservedName) as caught:
         check_name("queue", "__alkstore_q")
     assert str(caught.value) == (
@@ -117,7 +125,7 @@ def test_the_message_of_a_reserved_name_says_what_to_do():
 
 
 def test_a_long_name_is_shortened_in_the_message():
-    """A name of a megabyte does not make a message of a megabyte."""
+    """The error for a one-megabyte name is under 300 characters long and gives the name's size."""
     with pytest.raises(InvalidName) as caught:
         check_name("queue", "x" * 1_000_000)
     assert len(str(caught.value)) < 300
@@ -125,20 +133,22 @@ def test_a_long_name_is_shortened_in_the_message():
 
 
 def test_an_error_about_a_surrogate_can_be_printed():
-    """The message is encodable although the name is not."""
+    """The error for a name with a lone surrogate escapes that character, so the message can be
+    encoded as UTF-8.
+    """
     with pytest.raises(InvalidName) as caught:
         check_name("queue", "a\ud800")
     assert str(caught.value).encode() == rb"queue 'a\ud800' contains a lone surrogate"
 
 
 @pytest.mark.parametrize("error", [InvalidName("queue", "", "is empty"), ReservedName("lock", "x")])
-def test_errors_survive_pickling(error):
-    """An unpickled error has the same type, data and message."""
+def test_name_errors_survive_pickling(error):
+    """`InvalidName` and `ReservedName` keep their type, attributes and message when pickled."""
     copy = pickle.loads(pickle.dumps(error))
     assert type(copy) is type(error)
     assert (copy.kind, copy.name, str(copy)) == (error.kind, error.name, str(error))
 
 
-def test_the_backing_queue_is_out_of_callers_reach():
-    """The queue behind an outbox has a reserved name that holds the outbox's."""
+def test_an_outboxs_backing_queue_has_a_reserved_name():
+    """The backing queue of outbox `mail` is called `__alkstore_outbox:mail`."""
     assert backing_queue("mail") == "__alkstore_outbox:mail"

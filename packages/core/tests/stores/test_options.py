@@ -1,4 +1,4 @@
-"""Options: resolved over the queue's, checked before storage."""
+"""Validation of job options and headers, and how they combine with a queue's options."""
 
 import pytest
 
@@ -21,16 +21,20 @@ PLAIN_SPEC = JobSpec(
 )
 
 
-def test_a_plain_queue_stamps_300_3_5_none():
-    """Without options a job gets the plain defaults, from options that were left out too."""
+def test_a_queue_without_options_uses_the_defaults():
+    """Without options, an enqueued or scheduled job gets a 300 s visibility timeout, 3 attempts, a
+    5 s backoff base and no retention limit.
+    """
     assert PLAIN.resolve() == PLAIN_SPEC
     assert PLAIN.resolve(EnqueueOpts()) == PLAIN_SPEC
     assert PLAIN.resolve_scheduled() == PLAIN_SPEC
     assert PLAIN.resolve_scheduled(ScheduleOpts()) == PLAIN_SPEC
 
 
-def test_an_outbox_stamps_60_5_5_none():
-    """An outbox's jobs get the outbox defaults."""
+def test_an_outbox_uses_its_own_defaults():
+    """An outbox message gets a 60 s visibility timeout, 5 attempts, a 5 s backoff base and no
+    retention limit.
+    """
     spec = OUTBOX.resolve()
     assert spec.visibility_timeout_s == 60
     assert spec.max_attempts == 5
@@ -38,14 +42,18 @@ def test_an_outbox_stamps_60_5_5_none():
     assert spec.dead_letter_retention_s is None
 
 
-def test_no_options_cost_nothing():
-    """Without options every job shares one prepared spec."""
+def test_calls_without_options_share_one_spec():
+    """Without enqueue options, `OptionResolver.resolve` returns the same `JobSpec` object each
+    time.
+    """
     resolver = OptionResolver(QueueOpts())
     assert resolver.resolve() is resolver.resolve()
 
 
-def test_queue_options_are_stamped():
-    """Every option of the queue reaches the job."""
+def test_queue_options_are_copied_to_the_job_spec():
+    """The resolved `JobSpec` has every field of the `QueueOpts`, together with the
+    call's priority.
+    """
     opts = QueueOpts(
         visibility_timeout_s=1, max_attempts=9, backoff_base_s=-1, dead_letter_retention_s=60
     )
@@ -65,33 +73,37 @@ def test_queue_options_are_stamped():
 
 @pytest.mark.parametrize("delay", [0, -5, 30, 9_223_372_036_854_775_807])
 def test_delay_wins_over_run_at(delay):
-    """With both given only the delay counts, 0 and negative ones too."""
+    """When both `delay` and `run_at` are given, only the delay is used, even if it is 0 or
+    negative.
+    """
     spec = PLAIN.resolve(EnqueueOpts(delay=delay, run_at=1000))
     assert (spec.delay, spec.run_at) == (delay, None)
 
 
 def test_run_at_alone_is_kept():
-    """An absolute time without a delay is taken literally."""
+    """Without a `delay`, the given `run_at` is used unchanged, even if it is negative."""
     spec = PLAIN.resolve(EnqueueOpts(run_at=-1000))
     assert (spec.delay, spec.run_at) == (None, -1000)
 
 
-def test_an_own_max_attempts_wins():
-    """The job's own number of attempts goes before the queue's."""
+def test_max_attempts_of_a_call_overrides_the_queues():
+    """`max_attempts` in `EnqueueOpts` or `ScheduleOpts` takes precedence over the queue's value."""
     assert PLAIN.resolve(EnqueueOpts(max_attempts=8)).max_attempts == 8
     assert PLAIN.resolve_scheduled(ScheduleOpts(max_attempts=8)).max_attempts == 8
 
 
 @pytest.mark.parametrize("attempts", [0, -1, -9_223_372_036_854_775_808])
-def test_max_attempts_below_1_is_1(attempts):
-    """Whoever enqueues wants the job tried at least once."""
+def test_max_attempts_below_1_becomes_1(attempts):
+    """A `max_attempts` of 0 or less, on the queue or on the call, gives the job one attempt."""
     assert OptionResolver(QueueOpts(max_attempts=attempts)).resolve().max_attempts == 1
     assert PLAIN.resolve(EnqueueOpts(max_attempts=attempts)).max_attempts == 1
 
 
 @pytest.mark.parametrize("seconds", [0, -1, -9_223_372_036_854_775_808])
-def test_a_visibility_timeout_of_nothing_is_refused(seconds):
-    """A claim that lapses at once is an error where the queue is made."""
+def test_a_visibility_timeout_below_1_is_rejected(seconds):
+    """Queue options with a visibility timeout of 0 or less raise a `DatabaseError` caused by a
+    `ValueError`.
+    """
     with pytest.raises(DatabaseError) as caught:
         OptionResolver(QueueOpts(visibility_timeout_s=seconds))
     assert isinstance(caught.value.__cause__, ValueError)
@@ -101,45 +113,55 @@ def test_a_visibility_timeout_of_nothing_is_refused(seconds):
     "field", ["visibility_timeout_s", "max_attempts", "backoff_base_s", "dead_letter_retention_s"]
 )
 @pytest.mark.parametrize("value", [True, 1.0, "1", 9_223_372_036_854_775_808])
-def test_queue_options_are_i64(field, value):
-    """Bools, floats, strings and wider ints are refused before storage."""
+def test_queue_options_must_be_64_bit_integers(field, value):
+    """A bool, float, string or too large integer in `QueueOpts` raises a `DatabaseError` that names
+    the field.
+    """
     with pytest.raises(DatabaseError, match=field):
         OptionResolver(QueueOpts(**{field: value}))
 
 
 @pytest.mark.parametrize("field", ["delay", "run_at", "priority", "max_attempts", "expires"])
 @pytest.mark.parametrize("value", [True, 1.0, "1", 9_223_372_036_854_775_808])
-def test_enqueue_options_are_i64(field, value):
-    """Bools, floats, strings and wider ints are refused, also when a delay makes them moot."""
+def test_enqueue_options_must_be_64_bit_integers(field, value):
+    """A bool, float, string or too large integer in `EnqueueOpts` raises `DatabaseError`, even in a
+    `run_at` that `delay` overrides.
+    """
     with pytest.raises(DatabaseError, match=field):
         PLAIN.resolve(EnqueueOpts(**{"delay": 1, field: value}))
 
 
 @pytest.mark.parametrize("field", ["priority", "max_attempts", "expires"])
 @pytest.mark.parametrize("value", [True, 1.0, "1", 9_223_372_036_854_775_808])
-def test_schedule_options_are_i64(field, value):
-    """A schedule's options are checked like an enqueue's."""
+def test_schedule_options_must_be_64_bit_integers(field, value):
+    """A bool, float, string or too large integer in `ScheduleOpts` raises a `DatabaseError` that
+    names the field.
+    """
     with pytest.raises(DatabaseError, match=field):
         PLAIN.resolve_scheduled(ScheduleOpts(**{field: value}))
 
 
 @pytest.mark.parametrize("value", [None, "x"])
-def test_a_priority_is_asked_for(value):
-    """Priority has no unset form."""
+def test_priority_must_be_an_integer(value):
+    """A `priority` of `None` or a string raises `DatabaseError`."""
     with pytest.raises(DatabaseError, match="priority"):
         PLAIN.resolve(EnqueueOpts(priority=value))
 
 
 @pytest.mark.parametrize("opts", [{"priority": 1}, QueueOpts(), ScheduleOpts(), 5])
-def test_options_of_another_kind_are_refused(opts):
-    """A dict, or the options of something else, is a `DatabaseError` with a `TypeError` cause."""
+def test_options_of_the_wrong_class_are_rejected(opts):
+    """A dict or another options class in place of `EnqueueOpts` raises a `DatabaseError` caused by
+    a `TypeError`.
+    """
     with pytest.raises(DatabaseError) as caught:
         PLAIN.resolve(opts)
     assert isinstance(caught.value.__cause__, TypeError)
 
 
 def test_headers_are_encoded():
-    """Headers cross the seam as compact JSON text, order kept, non-ASCII as it is."""
+    """Headers are passed to the engine as compact JSON text, with their order kept and non-ASCII
+    text unescaped.
+    """
     headers = {"traceparent": "00-ab", "b": "é"}
     text = '{"traceparent":"00-ab","b":"é"}'
     assert PLAIN.resolve(EnqueueOpts(headers=headers)).headers == text
@@ -148,17 +170,23 @@ def test_headers_are_encoded():
 
 @pytest.mark.parametrize("headers", [None, {}, {"a": ""}, {"": "b"}, {"n\0": "\0\n\x1f\x7f"}])
 def test_headers_round_trip(headers):
-    """What went in comes out, none and empty apart."""
+    """Encoding and decoding headers returns an equal value, and keeps `None` distinct from an empty
+    dict.
+    """
     assert decode_headers(encode_headers(headers)) == headers
 
 
-def test_no_control_character_is_stored_raw():
-    """A NUL in a header is escaped, because Postgres cannot store one in a text."""
+def test_a_nul_in_a_header_is_stored_escaped():
+    """A NUL in a header value is stored as a JSON escape, because Postgres text cannot
+    contain it.
+    """
     assert encode_headers({"a": "\0"}) == '{"a":"\\u0000"}'
 
 
-def test_headers_have_room_for_4096_bytes():
-    """The limit counts bytes of encoded JSON: 4,096 pass, one more does not."""
+def test_headers_are_limited_to_4096_bytes():
+    """Headers of 4,096 bytes of encoded JSON are accepted, and one more byte raises
+    `CodecError`.
+    """
     assert len(encode_headers({"k": "é" * 2044}).encode()) == 4096
     with pytest.raises(CodecError) as caught:
         encode_headers({"k": "é" * 2044 + "x"})
@@ -170,14 +198,14 @@ def test_headers_have_room_for_4096_bytes():
 @pytest.mark.parametrize(
     "headers", [{"a": 1}, {1: "a"}, {"a": None}, {"a": b"b"}, {"\ud800": "a"}, [("a", "b")], "a"]
 )
-def test_headers_are_str_to_str(headers):
-    """Everything else is a `CodecError`."""
+def test_headers_must_map_strings_to_strings(headers):
+    """Headers that are not a dict of valid strings to strings raise `CodecError`."""
     with pytest.raises(CodecError):
         PLAIN.resolve(EnqueueOpts(headers=headers))
 
 
 @pytest.mark.parametrize("text", ["", "[]", '{"a":1}', "{", "null", "[" * 100_000])
-def test_stored_headers_that_are_something_else_are_an_error(text):
-    """A foreign value in the column is a `CodecError`, not a surprise later."""
+def test_malformed_stored_headers_raise_codec_error(text):
+    """Decoding stored headers that are not a JSON object of strings raises `CodecError`."""
     with pytest.raises(CodecError):
         decode_headers(text)

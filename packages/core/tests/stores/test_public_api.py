@@ -1,4 +1,4 @@
-"""The surface is the contract's, name by name, and nothing that the contract leaves out."""
+"""The public API has the methods and signatures of the contract, and none that it excludes."""
 
 import inspect
 
@@ -120,7 +120,7 @@ READABLE = {
 
 
 def parameters(function):
-    """Names and defaults, without `self` and types."""
+    """Return a method's parameter names and defaults, without `self` and annotations."""
     found = list(inspect.signature(function).parameters.values())[1:]
     return ", ".join(
         p.name if p.default is inspect.Parameter.empty else f"{p.name}={p.default!r}" for p in found
@@ -129,7 +129,9 @@ def parameters(function):
 
 @pytest.mark.parametrize("kind", SURFACE, ids=lambda kind: kind.__name__)
 def test_the_contracts_names_and_signatures_are_there(kind):
-    """Each method of the contract's list exists under its name and takes what is listed."""
+    """Each public class has every method that the contract lists, with the listed parameters and
+    defaults.
+    """
     expected = SURFACE[kind]
 
     assert expected == {name: parameters(getattr(kind, name)) for name in expected}
@@ -137,13 +139,15 @@ def test_the_contracts_names_and_signatures_are_there(kind):
 
 @pytest.mark.parametrize("kind", READABLE, ids=lambda kind: kind.__name__)
 def test_the_contracts_properties_are_there(kind):
-    """What the contract lists without parentheses is read, not called."""
+    """The attributes that the contract lists as properties, such as `JobHandle.job`, are properties
+    and not methods.
+    """
     assert isinstance(inspect.getattr_static(kind, READABLE[kind]), property)
 
 
 @pytest.mark.parametrize("kind", [WakeReceiver, EventReceiver], ids=lambda kind: kind.__name__)
 def test_receivers_are_iterators_and_context_managers(kind):
-    """A receiver is used with `async for` and `async with`."""
+    """`WakeReceiver` and `EventReceiver` support both `async for` and `async with`."""
     for method in ("__aiter__", "__anext__", "__aenter__", "__aexit__"):
         assert callable(getattr(kind, method))
 
@@ -164,13 +168,17 @@ ABSENT = {
 
 
 @pytest.mark.parametrize("name", ABSENT)
-def test_deliberate_absences_are_absent(name):
-    """What the contract leaves out on purpose has not crept in."""
+def test_methods_that_the_contract_excludes_do_not_exist(name):
+    """Methods that the contract deliberately omits, such as `claim_tx` or `commit` on a joined
+    transaction, do not exist.
+    """
     assert [] == [kind.__name__ for kind in ABSENT[name] if hasattr(kind, name)]
 
 
-def test_a_subscription_cannot_be_told_to_save_by_itself():
-    """There is no auto-saving subscription: `subscribe` takes a consumer and a stop token."""
+def test_subscribe_has_no_auto_save_option():
+    """`subscribe` takes only a consumer name and a stop token, and so has no option to save offsets
+    automatically.
+    """
     assert "consumer, stop=None" == parameters(StreamHandle.subscribe)
 
 
@@ -189,7 +197,7 @@ BULK = {
 
 @pytest.fixture
 async def target(request, store):
-    """The store, or a handle for calls of a transaction."""
+    """The store, or a transaction handle if the parametrized call ends in `_tx`."""
     if not request.node.callspec.params["call"].endswith("_tx"):
         yield store
         return
@@ -198,8 +206,10 @@ async def target(request, store):
 
 
 @pytest.mark.parametrize("call", BULK)
-async def test_bulk_forms_cost_one_round_trip(engine, target, call):
-    """Three payloads are one primitive of the engine; numbers come in input order."""
+async def test_bulk_methods_make_one_engine_call(engine, target, call):
+    """Each `*_many` method stores three payloads in one engine call, and returns their ids or
+    offsets in input order.
+    """
     engine.calls.clear()
 
     assert [1, 2, 3] == await BULK[call](target, ["a", "b", "c"])
@@ -209,8 +219,10 @@ async def test_bulk_forms_cost_one_round_trip(engine, target, call):
 
 @pytest.mark.parametrize("given", [None, 5, "text", b"bytes", {"a": 1}])
 @pytest.mark.parametrize("call", BULK)
-async def test_what_is_no_collection_is_refused(engine, target, call, given):
-    """A bulk form that is given one thing raises before the engine is asked."""
+async def test_bulk_methods_reject_a_single_value(engine, target, call, given):
+    """Given a string, dict or other single value as its payloads, each `*_many` method raises
+    without calling the engine.
+    """
     engine.calls.clear()
 
     with pytest.raises(DatabaseError, match="payloads must be a sequence") as caught:

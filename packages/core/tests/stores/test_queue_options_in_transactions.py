@@ -1,4 +1,4 @@
-"""A queue's handle in a transaction: its options are stamped, if it is this store's."""
+"""Passing a `Queue` object to `enqueue_tx` applies that queue's options to the job."""
 
 import enum
 
@@ -13,7 +13,7 @@ SHORT = QueueOpts(
 
 
 def stamps(job):
-    """What a queue's options have left on a job."""
+    """Return the fields of a job that come from `QueueOpts`."""
     return (
         job.visibility_timeout_s,
         job.max_attempts,
@@ -22,8 +22,10 @@ def stamps(job):
     )
 
 
-async def test_a_handle_stamps_its_options(store):
-    """Those of a call come over them, and a name alone stands for the defaults."""
+async def test_enqueue_tx_applies_the_options_of_a_queue_object(store):
+    """Given a `Queue`, `enqueue_tx` stores its options, overridden by the call's own. Given only a
+    name, it stores the defaults.
+    """
     queue = store.queue("q", SHORT)
     async with store.transaction() as tx:
         await tx.enqueue_tx(queue, 1)
@@ -40,8 +42,10 @@ async def test_a_handle_stamps_its_options(store):
     assert [0, -1, -2, -2] == [by_payload[number].priority for number in (1, 2, 3, 4)]
 
 
-async def test_a_handle_of_another_store_is_refused(store):
-    """Its jobs would land in this one; the transaction goes on."""
+async def test_a_queue_of_another_store_is_rejected(store):
+    """`enqueue_tx` and `enqueue_many_tx` raise for a `Queue` of another store, and the transaction
+    can still commit.
+    """
     async with Store(DictEngine(ManualClock(1_000))) as other, store.transaction() as tx:
         for call in (tx.enqueue_tx, tx.enqueue_many_tx):
             with pytest.raises(DatabaseError, match="'q' belongs to another store"):
@@ -51,16 +55,20 @@ async def test_a_handle_of_another_store_is_refused(store):
     assert 1 == len(await store.queue("q").jobs())
 
 
-async def test_handles_of_other_kinds_are_refused(store):
-    """They have options of their own, or none."""
+async def test_enqueue_tx_rejects_objects_that_are_not_queues(store):
+    """Given an outbox, a stream, a backing queue or a store in place of a queue, `enqueue_tx`
+    raises `InvalidName`.
+    """
     async with store.transaction() as tx:
         for wrong in (store.outbox("o"), store.stream("s"), store.outbox("o").backing, store):
             with pytest.raises(InvalidName, match="queue"):
                 await tx.enqueue_tx(wrong, 1)
 
 
-def test_a_name_is_a_name_whatever_it_is_of(blocking):
-    """A member of an enumeration has the others as attributes."""
+def test_a_str_enum_member_is_treated_as_a_queue_name(blocking):
+    """`enqueue_tx` does not mistake a `StrEnum` member for a queue object, even if its enum has a
+    member named like the attribute `SyncQueue.wrapped`.
+    """
     names = enum.StrEnum("names", ["mail", "wrapped"])
     with blocking.transaction() as tx:
         tx.enqueue_tx(names.mail, 1)
@@ -68,8 +76,10 @@ def test_a_name_is_a_name_whatever_it_is_of(blocking):
     assert ["mail"] == blocking.queues()
 
 
-def test_a_blocking_handle_stamps_its_options(blocking):
-    """As the asynchronous one inside."""
+def test_enqueue_tx_applies_the_options_of_a_sync_queue(blocking):
+    """In a `SyncStore` transaction, `enqueue_tx` and `enqueue_many_tx` store the options of the
+    given queue, and a stream is rejected.
+    """
     queue = blocking.queue("q", SHORT)
     with blocking.transaction() as tx:
         ids = [tx.enqueue_tx(queue, 1), *tx.enqueue_many_tx(queue, [2])]

@@ -18,7 +18,7 @@ def factory(url, *, clock=None):
 
 
 def not_a_store(url, *, clock=None):
-    """An entry point that is wrong."""
+    """An entry point that returns something other than a store."""
     return url
 
 
@@ -47,7 +47,9 @@ def installed(monkeypatch):
     ],
 )
 def test_scheme_chooses_the_engine(installed, clock, scheme, url):
-    """The engine gets the URL verbatim and the clock, and opens nothing."""
+    """`open_store` picks the engine by the URL's scheme and passes it the unchanged URL and the
+    clock, without opening it.
+    """
     installed((scheme, "test_registry:factory"))
 
     store = open_store(url, clock=clock)
@@ -72,7 +74,9 @@ def test_scheme_chooses_the_engine(installed, clock, scheme, url):
     ],
 )
 def test_missing_engine_is_named_with_its_install_line(installed, url, advice):
-    """The error says what to install and never shows the URL."""
+    """For a URL without an installed engine, `open_store` raises an error that says what to install
+    or fix, and omits the password.
+    """
     with pytest.raises(DatabaseError) as caught:
         open_store(url)
 
@@ -80,8 +84,10 @@ def test_missing_engine_is_named_with_its_install_line(installed, url, advice):
     assert SECRET not in str(caught.value)
 
 
-def test_broken_engines_are_told(installed):
-    """An engine that cannot be imported, claims too much or gives no store is an error."""
+def test_a_broken_engine_entry_point_raises_database_error(installed):
+    """`open_store` raises if the engine cannot be imported, if two engines register the scheme, or
+    if the engine returns no `Store`.
+    """
     installed(("a", "no_such_module:f"), ("b", "test_registry:missing"))
     for url in ("a:", "b:"):
         with pytest.raises(DatabaseError, match="cannot be imported"):

@@ -1,4 +1,4 @@
-"""Stop tokens: stopped once, for everybody."""
+"""`StopToken` wakes all of its waiters, on any thread or event loop."""
 
 import asyncio
 import gc
@@ -17,12 +17,12 @@ async def settle():
 
 
 def test_a_fresh_token_is_not_stopped():
-    """Nothing has stopped before `stop`."""
+    """A new `StopToken` has `stopped` set to `False`."""
     assert StopToken().stopped is False
 
 
-async def test_stop_releases_every_task():
-    """All tasks that wait go on, and so does who waits later."""
+async def test_stop_wakes_every_waiting_task():
+    """`stop` wakes all tasks that wait on the token, and a later `wait` returns at once."""
     token = StopToken()
     tasks = [asyncio.create_task(token.wait()) for _ in range(20)]
     await settle()
@@ -33,8 +33,8 @@ async def test_stop_releases_every_task():
     assert token.stopped is True
 
 
-async def test_stop_twice_is_stop_once():
-    """A second `stop` changes nothing."""
+async def test_stop_is_idempotent():
+    """Calling `stop` repeatedly raises nothing, wakes the waiter and leaves the token stopped."""
     token = StopToken()
     task = asyncio.create_task(token.wait())
     await settle()
@@ -58,7 +58,7 @@ async def test_a_cancelled_wait_leaves_nothing_behind():
 
 
 async def test_a_finished_wait_leaves_nothing_behind():
-    """After the stop the token holds no waiter either."""
+    """After a stop has woken a waiting task, the token keeps no reference to the waiter."""
     token = StopToken()
     task = asyncio.create_task(token.wait())
     await settle()
@@ -67,8 +67,10 @@ async def test_a_finished_wait_leaves_nothing_behind():
     assert len(token._waiters) == 0
 
 
-async def test_a_wait_cancelled_while_it_is_released_ends_cancelled():
-    """Stop and cancel in the same turn: the task is cancelled, the token stays usable."""
+async def test_a_wait_cancelled_while_it_is_woken_ends_cancelled():
+    """When a token is stopped and its waiter is cancelled in the same event loop iteration, the
+    task ends cancelled and the token still works.
+    """
     token = StopToken()
     task = asyncio.create_task(token.wait())
     await settle()
@@ -100,8 +102,8 @@ def test_one_token_serves_several_loops():
     assert not any(thread.is_alive() for thread in threads)
 
 
-def test_a_loop_that_closed_around_its_waiter_does_not_hinder():
-    """`stop` reaches the living although a waiter's loop is gone."""
+def test_stop_ignores_a_waiter_whose_loop_is_closed():
+    """`stop` succeeds although the event loop of one of the token's waiters has been closed."""
     token = StopToken()
     loop = asyncio.new_event_loop()
     waiting = token.wait()
@@ -118,7 +120,7 @@ def test_a_loop_that_closed_around_its_waiter_does_not_hinder():
 
 
 async def test_stop_may_run_in_a_signal_handler():
-    """A handler installed with `signal.signal` stops a waiting task."""
+    """Calling `stop` from a handler installed with `signal.signal` wakes a waiting task."""
     token = StopToken()
     before = signal.signal(signal.SIGUSR1, lambda *_: token.stop())
     try:

@@ -1,4 +1,4 @@
-"""Transactions: together or not at all, and free again without help."""
+"""Transactions: atomic commits, and rollback after errors, cancellation or a dropped handle."""
 
 import asyncio
 import gc
@@ -17,11 +17,13 @@ from alkstore_core import (
 
 
 class BrokenError(Exception):
-    """Something of the application's."""
+    """An exception raised by the application."""
 
 
 async def test_commit_makes_everything_visible_together(engine, store):
-    """What a transaction wrote is nowhere before its commit and everywhere after it."""
+    """Jobs, outbox messages, events and offsets written in a transaction are invisible until its
+    commit, and all visible afterwards.
+    """
     tx = await store.begin_tx()
     job = await tx.enqueue_tx("q", {"n": 1})
     jobs = await tx.enqueue_many_tx("q", [2, 3])
@@ -45,7 +47,9 @@ async def test_commit_makes_everything_visible_together(engine, store):
 
 
 async def test_transaction_reads_its_own_writes(store):
-    """Reads on the handle see what the transaction wrote; nobody else does."""
+    """Reads on a `TxHandle` see the transaction's uncommitted writes, and reads on the store do
+    not.
+    """
     async with store.begin_tx() as tx:
         job = await tx.enqueue_tx("q", 1)
         first = await tx.publish_tx("s", 1)
@@ -63,14 +67,14 @@ async def test_transaction_reads_its_own_writes(store):
 
 
 async def test_empty_batches_write_nothing(store):
-    """A batch without payloads is no error and no row."""
+    """`enqueue_many_tx` and `publish_many_tx` accept an empty list and return an empty list."""
     async with store.transaction() as tx:
         assert [] == await tx.enqueue_many_tx("q", [])
         assert [] == await tx.publish_many_tx("s", [])
 
 
 async def test_notifications_wait_for_the_commit(store):
-    """A receiver wakes after the commit and not before; a rollback wakes nobody."""
+    """`notify_tx` wakes a listener only after the commit, and not at all after a rollback."""
     async with store.listen("c") as wakes:
         waiting = asyncio.ensure_future(wakes.recv())
         async with store.begin_tx() as tx:
@@ -87,7 +91,7 @@ async def test_notifications_wait_for_the_commit(store):
 
 
 async def test_leaving_the_block_rolls_back(engine, store):
-    """`begin_tx` without `commit` leaves nothing, and the writer is free."""
+    """Leaving a `begin_tx` block without `commit` discards its writes and frees the write lock."""
     async with store.begin_tx() as tx:
         await tx.enqueue_tx("q", 1)
 
@@ -96,7 +100,9 @@ async def test_leaving_the_block_rolls_back(engine, store):
 
 
 async def test_committed_block_keeps_what_was_committed(engine, store):
-    """Leaving a block after `commit` changes nothing."""
+    """Leaving a `begin_tx` block after `commit` makes no further engine call, and so no
+    rollback.
+    """
     async with store.begin_tx() as tx:
         await tx.enqueue_tx("q", 1)
         await tx.commit()
@@ -105,7 +111,7 @@ async def test_committed_block_keeps_what_was_committed(engine, store):
 
 
 async def test_transaction_commits_on_a_clean_end(engine, store):
-    """`transaction` commits when its block ends well."""
+    """A `transaction()` block commits when it ends without an exception."""
     async with store.transaction() as tx:
         await tx.enqueue_tx("q", 1)
 
@@ -114,7 +120,9 @@ async def test_transaction_commits_on_a_clean_end(engine, store):
 
 @pytest.mark.parametrize("error", [BrokenError, KeyboardInterrupt, asyncio.CancelledError])
 async def test_transaction_rolls_back_on_anything_raised(engine, store, error):
-    """`transaction` rolls back on any exception, which goes on as it was."""
+    """Any exception in a `transaction()` block, including cancellation, rolls it back, frees the
+    write lock and propagates unchanged.
+    """
     raised = error("as it was")
 
     async def work():
@@ -159,8 +167,10 @@ async def test_with_tx_rolls_back_on_cancellation(engine, store):
     assert 1 == await store.queue("q").enqueue(1)
 
 
-async def test_rollback_by_hand_inside_the_block_is_legal(engine, store):
-    """`transaction` has nothing to commit after a rollback by hand."""
+async def test_an_explicit_rollback_inside_a_transaction_block_is_allowed(engine, store):
+    """After `tx.rollback()` inside a `transaction()` block, the block ends without an error and
+    commits nothing.
+    """
     async with store.transaction() as tx:
         await tx.enqueue_tx("q", 1)
         await tx.rollback()
@@ -168,8 +178,10 @@ async def test_rollback_by_hand_inside_the_block_is_legal(engine, store):
     assert {} == engine.data.jobs
 
 
-async def test_spent_handle_says_so(store):
-    """After the end every call raises and tells how it ended; `rollback` does nothing."""
+async def test_calls_on_an_ended_transaction_raise(store):
+    """After a commit or rollback, writes and `commit` raise an error that says how the transaction
+    ended. `rollback` does nothing.
+    """
     committed = await store.begin_tx()
     await committed.commit()
     undone = await store.begin_tx()
@@ -186,7 +198,9 @@ async def test_spent_handle_says_so(store):
 
 @pytest.mark.parametrize("call", ["nothing", "enqueue"])
 async def test_dropped_handle_rolls_back(engine, store, call):
-    """Losing the last reference rolls back, and the writer is free again without help."""
+    """When an open transaction's handle is garbage-collected, the transaction is rolled back and
+    the write lock is freed.
+    """
     tx = await store.begin_tx()
     if call == "enqueue":
         await tx.enqueue_tx("q", 1)
@@ -199,7 +213,9 @@ async def test_dropped_handle_rolls_back(engine, store, call):
 
 
 async def test_dropped_handle_rolls_back_though_all_tasks_are_cancelled(engine, store):
-    """Also when the task that rolls back is cancelled before it begins, as frameworks may do."""
+    """A garbage-collected transaction is rolled back even if its cleanup task is cancelled before
+    it starts, as frameworks may do.
+    """
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", 1)
     before = asyncio.all_tasks()
@@ -215,7 +231,9 @@ async def test_dropped_handle_rolls_back_though_all_tasks_are_cancelled(engine, 
 
 
 async def test_task_that_dropped_its_handle_waits_for_the_rollback(engine, store):
-    """A write right after the handle was lost waits its turn instead of being refused."""
+    """A write just after the same task dropped its transaction handle waits for the rollback and
+    succeeds, instead of being rejected.
+    """
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", "lost")
     del tx
@@ -227,7 +245,9 @@ async def test_task_that_dropped_its_handle_waits_for_the_rollback(engine, store
 
 
 async def test_handle_dropped_after_a_failed_call_rolls_back(engine, store):
-    """A failed call does not keep a dropped handle alive."""
+    """A transaction whose handle is dropped after a failed call is still garbage-collected and
+    rolled back.
+    """
     engine.faults["insert_jobs"].append(DatabaseError("disk full"))
     tx = await store.begin_tx()
     with pytest.raises(DatabaseError):
@@ -240,7 +260,9 @@ async def test_handle_dropped_after_a_failed_call_rolls_back(engine, store):
 
 
 async def test_failed_checks_leave_the_transaction_usable(clock):
-    """What is refused before it reaches the database does no harm to the transaction."""
+    """After calls fail validation of their name, payload or arguments, the transaction can still
+    write and commit.
+    """
     async with Store(DictEngine(clock, notify_limit=4)) as store, store.transaction() as tx:
         with pytest.raises(PayloadTooLarge) as caught:
             await tx.notify_tx("c", "abc")
@@ -257,7 +279,9 @@ async def test_failed_checks_leave_the_transaction_usable(clock):
 
 
 async def test_notify_limit_is_checked_before_any_call(clock):
-    """Too large a payload is refused without a round trip."""
+    """`notify` with a payload above the engine's limit raises `PayloadTooLarge` without calling the
+    engine.
+    """
     engine = DictEngine(clock, notify_limit=4)
     async with Store(engine) as store:
         engine.calls.clear()
@@ -267,7 +291,9 @@ async def test_notify_limit_is_checked_before_any_call(clock):
 
 
 async def test_failed_call_forbids_the_commit(engine, store):
-    """After a call failed in the database, `commit` raises and nothing is there."""
+    """After one call in a transaction has failed in the database, `commit` raises and none of its
+    writes are stored.
+    """
     engine.faults["insert_jobs"].append(DatabaseError("disk full"))
     tx = await store.begin_tx()
     await tx.publish_tx("s", 1)
@@ -281,8 +307,10 @@ async def test_failed_call_forbids_the_commit(engine, store):
     assert not store._runtime.slot.taken
 
 
-async def test_failed_commit_frees_the_writer(engine, store):
-    """A commit that fails leaves nothing and frees the writer."""
+async def test_failed_commit_frees_the_write_lock(engine, store):
+    """When a commit fails, the error propagates, the transaction's writes are gone and the next
+    write succeeds.
+    """
     engine.faults["commit"].append(DatabaseError("disk full"))
     with pytest.raises(DatabaseError, match="disk full"):
         async with store.transaction() as tx:
@@ -292,8 +320,8 @@ async def test_failed_commit_frees_the_writer(engine, store):
     assert 1 == await store.queue("q").enqueue(1)
 
 
-async def test_failed_rollback_frees_the_writer(engine, store):
-    """A rollback that fails is told, and the writer is free."""
+async def test_failed_rollback_frees_the_write_lock(engine, store):
+    """When a rollback fails, `rollback` raises the error and the write lock is still freed."""
     engine.faults["rollback"].append(DatabaseError("connection lost"))
     tx = await store.begin_tx()
 
@@ -304,15 +332,17 @@ async def test_failed_rollback_frees_the_writer(engine, store):
 
 
 async def test_failed_rollback_does_not_hide_the_error(engine, store):
-    """The application's own error leaves the block, not the rollback's."""
+    """When a transaction block raises and the rollback fails too, the caller gets the block's
+    exception.
+    """
     engine.faults["rollback"].append(DatabaseError("connection lost"))
     with pytest.raises(BrokenError):
         async with store.transaction():
             raise BrokenError
 
 
-async def test_failed_begin_frees_the_writer(engine, store):
-    """A begin that fails leaves the writer free."""
+async def test_failed_begin_frees_the_write_lock(engine, store):
+    """When the engine cannot begin a transaction, `begin_tx` raises and the write lock is free."""
     engine.faults["begin"].append(DatabaseError("no such file"))
     with pytest.raises(DatabaseError, match="no such file"):
         await store.begin_tx()
@@ -322,7 +352,9 @@ async def test_failed_begin_frees_the_writer(engine, store):
 
 @pytest.mark.parametrize("when", ["before", "after"])
 async def test_cancelled_begin_ends_and_is_rolled_back(engine, store, when):
-    """A cancelled begin runs to its end, is rolled back, and only then is cancelled."""
+    """A cancelled `begin_tx` waits for the engine to begin, rolls that transaction back, and then
+    raises `CancelledError`.
+    """
     gate = engine.hold(when, "begin")
 
     async def begin():
@@ -343,8 +375,10 @@ async def test_cancelled_begin_ends_and_is_rolled_back(engine, store, when):
 
 
 @pytest.mark.parametrize("when", ["before", "after"])
-async def test_cancelled_commit_ends_first(engine, store, when):
-    """A cancelled commit is a whole commit; the cancellation follows."""
+async def test_a_cancelled_commit_still_completes(engine, store, when):
+    """When a task is cancelled during `commit`, even twice, the commit completes before
+    `CancelledError` is raised.
+    """
     gate = engine.hold(when, "commit")
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", 1)
@@ -363,8 +397,10 @@ async def test_cancelled_commit_ends_first(engine, store, when):
     assert 2 == await store.queue("q").enqueue(1)
 
 
-async def test_cancelled_rollback_ends_first(engine, store):
-    """A cancelled rollback is a whole rollback; the cancellation follows."""
+async def test_a_cancelled_rollback_still_completes(engine, store):
+    """When a task is cancelled during `rollback`, the rollback completes before `CancelledError` is
+    raised.
+    """
     gate = engine.hold("before", "rollback")
     tx = await store.begin_tx()
     task = asyncio.create_task(tx.rollback())
@@ -380,7 +416,9 @@ async def test_cancelled_rollback_ends_first(engine, store):
 
 
 async def test_cancelled_call_rolls_the_transaction_back(engine, store):
-    """A call cancelled half-way leaves unknown contents, so its transaction is undone at once."""
+    """When a call on a transaction is cancelled midway, the transaction is rolled back and `commit`
+    raises an error that says why.
+    """
     gate = engine.hold("after", "insert_jobs")
     tx = await store.begin_tx()
     task = asyncio.create_task(tx.enqueue_tx("q", 1))
@@ -396,8 +434,10 @@ async def test_cancelled_call_rolls_the_transaction_back(engine, store):
     assert not store._runtime.slot.taken
 
 
-async def test_call_behind_a_cancelled_one_is_refused(engine, store):
-    """A call that waited behind a cancelled one never runs on what is half done."""
+async def test_a_call_queued_behind_a_cancelled_one_is_rejected(engine, store):
+    """When a call on a transaction is cancelled, the next call waiting on that transaction raises
+    without reaching the engine.
+    """
     gate = engine.hold("before", "insert_jobs")
     tx = await store.begin_tx()
     first = asyncio.create_task(tx.enqueue_tx("q", 1))
@@ -411,8 +451,10 @@ async def test_call_behind_a_cancelled_one_is_refused(engine, store):
     assert "append" not in engine.calls
 
 
-async def test_clean_end_after_a_cancelled_call_is_told(engine, store):
-    """A block that swallowed a call's time-out does not seem to have committed."""
+async def test_with_tx_raises_if_its_function_swallowed_a_cancelled_call(engine, store):
+    """If a `with_tx` function catches the timeout of a call and returns normally, `with_tx` raises
+    instead of appearing to commit.
+    """
     engine.hold("after", "insert_jobs")
 
     async def work(tx):
@@ -424,8 +466,10 @@ async def test_clean_end_after_a_cancelled_call_is_told(engine, store):
         await store.with_tx(work)
 
 
-async def test_calls_of_several_tasks_take_turns(store):
-    """Calls on one handle may be gathered; they run one after the other."""
+async def test_concurrent_calls_on_one_transaction_all_succeed(store):
+    """Twenty `enqueue_tx` calls gathered on one transaction get distinct ids, and all of their jobs
+    commit.
+    """
     async with store.transaction() as tx:
         ids = await asyncio.gather(*(tx.enqueue_tx("q", n) for n in range(20)))
 
@@ -433,8 +477,10 @@ async def test_calls_of_several_tasks_take_turns(store):
     assert 20 == (await store.queue("q").stats()).ready
 
 
-async def test_waiting_call_of_an_ended_transaction_is_refused(engine, store):
-    """A call that waited while another task ended the transaction is refused."""
+async def test_a_call_queued_behind_a_rollback_is_rejected(engine, store):
+    """A call on a transaction that was queued behind another task's `rollback` raises "rolled
+    back".
+    """
     gate = engine.hold("before", "insert_jobs")
     tx = await store.begin_tx()
     first = asyncio.create_task(tx.enqueue_tx("q", 1))

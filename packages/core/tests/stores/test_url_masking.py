@@ -26,8 +26,10 @@ from alkstore_core.support.urls import SecretUrl, hiding_locals, shown_url, with
         ("host=db password='x y'", "***"),
     ],
 )
-def test_the_address_is_shown(url, shown):
-    """It is also shown in a message or a `repr`, and masking it again changes nothing."""
+def test_a_url_is_shown_with_its_secrets_masked(url, shown):
+    """`shown_url` and the `repr` of `SecretUrl` mask a URL's secrets and keep the rest. Masking the
+    result again changes nothing.
+    """
     shown = shown or url
     assert shown_url(url) == shown_url(shown) == shown
     assert without_secrets(f"cannot use ({shown}): no") == f"cannot use ({shown}): no"
@@ -47,15 +49,17 @@ def test_the_address_is_shown(url, shown):
         "host=db password={}",
     ],
 )
-def test_unescaped_passwords(template):
-    """No part of a password is shown, whichever delimiters it has."""
+def test_unescaped_passwords_are_fully_masked(template):
+    """`shown_url` shows no part of a password, whichever URL delimiters the password contains."""
     for signs in itertools.product("@:/?#&=%;,[]' \n", repeat=2):
         url = template.format("MARK{}MARK{}MARK".format(*signs))
         assert "MARK" not in shown_url(url), url
 
 
-def test_only_the_failed_calls_lose_their_variables():
-    """An error that the application is handling keeps them."""
+def test_hiding_locals_clears_only_the_frames_of_the_new_error():
+    """`hiding_locals` clears the local variables in the traceback of an error raised inside it, but
+    not those of an error already being handled.
+    """
 
     def fail(value):
         raise ValueError
@@ -79,18 +83,22 @@ def test_only_the_failed_calls_lose_their_variables():
         ("PGPASSWORD=***x", "PGPASSWORD=***"),
     ],
 )
-def test_messages(text, shown):
-    """A message loses only its passwords."""
+def test_without_secrets_masks_only_passwords(text, shown):
+    """`without_secrets` masks the passwords in a message and leaves all other text unchanged."""
     assert without_secrets(text) == (shown or text)
 
 
-def test_a_url_in_an_enum():
-    """Its value is used, not its name."""
+def test_a_url_in_an_enum_uses_its_value():
+    """Given a member of a string enum, `SecretUrl` equals the member's value instead of
+    its name.
+    """
     assert SecretUrl(enum.Enum("Urls", {"MAIN": "mem:"}, type=str).MAIN) == "mem:"
 
 
-def test_a_suspended_caller_keeps_running():
-    """A pool's background task may have caught the error and passed it on."""
+def test_hiding_locals_does_not_close_a_suspended_generator():
+    """When an error's traceback includes a suspended generator, as of a pool's background task,
+    `hiding_locals` leaves that generator usable.
+    """
 
     def background():
         try:

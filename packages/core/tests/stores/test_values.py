@@ -1,4 +1,4 @@
-"""Values: frozen, plain, and quick to make."""
+"""The frozen value classes, such as `Job` and the options, and the error classes."""
 
 import copy
 import pickle
@@ -55,8 +55,10 @@ VALUES = [
 ]
 
 
-def test_the_defaults_are_the_contracts():
-    """Options that are left out have the documented values."""
+def test_option_classes_have_the_documented_defaults():
+    """`EnqueueOpts`, `QueueOpts` and `ScheduleOpts` without arguments have the documented default
+    values.
+    """
     assert attrs.asdict(EnqueueOpts()) == {
         "delay": None,
         "run_at": None,
@@ -80,15 +82,17 @@ def test_the_defaults_are_the_contracts():
 
 
 @pytest.mark.parametrize("cls", VALUES)
-def test_values_are_slotted_and_named(cls):
-    """Every value takes its fields by name only and has no room for others."""
+def test_value_classes_are_slotted_and_keyword_only(cls):
+    """Every value class takes its fields by keyword only, and has no `__dict__`."""
     assert all(field.kw_only for field in attrs.fields(cls))
     assert "__dict__" not in dir(cls)
 
 
 @pytest.mark.parametrize("value", [JOB, new_job(*ROW), EVENT, Wake(channel="c"), EnqueueOpts()])
 def test_values_are_frozen(value):
-    """Fields can be neither set, added nor deleted, however the value was made."""
+    """Setting, adding or deleting a field of a value such as `Job` raises, however the value was
+    built.
+    """
     name = attrs.fields(type(value))[0].name
     with pytest.raises(attrs.exceptions.FrozenInstanceError):
         setattr(value, name, 1)
@@ -98,8 +102,10 @@ def test_values_are_frozen(value):
         delattr(value, name)
 
 
-def test_a_row_makes_the_same_job():
-    """`new_job` takes the fields by position and gives what the class gives."""
+def test_new_job_equals_a_job_from_the_constructor():
+    """`new_job` builds, from positional fields, a `Job` with the same equality, hash and `repr` as
+    the constructor's.
+    """
     job = new_job(*ROW)
     assert type(job) is Job
     assert job == JOB
@@ -108,35 +114,37 @@ def test_a_row_makes_the_same_job():
     assert attrs.evolve(job, id=8).id == 8
 
 
-def test_a_row_makes_the_same_event():
-    """`new_event` takes the fields by position and gives what the class gives."""
+def test_new_event_equals_an_event_from_the_constructor():
+    """`new_event` builds, from positional fields, a `StreamEvent` equal to the constructor's."""
     event = new_event(3, "orders", "k", b"[1,2]", None, 9)
     assert type(event) is StreamEvent
     assert event == EVENT
 
 
 @pytest.mark.parametrize("row", [ROW[:-1], (*ROW, 1)])
-def test_a_row_of_another_length_is_refused(row):
-    """A missing or a surplus column is an error, not a shifted job."""
+def test_new_job_rejects_a_row_of_the_wrong_length(row):
+    """`new_job` raises `TypeError` for a row with one column too few or too many."""
     with pytest.raises(TypeError):
         new_job(*row)
 
 
 @pytest.mark.parametrize("value", [JOB, new_job(*ROW), EVENT])
 def test_values_can_be_copied_and_pickled(value):
-    """A copy and an unpickled value equal the original."""
+    """A `Job` or `StreamEvent` equals the original after `copy.copy` or pickling."""
     assert pickle.loads(pickle.dumps(value)) == value
     assert copy.copy(value) == value
 
 
 def test_values_with_headers_are_hashable():
-    """Headers, a dict, do not keep a value out of a set."""
+    """A `Job` or `EnqueueOpts` with a headers dict can be put in a set, where equal values
+    collapse.
+    """
     assert {JOB, new_job(*ROW)} == {JOB}
     assert len({EnqueueOpts(headers={"a": "b"}), EnqueueOpts(headers={"a": "b"})}) == 1
 
 
 def test_payloads_are_read_as_a_type():
-    """`payload_as` builds the type that is asked for."""
+    """`payload_as` on a job or an event decodes the payload as the requested type."""
     assert JOB.payload_as(dict[str, int]) == {"a": 1}
     assert EVENT.payload_as(list[int]) == [1, 2]
 
@@ -150,7 +158,7 @@ def test_a_payload_of_another_type_is_refused():
 
 
 def test_states_are_strings():
-    """A state compares to its text and comes from it."""
+    """A `JobState` equals its lower-case name as a string, and can be constructed from it."""
     assert JobState("dead") is JobState.DEAD
     assert [*JobState] == ["pending", "processing", "dead"]
 
@@ -169,12 +177,14 @@ def test_states_are_strings():
     ],
 )
 def test_every_error_is_an_alkstore_error(cls):
-    """One `except AlkstoreError` catches them all."""
+    """Each of the store's error classes is a subclass of `AlkstoreError`."""
     assert issubclass(cls, errors.AlkstoreError)
 
 
 def test_payload_too_large_carries_its_numbers():
-    """Limit and size are there as data and in the message, also after pickling."""
+    """`PayloadTooLarge` has the limit and the size as attributes and in its message, also after
+    pickling.
+    """
     error = pickle.loads(pickle.dumps(errors.PayloadTooLarge(limit=7999, size=8000)))
     assert (error.limit, error.size) == (7999, 8000)
     assert str(error) == (
@@ -192,8 +202,10 @@ def test_payload_too_large_carries_its_numbers():
         errors.LeadershipLost("lease lapsed"),
     ],
 )
-def test_told_errors_survive_pickling(error):
-    """An unpickled error has the same type and message."""
+def test_errors_with_a_message_survive_pickling(error):
+    """`Closed`, `CodecError`, `DatabaseError` and `LeadershipLost` keep their type and message when
+    pickled.
+    """
     again = pickle.loads(pickle.dumps(error))
     assert type(again) is type(error)
     assert str(again) == str(error)
@@ -212,6 +224,8 @@ def test_told_errors_survive_pickling(error):
         ({"state": JobState.DEAD, "expires_at": 99}, 500, "dead"),
     ],
 )
-def test_where_a_job_stands(changes, now, standing):
-    """To the second: a claim lives through its last one, and a job expires with its own."""
+def test_standing_gives_the_status_of_a_job_at_a_time(changes, now, standing):
+    """`Job.standing` is exact to the second: a claim is live through its expiry second, and an
+    unclaimed job is expired from its own.
+    """
     assert standing == attrs.evolve(JOB, **changes).standing(now)

@@ -1,4 +1,4 @@
-"""Wakes: channels, queues, and the timer that notices what comes due."""
+"""Wake-ups from `listen` and `Queue.wakes`, and the timer that detects jobs coming due."""
 
 import asyncio
 import gc
@@ -14,12 +14,14 @@ RECONNECTED = "__alkstore_listener_reconnected__"
 
 
 def waiting(receiver):
-    """A `recv` under way."""
+    """Start `recv` in a task and return the task."""
     return asyncio.ensure_future(receiver.recv())
 
 
-async def test_listener_hears_its_channel(store):
-    """A wake names the channel that was listened to; other names of the same spelling are mute."""
+async def test_a_listener_wakes_only_for_its_channel(store):
+    """A listener wakes for a `notify` on its channel, and not for other channels or for a queue or
+    stream of the same name.
+    """
     async with store.listen("x") as wakes:
         task = waiting(wakes)
         await store.queue("x").enqueue(1)
@@ -33,8 +35,8 @@ async def test_listener_hears_its_channel(store):
         assert Wake(channel="x") == await task
 
 
-async def test_late_listener_hears_nothing(store):
-    """A receiver that attached after a notify never hears of it."""
+async def test_a_listener_misses_earlier_notifications(store):
+    """A listener that starts after a `notify` is not woken by it."""
     await store.notify("x", 1)
 
     async with store.listen("x") as wakes:
@@ -44,15 +46,17 @@ async def test_late_listener_hears_nothing(store):
 
 
 async def test_two_receivers_of_one_channel_both_wake(store):
-    """Every receiver of a channel wakes."""
+    """One `notify` wakes both receivers that listen on its channel."""
     async with store.listen("x") as one, store.listen("x") as two:
         await store.notify("x", 1)
 
         assert [Wake(channel="x")] * 2 == [await one.recv(), await two.recv()]
 
 
-async def test_wakes_are_a_level(store):
-    """However many notifies nobody read, they are one wake."""
+async def test_unread_notifications_collapse_into_one_wake(store):
+    """After 1,000 notifications that nobody has received, `recv` returns one wake and
+    then waits.
+    """
     async with store.listen("x") as wakes:
         for _ in range(1_000):
             await store.notify("x", 1)
@@ -64,7 +68,7 @@ async def test_wakes_are_a_level(store):
 
 
 async def test_cancelled_recv_loses_no_wake(store):
-    """A wake that came with the cancellation is there for the next `recv`."""
+    """If `recv` is cancelled just as a notification arrives, the next `recv` returns that wake."""
     async with store.listen("x") as wakes:
         task = waiting(wakes)
         await asyncio.sleep(0)
@@ -75,8 +79,10 @@ async def test_cancelled_recv_loses_no_wake(store):
         assert Wake(channel="x") == await wakes.recv()
 
 
-async def test_reconnect_wakes_everybody(engine, store):
-    """After a reconnect every receiver gets the reserved channel once."""
+async def test_a_reconnect_wakes_every_receiver(engine, store):
+    """When the engine reconnects, channel and queue receivers each get a wake on the reserved
+    reconnect channel.
+    """
     async with store.listen("x") as wakes, store.queue("q").wakes() as due:
         engine.signals.fire_all(Fired.RECONNECTED)
 
@@ -86,7 +92,9 @@ async def test_reconnect_wakes_everybody(engine, store):
 
 @pytest.mark.parametrize("kind", ["listen", "wakes", "subscribe"])
 async def test_stop_token_ends_a_receiver(store, kind):
-    """A token ends the receiver from any thread; it stays ended."""
+    """When its token is stopped from another thread, a receiver returns `None` from then on, and so
+    does a new one with that token.
+    """
     stop = StopToken()
     make = {
         "listen": lambda: store.listen("x", stop),
@@ -105,7 +113,9 @@ async def test_stop_token_ends_a_receiver(store, kind):
 
 
 async def test_close_ends_a_receiver(store):
-    """`close` ends a pending `recv`, twice is no harm, and leaving the block closes too."""
+    """Closing a receiver, even twice or by leaving its block, makes pending and later `recv` calls
+    return `None`.
+    """
     wakes = await store.listen("x")
     task = waiting(wakes)
     await asyncio.sleep(0)
@@ -121,7 +131,9 @@ async def test_close_ends_a_receiver(store):
 
 @pytest.mark.parametrize("way", ["close", "drop", "cancel"])
 async def test_receivers_leave_nothing_behind(engine, store, way):
-    """300 receivers with stop tokens, closed, dropped or cancelled, leave no task or topic."""
+    """After 300 receivers with a stop token are closed, dropped or cancelled, no task, subscription
+    or token waiter remains.
+    """
     before = asyncio.all_tasks()
     stop = StopToken()
 
@@ -153,7 +165,9 @@ async def test_receivers_leave_nothing_behind(engine, store, way):
 
 
 async def test_queue_wakes_on_enqueue_and_retry(store):
-    """A queue's receiver wakes on each commit that made a job claimable."""
+    """A queue's receiver wakes after each call that makes a job claimable: enqueue, retry, release
+    and redrive.
+    """
     queue = store.queue("q")
     async with queue.wakes() as wakes:
         await queue.enqueue(1)
@@ -185,8 +199,10 @@ async def test_delayed_job_wakes_when_due(clock, store):
         assert await queue.claim_one("w")
 
 
-async def test_lapsed_claim_wakes(clock, store):
-    """The receiver wakes when a claim lapses; nothing else says that its worker died."""
+async def test_an_expired_claim_wakes_the_queue(clock, store):
+    """A queue's receiver wakes when a claim expires, and the job can then be claimed as
+    attempt 2.
+    """
     queue = store.queue("q", QueueOpts(visibility_timeout_s=10))
     await queue.enqueue(1)
     await queue.claim_one("w")
@@ -199,7 +215,7 @@ async def test_lapsed_claim_wakes(clock, store):
 
 
 async def test_outbox_wakes_by_its_backing_queue(store):
-    """Workers of an outbox wait on its backing queue."""
+    """Enqueueing an outbox message wakes a receiver of `outbox.backing.wakes()`."""
     outbox = store.outbox("o")
     async with outbox.backing.wakes() as wakes:
         await outbox.enqueue(1)
@@ -207,8 +223,10 @@ async def test_outbox_wakes_by_its_backing_queue(store):
         assert Wake(channel="__alkstore_outbox:o") == await wakes.recv()
 
 
-async def test_one_question_for_all_queues(engine, store):
-    """The due timer asks once for all waited queues, and not at all without receivers."""
+async def test_one_query_finds_the_due_times_of_all_queues(engine, store):
+    """The store makes one `next_due` query for all queues that have receivers, and none while there
+    is no receiver.
+    """
     await store.queue("a").enqueue(1)
     assert "next_due" not in engine.calls
     gate = engine.hold("before", "next_due")
@@ -218,8 +236,8 @@ async def test_one_question_for_all_queues(engine, store):
     gate.open()
 
 
-async def test_burst_of_wakes_is_few_questions(engine, store):
-    """A thousand enqueues do not make a thousand questions for due times."""
+async def test_a_burst_of_enqueues_causes_few_due_time_queries(engine, store):
+    """With a receiver on the queue, 1,000 enqueues cause fewer than 50 `next_due` queries."""
     queue = store.queue("q")
     async with queue.wakes() as wakes:
         for n in range(1_000):
@@ -230,14 +248,16 @@ async def test_burst_of_wakes_is_few_questions(engine, store):
     assert engine.calls.count("next_due") < 50
 
 
-async def test_whoever_was_woken_goes_first(engine, store, monkeypatch):
-    """A wake leaves the database to those that claim on it; due times are asked for later."""
+async def test_a_woken_worker_claims_before_due_times_are_queried_again(engine, store, monkeypatch):
+    """After an enqueue wakes a receiver, its claim runs before the store makes another `next_due`
+    query.
+    """
     monkeypatch.setattr("alkstore_core._runtime.queue_wakes.ASK_AGAIN", 1e6)
     monkeypatch.setattr("alkstore_core._runtime.queue_wakes.ASK_AT_MOST", 3600)
     queue, loop = store.queue("q"), asyncio.get_running_loop()
     async with queue.wakes() as wakes:
         await until(lambda: wakes._runtime.queue_wakes._nudge is not None)
-        # Two hours after the last question.
+        # Move to two hours after the last query for due times.
         real = loop.time
         monkeypatch.setattr(loop, "time", lambda: real() + 7200)
         await queue.enqueue(1)
@@ -247,7 +267,9 @@ async def test_whoever_was_woken_goes_first(engine, store, monkeypatch):
 
 
 async def test_timer_survives_a_failing_database(clock, engine, store, caplog):
-    """While due times cannot be asked for, receivers wait on; then the wake comes."""
+    """When the query for due times fails, the error is logged once and a queue's receiver still
+    gets the wake of an enqueue.
+    """
     engine.faults["next_due"] += [DatabaseError("connection lost")] * 2
     queue = store.queue("q")
     await queue.enqueue(1, EnqueueOpts(delay=5))
@@ -261,8 +283,12 @@ async def test_timer_survives_a_failing_database(clock, engine, store, caplog):
     assert 1 == caplog.text.count("connection lost")
 
 
-async def test_timer_says_nothing_of_a_store_that_closes(engine, store, caplog):
-    """A close between a queue's wakes and the first question for due times is no trouble to log."""
+async def test_closing_the_store_before_the_first_due_time_query_logs_nothing(
+    engine, store, caplog
+):
+    """If the store closes right after `wakes()` is entered, no `next_due` query is made and nothing
+    is logged.
+    """
     async with store.queue("q").wakes():
         await store.close()
         for _ in range(5):
@@ -273,7 +299,9 @@ async def test_timer_says_nothing_of_a_store_that_closes(engine, store, caplog):
 
 
 async def test_engine_that_closes_a_topic_ends_queue_receivers(engine, store):
-    """When the engine's signals end, a queue's receivers end."""
+    """When the engine closes its subscriptions, a waiting `recv` on a queue's receiver returns
+    `None`.
+    """
     async with store.queue("q").wakes() as wakes:
         task = waiting(wakes)
         await asyncio.sleep(0)
@@ -284,7 +312,9 @@ async def test_engine_that_closes_a_topic_ends_queue_receivers(engine, store):
 
 @pytest.mark.parametrize("begun", [False, True])
 async def test_queue_receivers_whose_tasks_are_cancelled_end(store, begun):
-    """Whoever cancels all tasks cancels ours: receivers end, and those made then are woken."""
+    """When the store's background tasks are cancelled from outside, its queue receivers end, and a
+    new receiver works normally.
+    """
     before = asyncio.all_tasks()
     async with store.queue("x").wakes() as wakes, store.queue("y").wakes() as others:
         if begun:
@@ -300,7 +330,9 @@ async def test_queue_receivers_whose_tasks_are_cancelled_end(store, begun):
 
 
 async def test_queue_receivers_whose_timer_is_cancelled_end(store, clock):
-    """Due jobs would be missed by them, so they end; those made then are told of what is due."""
+    """When the timer for due jobs is cancelled, existing queue receivers end, and a new receiver is
+    still woken for a delayed job.
+    """
     async with store.queue("x").wakes() as wakes:
         store._runtime.queue_wakes._timer.cancel()
 

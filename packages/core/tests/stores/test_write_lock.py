@@ -1,4 +1,4 @@
-"""The writer's turn: fair, bounded, and never a wait for oneself."""
+"""The in-process write lock of single-writer engines: its order, timeout and deadlock checks."""
 
 import asyncio
 import re
@@ -12,17 +12,17 @@ from alkstore_core.slot import Thread, WriterSlot, act_for
 
 @pytest.fixture
 def slot(store):
-    """The slot of the open store."""
+    """The write lock of the open store."""
     return store._runtime.slot
 
 
 def waiting(slot):
-    """How many tickets wait."""
+    """Return the number of entries in the lock's queue."""
     return len(slot._queue)
 
 
 async def in_order(store, slot, names, log):
-    """Start writers one after the other, each once its predecessor waits; the tasks."""
+    """Start one writer per name, each after the previous one is queued, and return their tasks."""
     tasks = []
 
     async def transaction(name):
@@ -42,8 +42,8 @@ async def in_order(store, slot, names, log):
     return tasks
 
 
-async def test_transactions_go_in_order(store, slot):
-    """Transactions that wait get their turn in the order in which they came."""
+async def test_waiting_transactions_begin_in_arrival_order(store, slot):
+    """Transactions that wait for the write lock get it in the order in which they asked."""
     log = []
     tx = await store.begin_tx()
     tasks = await in_order(store, slot, ["tx1", "tx2", "tx3"], log)
@@ -54,8 +54,10 @@ async def test_transactions_go_in_order(store, slot):
     assert ["tx1", "tx2", "tx3"] == log
 
 
-async def test_writes_that_came_together_share_a_ticket(store, slot):
-    """Auto-commit writes between two transactions go together, in their place in the queue."""
+async def test_consecutive_waiting_writes_share_one_queue_entry(store, slot):
+    """Autocommit writes that queue for the write lock back to back share one entry, and all writers
+    still run in arrival order.
+    """
     log = []
     tx = await store.begin_tx()
     tasks = await in_order(store, slot, ["a", "b", "tx1", "c", "tx2"], log)
@@ -68,8 +70,10 @@ async def test_writes_that_came_together_share_a_ticket(store, slot):
     assert not slot.taken
 
 
-async def test_writes_do_not_queue_while_nobody_holds(engine, store, slot):
-    """Without an open transaction auto-commit writes go side by side, unqueued."""
+async def test_writes_run_concurrently_while_no_transaction_is_open(engine, store, slot):
+    """Without an open transaction, autocommit writes reach the engine concurrently and do not take
+    the write lock.
+    """
     gate = engine.hold("before", "insert_jobs")
     tasks = [asyncio.create_task(store.queue("q").enqueue(n)) for n in range(3)]
     await until(lambda: engine.calls.count("insert_jobs") == 3)
@@ -80,15 +84,19 @@ async def test_writes_do_not_queue_while_nobody_holds(engine, store, slot):
 
 
 async def test_reads_do_not_wait(store):
-    """A read needs no turn, also beside the reader's own transaction."""
+    """A read succeeds while the same task holds the write lock in a transaction, and does not see
+    the uncommitted job.
+    """
     async with store.begin_tx() as tx:
         await tx.enqueue_tx("q", 1)
 
         assert 0 == (await store.queue("q").stats()).ready
 
 
-async def test_own_transaction_in_the_way_of_a_write(store):
-    """A write beside the task's own transaction is refused at once and names the tx method."""
+async def test_a_write_beside_the_tasks_own_transaction_is_rejected(store):
+    """An autocommit write from the task that has a transaction open raises at once instead of
+    deadlocking, and says what to do instead.
+    """
     async with store.begin_tx():
         with pytest.raises(DatabaseError, match=re.escape("use enqueue_tx() on the handle")):
             await store.queue("q").enqueue(1)
@@ -104,15 +112,19 @@ async def test_own_transaction_in_the_way_of_a_write(store):
             await store.try_lock("l", "o", 1)
 
 
-async def test_own_transaction_in_the_way_of_another(store):
-    """A second transaction by the task that holds one is refused at once."""
+async def test_a_second_transaction_in_one_task_is_rejected(store):
+    """On a single-writer engine, `begin_tx` raises at once in a task that already has a transaction
+    open.
+    """
     async with store.begin_tx():
         with pytest.raises(DatabaseError, match="one transaction at a time"):
             await store.begin_tx()
 
 
-async def test_child_tasks_are_other_tasks(store, slot):
-    """A child of the holder waits for its turn like everybody."""
+async def test_a_child_task_waits_for_its_parents_transaction(store, slot):
+    """A write from a task that was created inside a transaction waits for the commit instead of
+    being rejected.
+    """
     async with store.begin_tx() as tx:
         child = asyncio.create_task(store.queue("q").enqueue(1))
         await until(lambda: slot._queue)
@@ -121,8 +133,10 @@ async def test_child_tasks_are_other_tasks(store, slot):
     assert 1 == await child
 
 
-async def test_waiting_is_bounded_and_names_the_holder(clock):
-    """Who gets no turn within the busy timeout is told whose transaction was in the way."""
+async def test_waiting_times_out_and_names_the_holder(clock):
+    """A write or `begin_tx` that waits longer than `busy_timeout` raises an error that names the
+    task holding the transaction.
+    """
     async with Store(DictEngine(clock, busy_timeout=0.01)) as store:
 
         async def hold(begun, let_go):
@@ -146,7 +160,9 @@ async def test_waiting_is_bounded_and_names_the_holder(clock):
 
 
 async def test_cancelled_waiters_leave_the_queue(store, slot):
-    """A cancelled wait leaves no ticket that would hold the others up."""
+    """Writers that are cancelled while waiting for the write lock leave its queue, and the next
+    writer proceeds.
+    """
     log = []
     tx = await store.begin_tx()
     tasks = await in_order(store, slot, ["tx1", "a", "tx2"], log)
@@ -161,8 +177,10 @@ async def test_cancelled_waiters_leave_the_queue(store, slot):
     assert ["tx2"] == log
 
 
-async def test_turn_that_comes_with_the_cancellation_is_passed_on():
-    """A turn that came in the moment of its cancellation goes to the next one."""
+async def test_a_lock_granted_to_a_cancelled_waiter_is_passed_on():
+    """When a waiter is cancelled just as it is granted the write lock, the next waiter gets the
+    lock.
+    """
     slot = WriterSlot(5.0)
     log = []
 
@@ -183,15 +201,19 @@ async def test_turn_that_comes_with_the_cancellation_is_passed_on():
     assert not slot.taken
 
 
-async def test_many_writers_need_no_slot(clock):
-    """On an engine with many writers a task may hold two transactions and write beside them."""
+async def test_a_multi_writer_engine_has_no_write_lock(clock):
+    """On an engine that allows concurrent writers, one task can hold two transactions and enqueue
+    beside them.
+    """
     engine = DictEngine(clock, single_writer=False)
     async with Store(engine) as store, store.begin_tx(), store.begin_tx():
         assert 1 == await store.queue("q").enqueue(1)
 
 
-async def test_heartbeats_go_before_all_who_wait(store, slot):
-    """A heartbeat waits for the holder only, not for the transactions that wait already."""
+async def test_heartbeats_go_ahead_of_waiting_writers(store, slot):
+    """When the write lock is released, waiting heartbeats run before the transactions and writes
+    that queued earlier.
+    """
     log = []
     await store.queue("q").enqueue(1)
     handle = await store.queue("q").claim_one("w")
@@ -212,7 +234,9 @@ async def test_heartbeats_go_before_all_who_wait(store, slot):
 
 
 async def test_tasks_that_act_for_one_thread_are_one_caller(store):
-    """What a thread would wait for is refused, whichever of its tasks asks; others wait."""
+    """When a task acting for a thread holds a transaction, a write by another task of that thread
+    raises, while an unrelated task waits.
+    """
     thread = Thread("billing")
 
     async def acting(work):

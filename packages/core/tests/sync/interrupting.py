@@ -1,29 +1,29 @@
-"""Threads that call a blocking store, and those that interrupt the main one when it does."""
+"""Helper threads that call a `SyncStore`, or interrupt the main thread during a call."""
 
 import asyncio
 import threading
 
 
 def in_thread(function, *args):
-    """Call a function in a thread of its own; the thread, begun."""
+    """Call a function in a new thread, and return the started thread."""
     thread = threading.Thread(target=function, args=args)
     thread.start()
     return thread
 
 
 async def opened(gate):
-    """Open a gate, on its loop."""
+    """Open a gate. Run this on the store's event loop."""
     gate.open()
 
 
 def interrupt_at(blocking, gate, interrupt, *, opens=True):
-    """Interrupt the main thread once a primitive has come to the gate; then open that."""
+    """Interrupt the main thread once an engine call reaches the gate, then open it if `opens`."""
 
     def wait():
         blocking.call(gate.reached.wait)
         interrupt()
         if opens:
-            # The cancellation is on its way first, or together with the result.
+            # Let the cancellation arrive before the result, or together with it.
             blocking.call(asyncio.sleep, 0.05)
             blocking.call(opened, gate)
 
@@ -31,7 +31,7 @@ def interrupt_at(blocking, gate, interrupt, *, opens=True):
 
 
 def interrupt_twice_at(blocking, gate, interrupt):
-    """Interrupt the main thread at the gate, and again while it waits for the end of that."""
+    """Interrupt the main thread at the gate, and again while it waits for the call to finish."""
 
     def wait():
         blocking.call(gate.reached.wait)

@@ -15,7 +15,7 @@ from alkstore_core.sync import SyncStore
 
 
 def outcome(function, *args):
-    """What a function returns, or the error it raises."""
+    """Return a function's result, or the exception that it raises."""
     try:
         return function(*args)
     except Exception as error:  # noqa: BLE001 - the test looks at it
@@ -23,7 +23,7 @@ def outcome(function, *args):
 
 
 def elsewhere(function, *args):
-    """What a function does in another thread: its value or its error."""
+    """Call a function in another thread, and return its result or exception."""
     outcomes = []
     in_thread(lambda: outcomes.append(outcome(function, *args))).join(10)
     assert outcomes, "it hangs"
@@ -31,7 +31,9 @@ def elsewhere(function, *args):
 
 
 def test_several_threads_call_at_once(engine, blocking):
-    """Calls of several threads are under way at the same time."""
+    """Four threads can enqueue through one `SyncStore` at the same time, and all four jobs are
+    stored.
+    """
     gate = engine.hold("before", "insert_jobs")
     threads = [in_thread(blocking.queue("q").enqueue, n) for n in range(4)]
     deadline = time.monotonic() + 10
@@ -45,15 +47,17 @@ def test_several_threads_call_at_once(engine, blocking):
     assert [0, 1, 2, 3] == sorted(job.payload_as(int) for job in blocking.queue("q").jobs())
 
 
-async def test_a_thread_in_which_a_loop_runs_may_call(engine):
-    """A notebook, whose loop runs in the calling thread, is served like everybody."""
+async def test_a_thread_with_a_running_event_loop_may_call(engine):
+    """A `SyncStore` works from a thread whose own event loop is running, as in a notebook."""
     with SyncStore(Store(engine)) as store:
         assert 1 == store.queue("q").enqueue("tea")
         assert "tea" == store.queue("q").claim_one("w").job.payload_as(str)
 
 
 def test_a_call_on_the_stores_own_loop_is_refused(blocking):
-    """It would wait for itself for ever, so it is an error that says so."""
+    """A `SyncStore` call from a coroutine on the store's own event loop raises "would deadlock"
+    instead of hanging.
+    """
 
     async def on_the_loop():
         blocking.queue("q").enqueue("tea")
@@ -63,7 +67,7 @@ def test_a_call_on_the_stores_own_loop_is_refused(blocking):
 
 
 def test_calls_see_the_callers_context(blocking):
-    """Context variables that the caller has set are seen by what runs for it."""
+    """A coroutine run by `SyncStore.call` sees the context variables of the calling thread."""
     variable = contextvars.ContextVar("variable")
 
     async def see():
@@ -75,7 +79,9 @@ def test_calls_see_the_callers_context(blocking):
 
 
 def test_payloads_are_iterated_in_the_callers_thread(blocking):
-    """A generator runs where it was made: it may block, and may itself call the store."""
+    """A generator of payloads for a `*_many` method is consumed in the calling thread, where it can
+    itself call the store.
+    """
     seen = []
 
     def payloads():
@@ -93,14 +99,18 @@ def test_payloads_are_iterated_in_the_callers_thread(blocking):
 
 
 @pytest.mark.parametrize("given", [None, 5, "text", b"bytes", {"a": 1}])
-def test_what_is_no_collection_is_refused_as_elsewhere(blocking, given):
-    """A bulk call that is given one thing raises what the asynchronous one raises."""
+def test_enqueue_many_rejects_a_single_value(blocking, given):
+    """Given a string, dict or other single value, the synchronous `enqueue_many` raises the same
+    error as the async one.
+    """
     with pytest.raises(DatabaseError, match="payloads must be a sequence"):
         blocking.queue("q").enqueue_many(given)
 
 
 def test_errors_keep_their_type_and_show_both_sides(blocking):
-    """An error is the one the store raised, and its traceback leads from the caller to it."""
+    """A synchronous call raises the store's own exception, with a traceback that has both the
+    caller's frames and the store's.
+    """
     with pytest.raises(CodecError, match="not finite") as caught:
         blocking.queue("q").enqueue(float("nan"))
 
@@ -110,7 +120,9 @@ def test_errors_keep_their_type_and_show_both_sides(blocking):
 
 
 def test_the_cause_of_an_error_is_kept(engine, blocking):
-    """What the driver said is the error's cause."""
+    """A synchronous call raises the engine's exception object itself, with its
+    `__cause__` intact.
+    """
     detail = OSError("disk full")
     error = DatabaseError("the database refused")
     error.__cause__ = detail
@@ -124,14 +136,18 @@ def test_the_cause_of_an_error_is_kept(engine, blocking):
 
 
 def test_bad_names_raise_at_once(blocking):
-    """A name that is not legal is refused where the handle is made."""
+    """`SyncStore.queue`, `stream` and `outbox` raise for an empty name as soon as they
+    are called.
+    """
     for make in (blocking.queue, blocking.stream, blocking.outbox):
         with pytest.raises(AlkstoreError):
             make("")
 
 
-def test_what_would_end_a_loop_ends_the_call_alone(blocking):
-    """`SystemExit` in an async function is the caller's; the loop serves on."""
+def test_system_exit_in_a_call_reaches_only_its_caller(blocking):
+    """`SystemExit` from a coroutine run by `SyncStore.call` is raised in the caller, and the store
+    keeps working.
+    """
 
     async def leave():
         raise SystemExit(3)
@@ -142,8 +158,10 @@ def test_what_would_end_a_loop_ends_the_call_alone(blocking):
     assert [] == blocking.queues()
 
 
-def test_what_ends_a_loop_from_a_task_of_its_own_ends_nobody_elses_call(blocking, caplog):
-    """On asyncio a task may end its loop by `SystemExit`; calls are served all the same."""
+def test_system_exit_in_a_background_task_does_not_stop_the_store(blocking, caplog):
+    """When a task on the store's event loop raises `SystemExit`, that is logged and later calls
+    still work.
+    """
 
     async def leave():
         raise SystemExit(3)
@@ -157,8 +175,10 @@ def test_what_ends_a_loop_from_a_task_of_its_own_ends_nobody_elses_call(blocking
     assert isinstance(task.exception(), SystemExit)
 
 
-def test_a_cancellation_that_a_function_raises_is_its_own(blocking):
-    """`CancelledError` out of an async function is raised as it is: nobody closed the store."""
+def test_cancelled_error_from_a_coroutine_reaches_the_caller(blocking):
+    """`CancelledError` raised by a coroutine given to `call` reaches the caller unchanged, and the
+    store keeps working.
+    """
 
     async def give_up(*_):
         raise asyncio.CancelledError
@@ -172,7 +192,9 @@ def test_a_cancellation_that_a_function_raises_is_its_own(blocking):
 
 
 def test_a_write_beside_the_threads_own_transaction_is_refused_at_once(blocking):
-    """A thread would wait for itself, so it hears which method to use."""
+    """While a thread has a transaction open, its own autocommit write or second transaction raises
+    instead of deadlocking, and says what to do.
+    """
     with blocking.transaction() as tx:
         with pytest.raises(DatabaseError, match=r"this thread holds .* use enqueue_tx\(\)"):
             blocking.queue("q").enqueue("tea")
@@ -183,8 +205,10 @@ def test_a_write_beside_the_threads_own_transaction_is_refused_at_once(blocking)
     assert 1 == blocking.queue("q").stats().ready
 
 
-def test_other_threads_wait_their_turn(blocking):
-    """Another thread's write waits for the transaction's end."""
+def test_another_threads_write_waits_for_the_transaction(blocking):
+    """An enqueue from another thread waits until the open transaction has committed, and then
+    succeeds.
+    """
     with blocking.transaction() as tx:
         thread = in_thread(blocking.queue("q").enqueue, "second")
         tx.enqueue_tx("q", "first")
@@ -193,8 +217,10 @@ def test_other_threads_wait_their_turn(blocking):
     assert ["first", "second"] == [j.payload_as(str) for j in blocking.queue("q").jobs()]
 
 
-def test_whoever_waits_in_vain_hears_which_thread_holds():
-    """The error after `busy_timeout` names the thread with the open transaction."""
+def test_a_busy_timeout_names_the_thread_that_holds_the_transaction():
+    """A write that waits longer than `busy_timeout` raises an error that names the thread with the
+    open transaction.
+    """
     engine = DictEngine(ManualClock(), busy_timeout=0.01)
     with SyncStore(Store(engine)) as store, store.begin_tx():
         error = elsewhere(store.queue("q").enqueue, "tea")
@@ -202,8 +228,10 @@ def test_whoever_waits_in_vain_hears_which_thread_holds():
     assert "thread 'MainThread' has held a transaction" in str(error)
 
 
-def test_two_threads_each_with_a_transaction(blocking):
-    """Transactions of two threads go one after the other."""
+def test_transactions_of_two_threads_both_commit(blocking):
+    """A thread that begins a transaction while another thread has one open waits for it, and both
+    commit.
+    """
 
     def place(name):
         with blocking.transaction() as tx:
@@ -219,14 +247,16 @@ def test_two_threads_each_with_a_transaction(blocking):
 
 
 def test_leaving_a_locks_block_inside_a_transaction_is_refused(blocking):
-    """As for tasks: the release would wait for the transaction around it."""
+    """Leaving a lock's `with` block inside the thread's own transaction raises instead of
+    deadlocking, and the lock can be released later.
+    """
     lock = blocking.try_lock("l", "me", 60)
     with blocking.transaction(), pytest.raises(DatabaseError, match="releasing the lock"):
         lock.__exit__(None, None, None)
     assert lock.release()
 
 
-def test_options_are_stamped(blocking):
-    """A queue's options are those of its jobs."""
+def test_a_job_gets_the_options_of_its_sync_queue(blocking):
+    """A job enqueued through a `SyncQueue` stores that queue's visibility timeout."""
     queue = blocking.queue("q", QueueOpts(visibility_timeout_s=7))
     assert 7 == queue.get_job(queue.enqueue("tea")).visibility_timeout_s

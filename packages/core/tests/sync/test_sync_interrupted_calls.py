@@ -10,7 +10,9 @@ from alkstore_core._blocking import calls
 
 
 def test_an_interrupted_claim_strands_no_job(engine, blocking, interrupt):
-    """The job that the database has handed out already is ready again, attempt restored."""
+    """When Ctrl-C interrupts `claim_one` after the database has claimed a job, the job is released
+    with its attempt refunded.
+    """
     blocking.queue("q").enqueue("tea")
     gate = engine.hold("after", "claim")
     thread = interrupt_at(blocking, gate, interrupt)
@@ -23,8 +25,10 @@ def test_an_interrupted_claim_strands_no_job(engine, blocking, interrupt):
     assert 1 == blocking.queue("q").claim_one("w").job.attempts
 
 
-def test_an_interrupted_write_is_whole_or_absent(engine, blocking, interrupt):
-    """What had not reached the database is not there, and nothing of it goes on."""
+def test_an_enqueue_interrupted_before_the_write_stores_nothing(engine, blocking, interrupt):
+    """When Ctrl-C interrupts `enqueue` before it reaches the database, the call is cancelled and no
+    job is stored later.
+    """
     gate = engine.hold("before", "insert_jobs")
     thread = interrupt_at(blocking, gate, interrupt, opens=False)
 
@@ -37,10 +41,12 @@ def test_an_interrupted_write_is_whole_or_absent(engine, blocking, interrupt):
     assert [] == blocking.queue("q").jobs()
 
 
-def test_an_interrupted_commit_has_ended_when_the_interruption_is_raised(
+def test_an_interrupted_commit_completes_before_keyboard_interrupt_is_raised(
     engine, blocking, interrupt
 ):
-    """A commit that has begun is not left half way."""
+    """When Ctrl-C arrives during a commit, the commit finishes first and `KeyboardInterrupt` is
+    raised afterwards.
+    """
     gate = engine.hold("before", "commit")
     thread = interrupt_at(blocking, gate, interrupt)
 
@@ -53,7 +59,9 @@ def test_an_interrupted_commit_has_ended_when_the_interruption_is_raised(
 
 
 def test_a_second_interruption_does_not_wait(engine, blocking, interrupt, caplog):
-    """Whoever interrupts twice gets out of a commit that does not end."""
+    """A second Ctrl-C during a commit that hangs raises `KeyboardInterrupt` without waiting for the
+    commit.
+    """
     gate = engine.hold("before", "commit")
     thread = interrupt_twice_at(blocking, gate, interrupt)
     with pytest.raises(KeyboardInterrupt), blocking.transaction() as tx:
@@ -65,7 +73,9 @@ def test_a_second_interruption_does_not_wait(engine, blocking, interrupt, caplog
 
 
 def test_an_interrupted_wait_for_a_wake_ends_at_once(blocking, interrupt):
-    """Ctrl-C ends a script that waits, and the receiver goes on where it was."""
+    """Ctrl-C during a receiver's `recv` raises `KeyboardInterrupt`, and the receiver still gets the
+    next notification.
+    """
     with blocking.listen("c") as wakes:
         timer = threading.Timer(0.05, interrupt)
         timer.start()
@@ -78,7 +88,7 @@ def test_an_interrupted_wait_for_a_wake_ends_at_once(blocking, interrupt):
 
 
 class LateLock:
-    """A lock whose waiting thread is interrupted just when it has got what it waited for."""
+    """A lock that raises `KeyboardInterrupt` just after a waiting thread has acquired it."""
 
     late = False
 
@@ -104,7 +114,7 @@ class LateLock:
 
 @pytest.fixture
 def late(monkeypatch):
-    """From the call on, the next result comes together with an interruption."""
+    """Return a function that makes the next call be interrupted just as its result arrives."""
     monkeypatch.setattr(calls, "Lock", LateLock)
     monkeypatch.setattr(LateLock, "late", False)
 
@@ -114,8 +124,10 @@ def late(monkeypatch):
     return arm
 
 
-def test_a_claim_that_nobody_got_to_see_is_given_back(blocking, late):
-    """The handle of a claim that ended in the moment of the interruption strands no job."""
+def test_a_claim_interrupted_as_it_returns_is_released(blocking, late):
+    """When Ctrl-C arrives just as `claim_one` gets its result, the job is released with its attempt
+    refunded.
+    """
     blocking.queue("q").enqueue("tea")
     late()
 
@@ -125,8 +137,10 @@ def test_a_claim_that_nobody_got_to_see_is_given_back(blocking, late):
     assert 1 == blocking.queue("q").claim_one("w").job.attempts
 
 
-def test_a_lock_that_nobody_got_to_see_is_released(blocking, late):
-    """So it is with a lock."""
+def test_a_lock_interrupted_as_it_is_returned_is_released(blocking, late):
+    """When Ctrl-C arrives just as `try_lock` gets its result, the lock is released and another
+    owner can take it.
+    """
     late()
 
     with pytest.raises(KeyboardInterrupt):
@@ -136,8 +150,10 @@ def test_a_lock_that_nobody_got_to_see_is_released(blocking, late):
 
 
 @pytest.mark.parametrize("begin", ["begin_tx", "transaction"])
-def test_a_transaction_that_nobody_got_to_see_is_rolled_back(engine, blocking, late, begin):
-    """And with a transaction: the next one begins at once."""
+def test_a_transaction_interrupted_as_it_begins_is_rolled_back(engine, blocking, late, begin):
+    """When Ctrl-C arrives just as a transaction has begun, it is rolled back and the next write
+    succeeds.
+    """
     late()
 
     with pytest.raises(KeyboardInterrupt), getattr(blocking, begin)():
@@ -147,8 +163,10 @@ def test_a_transaction_that_nobody_got_to_see_is_rolled_back(engine, blocking, l
     blocking.queue("q").enqueue("tea")
 
 
-def test_a_receiver_that_nobody_got_to_see_has_ended(engine, blocking, late):
-    """And with a receiver."""
+def test_a_receiver_interrupted_as_it_is_returned_is_closed(engine, blocking, late):
+    """When Ctrl-C arrives just as `listen` gets its result, the new receiver is closed and leaves
+    no subscription.
+    """
     late()
 
     with pytest.raises(KeyboardInterrupt):
@@ -171,14 +189,16 @@ def test_a_receiver_that_nobody_got_to_see_has_ended(engine, blocking, late):
     ],
     ids=["job", "jobs", "queue", "stream", "channel", "lock", "transaction", "block"],
 )
-def test_nothing_is_called_between_an_answer_and_the_caller(blocking, take):
-    """CPython raises an interruption after a call: there is none in which an answer is lost."""
+def test_no_function_is_called_between_getting_a_result_and_returning_it(blocking, take):
+    """CPython raises `KeyboardInterrupt` at function calls, so a `SyncStore` makes none between
+    getting a claim, lock, receiver or transaction and returning it.
+    """
     blocking.queue("q").enqueue_many(["tea", "milk"])
     answered, called = [], []
 
     def look(frame, event, function):
         if answered and event in {"call", "c_call"}:
-            # What the collector calls bears no interruption.
+            # Count only our own code. An interrupt in a garbage collector callback is discarded.
             called.extend(
                 [function or frame.f_code] * ("alkstore_core" in frame.f_code.co_filename)
             )
@@ -194,8 +214,10 @@ def test_nothing_is_called_between_an_answer_and_the_caller(blocking, take):
     assert [] == called
 
 
-def test_an_event_that_nobody_got_to_see_is_the_next_one(blocking, late):
-    """An event that came in the moment of the interruption is neither lost nor saved."""
+def test_an_event_interrupted_as_it_is_received_is_delivered_again(blocking, late):
+    """When Ctrl-C arrives just as `recv` gets an event, that event's offset is not saved and the
+    next `recv` returns it.
+    """
     stream = blocking.stream("s")
     stream.publish_many([1, 2])
     with stream.subscribe("me") as events:

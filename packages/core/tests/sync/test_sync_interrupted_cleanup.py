@@ -1,4 +1,6 @@
-"""What ends something is done once it was asked for, whatever interrupts it, and when."""
+"""A `SyncStore` ends a transaction, lock or receiver even if Ctrl-C interrupts the call that ends
+it.
+"""
 
 import subprocess
 import sys
@@ -16,7 +18,7 @@ from alkstore_core.sync._transactions import SyncTransaction
 
 @pytest.fixture
 def busy(blocking, interrupt):
-    """Keep the loop from beginning anything, until the main thread has been interrupted."""
+    """Return a function that blocks the store's loop, and sends Ctrl-C once `ends` is called."""
     threads = []
 
     def begin(ends):
@@ -28,7 +30,7 @@ def busy(blocking, interrupt):
             interrupt()
 
         def trace(frame, event, _):
-            # The main thread has come to the wait for its ending.
+            # The main thread has entered the call that ends the transaction, lock or receiver.
             if event == "call" and frame.f_code is ends.__code__:
                 sys.setprofile(None)
                 asked.set()
@@ -56,14 +58,14 @@ def at_entry(function):
 
 @pytest.fixture(autouse=True)
 def untraced():
-    """Let no other test be traced; coverage's own tracer goes on."""
+    """Restore the previous trace function, such as coverage's, after each test."""
     before = sys.gettrace()
     yield
     sys.settrace(before)
 
 
 def assert_over(engine, blocking, tx):
-    """Nothing of the block is there, nothing can come of it, and writes go at once."""
+    """Assert that `tx` stored nothing, cannot be committed and does not block other writes."""
     assert {} == engine.data.jobs
     blocking.queue("next").enqueue(1)
     with pytest.raises(DatabaseError, match="this transaction was"):
@@ -73,8 +75,12 @@ def assert_over(engine, blocking, tx):
 
 
 @pytest.mark.parametrize("begin", ["transaction", "begin_tx"])
-def test_a_block_whose_end_finds_the_loop_busy(engine, blocking, busy, begin):
-    """An interruption before the end has begun on the loop rolls back all the same."""
+def test_a_block_interrupted_while_its_exit_waits_for_the_loop_rolls_back(
+    engine, blocking, busy, begin
+):
+    """When Ctrl-C arrives while a transaction block's exit is waiting for the busy event loop, the
+    transaction is rolled back.
+    """
     with pytest.raises(KeyboardInterrupt), getattr(blocking, begin)() as tx:  # noqa: PT012
         tx.enqueue_tx("q", 1)
         busy((SyncTransaction if begin == "transaction" else SyncTxHandle).__exit__)
@@ -83,8 +89,12 @@ def test_a_block_whose_end_finds_the_loop_busy(engine, blocking, busy, begin):
 
 
 @pytest.mark.parametrize("end", ["commit", "rollback"])
-def test_an_end_by_hand_that_finds_the_loop_busy(engine, blocking, busy, end):
-    """So it is with a `commit` that has not begun, and with a `rollback`."""
+def test_a_commit_or_rollback_interrupted_while_waiting_for_the_loop_rolls_back(
+    engine, blocking, busy, end
+):
+    """When Ctrl-C arrives while `commit` or `rollback` is waiting for the busy event loop, the
+    transaction is rolled back.
+    """
     tx = blocking.begin_tx()
     tx.enqueue_tx("q", 1)
     busy(getattr(SyncTxHandle, end))
@@ -94,16 +104,20 @@ def test_an_end_by_hand_that_finds_the_loop_busy(engine, blocking, busy, end):
     assert_over(engine, blocking, tx)
 
 
-def test_a_receiver_closes_on_a_busy_loop(blocking, busy):
-    """A receiver whose close was interrupted has ended."""
+def test_a_receiver_is_closed_even_if_close_is_interrupted(blocking, busy):
+    """When Ctrl-C arrives while a receiver's `close` is waiting for the busy event loop, the
+    receiver still ends.
+    """
     with pytest.raises(KeyboardInterrupt), blocking.listen("c") as wakes:
         busy(SyncReceiver.close)
 
     assert wakes.recv(timeout=1) is None
 
 
-def test_a_lock_is_released_on_a_busy_loop(blocking, busy):
-    """A lock whose block was left is free."""
+def test_a_lock_is_released_even_if_its_exit_is_interrupted(blocking, busy):
+    """When Ctrl-C arrives while a lock block's exit is waiting for the busy event loop, the lock is
+    still released.
+    """
     with pytest.raises(KeyboardInterrupt), blocking.try_lock("l", "me", 60):
         busy(SyncLock.__exit__)
 
@@ -111,8 +125,10 @@ def test_a_lock_is_released_on_a_busy_loop(blocking, busy):
 
 
 @pytest.mark.parametrize("begin", ["transaction", "begin_tx"])
-def test_an_interruption_on_the_way_into_the_end(engine, blocking, begin):
-    """Before `__exit__` could catch anything: the block is over once the exception is."""
+def test_a_block_interrupted_on_entering_exit_rolls_back(engine, blocking, begin):
+    """When Ctrl-C arrives before the first line of a transaction's `__exit__`, the transaction is
+    rolled back once the exception is handled.
+    """
     tx = None
     try:
         with getattr(blocking, begin)() as tx:
@@ -127,8 +143,12 @@ def test_an_interruption_on_the_way_into_the_end(engine, blocking, begin):
 
 
 @pytest.mark.parametrize("end", ["commit", "rollback"])
-def test_an_interruption_on_the_way_to_the_loop(engine, blocking, monkeypatch, end):
-    """Before the loop was told anything the end is asked for once more."""
+def test_a_commit_or_rollback_interrupted_before_submission_rolls_back(
+    engine, blocking, monkeypatch, end
+):
+    """When Ctrl-C arrives before `commit` or `rollback` has been submitted to the event loop, the
+    transaction is still rolled back.
+    """
     reach, first = blocking._bridge._reach, []
 
     def interrupted_once():
@@ -146,8 +166,10 @@ def test_an_interruption_on_the_way_to_the_loop(engine, blocking, monkeypatch, e
     assert_over(engine, blocking, tx)
 
 
-def test_after_two_interruptions_the_thread_waits_its_turn(engine, blocking, interrupt):
-    """What an impatient thread has left to end is not its own any more: its next write waits."""
+def test_a_write_after_an_abandoned_commit_waits_for_it(engine, blocking, interrupt):
+    """After two Ctrl-Cs make a thread abandon a slow commit, its next write waits for that commit
+    instead of being rejected.
+    """
     gate = engine.hold("before", "commit")
     thread = interrupt_twice_at(blocking, gate, interrupt)
     with pytest.raises(KeyboardInterrupt), blocking.transaction() as tx:
@@ -232,8 +254,10 @@ print("interrupted", interrupted > 20)
 """
 
 
-def test_a_storm_of_interruptions():
-    """Whenever they come: blocks are whole or absent, aborted ones absent, writes go at once."""
+def test_transactions_stay_atomic_under_random_interrupts():
+    """Under frequent random Ctrl-Cs, each of 600 transactions commits fully or not at all, and none
+    blocks the next write or commits late.
+    """
     run = subprocess.run(
         [sys.executable, "-c", STORM],
         capture_output=True,

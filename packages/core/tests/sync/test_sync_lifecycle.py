@@ -1,4 +1,4 @@
-"""A blocking store's life: opened, closed, forgotten, forked, lost."""
+"""Opening and closing a `SyncStore`, including garbage collection, interpreter exit and forks."""
 
 import asyncio
 import gc
@@ -22,12 +22,14 @@ HERE = Path(__file__).parents[1]
 
 
 def threads():
-    """How many event loops of blocking stores there are."""
+    """Return the number of event loop threads that `SyncStore`s are running."""
     return sum(thread.name == "alkstore-sync" for thread in threading.enumerate())
 
 
 def program(text, *, status=0, within=20):
-    """What a program prints, run beside these tests in a process of its own."""
+    """Run a program in a subprocess, check its exit status and return its output lines
+    and stderr.
+    """
     head = f"""
     import os, signal, sys, threading, time
     sys.path.insert(0, {str(HERE)!r})
@@ -53,14 +55,16 @@ def program(text, *, status=0, within=20):
     return done.stdout.split("\n")[:-1], done.stderr
 
 
-def test_what_is_no_store_is_refused_at_once():
-    """A URL, say, before a thread would stumble over it."""
+def test_sync_store_rejects_a_url():
+    """`SyncStore` raises a `TypeError` that points to `open_store` when it is given a URL instead
+    of a store.
+    """
     with pytest.raises(TypeError, match=r"such as the result of open_store\(url\), not a str"):
         SyncStore("sqlite:///app.db")
 
 
 def test_the_loop_lives_as_long_as_a_store_is_open(engine):
-    """Stores share one thread, which ends with the last of them."""
+    """Open `SyncStore`s share one event loop thread, which ends when the last of them closes."""
     before = threads()
     other = SyncStore(Store(DictEngine(ManualClock())))
     with SyncStore(Store(engine)):
@@ -72,7 +76,9 @@ def test_the_loop_lives_as_long_as_a_store_is_open(engine):
 
 
 def test_before_open_and_after_close_calls_are_refused(engine):
-    """The error says what to do."""
+    """Calls on a `SyncStore` raise `Closed` before it is opened and after it is closed, and it
+    cannot be reopened.
+    """
     store = SyncStore(Store(engine))
     queue = store.queue("q")
     with pytest.raises(Closed, match="use `with store` or call open"):
@@ -89,7 +95,7 @@ def test_before_open_and_after_close_calls_are_refused(engine):
 
 
 def test_open_and_close_are_idempotent(engine):
-    """Twice is as good as once."""
+    """Calling `SyncStore.open` and `close` twice each opens and closes the engine once."""
     store = SyncStore(Store(engine))
     store.open()
     store.open()
@@ -99,8 +105,8 @@ def test_open_and_close_are_idempotent(engine):
     assert ["open", "close"] == engine.calls
 
 
-def test_closing_what_was_never_opened_closes_it(engine):
-    """It cannot be opened any more, as the asynchronous store."""
+def test_a_store_closed_before_opening_cannot_be_opened(engine):
+    """After `close` on a `SyncStore` that was never opened, `open` raises `Closed`."""
     store = SyncStore(Store(engine))
     store.close()
 
@@ -109,7 +115,7 @@ def test_closing_what_was_never_opened_closes_it(engine):
 
 
 def test_a_failed_open_can_be_repeated(engine):
-    """After an error nothing is left running, and the next try may succeed."""
+    """When `SyncStore.open` fails, no thread is left running and a second `open` succeeds."""
     before = threads()
     engine.faults["open"].append(DatabaseError("away"))
     store = SyncStore(Store(engine))
@@ -122,7 +128,9 @@ def test_a_failed_open_can_be_repeated(engine):
 
 
 def test_several_threads_may_open_and_close_one_store(engine):
-    """Whoever comes second waits for the same end, and no thread is left over."""
+    """When five threads open and then close one `SyncStore` at once, the engine opens and closes
+    once and no thread is left.
+    """
     before = threads()
     store = SyncStore(Store(engine))
     for call in (store.open, store.close):
@@ -137,7 +145,7 @@ def test_several_threads_may_open_and_close_one_store(engine):
 
 
 def test_closing_ends_calls_of_other_threads(engine):
-    """A call under way in another thread gets an error, not an endless wait."""
+    """Closing a `SyncStore` makes a call that is in progress in another thread raise `Closed`."""
     store = SyncStore(Store(engine))
     store.open()
     gate = engine.hold("before", "list_schedules")
@@ -158,8 +166,10 @@ def test_closing_ends_calls_of_other_threads(engine):
     assert ["this call was cancelled because the store was closed"] == errors
 
 
-def test_a_lost_store_is_closed_and_complained_about(engine):
-    """Python warns of it as of a file that nobody closed."""
+def test_a_garbage_collected_store_is_closed_with_a_warning(engine):
+    """When an open `SyncStore` is garbage-collected, it emits `ResourceWarning`, closes its engine
+    and ends its thread.
+    """
     before = threads()
     store = SyncStore(Store(engine))
     store.open()
@@ -173,8 +183,10 @@ def test_a_lost_store_is_closed_and_complained_about(engine):
     assert "close" == engine.calls[-1]
 
 
-def test_what_was_spawned_is_not_collected_midway():
-    """The close of a lost store waits for what nobody else holds, and ends all the same."""
+def test_a_spawned_task_survives_garbage_collection():
+    """A task started with `Portal.spawn` runs to its end, even if a garbage collection happens
+    while nothing else references it.
+    """
     portal = Portal()
     waited, ended = [], threading.Event()
 
@@ -194,8 +206,10 @@ def test_what_was_spawned_is_not_collected_midway():
     assert ended.is_set()
 
 
-def test_what_came_from_a_store_keeps_it(engine):
-    """A queue is enough: the store is not lost while a handle of it is held."""
+def test_a_queue_keeps_its_sync_store_alive(engine):
+    """A `SyncQueue` keeps working after a garbage collection, although nothing else references its
+    `SyncStore`.
+    """
     queue = SyncStore(Store(engine)).queue("q")
     queue._bridge.open()
     gc.collect()
@@ -204,8 +218,10 @@ def test_what_came_from_a_store_keeps_it(engine):
     queue._bridge.close()
 
 
-def test_a_program_that_forgets_to_close_closes_at_its_end():
-    """The interpreter ends by itself, with its own status, and the store is closed before."""
+def test_a_store_left_open_is_closed_at_interpreter_exit():
+    """A program that exits with a store, transaction and receiver still open closes the store and
+    keeps its exit status, without errors.
+    """
     lines, stderr = program(
         """
         store = make()
@@ -221,8 +237,10 @@ def test_a_program_that_forgets_to_close_closes_at_its_end():
     assert "" == stderr
 
 
-def test_a_program_that_ends_by_an_error_ends():
-    """An error that leaves everything open is the program's, with its traceback and status."""
+def test_an_uncaught_exception_still_closes_the_store():
+    """A program that dies of an exception with its store open closes the store, prints its own
+    traceback and exits with status 1.
+    """
     lines, stderr = program(
         """
         store = make()
@@ -236,8 +254,10 @@ def test_a_program_that_ends_by_an_error_ends():
     assert "ZeroDivisionError: the program's own" in stderr
 
 
-def test_an_interrupted_program_ends():
-    """SIGINT while a program waits: its block is left, the store closed, the status Python's."""
+def test_sigint_closes_the_store_and_ends_the_program():
+    """SIGINT during `recv` closes the store and ends the program with the usual
+    `KeyboardInterrupt`.
+    """
     lines, stderr = program(
         """
         signal.signal(signal.SIGINT, signal.default_int_handler)
@@ -251,8 +271,10 @@ def test_an_interrupted_program_ends():
     assert "KeyboardInterrupt" in stderr
 
 
-def test_a_fork_is_refused():
-    """In a forked child every call is the store's own error at once; the parent works on."""
+def test_calls_from_a_forked_child_are_rejected():
+    """In a forked child, every call on the parent's open `SyncStore` raises `DatabaseError`, and
+    the parent keeps working.
+    """
     lines, _ = program(
         """
         store = make()
@@ -285,7 +307,9 @@ def test_a_fork_is_refused():
 
 
 def test_a_store_that_is_opened_after_the_fork_works():
-    """What was only constructed before a fork can be opened in the child, beside the parent's."""
+    """A `SyncStore` that was constructed but not opened before a fork can be opened and used in the
+    child.
+    """
     lines, _ = program(
         """
         early, late = make(), make()

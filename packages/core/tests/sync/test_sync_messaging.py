@@ -11,7 +11,9 @@ pytestmark = pytest.mark.usefixtures("every_signal_counts")
 
 
 def test_a_delivery_runs_in_the_calling_thread(blocking):
-    """It gets a blocking handle; returning is an acknowledgement."""
+    """`SyncOutbox.run_once` calls the delivery function in the calling thread with a
+    `SyncJobHandle`, and acks the message when it returns.
+    """
     outbox = blocking.outbox("o")
     outbox.enqueue({"to": "ada"})
     seen = []
@@ -26,8 +28,10 @@ def test_a_delivery_runs_in_the_calling_thread(blocking):
     assert [] == blocking.outboxes()
 
 
-def test_a_delivery_that_raises_is_tried_again(blocking):
-    """Its error is the message's `last_error`."""
+def test_a_delivery_that_raises_keeps_the_message_with_its_error(blocking):
+    """When the delivery function raises, `SyncOutbox.run_once` returns `True` and the message
+    stays, with the error as `last_error`.
+    """
     outbox = blocking.outbox("o")
     message = outbox.enqueue("tea")
 
@@ -38,8 +42,10 @@ def test_a_delivery_that_raises_is_tried_again(blocking):
     assert "no route" in outbox.backing.get_job(message).last_error
 
 
-def test_a_delivery_that_settled_the_message_is_left_alone(blocking):
-    """What it decided stands, also when it raised afterwards."""
+def test_run_once_keeps_the_outcome_that_the_delivery_function_chose(blocking):
+    """When the delivery function calls `handle.fail` and then raises, the message keeps the error
+    given to `fail`.
+    """
     outbox = blocking.outbox("o")
     message = outbox.enqueue("tea")
 
@@ -52,7 +58,9 @@ def test_a_delivery_that_settled_the_message_is_left_alone(blocking):
 
 
 def test_an_async_delivery_is_refused_and_its_message_kept(blocking):
-    """Nobody would await it, so the message was not delivered, and is not acknowledged."""
+    """Given an async delivery function, `SyncOutbox.run_once` raises `DatabaseError` and the
+    message is kept for a retry.
+    """
     outbox = blocking.outbox("o")
     outbox.enqueue("tea")
 
@@ -64,8 +72,10 @@ def test_an_async_delivery_is_refused_and_its_message_kept(blocking):
     assert 1 == outbox.backing.stats().delayed
 
 
-def test_an_interrupted_delivery_is_neither(blocking):
-    """It is not acknowledged and not retried: the claim stands, and lapses."""
+def test_an_interrupted_delivery_leaves_the_message_claimed(blocking):
+    """`KeyboardInterrupt` in a delivery function propagates from `run_once`, and the message is
+    neither acked nor retried.
+    """
     outbox = blocking.outbox("o")
     outbox.enqueue("tea")
 
@@ -77,8 +87,10 @@ def test_an_interrupted_delivery_is_neither(blocking):
     assert 1 == outbox.backing.stats().processing
 
 
-def test_batches_take_and_give_blocking_handles(blocking):
-    """Handles of the facade go in and come out; ids are taken too."""
+def test_batch_methods_work_with_sync_handles(blocking):
+    """`heartbeat_batch`, `release_batch` and `ack_batch` of a `SyncQueue` accept its handles, and
+    `ack_batch` accepts ids too.
+    """
     queue = blocking.queue("q")
     queue.enqueue_many([1, 2, 3, 4])
     handles = queue.claim_batch("w", 4)
@@ -94,8 +106,10 @@ def test_batches_take_and_give_blocking_handles(blocking):
     assert not handles[3].ack()
 
 
-def test_operators_lists(blocking):
-    """What is there can be listed, looked at and cleaned."""
+def test_inspection_and_maintenance_methods_work_synchronously(blocking):
+    """A `SyncStore` can list locks, dead jobs, consumers and events, and can cancel, redrive,
+    purge, sweep and trim.
+    """
     queue = blocking.queue("q")
     first, second = queue.enqueue_many([1, 2])
     queue.claim_one("w").fail("hopeless")

@@ -1,4 +1,4 @@
-"""The blocking facade has the whole asynchronous surface, call by call, and says what it adds."""
+"""The synchronous classes mirror the async public API, apart from the differences listed here."""
 
 import inspect
 import re
@@ -29,7 +29,7 @@ PAIRS = {
 }
 each_pair = pytest.mark.parametrize("kind", PAIRS, ids=lambda kind: kind.__name__)
 
-# What a caller that blocks has no use for.
+# Public async members that synchronous callers do not need, with the reason.
 LEFT_OUT = {
     Store: {
         "check": "for runners, on the loop",
@@ -73,7 +73,7 @@ def public(kind):
 
 
 def signature(kind, name):
-    """How a member is used, without what `self` has to be."""
+    """Return a member's signature as text, without the annotation of `self`."""
     member = inspect.getattr_static(kind, name)
     if isinstance(member, property):
         return f"property{inspect.signature(member.fget)}"
@@ -81,7 +81,7 @@ def signature(kind, name):
 
 
 def translated(text):
-    """An asynchronous signature as it should be where calls block."""
+    """Rewrite an async signature into the expected synchronous one."""
     text = re.sub(r"(Attaching|Awaitable)\[(\w+)\]", r"\2", text)
     text = re.sub(r"BeginTx\[(\w+)\]", r"\1", text)
     text = text.replace("[TxHandle]'", "'")
@@ -89,16 +89,20 @@ def translated(text):
 
 
 @each_pair
-def test_nothing_is_missing_and_nothing_is_added_unsaid(kind):
-    """Each public name of the asynchronous class is there, beside those that are listed here."""
+def test_sync_classes_have_the_same_public_names(kind):
+    """Each synchronous class has the public names of its async class, except for the omissions and
+    additions listed in this file.
+    """
     expected = public(kind) - LEFT_OUT.get(kind, {}).keys() | ADDED.get(kind, set())
 
     assert expected == public(PAIRS[kind])
 
 
 @each_pair
-def test_calls_take_and_give_the_same(kind):
-    """Parameters, defaults, annotations and results are the asynchronous ones, unwrapped."""
+def test_sync_methods_have_matching_signatures(kind):
+    """Each synchronous method has its async method's parameters, defaults and annotations, with the
+    types replaced by synchronous ones.
+    """
     for name in public(kind) - LEFT_OUT.get(kind, {}).keys():
         expected = DIFFERENT.get((kind, name)) or translated(signature(kind, name))
 
@@ -109,21 +113,25 @@ def test_calls_take_and_give_the_same(kind):
 
 @each_pair
 def test_no_call_is_a_coroutine(kind):
-    """Each call blocks."""
+    """No public method of a synchronous class is a coroutine function."""
     facade = PAIRS[kind]
 
     assert [] == [n for n in public(facade) if inspect.iscoroutinefunction(getattr(facade, n))]
 
 
 @each_pair
-def test_what_is_used_in_blocks_and_loops_is_so_here(kind):
-    """`async with` is `with`, and `async for` is `for`."""
+def test_sync_classes_support_with_and_for(kind):
+    """If an async class supports `async with` or `async for`, its synchronous class supports `with`
+    or `for`.
+    """
     for asynchronous, blocking in [("__aenter__", "__enter__"), ("__aiter__", "__iter__")]:
         if hasattr(kind, asynchronous):
             assert hasattr(PAIRS[kind], blocking)
 
 
 def test_everything_is_exported():
-    """The facade's classes can be imported from its package."""
+    """Every synchronous class is listed in `alkstore_core.sync.__all__`, and every listed name
+    exists.
+    """
     assert set(sync.__all__) >= {kind.__name__ for kind in PAIRS.values()}
     assert [] == [name for name in sync.__all__ if not hasattr(sync, name)]

@@ -1,4 +1,4 @@
-"""Waiting in code that blocks: for wakes, for events, for so long, and in several threads."""
+"""Synchronous receivers of wakes and events: timeouts, offsets, threads and closing."""
 
 import gc
 import threading
@@ -8,15 +8,17 @@ import pytest
 from alkstore_core import DatabaseError, StopToken
 
 
-def test_a_notification_wakes(blocking):
-    """What was notified after `listen` returned is received."""
+def test_a_notification_wakes_a_sync_listener(blocking):
+    """A `notify` after `listen` has returned makes `recv` return a wake for that channel."""
     with blocking.listen("c") as wakes:
         blocking.notify("c", {"any": "thing"})
         assert "c" == wakes.recv(timeout=10).channel
 
 
-def test_a_wait_may_be_bounded(blocking):
-    """Nothing within the time is a `TimeoutError`, and the receiver goes on."""
+def test_recv_raises_timeout_error_and_stays_usable(blocking):
+    """`recv(timeout=...)` raises `TimeoutError` if nothing arrives, and the receiver still gets the
+    next notification.
+    """
     with blocking.listen("c") as wakes:
         with pytest.raises(TimeoutError, match=r"within 0\.01 s"):
             wakes.recv(timeout=0.01)
@@ -24,16 +26,18 @@ def test_a_wait_may_be_bounded(blocking):
         assert "c" == wakes.recv(timeout=10).channel
 
 
-def test_a_queue_wakes(blocking):
-    """An enqueue wakes whoever waits for work."""
+def test_an_enqueue_wakes_a_sync_queue_receiver(blocking):
+    """An enqueue makes `recv` on the queue's `wakes()` return a wake with the queue's name."""
     queue = blocking.queue("q")
     with queue.wakes() as wakes:
         queue.enqueue("tea")
         assert "q" == wakes.recv(timeout=10).channel
 
 
-def test_events_are_iterated_until_it_is_quiet(blocking):
-    """`until_idle` gives every event, and ends when none came for so long."""
+def test_until_idle_yields_events_until_none_arrives(blocking):
+    """`until_idle` yields each event in order, and ends when no event arrives within
+    its timeout.
+    """
     stream = blocking.stream("s")
     stream.publish_many([1, 2, 3])
     seen = []
@@ -45,8 +49,10 @@ def test_events_are_iterated_until_it_is_quiet(blocking):
     assert [1, 2, 3] == seen
 
 
-def test_a_time_that_is_shorter_than_a_query_loses_nothing(blocking):
-    """A wait of no length at all gets the events too: what it began goes on without it."""
+def test_until_idle_with_a_zero_timeout_loses_no_event(blocking):
+    """Repeated calls of `until_idle(0)` return every event, although each times out before its read
+    can finish.
+    """
     stream = blocking.stream("s")
     stream.publish_many([1, 2])
     seen = []
@@ -58,7 +64,9 @@ def test_a_time_that_is_shorter_than_a_query_loses_nothing(blocking):
 
 
 def test_offsets_are_saved_by_hand(blocking):
-    """`save_offset` saves the event that was given last; without one it does nothing."""
+    """A receiver's `save_offset` saves the last event received, or nothing if there was none, and a
+    new subscription continues after it.
+    """
     stream = blocking.stream("s")
     stream.publish_many([1, 2])
     with stream.subscribe("me") as events:
@@ -73,7 +81,7 @@ def test_offsets_are_saved_by_hand(blocking):
 
 
 def test_a_stop_token_ends_the_loop(blocking):
-    """A loop over a receiver ends when its token is stopped, from whichever thread."""
+    """A `for` loop over a receiver ends when another thread stops the receiver's token."""
     stop = StopToken()
     threading.Timer(0.02, stop.stop).start()
 
@@ -96,7 +104,7 @@ def test_closing_the_store_ends_the_wait(blocking):
 
 
 def test_two_threads_never_get_the_same_event(blocking):
-    """Threads that share a receiver take turns: each event goes to one of them."""
+    """When three threads read from one receiver, each event is delivered to exactly one of them."""
     stream = blocking.stream("s")
     stream.publish_many(list(range(50)))
     seen = []
@@ -115,8 +123,8 @@ def test_two_threads_never_get_the_same_event(blocking):
     assert list(range(50)) == sorted(event.payload_as(int) for event in seen)
 
 
-def test_an_error_of_the_database_is_told_and_the_next_call_goes_on(engine, blocking):
-    """A failed read raises; the event is not lost by it."""
+def test_a_failed_read_raises_and_loses_no_event(engine, blocking):
+    """When a read fails, `recv` raises `DatabaseError`, and the next `recv` returns the event."""
     stream = blocking.stream("s")
     stream.publish("tea")
     with stream.subscribe("me") as events:
@@ -127,8 +135,10 @@ def test_an_error_of_the_database_is_told_and_the_next_call_goes_on(engine, bloc
         assert "tea" == events.recv(timeout=10).payload_as(str)
 
 
-def test_a_lost_receiver_leaves_nothing_behind(engine, blocking):
-    """A receiver that nobody closed is gone with its last reference, though it was waiting."""
+def test_a_garbage_collected_receiver_unsubscribes(engine, blocking):
+    """A receiver that is dropped without `close` after a timed-out `recv` leaves no subscription in
+    the engine.
+    """
     wakes = blocking.listen("c")
     with pytest.raises(TimeoutError):
         wakes.recv(timeout=0)
@@ -143,7 +153,7 @@ def test_a_lost_receiver_leaves_nothing_behind(engine, blocking):
 
 
 def test_a_closed_receiver_gives_none(blocking):
-    """After `close` nothing comes any more, as often as one asks."""
+    """After a receiver is closed, even twice, every `recv` returns `None`."""
     wakes = blocking.listen("c")
     wakes.close()
     wakes.close()

@@ -1,4 +1,4 @@
-"""Transactions of code that blocks: how they end, also when nobody ends them."""
+"""Transactions of a `SyncStore`: commit, rollback and dropped handles."""
 
 import gc
 import threading
@@ -9,13 +9,15 @@ from alkstore_core import AlkstoreError, Closed, DatabaseError
 
 
 def fail_in(tx, kind):
-    """Do something, and raise."""
+    """Enqueue a job in the transaction, then raise `kind`."""
     tx.enqueue_tx("q", "tea")
     raise kind("mine")
 
 
-def test_a_block_that_ends_well_commits(blocking):
-    """All of it is there after the block, and nothing before."""
+def test_a_transaction_block_commits_on_a_clean_exit(blocking):
+    """A job and an event written in a `transaction()` block are visible after the block, and the
+    job is not visible before.
+    """
     with blocking.transaction() as tx:
         job_id = tx.enqueue_tx("q", "tea")
         tx.publish_tx("s", "tea")
@@ -27,7 +29,9 @@ def test_a_block_that_ends_well_commits(blocking):
 
 @pytest.mark.parametrize("kind", [ValueError, KeyboardInterrupt, SystemExit])
 def test_a_block_left_by_an_exception_rolls_back(engine, blocking, kind):
-    """Whatever leaves the block, nothing of it stays, and the exception goes on."""
+    """Any exception in a `transaction()` block, including `KeyboardInterrupt` and `SystemExit`,
+    rolls it back and propagates.
+    """
     with pytest.raises(kind), blocking.transaction() as tx:
         fail_in(tx, kind)
 
@@ -36,7 +40,9 @@ def test_a_block_left_by_an_exception_rolls_back(engine, blocking, kind):
 
 
 def test_begin_tx_rolls_back_unless_committed(engine, blocking):
-    """The end of a `begin_tx` block is a rollback; after `commit` it does nothing."""
+    """Leaving a `begin_tx` block, normally or by an exception, discards its writes unless `commit`
+    was called.
+    """
     with blocking.begin_tx() as tx:
         tx.enqueue_tx("q", "lost")
     with blocking.begin_tx() as tx:
@@ -50,21 +56,25 @@ def test_begin_tx_rolls_back_unless_committed(engine, blocking):
 
 
 def test_with_tx_gives_the_functions_value(blocking):
-    """The function's result comes back once everything is committed."""
+    """`SyncStore.with_tx` commits the function's writes and returns its result."""
     job_id = blocking.with_tx(lambda tx: tx.enqueue_tx("q", "tea"))
 
     assert "tea" == blocking.queue("q").get_job(job_id).payload_as(str)
 
 
-def test_with_tx_rolls_back_what_raised(engine, blocking):
-    """An error of the function undoes what it did."""
+def test_with_tx_rolls_back_if_the_function_raises(engine, blocking):
+    """When the function given to `with_tx` raises, its writes are discarded and the exception
+    propagates.
+    """
     with pytest.raises(ValueError, match="mine"):
         blocking.with_tx(lambda tx: fail_in(tx, ValueError))
     assert {} == engine.data.jobs
 
 
-def test_every_call_of_a_transaction(blocking):
-    """Each `*_tx` call does in the transaction what its name says."""
+def test_every_tx_method_works_synchronously(blocking):
+    """Each `*_tx` method of a synchronous transaction can be called, and its reads see the
+    transaction's own writes.
+    """
     with blocking.transaction() as tx:
         first = tx.enqueue_tx("q", 1)
         assert [first + 1, first + 2] == tx.enqueue_many_tx("q", [2, 3])
@@ -84,15 +94,19 @@ def test_every_call_of_a_transaction(blocking):
 
 
 def test_call_reaches_the_asynchronous_handle(blocking):
-    """What only coroutines can do in a transaction is done by `call`."""
+    """`tx.call` runs an async function with the underlying `TxHandle`, whose writes commit with the
+    transaction.
+    """
     with blocking.transaction() as tx:
         job_id = tx.call(lambda inner: inner.enqueue_tx("q", "tea"))
 
     assert blocking.queue("q").get_job(job_id)
 
 
-def test_a_refused_call_leaves_the_transaction_usable(blocking):
-    """A bad name is refused before the database is asked; the rest commits."""
+def test_an_invalid_argument_leaves_the_transaction_usable(blocking):
+    """After `enqueue_tx` rejects an empty queue name, the transaction's other writes
+    still commit.
+    """
     with blocking.transaction() as tx:
         with pytest.raises(AlkstoreError):
             tx.enqueue_tx("", 1)
@@ -102,7 +116,9 @@ def test_a_refused_call_leaves_the_transaction_usable(blocking):
 
 
 def test_a_failed_call_leaves_nothing_to_commit(engine, blocking):
-    """After an error of the database the commit is an error, not a half of the work."""
+    """After a call in a transaction has failed in the database, `commit` raises "nothing was
+    committed".
+    """
     engine.faults["insert_jobs"].append(DatabaseError("disk full"))
     tx = blocking.begin_tx()
     with pytest.raises(DatabaseError, match="disk full"):
@@ -114,7 +130,9 @@ def test_a_failed_call_leaves_nothing_to_commit(engine, blocking):
 
 
 def test_a_handle_may_be_used_from_another_thread(blocking):
-    """Threads may hand a transaction on; their calls take turns."""
+    """Three threads can enqueue on one transaction handle at the same time, and all of their jobs
+    commit.
+    """
     with blocking.transaction() as tx:
         threads = [threading.Thread(target=tx.enqueue_tx, args=("q", n)) for n in range(3)]
         for thread in threads:
@@ -127,7 +145,7 @@ def test_a_handle_may_be_used_from_another_thread(blocking):
 
 @pytest.fixture
 def without_collector():
-    """What is freed is freed by its last reference, not by the collector."""
+    """Disable the cycle collector, so that only reference counting frees objects."""
     gc.collect()
     gc.disable()
     yield
@@ -135,8 +153,10 @@ def without_collector():
 
 
 @pytest.mark.usefixtures("without_collector")
-def test_a_lost_handle_is_rolled_back(engine, blocking):
-    """Without its last reference a transaction is over, and the same thread writes at once."""
+def test_a_dropped_handle_is_rolled_back(engine, blocking):
+    """When the last reference to an open transaction is dropped, it is rolled back and the same
+    thread can write at once.
+    """
     tx = blocking.begin_tx()
     tx.enqueue_tx("q", "lost")
     del tx
@@ -146,8 +166,10 @@ def test_a_lost_handle_is_rolled_back(engine, blocking):
 
 
 @pytest.mark.usefixtures("without_collector")
-def test_a_handle_lost_to_an_error_is_rolled_back(engine, blocking):
-    """No traceback of a call that failed keeps the transaction alive once it is handled."""
+def test_a_handle_dropped_after_an_exception_is_rolled_back(engine, blocking):
+    """When an exception abandons an open transaction, it is rolled back once the exception is
+    handled, without the cycle collector.
+    """
 
     def fail():
         tx = blocking.begin_tx()
@@ -162,7 +184,7 @@ def test_a_handle_lost_to_an_error_is_rolled_back(engine, blocking):
 
 
 def test_closing_the_store_rolls_back(engine, blocking):
-    """A transaction that is open at the close is undone, and its handle says so."""
+    """Closing a `SyncStore` rolls back an open transaction, whose later calls raise `Closed`."""
     tx = blocking.begin_tx()
     tx.enqueue_tx("q", "lost")
 

@@ -15,7 +15,7 @@ pytestmark = pytest.mark.usefixtures("every_signal_counts")
 
 @pytest.fixture(autouse=True)
 def handlers_of_signals():
-    """Whatever a test does to the signals' handlers is undone; SIGINT raises."""
+    """Make SIGINT raise `KeyboardInterrupt`, and restore the signal handlers after the test."""
     before = {number: signal.getsignal(number) for number in (signal.SIGTERM, signal.SIGINT)}
     signal.signal(signal.SIGINT, signal.default_int_handler)
     yield
@@ -29,7 +29,9 @@ def tell(number):
 
 
 def test_an_app_runs_until_its_token_is_stopped(blocking):
-    """Plain handlers run in threads, where they may use the blocking store."""
+    """`SyncStore.run` runs an app's handlers until the token is stopped, and a synchronous handler
+    can enqueue through the same store.
+    """
     app, stop = App(), StopToken()
 
     @app.handler("first")
@@ -49,8 +51,10 @@ def test_an_app_runs_until_its_token_is_stopped(blocking):
     assert [] == blocking.queues()
 
 
-def test_the_lifespans_of_apps_are_around_their_handlers(blocking):
-    """On the store's loop, in the order of the apps, left in the other order."""
+def test_app_lifespans_enclose_their_handlers(blocking):
+    """`SyncStore.run` enters the apps' lifespans in order before any handler runs, and exits them
+    in reverse order.
+    """
     told, stop = [], StopToken()
 
     def app_of(name):
@@ -77,8 +81,10 @@ def test_the_lifespans_of_apps_are_around_their_handlers(blocking):
 
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
-def test_a_signal_is_a_stop(blocking, number):
-    """What runs comes to its end, and the signals' handlers are as they were."""
+def test_a_signal_stops_the_run_gracefully(blocking, number):
+    """SIGTERM or SIGINT makes `SyncStore.run` finish the running job, return, and restore the
+    previous signal handler.
+    """
     before = signal.getsignal(number)
     stop = StopToken()
 
@@ -93,8 +99,10 @@ def test_a_signal_is_a_stop(blocking, number):
     assert before is signal.getsignal(number)
 
 
-def test_a_second_signal_ends_the_grace(blocking):
-    """A handler that takes its time is cancelled, and its job given back at once."""
+def test_a_second_signal_ends_the_grace_period(blocking):
+    """A second SIGTERM makes `SyncStore.run` cancel the running handler and release its job at
+    once.
+    """
     stop = StopToken()
 
     async def work():
@@ -109,8 +117,10 @@ def test_a_second_signal_ends_the_grace(blocking):
     assert 1 == blocking.queue("q").claim_one("w").job.attempts
 
 
-def test_signals_are_told_with_what_follows(blocking, caplog):
-    """In the very words of the asynchronous `run`, with its events."""
+def test_signals_are_logged_with_their_effect(blocking, caplog):
+    """`SyncStore.run` logs the first signal, the second signal and the end with the same messages
+    and event names as the async `run`.
+    """
     caplog.set_level("INFO", "alkstore_core")
     stop = StopToken()
 
@@ -137,8 +147,10 @@ def test_signals_are_told_with_what_follows(blocking, caplog):
     assert not [name for name, *_ in caplog.record_tuples if "sync" in name]
 
 
-def test_a_signal_after_a_stop_ends_the_grace(blocking, caplog):
-    """It is the first signal, and no longer the first demand."""
+def test_a_signal_after_a_stop_ends_the_grace_period(blocking, caplog):
+    """If the stop token is already stopped, the first SIGTERM makes `SyncStore.run` cancel and
+    release the running job.
+    """
     caplog.set_level("INFO", "alkstore_core.worker._service")
     stop = StopToken()
 
@@ -158,8 +170,10 @@ def test_a_signal_after_a_stop_ends_the_grace(blocking, caplog):
     assert 1 == blocking.queue("q").claim_one("w").job.attempts
 
 
-def test_without_signals_an_interruption_ends_it(blocking):
-    """Ctrl-C is a `KeyboardInterrupt` then, raised once everything has ended."""
+def test_with_signals_off_ctrl_c_raises_keyboard_interrupt(blocking):
+    """With `signals=False`, Ctrl-C makes `SyncStore.run` release the running job and raise
+    `KeyboardInterrupt`.
+    """
 
     async def work():
         tell(signal.SIGINT)
@@ -172,8 +186,10 @@ def test_without_signals_an_interruption_ends_it(blocking):
     assert 1 == blocking.queue("q").stats().ready
 
 
-def test_another_thread_runs_until_its_token_is_stopped(blocking):
-    """Beside the main thread there are no signals to have."""
+def test_run_works_outside_the_main_thread(blocking):
+    """`SyncStore.run` works in a thread that cannot handle signals, and returns when its token is
+    stopped.
+    """
     stop = StopToken()
     blocking.queue("q").enqueue(1)
     runner = Worker(blocking.wrapped, "q", stop.stop)
@@ -186,8 +202,10 @@ def test_another_thread_runs_until_its_token_is_stopped(blocking):
 
 @pytest.mark.parametrize("asynchronous", [True, False])
 @pytest.mark.parametrize("kind", ["job", "event"])
-def test_no_handler_s_own_interruption_ends_it(blocking, kind, asynchronous):
-    """On a loop beside the main thread none is a Ctrl-C: it has failed, and the next one comes."""
+def test_keyboard_interrupt_from_a_handler_does_not_end_the_run(blocking, kind, asynchronous):
+    """Under `SyncStore.run`, a handler that raises `KeyboardInterrupt` fails its job or event, and
+    the next one is still handled.
+    """
     app, stop = App(concurrency=1), StopToken()
 
     def handle(payload):
@@ -215,14 +233,16 @@ def test_no_handler_s_own_interruption_ends_it(blocking, kind, asynchronous):
         assert 2 == blocking.stream("s").get_offset("c")
 
 
-def test_nothing_to_run_is_refused(blocking):
-    """As by `alkstore_core.worker.run`."""
+def test_run_without_anything_to_run_is_rejected(blocking):
+    """`SyncStore.run` raises `ValueError` if it has no apps or workers and schedules are off."""
     with pytest.raises(ValueError, match="nothing to run"):
         blocking.run(schedules=False)
 
 
 def test_schedules_run_until_stopped(engine, blocking):
-    """`run_schedules` blocks, and ends with its token."""
+    """`SyncStore.run_schedules` blocks its thread, enqueues a due schedule's job, and returns when
+    its token is stopped.
+    """
     stop = StopToken()
     blocking.schedule("s", "@every 1m", "q", {"n": 1})
     thread = threading.Thread(target=blocking.run_schedules, args=(stop,))
@@ -244,8 +264,10 @@ def test_schedules_run_until_stopped(engine, blocking):
 
 
 @pytest.mark.parametrize("where", ["entered", "left"])
-def test_a_lifespan_that_hangs_is_given_up_at_a_signal(blocking, where):
-    """At the first one while it is entered, and while it is left at one that ends the grace."""
+def test_a_signal_cancels_a_lifespan_that_hangs(blocking, where):
+    """`SyncStore.run` cancels a lifespan that hangs on startup at the first signal, or on shutdown
+    once a signal ends the grace period.
+    """
     told, stop = [], StopToken()
 
     async def hang():
@@ -283,8 +305,10 @@ def test_a_lifespan_that_hangs_is_given_up_at_a_signal(blocking, where):
     assert ([1] if where == "entered" else []) == waiting
 
 
-def test_an_error_outlives_the_lifespan_that_is_given_up(blocking):
-    """What made the run end is what the caller hears of."""
+def test_a_runners_error_is_raised_even_if_the_lifespan_is_cancelled(blocking):
+    """When a consumer fails and signals then cancel a hanging lifespan shutdown, `SyncStore.run`
+    still raises the consumer's error.
+    """
 
     @contextlib.asynccontextmanager
     async def lifespan(_):
@@ -306,8 +330,10 @@ def test_an_error_outlives_the_lifespan_that_is_given_up(blocking):
         blocking.run(app, schedules=False)
 
 
-def test_a_signal_after_a_failure_ends_the_grace(blocking, caplog):
-    """Whoever failed has begun the end, as in the asynchronous `run`."""
+def test_a_signal_after_a_failure_ends_the_grace_period(blocking, caplog):
+    """When a consumer's failure has begun the shutdown, the first SIGTERM cancels and releases the
+    running job, and the failure is raised.
+    """
     caplog.set_level("INFO", "alkstore_core.worker._service")
     begun = StopToken()
     failing = App()
@@ -320,7 +346,7 @@ def test_a_signal_after_a_failure_ends_the_grace(blocking, caplog):
     async def work():
         begun.stop()
         async with asyncio.timeout(30):
-            while not worker._stopping:  # noqa: ASYNC110 - nobody tells of it.
+            while not worker._stopping:  # noqa: ASYNC110 - there is no event for this.
                 await asyncio.sleep(0.001)
         tell(signal.SIGTERM)
         await asyncio.Event().wait()
@@ -340,7 +366,9 @@ def test_a_signal_after_a_failure_ends_the_grace(blocking, caplog):
 
 
 def test_a_signal_delivered_to_another_thread_stops_the_run(blocking):
-    """It does not interrupt the main thread's wait, but its handler still runs."""
+    """A SIGTERM that is delivered to a handler's thread instead of the main thread still stops
+    `SyncStore.run`.
+    """
     app, stop = App(), StopToken()
 
     @app.handler("q")

@@ -1,4 +1,4 @@
-"""What a task checks and does without a store."""
+"""Validation of task options and arguments, direct calls, and cron timetables, without a store."""
 
 import inspect
 import re
@@ -31,16 +31,20 @@ def _pay(cents: int, order: UUID | None = None, rate: float = 1.0) -> None:
         {"name": "taken"},
     ],
 )
-def test_invalid_option(options):
-    """A bad option fails at definition, and the error names its value."""
+def test_an_invalid_option_fails_at_definition(options):
+    """`app.task` raises a `ValueError` that quotes the value for an invalid cron, time zone, limit
+    or interval, or a duplicate name.
+    """
     app = App()
     app.task(_pay, name="taken")
     with pytest.raises(ValueError, match=re.escape(str(next(iter(options.values()))))):
         app.task(lambda: None, **options)
 
 
-def test_invalid_definition():
-    """Unknown options, and periodic tasks that need arguments, are rejected."""
+def test_unknown_options_and_periodic_tasks_with_arguments_are_rejected():
+    """An unknown option to `app.task` or `using`, or a periodic task with a required parameter,
+    raises a `TypeError` that names it.
+    """
     with pytest.raises(TypeError, match="retries"):
         App().task(_pay, retries=1)
     with pytest.raises(TypeError, match="cents"):
@@ -61,8 +65,10 @@ def test_invalid_definition():
         ({"cents": 1, "tip": 1}, "tip"),
     ],
 )
-def test_wrong_argument(arguments, name):
-    """A wrong argument is named before any store is opened."""
+def test_a_wrong_argument_is_rejected_at_enqueue(arguments, name):
+    """`enqueue_sync` raises a `TypeError` that names a missing, unknown or mistyped argument,
+    before any store is opened.
+    """
     with pytest.raises(TypeError, match=name):
         App().task(_pay).enqueue_sync(**arguments)
 
@@ -73,8 +79,10 @@ def test_a_task_looks_like_its_function():
     assert (task.__name__, inspect.signature(task)) == ("_pay", inspect.signature(_pay))
 
 
-async def test_direct_call():
-    """A function that uses `current_job` can be called directly, and only then."""
+async def test_current_job_works_in_a_directly_called_task():
+    """When a task is called as a plain function, `current_job()` returns a usable stand-in. Outside
+    any task it raises `RuntimeError`.
+    """
     app = App()
 
     @app.task(max_attempts=5)
@@ -106,8 +114,10 @@ async def test_direct_call():
         ("0 * * * *", "10-26", "02:00+02 02:00+01 03:00+01"),
     ],
 )
-def test_daylight_saving(cron, day, expected):
-    """Skipped and repeated times run once, from whichever moment the next run is computed."""
+def test_cron_times_across_daylight_saving_changes(cron, day, expected):
+    """A cron time that daylight saving skips runs once at the change. A repeated fixed time runs
+    once, while an hourly schedule runs every hour.
+    """
     zone, timetable = ZoneInfo("Europe/Berlin"), Timetable(cron, "Europe/Berlin", 1)
     start = int(datetime.fromisoformat(f"2025-{day}T01:10").replace(tzinfo=zone).timestamp())
     end = start + 3 * 3600
@@ -117,14 +127,18 @@ def test_daylight_saving(cron, day, expected):
 
 
 def test_skipped_times_are_caught_up_once():
-    """Two times in the hour that daylight saving skips make one run, not two of the same second."""
+    """Two cron times within the hour that daylight saving skips become a single run, even with
+    catch-up enabled.
+    """
     three = int(datetime.fromisoformat("2025-03-30T03:00+02:00").timestamp())
     assert Timetable("*/30 2 * * *", "Europe/Berlin", 5).due(three - 3600, three + 10) == [three]
 
 
 @pytest.mark.parametrize(("catch_up", "expected"), [(0, []), (1, [9000]), (2, [8000, 9000])])
-def test_catch_up(catch_up, expected):
-    """After downtime only the latest occurrences are due. One that is on time always is."""
+def test_catch_up_limits_the_missed_runs(catch_up, expected):
+    """After downtime, only the latest `catch_up` missed runs are due. A run that is on time is due
+    even with `catch_up=0`.
+    """
     timetable = Timetable(1000, "UTC", catch_up)
     assert timetable.due(0, 9500) == expected
     assert timetable.due(8000, 9001) == [9000]

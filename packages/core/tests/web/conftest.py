@@ -1,4 +1,4 @@
-"""The status page of a store over dicts, and somebody who looks at it."""
+"""Fixtures for the status page of a store on the dict engine, and HTTP clients for it."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from alkstore_core.web import status_app
 
 @pytest.fixture
 def make_app(store):
-    """Make the application for the test's store, whose clock stands years ago."""
+    """Return a function that creates the status page application for the test's store."""
 
     def make(**options):
         return status_app(store, **{"token": TOKEN, **options})
@@ -37,7 +37,7 @@ async def client(make_app):
 
 @pytest.fixture
 def look(client):
-    """Return a function that opens one address and gives the answer."""
+    """Return a function that GETs a path as an authenticated client and returns the response."""
     browsers = []
 
     async def get(path, **parameters):
@@ -64,7 +64,7 @@ def dies(store):
 
 @pytest.fixture
 def logged_in(client):
-    """Return a function that gives a client with a session, and its forms' token."""
+    """Return a function that logs a client in, and returns it with its form token."""
 
     async def enter(**options):
         browser = await client(bearer=None, **options)

@@ -15,7 +15,9 @@ from alkstore_core.web._error_groups import error_groups, members
     ],
 )
 async def test_codes_keep_groups_apart(store, error, codes):
-    """Each group shows its code, and its key selects only the jobs with that code."""
+    """Errors that differ only in ids form one group, and errors with different status or error
+    codes form separate groups.
+    """
     queue, ids = store.queue("q"), {code: [] for code in codes}
     for n in range(7000, 7006):
         for code in codes:

@@ -1,4 +1,4 @@
-"""Who is let in to the status page, and what every answer carries."""
+"""Authentication on the status page, and the security headers of its responses."""
 
 from __future__ import annotations
 
@@ -32,16 +32,20 @@ PATHS = [
         {"token": b"bytes-of-sixteen-characters"},
     ],
 )
-def test_constructor_refuses(make_app, options):
-    """There is no page without a token, unless it is said so, and none with a guessable one."""
+def test_a_missing_or_weak_token_is_rejected(make_app, options):
+    """`status_app` raises for a missing, short or malformed token, and for a token combined with
+    `insecure_without_token`.
+    """
     with pytest.raises(DatabaseError, match="token"):
         make_app(**options)
 
 
 @pytest.mark.parametrize("path", [*PATHS, "/event?stream=s&offset=1", "/event-payload?stream=s"])
 @pytest.mark.parametrize("bearer", [None, "", TOKEN[:-1], TOKEN + "x", "é" * 16])
-async def test_asks_for_the_token(client, store, path, bearer):
-    """Who does not show the token sees a form that asks for it, and nothing of the store."""
+async def test_a_request_without_the_token_gets_the_login_form(client, store, path, bearer):
+    """With a missing or wrong bearer token, each page returns 401 with a login form and none of the
+    store's data.
+    """
     await store.queue("secret-name").enqueue("secret-payload")
     page = await (await client(bearer=None)).get(
         path, headers={} if bearer is None else {"authorization": f"Bearer {bearer}".encode()}
@@ -52,8 +56,8 @@ async def test_asks_for_the_token(client, store, path, bearer):
 
 
 @pytest.mark.parametrize("path", ["/redrive?queue=q", "/purge?queue=q", "/logout"])
-async def test_actions_ask_too(client, dies, store, path):
-    """Nothing is done for who is not let in."""
+async def test_actions_require_the_token(client, dies, store, path):
+    """A POST to redrive, purge or log out without the token returns 401 and changes nothing."""
     await dies("q")
     browser = await client(bearer=None, actions=True)
     answer = await browser.post(path, data={"one": "1", "age": "all", "sure": "yes"})
@@ -61,15 +65,17 @@ async def test_actions_ask_too(client, dies, store, path):
     assert 1 == (await store.queue("q").stats()).dead
 
 
-async def test_several_authorizations_are_none(client):
-    """A request that shows two tokens is not let in, whichever they are."""
+async def test_two_authorization_headers_are_rejected(client):
+    """A request with two `Authorization` headers gets 401, even if one has the right token."""
     browser = await client(bearer=None)
     shown = [("authorization", f"Bearer {TOKEN}"), ("authorization", "Bearer another")]
     assert 401 == (await browser.get("/", headers=shown)).status_code
 
 
-async def test_session(client):
-    """The token opens a session; the cookie is not the token, and no script reads it."""
+async def test_logging_in_starts_a_session(client):
+    """Posting the token redirects to the wanted page and sets an HttpOnly, SameSite=Strict session
+    cookie that does not contain the token.
+    """
     browser = await client(bearer=None)
     answer = await browser.post("/login", data={"token": TOKEN, "wanted": "queue?queue=q"})
     assert (303, "queue?queue=q") == (answer.status_code, answer.headers["location"])
@@ -80,15 +86,17 @@ async def test_session(client):
     assert 200 == (await browser.get("/")).status_code
 
 
-async def test_secure_cookie(client):
-    """Over TLS the cookie never travels in the clear."""
+async def test_the_session_cookie_is_secure_over_https(client):
+    """Logging in over HTTPS sets the `Secure` attribute on the session cookie."""
     browser = await client(bearer=None, base="https://page.test")
     answer = await browser.post("/login", data={"token": TOKEN})
     assert "secure" in answer.headers["set-cookie"].lower().split("; ")
 
 
-async def test_wrong_token(client, caplog):
-    """A wrong token opens nothing, and is not written down anywhere."""
+async def test_logging_in_with_a_wrong_token_fails(client, caplog):
+    """A login with a wrong token returns 401 without a cookie, and the token appears in neither the
+    page nor the log.
+    """
     browser = await client(bearer=None)
     with caplog.at_level(logging.DEBUG):
         answer = await browser.post("/login", data={"token": "wrong-token-of-somebody"})
@@ -98,8 +106,8 @@ async def test_wrong_token(client, caplog):
     assert "token is incorrect" in answer.text
 
 
-async def test_the_token_is_in_no_address_and_no_log(client, dies, caplog):
-    """Neither what is answered nor what is logged holds the token."""
+async def test_the_token_is_in_no_response_and_no_log(client, dies, caplog):
+    """The access token appears in no response body, response header or log message."""
     await dies("q", 3)
     browser = await client(actions=True)
     with caplog.at_level(logging.DEBUG):
@@ -110,8 +118,10 @@ async def test_the_token_is_in_no_address_and_no_log(client, dies, caplog):
     assert TOKEN not in caplog.text + str(answer.headers)
 
 
-async def test_session_ends(logged_in, clock, monkeypatch):
-    """A session ends after twelve hours, by the clock of the host that serves."""
+async def test_a_session_expires_after_twelve_hours(logged_in, clock, monkeypatch):
+    """A session is accepted one second before twelve hours have passed on the server's clock, and
+    gets 401 from then on.
+    """
     monkeypatch.setattr(app, "SystemClock", lambda: clock)
     browser, _ = await logged_in()
     await clock.advance(SESSION_S - 1)
@@ -120,8 +130,10 @@ async def test_session_ends(logged_in, clock, monkeypatch):
     assert 401 == (await browser.get("/")).status_code
 
 
-async def test_sessions_survive_the_process(client, make_app, logged_in):
-    """Another process with the same token knows the session; one with another does not."""
+async def test_a_session_is_valid_in_any_app_with_the_same_token(client, make_app, logged_in):
+    """A session cookie is accepted by another instance of the page with the same token, and
+    rejected by one with a different token.
+    """
     browser, _ = await logged_in()
     for token, status in [(TOKEN, 200), ("another-token-of-that-kind", 401)]:
         other = await client(make_app(token=token), bearer=None)
@@ -132,23 +144,25 @@ async def test_sessions_survive_the_process(client, make_app, logged_in):
 @pytest.mark.parametrize(
     "forged", ["", ".", "9999999999.00.00", "9999999999.abc", "é.ü.x", TOKEN, "9" * 5000 + ".a.b"]
 )
-async def test_forged_session(client, forged):
-    """A cookie that we have not made lets nobody in."""
+async def test_a_forged_session_cookie_is_rejected(client, forged):
+    """A session cookie that the page did not sign gets 401, however malformed it is."""
     browser = await client(bearer=None)
     cookie = f"alkstore_status={forged}".encode()
     assert 401 == (await browser.get("/", headers={"cookie": cookie})).status_code
 
 
-async def test_changed_session(logged_in):
-    """A session whose end was moved is none."""
+async def test_a_session_cookie_with_a_changed_expiry_is_rejected(logged_in):
+    """A valid session cookie whose expiry time has been edited gets 401."""
     browser, _ = await logged_in()
     end, nonce, mac = browser.cookies["alkstore_status"].split(".")
     browser.cookies.set("alkstore_status", f"{int(end) + 1}.{nonce}.{mac}", domain="page.test")
     assert [401] == [(await browser.get("/")).status_code]
 
 
-async def test_cookies_of_two_pages(logged_in):
-    """A page that is mounted nearer to the root does not hide the session of this one."""
+async def test_a_second_cookie_of_the_same_name_does_not_hide_the_session(logged_in):
+    """A request is accepted if it has a valid session cookie beside an invalid one of the same
+    name, as from a page mounted higher up.
+    """
     browser, _ = await logged_in()
     ours = browser.cookies["alkstore_status"]
     both = {"cookie": f"alkstore_status={ours}; other=1; alkstore_status=1.2.3"}
@@ -156,8 +170,8 @@ async def test_cookies_of_two_pages(logged_in):
     assert 200 == (await browser.get("/", headers=both)).status_code
 
 
-async def test_logout(logged_in):
-    """Logging out takes the session away."""
+async def test_logging_out_ends_the_session(logged_in):
+    """After a POST to `/logout`, the browser's next request gets 401."""
     browser, token = await logged_in()
     answer = await browser.post("/logout", data={"form_token": token})
     assert 303 == answer.status_code
@@ -178,21 +192,27 @@ async def test_logout(logged_in):
         "job/../../x",
     ],
 )
-async def test_login_leads_nowhere_else(client, wanted):
-    """A login leads to a page of ours only."""
+async def test_login_redirects_only_to_the_pages_own_views(client, wanted):
+    """If the login form's `wanted` value is an external or otherwise unsafe address, the login
+    redirects to the overview instead.
+    """
     browser = await client(bearer=None)
     answer = await browser.post("/login", data={"token": TOKEN, "wanted": wanted})
     assert (303, "./") == (answer.status_code, answer.headers["location"])
 
 
-async def test_login_remembers_what_was_wanted(client):
-    """The form leads on to the page that was asked for."""
+async def test_the_login_form_remembers_the_requested_page(client):
+    """The login form has the requested path and query in its `wanted` field, for the redirect after
+    logging in.
+    """
     page = await (await client(bearer=None)).get("/queue?queue=a%2Fb&state=dead")
     assert 'name="wanted" value="queue?queue=a%2Fb&amp;state=dead"' in page.text
 
 
-async def test_without_a_token(client, dies, store):
-    """When it is said that everybody may look, everybody may."""
+async def test_insecure_without_token_needs_no_login(client, dies, store):
+    """With `insecure_without_token=True`, the page is served without credentials and has no logout
+    button.
+    """
     await dies("q")
     browser = await client(bearer=None, token=None, insecure_without_token=True)
     page = await browser.get("/")
@@ -204,8 +224,10 @@ async def test_without_a_token(client, dies, store):
     "path", ["/", "/nothing", "/queue", "/style.css", "/job?queue=q&id=9", "/login", "/broken"]
 )
 @pytest.mark.parametrize("bearer", [None, TOKEN])
-async def test_headers(client, make_app, path, bearer):
-    """Every answer, also one that refuses, keeps browsers from doing more than showing it."""
+async def test_every_response_has_security_headers(client, make_app, path, bearer):
+    """Every response, including errors, has a strict Content-Security-Policy and forbids sniffing
+    and framing. Only the stylesheet may be cached.
+    """
     answer = await (await client(make_app(), bearer=bearer)).get(path)
     policy = dict(d.split(" ", 1) for d in answer.headers["content-security-policy"].split("; "))
     assert {"'none'"} == {policy[k] for k in ("default-src", "base-uri", "frame-ancestors")}

@@ -1,4 +1,4 @@
-"""What can be done on the status page, where it is switched on."""
+"""The status page's redrive and purge actions, and their protection against forged requests."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from alkstore_core.errors import DatabaseError
 
 
 def told(page):
-    """What the page says was done."""
+    """Return the text of the page's confirmation message."""
     (text,) = re.findall(r'id="done">(.*?)</p>', page, flags=re.DOTALL)
     return " ".join(html.unescape(re.sub(r"<[^>]+>", "", text)).split())
 
@@ -32,37 +32,41 @@ def send(logged_in):
 
 
 async def left(store, name="q"):
-    """How many dead jobs and how many ready ones there are."""
+    """Return the queue's numbers of dead and ready jobs."""
     stats = await store.queue(name).stats()
     return stats.dead, stats.ready
 
 
-async def test_redrive_one(send, store, dies):
-    """One dead job is redriven, and the page says which job it has become."""
+async def test_redriving_one_job_shows_its_new_id(send, store, dies):
+    """Redriving one dead job on the status page makes it ready, and the confirmation gives its new
+    id.
+    """
     await dies("q", 3)
     page = await send("/redrive?queue=q", {"one": "2"})
     assert "Job 2 was redriven as job 4." == told(page.text)
     assert (2, 1) == await left(store)
 
 
-async def test_redrive_from_its_page(send, store, dies):
-    """From a job's own page one comes to the page of what it has become."""
+async def test_redriving_from_a_jobs_page_leads_to_the_new_job(send, store, dies):
+    """Redriving a job from its own page redirects to the page of the new job."""
     await dies("q")
     page = await send("/redrive?queue=q", {"one": "1", "from": "job"})
     assert "Job 1 was redriven as job 2." == told(page.text)
     assert '<h1><span class="quiet">Job</span> 2 ' in page.text
 
 
-async def test_redrive_selected(send, store, dies):
-    """Those that were ticked are redriven, no others."""
+async def test_only_the_selected_jobs_are_redriven(send, store, dies):
+    """The redrive form redrives the jobs that were ticked, and the other dead jobs stay dead."""
     await dies("q", 5)
     page = await send("/redrive?queue=q", {"id": ["2", "4"], "shown": ["1", "2", "3", "4", "5"]})
     assert "2 jobs were redriven with new ids." == told(page.text)
     assert [1, 3, 5] == [job.id for job in await store.queue("q").dead_jobs()]
 
 
-async def test_redrive_all_shown(send, store, dies):
-    """All that the page showed are redriven, but none that it did not show."""
+async def test_redrive_all_covers_only_the_jobs_shown(send, store, dies):
+    """The redrive form's "all" button redrives every job that the page listed, and no other dead
+    job.
+    """
     await dies("q", 4)
     page = await send("/redrive?queue=q", {"shown": ["1", "2", "3"], "id": ["1"], "all": "yes"})
     assert "3 jobs were redriven with new ids." == told(page.text)
@@ -77,22 +81,24 @@ async def test_redrive_all_shown(send, store, dies):
         (["1", "77"], "No job was redriven. 2 were already redriven or deleted"),
     ],
 )
-async def test_already_gone(send, store, dies, ids, said):
-    """What somebody else has redriven meanwhile is told from what was redriven now."""
+async def test_jobs_that_are_no_longer_dead_are_reported_separately(send, store, dies, ids, said):
+    """When some selected jobs were already redriven or deleted, the confirmation counts them apart
+    from those redriven now.
+    """
     await dies("q", 2)
     await store.queue("q").redrive(1)
     assert told((await send("/redrive?queue=q", {"id": ids})).text).startswith(said)
 
 
 async def test_repeated_ids_count_once(send, dies):
-    """A job that a form names twice is one job."""
+    """A job id that appears twice in the redrive form is redriven and counted once."""
     await dies("q", 2)
     page = await send("/redrive?queue=q", {"id": ["1", "1", "2"]})
     assert "2 jobs were redriven with new ids." == told(page.text)
 
 
-async def test_redrive_an_outbox(send, store):
-    """A dead message of an outbox is redriven as well."""
+async def test_a_dead_outbox_message_can_be_redriven(send, store):
+    """Posting to `/redrive?outbox=...` makes a dead outbox message ready again."""
     outbox = store.outbox("hooks")
     await outbox.enqueue(1)
     await (await outbox.backing.claim_one("w")).fail()
@@ -105,8 +111,8 @@ async def test_redrive_an_outbox(send, store):
     "fields",
     [{}, {"all": "yes"}, {"id": ["x"]}, {"id": ["1", "-1"]}, {"one": ""}, {"shown": ["1"]}],
 )
-async def test_nothing_selected(send, store, dies, fields):
-    """A form that names no job, or what is none, does nothing and says so."""
+async def test_a_redrive_without_valid_ids_is_rejected(send, store, dies, fields):
+    """A redrive form that selects no job, or has an invalid id, gets 400 and redrives nothing."""
     await dies("q", 2)
     assert 400 == (await send("/redrive?queue=q", fields)).status_code
     assert (2, 0) == await left(store)
@@ -129,15 +135,19 @@ async def test_nothing_selected(send, store, dies, fields):
         ("/purge?queue=", {"age": "all", "sure": "yes"}),
     ],
 )
-async def test_what_is_malformed_has_done_nothing(send, store, dies, path, fields):
-    """Whoever reads that the request was wrong sends it again."""
+async def test_a_malformed_action_changes_nothing(send, store, dies, path, fields):
+    """A redrive or purge request with invalid, repeated or missing parameters gets 400 and leaves
+    all dead jobs in place.
+    """
     await dies("q", 2)
     assert 400 == (await send(path, fields)).status_code
     assert (2, 0) == await left(store)
 
 
-async def test_failure_half_way(send, store, dies, engine):
-    """When the database fails in the midst it is said what had been done by then."""
+async def test_a_redrive_that_fails_midway_reports_its_progress(send, store, dies, engine):
+    """When the database fails during a redrive, the 503 page says how many jobs were redriven and
+    which job's outcome is unknown.
+    """
     await dies("q", 3)
     redriven = engine.auto.redrive
 
@@ -156,8 +166,12 @@ async def test_failure_half_way(send, store, dies, engine):
 @pytest.mark.parametrize(
     ("age", "deleted"), [("all", 3), ("hour", 2), ("day", 1), ("week", 0), ("month", 0)]
 )
-async def test_purge(send, store, dies, clock, age, deleted):
-    """Dead jobs that died long enough ago are deleted, and the page says how many."""
+async def test_purge_deletes_dead_jobs_older_than_the_chosen_age(
+    send, store, dies, clock, age, deleted
+):
+    """The purge form deletes the jobs that died longer ago than the chosen age, and the
+    confirmation says how many.
+    """
     await dies("q")
     await clock.advance(86_400)
     await dies("q")
@@ -173,16 +187,18 @@ async def test_purge(send, store, dies, clock, age, deleted):
     "fields",
     [{"age": "all"}, {"sure": "yes"}, {"age": "", "sure": "yes"}, {"age": "x", "sure": "yes"}],
 )
-async def test_purge_unsure(send, store, dies, fields):
-    """Nothing is deleted unless it is said what, and that one is sure."""
+async def test_purge_requires_an_age_and_a_confirmation(send, store, dies, fields):
+    """A purge form without a valid age or without the confirmation gets 400 and deletes nothing."""
     await dies("q")
     answer = await send("/purge?queue=q", fields)
     assert (400, True) == (answer.status_code, "Nothing was deleted" in answer.text)
     assert (1, 0) == await left(store)
 
 
-async def test_scripts(client, store, dies):
-    """Who shows the token itself needs no form's token."""
+async def test_a_request_with_a_bearer_token_needs_no_form_token(client, store, dies):
+    """A script that authenticates with the bearer token can redrive a job without sending a form
+    token.
+    """
     await dies("q")
     browser = await client(actions=True)
     assert 303 == (await browser.post("/redrive?queue=q", data={"one": "1"})).status_code
@@ -190,8 +206,8 @@ async def test_scripts(client, store, dies):
 
 
 @pytest.mark.parametrize("token", ["", "0" * 64, "é", "\ud800"])
-async def test_foreign_form(logged_in, store, dies, token):
-    """A form without the session's token is refused, although the browser sends the cookie."""
+async def test_a_form_with_a_wrong_form_token_is_rejected(logged_in, store, dies, token):
+    """A POST with a valid session cookie but a wrong form token gets 403 and changes nothing."""
     await dies("q")
     browser, _ = await logged_in(actions=True)
     for path in ("/redrive?queue=q", "/purge?queue=q", "/logout"):
@@ -200,8 +216,10 @@ async def test_foreign_form(logged_in, store, dies, token):
     assert (1, 0) == await left(store)
 
 
-async def test_form_of_another_session(client, make_app, logged_in, store, dies):
-    """The form's token of one session does not do for another one."""
+async def test_the_form_token_of_another_session_is_rejected(
+    client, make_app, logged_in, store, dies
+):
+    """A POST with the form token of a different session gets 403."""
     await dies("q")
     browser, _ = await logged_in(actions=True)
     _, other = await logged_in(actions=True)
@@ -210,8 +228,10 @@ async def test_form_of_another_session(client, make_app, logged_in, store, dies)
 
 
 @pytest.mark.parametrize("site", ["cross-site", "same-site"])
-async def test_another_site(logged_in, store, dies, site):
-    """What a browser says to come from another site is refused, whatever it carries."""
+async def test_a_post_from_another_site_is_rejected(logged_in, store, dies, site):
+    """A POST whose `Sec-Fetch-Site` is `cross-site` or `same-site` gets 403, even with a valid
+    session and form token.
+    """
     await dies("q")
     browser, token = await logged_in(actions=True)
     answer = await browser.post(
@@ -223,8 +243,10 @@ async def test_another_site(logged_in, store, dies, site):
     assert (1, 0) == await left(store)
 
 
-async def test_forms_without_a_token(client, store, dies):
-    """Where everybody is let in, forms are still those of a page that this browser has loaded."""
+async def test_a_page_without_a_login_still_requires_a_form_token(client, store, dies):
+    """With `insecure_without_token=True`, an action gets 403 unless it has the form token of a page
+    that the browser has loaded.
+    """
     await dies("q", 2)
     open_to_all = {"token": None, "insecure_without_token": True, "actions": True}
     browser = await client(bearer=None, **open_to_all)
@@ -235,8 +257,8 @@ async def test_forms_without_a_token(client, store, dies):
     assert (1, 1) == await left(store)
 
 
-async def test_looking_does_nothing(logged_in, store, dies):
-    """An address that is only looked at changes nothing."""
+async def test_get_requests_cannot_trigger_actions(logged_in, store, dies):
+    """A GET on an action's URL returns 405 and changes nothing, even with valid parameters."""
     await dies("q")
     browser, token = await logged_in(actions=True)
     for path in ("/redrive", "/purge", "/logout", "/login"):
@@ -245,8 +267,10 @@ async def test_looking_does_nothing(logged_in, store, dies):
     assert (1, 0) == await left(store)
 
 
-async def test_large_and_strange_forms(logged_in):
-    """A form that is none of ours is refused before it is read to its end."""
+async def test_oversized_and_malformed_forms_are_rejected(logged_in):
+    """An oversized form gets 413, a JSON body 415, and a form with a repeated token or too many
+    fields 400.
+    """
     browser, token = await logged_in(actions=True)
     path = "/redrive?queue=q"
     assert 413 == (await browser.post(path, data={"id": "1" * 70_000})).status_code
@@ -256,8 +280,10 @@ async def test_large_and_strange_forms(logged_in):
 
 
 @pytest.mark.parametrize("done", ["redriven:9:0", "redriven:9:0.", "redriven:9:0." + "0" * 64, "."])
-async def test_nobody_puts_words_into_our_mouth(look, done):
-    """A link of somebody else's cannot make the page say that something was done."""
+async def test_a_forged_confirmation_message_is_not_shown(look, done):
+    """A link whose `done` parameter lacks a valid signature shows the page without any confirmation
+    message.
+    """
     page = await look("/queue", queue="q", state="dead", done=done)
     assert 200 == page.status_code
     assert 'id="done"' not in page.text

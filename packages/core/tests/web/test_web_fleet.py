@@ -30,7 +30,9 @@ from alkstore_core.web._error_groups import error_groups
     ],
 )
 async def test_actions_are_protected(client, logged_in, action):
-    """An action needs the opt-in, a login, the form token and a same-origin request."""
+    """Each fleet action on the status page is rejected unless it is a same-origin POST with a login
+    and a form token, and actions are enabled.
+    """
     url = f"/{action}?queue=q&id=1"
     browser, token = await logged_in(actions=True)
     data = {"form_token": token}
@@ -56,8 +58,10 @@ async def test_actions_are_protected(client, logged_in, action):
         ("/metrics", "alkstore_"),
     ],
 )
-async def test_pages_without_records(client, dies, url, text):
-    """The pages need a login, are read-only by default, and work on a 0.1 engine."""
+async def test_pages_work_on_an_engine_without_records(client, dies, url, text):
+    """The fleet pages need a login, have no action forms by default, and work on an engine that
+    lacks the record methods.
+    """
     await dies("q")
     assert (await (await client(bearer=None)).get(url)).status_code == 401
     page = (await (await client()).get(url)).raise_for_status().text
@@ -65,8 +69,10 @@ async def test_pages_without_records(client, dies, url, text):
     assert 'method="post"' not in page
 
 
-async def test_pause_without_records(client):
-    """The button is hidden, and a script gets 501 instead of a database outage."""
+async def test_pausing_is_unavailable_on_an_engine_without_records(client):
+    """On an engine that lacks the record methods, the Pause button is hidden and a POST to `/pause`
+    gets 501.
+    """
     browser = await client(actions=True)
     assert "Pause" not in (await browser.get("/queue?queue=q")).text
     assert (await browser.post("/pause?queue=q", data={"x": ""})).status_code == 501
@@ -75,14 +81,16 @@ async def test_pause_without_records(client):
 @pytest.mark.parametrize(
     "url", ["/?period=x", "/search?q=%00", "/retries?after=x", "/errors?queue=", "/jobs?action=x"]
 )
-async def test_bad_parameters(look, url):
-    """Malformed parameters get 400."""
+async def test_malformed_parameters_get_400(look, url):
+    """A fleet page with an invalid query parameter returns 400."""
     assert (await look(url)).status_code == 400
 
 
 @pytest.mark.parametrize("name", ["since", "arg", "header", "ref", "state", "task"])
 async def test_a_bad_filter_stays_in_the_form(look, name):
-    """The message names the mistake, and nothing that was typed is lost."""
+    """An invalid job filter returns 400 with an escaped error message, and the search form keeps
+    every value that was typed.
+    """
     value = "<oops>" * (999 if name == "task" else 1)
     page = await look("/jobs", **{name: value, "text": "kept"}, action="cancel")
     assert page.status_code == 400
@@ -91,8 +99,10 @@ async def test_a_bad_filter_stays_in_the_form(look, name):
     assert 'method="post"' not in page.text
 
 
-async def test_a_search_that_stops_can_be_continued(look, dies, monkeypatch):
-    """The page shows what was found so far, and a link that goes on from there."""
+async def test_a_search_that_times_out_can_be_continued(look, dies, monkeypatch):
+    """When a job search times out, the page shows the jobs found so far and a link that continues
+    the search.
+    """
     await dies("q", 2)
     search = Fleet.search
 
@@ -110,8 +120,10 @@ async def test_a_search_that_stops_can_be_continued(look, dies, monkeypatch):
     assert re.findall(r'data-key="job:(\d+)"', page + rest.text) == ["2", "1"]
 
 
-async def test_a_celery_message_is_never_shown(look, store):
-    """Lists, pages and downloads have the call instead, so redacted arguments stay hidden."""
+async def test_the_raw_body_of_a_celery_message_is_never_shown(look, store):
+    """For a Celery job, lists, pages and downloads omit the message body, so redacted arguments
+    stay hidden. Its page shows the task's name.
+    """
     body = base64.b64encode(b'[["hunter2"], {}, {}]').decode()
     message = {
         "body": body,
@@ -127,8 +139,10 @@ async def test_a_celery_message_is_never_shown(look, store):
     assert "<b>" not in page
 
 
-async def test_interrupted_group_redrive(client, store, engine, dies):
-    """A database failure reports how far the redrive got."""
+async def test_a_group_redrive_that_fails_reports_its_progress(client, store, engine, dies):
+    """When the database fails while an error group is redriven, the 503 page says at least how many
+    jobs were redriven.
+    """
     await dies("q", 3)
     (group,) = await error_groups(store, "q")
     engine.faults["redrive"].append(DatabaseError("connection lost"))

@@ -1,4 +1,4 @@
-"""How values are shown."""
+"""Formatting of durations, times, payloads and names on the status page."""
 
 from __future__ import annotations
 
@@ -26,14 +26,14 @@ from alkstore_core.web import _filters as shown
         (2**63 - 1, "106,751,991,167,300 d 15 h"),
     ],
 )
-def test_duration(seconds, text):
-    """A duration has its two greatest units."""
+def test_a_duration_is_shown_in_its_two_largest_units(seconds, text):
+    """A duration is shown in at most two adjacent units, such as `1 h 1 min`, without a sign."""
     assert text == shown.duration(seconds)
 
 
 @pytest.mark.parametrize(("moment", "text"), [(100, "now"), (40, "1 min ago"), (105, "in 5 s")])
-def test_distance(moment, text):
-    """A moment is told by how far away it is."""
+def test_a_time_is_shown_relative_to_now(moment, text):
+    """`distance` shows a time as "now", "1 min ago" or "in 5 s"."""
     assert text == shown.distance(moment, 100)
 
 
@@ -47,8 +47,10 @@ def test_distance(moment, text):
         (-1, "unix -1"),
     ],
 )
-def test_calendar(moment, text):
-    """A moment stands in the calendar, if it has it."""
+def test_a_time_is_shown_as_a_date_if_it_is_in_range(moment, text):
+    """`calendar` shows a time from 1970 to 9999 as a UTC date and time, and any other as Unix
+    seconds.
+    """
     assert text == shown.calendar(moment)
 
 
@@ -64,8 +66,8 @@ def test_calendar(moment, text):
         (b"[" * 30_000, "[" * 30_000, "text"),
     ],
 )
-def test_body(payload, text, form):
-    """JSON is laid out; other text stands as it is, other bytes in hex."""
+def test_a_payload_is_shown_as_json_text_or_hex(payload, text, form):
+    """`body` indents a JSON payload, shows other text unchanged, and shows binary data in hex."""
     assert shown.Body(text=text, form=form, size=len(payload), cut=False) == shown.body(payload)
 
 
@@ -79,16 +81,18 @@ def test_body(payload, text, form):
         b"\xff" * 10**6,
     ],
 )
-def test_body_is_cut(payload):
-    """However long a payload is, or becomes when it is laid out, what is shown of it is short."""
+def test_a_long_payload_is_truncated(payload):
+    """`body` cuts a payload that is long, or becomes long when indented, to `BODY_LIMIT` without
+    splitting a character.
+    """
     body = shown.body(payload)
     assert body.cut
     assert 1_000 < len(body.text) <= shown.BODY_LIMIT
     assert "\ufffd" not in body.text
 
 
-def test_long_integers():
-    """An integer that this interpreter would not convert is shown as it stands."""
+def test_an_integer_beyond_pythons_digit_limit_is_shown():
+    """`body` shows an integer in full even if it has more digits than Python is set to convert."""
     before = sys.get_int_max_str_digits()
     sys.set_int_max_str_digits(700)
     try:
@@ -97,8 +101,10 @@ def test_long_integers():
         sys.set_int_max_str_digits(before)
 
 
-def test_excerpt():
-    """An excerpt is the beginning, on one line."""
+def test_an_excerpt_is_the_start_of_the_text_on_one_line():
+    """`excerpt` returns the first `EXCERPT` characters of a payload, and `shortened` collapses
+    whitespace to single spaces.
+    """
     payload = json.dumps({"text": "é" * 500}, ensure_ascii=False).encode()
     assert '{"text": "ééé' == shown.excerpt(payload)[:13]
     assert shown.EXCERPT == len(shown.excerpt(payload))
@@ -108,8 +114,10 @@ def test_excerpt():
 @pytest.mark.parametrize("mark", [shown.breakable, shown.long_name])
 @pytest.mark.parametrize("text", ["<b>.&amp;_{0}@<i>%s  '\"", "..", "@", "a.", "a@b.c", "é_\n"])
 @pytest.mark.parametrize("repeats", [1, 30])
-def test_marked_text_stays_text(mark, text, repeats):
-    """Short or long, a text is escaped, and gains nothing but tags for its layout."""
+def test_text_with_line_break_hints_is_escaped(mark, text, repeats):
+    """`breakable` and `long_name` escape their text for HTML, and add nothing except `<wbr>` and
+    `<span>` tags.
+    """
     escaped = re.sub(r'<wbr>|<span class="\w+">|</span>', "", str(mark(text * repeats)))
     assert "<" not in escaped
     assert html.unescape(escaped) == text * repeats
@@ -124,6 +132,8 @@ def test_marked_text_stays_text(mark, text, repeats):
         ("a.long.name.that.ends.with.a.dot.", "a.long.name.that.ends.with.a.dot."),
     ],
 )
-def test_short_name(name, short):
-    """A button leaves out the module and queue of a long name only."""
+def test_short_name_shortens_only_long_task_names(name, short):
+    """`short_name` drops the module and queue from a long task name, and leaves a short or
+    undividable name unchanged.
+    """
     assert shown.short_name(name) == short

@@ -24,18 +24,20 @@ NAMES = ["a/b", "..", "%2e%2e", "%", "ü ñ €", "a?b#c&d=e", "x\ny", NASTY, "a
 
 
 def rows(page):
-    """The texts of the rows of all tables."""
+    """Return the text of each table row on a page."""
     found = re.findall(r"<tr data-key.*?</tr>", page, flags=re.DOTALL)
     return [" ".join(html.unescape(re.sub(r"<[^>]+>", " ", row)).split()) for row in found]
 
 
 def links(page):
-    """The addresses that a page leads to."""
+    """Return the targets of a page's links."""
     return [html.unescape(link) for link in re.findall(r'<a [^>]*href="([^"]*)"', page)]
 
 
-async def test_overview(look, store, dies, clock):
-    """Queues, outboxes, streams with their consumers' lag, locks and schedules are there."""
+async def test_the_overview_lists_everything_in_the_store(look, store, dies, clock):
+    """The overview page has a row for each queue, outbox, schedule, stream and lock, with its
+    counts and times.
+    """
     await store.queue("mail").enqueue_many([1, 2])
     await store.queue("mail").enqueue(3, EnqueueOpts(delay=60))
     await dies("images")
@@ -55,8 +57,8 @@ async def test_overview(look, store, dies, clock):
     ] == rows((await look("/")).text)
 
 
-async def test_overdue_schedule(look, store, clock):
-    """A schedule that nobody has fired in time is told from one that waits."""
+async def test_an_overdue_schedule_is_marked(look, store, clock):
+    """The overview marks a schedule whose run time has passed as overdue, and says by how long."""
     await store.schedule("digest", "@every 15m", "mail", None)
     await clock.advance(1000)
     assert ["digest for mail @every 15m none recorded overdue, 1 min 40 s ago Run now"] == rows(
@@ -64,15 +66,19 @@ async def test_overdue_schedule(look, store, clock):
     )
 
 
-async def test_nothing(look):
-    """An empty store is said to be empty."""
+async def test_an_empty_store_shows_one_empty_notice(look):
+    """For an empty store, the overview shows one notice and no sections for periodic tasks, streams
+    or locks.
+    """
     page = (await look("/")).text
     assert 1 == page.count('class="empty')
     assert not any(heading in page for heading in ("Periodic", "Streams", "Locks"))
 
 
-async def test_jobs_by_state(look, store, clock):
-    """The jobs of a queue stand by id, each with where it stands."""
+async def test_a_queue_page_lists_jobs_with_their_status(look, store, clock):
+    """A queue's page lists its jobs by id, each with a description of its status, and can be
+    filtered by state.
+    """
     queue = store.queue("q")
     await queue.enqueue({"n": 1})
     await queue.claim_one("worker-1")
@@ -93,8 +99,10 @@ async def test_jobs_by_state(look, store, clock):
     ]
 
 
-async def test_pages(look, store):
-    """A long queue is read page by page, each job once, in either state."""
+async def test_a_long_queue_is_paginated(look, store):
+    """Following the next-page links through 120 jobs shows each job once, in order, on
+    three pages.
+    """
     ids = await store.queue("q").enqueue_many(range(120))
     seen = []
     address = "/queue?queue=q&state=pending"
@@ -108,8 +116,8 @@ async def test_pages(look, store):
     assert (ids, 3) == (seen, pages)
 
 
-async def test_a_page_is_a_page(look, store, engine, monkeypatch):
-    """However many jobs there are, a page asks for no more than it shows, and one."""
+async def test_a_queue_page_fetches_only_one_page_of_jobs(look, store, engine, monkeypatch):
+    """For a queue of 500 jobs, the page shows 50 and asks the engine for only 51."""
     asked = []
     listed = engine.auto.list_jobs
 
@@ -123,8 +131,8 @@ async def test_a_page_is_a_page(look, store, engine, monkeypatch):
     assert [51] == asked
 
 
-async def test_job(look, store, clock):
-    """A job's page has its payload laid out, its headers, times, attempts and last error."""
+async def test_a_job_page_shows_its_details(look, store, clock):
+    """A job's page shows its indented payload, headers, times, attempts and last error."""
     queue = store.queue("q")
     await queue.enqueue({"to": ["ada"]}, EnqueueOpts(headers={"tenant": "north"}, expires=90))
     await (await queue.claim_one("worker-1")).retry("first line\n  second line", 60)
@@ -141,8 +149,10 @@ async def test_job(look, store, clock):
 
 
 @pytest.mark.parametrize("name", NAMES)
-async def test_names(look, store, dies, name):
-    """Whatever a queue, an outbox or a stream is called, its links lead to it."""
+async def test_links_work_for_names_with_special_characters(look, store, dies, name):
+    """For names with slashes, dots, markup or other special characters, the overview's links lead
+    to the right queue, outbox or stream.
+    """
     await dies(name)
     await store.queue(name).enqueue(1)
     await store.outbox(name).enqueue(1)
@@ -165,8 +175,10 @@ async def test_names(look, store, dies, name):
 
 
 @pytest.mark.parametrize("path", ["/", "/queue?queue=q", "/queue?queue=q&state=dead"])
-async def test_escaping(look, store, path):
-    """Nothing that is stored becomes markup."""
+async def test_stored_text_is_html_escaped(look, store, path):
+    """A script tag in a payload, header, worker id, error or schedule is escaped on the overview,
+    queue and job pages.
+    """
     queue = store.queue("q")
     await queue.enqueue_many([{NASTY: NASTY}] * 3, EnqueueOpts(headers={NASTY: NASTY}))
     dead, claimed = await queue.claim_batch(NASTY, 2)
@@ -193,8 +205,10 @@ async def test_escaping(look, store, path):
         "/queue?queue=" + "a" * 256,
     ],
 )
-async def test_malformed(look, path):
-    """What cannot be meant is the asker's fault, and said to be."""
+async def test_a_malformed_request_gets_400(look, path):
+    """A page request with a missing or invalid name, id, state or cursor returns 400
+    "Bad request".
+    """
     answer = await look(path)
     assert 400 == answer.status_code
     assert "Bad request" in answer.text
@@ -210,21 +224,23 @@ async def test_malformed(look, path):
         "/queue/?queue=q",
     ],
 )
-async def test_unknown(look, store, path):
-    """What is not there is said not to be there."""
+async def test_an_unknown_job_event_or_path_gets_404(look, store, path):
+    """A request for a job, event or path that does not exist returns 404."""
     await store.queue("q").enqueue(1)
     await store.stream("s").publish(1)
     assert 404 == (await look(path)).status_code
 
 
-async def test_a_job_of_another_queue(look, store):
-    """A job is found in its own queue only."""
+async def test_a_job_is_not_found_under_another_queue(look, store):
+    """Requesting an existing job's id under the name of another queue returns 404."""
     await store.queue("mine").enqueue("secret")
     assert 404 == (await look("/job", queue="yours", id=1)).status_code
 
 
-async def test_huge_payload(look, store):
-    """Of a huge payload its beginning is shown; all of it can be saved, and is never shown."""
+async def test_a_huge_payload_is_truncated_and_can_be_downloaded(look, store):
+    """Pages show only the start of a 3 MB payload, and a link downloads all of it as a sandboxed
+    attachment.
+    """
     await store.queue("q").enqueue("x" * 3_000_000)
     page = await look("/job", queue="q", id=1)
     assert len(page.text) < 100_000
@@ -240,8 +256,10 @@ async def test_huge_payload(look, store):
     assert "default-src 'none'; sandbox" == saved.headers["content-security-policy"]
 
 
-async def test_stream(look, store, clock):
-    """A stream's page has its bounds, its consumers with their lag, and the latest events."""
+async def test_a_stream_page_shows_consumers_and_latest_events(look, store, clock):
+    """A stream's page lists its consumers with their lag and its latest 50 events, and each event
+    has a page and a download.
+    """
     stream = store.stream("s")
     await stream.publish_with_key("order-1", {"n": 1}, {"tenant": "north"})
     await clock.advance(60)
@@ -260,8 +278,10 @@ async def test_stream(look, store, clock):
 
 
 @pytest.mark.parametrize(("others", "burst"), [(0, 1), (30, 1), (1, 300), (400, 7)])
-async def test_latest_events(look, store, others, burst):
-    """The latest events are found among those of other streams, however they lie."""
+async def test_latest_events_are_found_despite_gaps_in_offsets(look, store, others, burst):
+    """A stream's page shows at least its 25 latest events, newest first, however its offsets are
+    interleaved with another stream's.
+    """
     mine, theirs = store.stream("mine"), store.stream("theirs")
     offsets = []
     while len(offsets) < 300:
@@ -273,8 +293,10 @@ async def test_latest_events(look, store, others, burst):
     assert len(shown) >= 25
 
 
-async def test_database_down(look, engine):
-    """A database that refuses is said to; it is no defect, and no traceback is shown."""
+async def test_a_database_error_gets_503(look, engine):
+    """When the database raises, the page returns 503 with the error and `Retry-After`, and the next
+    request succeeds.
+    """
     engine.faults["names"].append(DatabaseError("the server is gone"))
     answer = await look("/")
     assert (503, "5") == (answer.status_code, answer.headers["retry-after"])
@@ -282,8 +304,10 @@ async def test_database_down(look, engine):
     assert 200 == (await look("/")).status_code
 
 
-async def test_many_readers(client, store, engine):
-    """However many look at once, the database counts once; who comes later sees later numbers."""
+async def test_concurrent_requests_share_one_query(client, store, engine):
+    """Five concurrent requests for a page share one set of database queries, and a later request
+    sees fresh counts.
+    """
     await store.queue("q").enqueue(1)
     browser = await client()
     for path, primitive in [
@@ -305,8 +329,10 @@ async def test_many_readers(client, store, engine):
     assert rows((await browser.get("/")).text)[0].startswith("q 2 ")
 
 
-async def test_silent_database(client, engine, monkeypatch, store):
-    """A database that does not answer is not waited for for ever, and asked once by all."""
+async def test_an_unresponsive_database_gets_503(client, engine, monkeypatch, store):
+    """When a query hangs, each request times out with 503, and repeated requests start no further
+    query.
+    """
     monkeypatch.setattr("alkstore_core.web._routes.DATABASE_TIMEOUT_S", 0.01)
     gate = engine.hold("before", "names")
     browser = await client()
@@ -318,15 +344,17 @@ async def test_silent_database(client, engine, monkeypatch, store):
     await until(lambda: engine.calls.count("names") > 1)
 
 
-async def test_closed_store(client, store):
-    """A store that is closed is no defect of the page either."""
+async def test_a_closed_store_gets_503(client, store):
+    """After the store is closed, the page returns 503 instead of 500."""
     browser = await client()
     await store.close()
     assert 503 == (await browser.get("/")).status_code
 
 
-async def test_defect(client, engine):
-    """A defect of ours says so, and nothing of itself."""
+async def test_an_unexpected_exception_gets_500_without_details(client, engine):
+    """An unexpected exception returns an uncacheable 500 page that does not reveal the exception's
+    message.
+    """
     engine.faults["names"].append(ZeroDivisionError("secret detail"))
     answer = await (await client()).get("/")
     assert 500 == answer.status_code
@@ -334,8 +362,10 @@ async def test_defect(client, engine):
     assert "no-store" == answer.headers["cache-control"]
 
 
-async def test_read_only(client, dies):
-    """Unless it is switched on there is nothing to do, neither on the page nor behind it."""
+async def test_the_page_is_read_only_by_default(client, dies):
+    """Without `actions=True`, pages say "read-only" and offer no redrive, and POSTs to redrive or
+    purge get 404.
+    """
     await dies("q")
     browser = await client()
     for path in ("/queue?queue=q&state=dead", "/job?queue=q&id=1"):
@@ -347,8 +377,10 @@ async def test_read_only(client, dies):
 
 
 @pytest.mark.parametrize("prefix", ["/alkstore", "/tools/ä b"])
-async def test_mounted(store, make_app, dies, prefix):
-    """Mounted into another application all links, forms and cookies stay below its path."""
+async def test_a_mounted_page_stays_below_its_prefix(store, make_app, dies, prefix):
+    """When the page is mounted under a prefix in another application, its login, cookie and every
+    link work and stay under that prefix.
+    """
     await dies("q", 60)
     outer = Starlette(routes=[Mount(prefix, make_app(actions=True))])
     transport = httpx.ASGITransport(outer)
@@ -376,7 +408,9 @@ async def test_mounted(store, make_app, dies, prefix):
 
 @pytest.mark.parametrize("code", [0x061C, 0x200F, 0x202E, 0x2067])
 async def test_bidirectional_controls_are_shown_as_escapes(store, look, dies, code):
-    """Names, errors and payloads show the escape, while forms still submit the real name."""
+    """A bidirectional control character in a name, error or payload is displayed as an escape,
+    while forms still submit the real name.
+    """
     name = f'"><i>{chr(code)}pay'
     (job_id,) = await dies(name, error=name)
     await store.stream(name).publish_with_key(name, name)

@@ -9,8 +9,10 @@ PROXIES = ["Basic dXNlcjpwYXNz", "Bearer the.proxys.token", "Negotiate abc"]
 
 
 @pytest.mark.parametrize("credentials", PROXIES)
-async def test_credentials_of_the_proxy(client, dies, credentials):
-    """They neither admit a request nor block a session, whose forms still need their token."""
+async def test_a_proxys_authorization_header_is_ignored(client, dies, credentials):
+    """A proxy's own `Authorization` header neither grants access nor prevents logging in, and forms
+    still need their form token.
+    """
     await dies("q")
     browser = await client(bearer=None, actions=True)
     browser.headers["authorization"] = credentials
@@ -25,8 +27,10 @@ async def test_credentials_of_the_proxy(client, dies, credentials):
 
 
 @pytest.mark.parametrize(("token", "status"), [(TOKEN, 200), (TOKEN + "x", 401), ("", 401)])
-async def test_script_behind_a_proxy(client, token, status):
-    """A script whose `Authorization` header is the proxy's sends the token in another."""
+async def test_a_script_can_send_the_token_in_its_own_header(client, token, status):
+    """When a proxy uses `Authorization`, a request is accepted only if the `Alkstore-Token` header
+    has the right token.
+    """
     headers = {"authorization": PROXIES[0], "alkstore-token": token}
     assert status == (await (await client(bearer=None)).get("/", headers=headers)).status_code
 
@@ -41,8 +45,10 @@ async def test_script_behind_a_proxy(client, token, status):
         ({"origin": "http://public.test", "x-forwarded-proto": "https"}, False),
     ],
 )
-async def test_forwarded_scheme(client, headers, secure):
-    """The cookie is `Secure` exactly if the browser uses TLS."""
+async def test_the_cookie_is_secure_if_the_browser_uses_https(client, headers, secure):
+    """Behind a proxy, the session cookie is `Secure` exactly if the `Origin` or forwarding headers
+    show that the browser uses HTTPS.
+    """
     answer = await (await client(bearer=None)).post(
         "/login", data={"token": TOKEN}, headers=headers
     )
@@ -50,8 +56,10 @@ async def test_forwarded_scheme(client, headers, secure):
 
 
 @pytest.mark.parametrize("mount", ["", "/jobs"])
-async def test_rewritten_host_and_path(client, make_app, mount):
-    """The session and the redirects follow the browser's URL, not the one the page sees."""
+async def test_login_works_behind_a_proxy_that_rewrites_host_and_path(client, make_app, mount):
+    """When a proxy rewrites the host and path, the login redirect and the cookie's path follow the
+    browser's URL.
+    """
     page = Starlette(routes=[Mount(mount, make_app())])
 
     async def proxy(scope, receive, send):

@@ -1,4 +1,4 @@
-"""The status page served by itself, and how that ends."""
+"""`serve` runs the status page in its own server, and shuts down cleanly."""
 
 import asyncio
 import signal
@@ -11,7 +11,7 @@ from alkstore_core.web import serve
 
 @pytest.fixture
 async def serving(store):
-    """The task that serves the page, and where."""
+    """A task that serves the page on a free local port, and the page's URL."""
     address = asyncio.get_running_loop().create_future()
     task = asyncio.create_task(serve(store, "127.0.0.1", 0, token=None, started=address.set_result))
     yield task, await address
@@ -20,8 +20,10 @@ async def serving(store):
 
 
 @pytest.mark.parametrize("leaves", [False, True])
-async def test_a_form_that_is_not_sent_to_its_end_holds_nothing_up(serving, caplog, leaves):
-    """Whether its browser stays or leaves, and without an error of ours."""
+async def test_a_half_sent_form_does_not_delay_shutdown(serving, caplog, leaves):
+    """With a form only partly sent, `serve` ends promptly when cancelled and logs no error, whether
+    or not the client has disconnected.
+    """
     task, address = serving
     url = httpx.URL(address)
     reader, writer = await asyncio.open_connection(url.host, url.port)
@@ -46,8 +48,10 @@ async def test_a_form_that_is_not_sent_to_its_end_holds_nothing_up(serving, capl
     writer.close()
 
 
-async def test_requests_under_way_end_first(engine, serving):
-    """Who has asked before it is cancelled gets the answer, and who asks then gets none."""
+async def test_shutdown_finishes_requests_in_progress(engine, serving):
+    """When `serve` is cancelled, a request in progress still gets its response, and later
+    connections fail.
+    """
     task, address = serving
     gate = engine.hold("before", "names")
     async with httpx.AsyncClient(base_url=address) as client:
@@ -65,7 +69,9 @@ async def test_requests_under_way_end_first(engine, serving):
 
 
 async def test_serving_keeps_the_signal_handlers(store):
-    """This fails if uvicorn stops calling the method that we override."""
+    """While `serve` runs the status page, uvicorn does not replace the process's
+    SIGTERM handler.
+    """
     before = signal.getsignal(signal.SIGTERM)
     address = asyncio.get_running_loop().create_future()
     task = asyncio.create_task(serve(store, "127.0.0.1", 0, token=None, started=address.set_result))

@@ -1,4 +1,4 @@
-"""What the tests of the status page share."""
+"""The access token and the form token for the tests of the status page."""
 
 import re
 

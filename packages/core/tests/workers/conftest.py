@@ -7,7 +7,7 @@ import pytest
 
 @pytest.fixture
 async def start():
-    """Run a coroutine in a task that does not outlive the test."""
+    """Return a function that runs a coroutine in a task, which is cancelled when the test ends."""
     tasks = []
 
     def begin(coroutine):

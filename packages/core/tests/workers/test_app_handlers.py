@@ -13,7 +13,9 @@ pytestmark = pytest.mark.usefixtures("every_signal_counts")
 
 
 async def test_an_app_runs_its_handlers(engine, store, start):
-    """Each decorator gives its function back; each function gets its own work."""
+    """`App.run` sends jobs, outbox messages and events to their decorated handlers, with the app's
+    middlewares and each one's concurrency.
+    """
     around = []
 
     async def middleware(handle, call_next):
@@ -51,7 +53,7 @@ async def test_an_app_runs_its_handlers(engine, store, start):
 
 
 def app_of_four():
-    """A queue, an outbox of the same name, and one consumer's name on two streams."""
+    """Return an app with a queue, an outbox of the same name, and one consumer on two streams."""
     app = App(concurrency=3)
     app.handler("a")(print)
     app.outbox("a", concurrency=1)(print)
@@ -71,16 +73,20 @@ def app_of_four():
         ({"queues": []}, []),
     ],
 )
-async def test_runners_of_some_handlers(store, chosen, served):
-    """By what they serve; without a choice of all."""
+async def test_runners_can_be_selected_by_queue_outbox_or_consumer(store, chosen, served):
+    """`App.runners` returns only the runners of the named queues, outboxes and consumers, or all of
+    them if there is no selection.
+    """
     runners = app_of_four().runners(store, **chosen)
 
     assert len(served) == len(runners)
     assert all(text in str(runner) for text, runner in zip(served, runners, strict=True))
 
 
-async def test_an_app_runs_some_of_its_handlers(store, caplog):
-    """What is left out is another process's; nothing at all is not taken for everything."""
+async def test_an_app_runs_only_the_selected_queues(store, caplog):
+    """`App.run(queues=[...])` leaves other queues' jobs alone. With an empty list it warns and runs
+    only schedules, or raises if those are off.
+    """
     app, stop, seen = App(), StopToken(), []
 
     @app.handler("mine")
@@ -102,8 +108,10 @@ async def test_an_app_runs_some_of_its_handlers(store, caplog):
     assert 1 == (await store.queue("other").stats()).ready
 
 
-async def test_runners_with_another_concurrency(store):
-    """A decorator's own stands: it may be what keeps a service from being overrun."""
+async def test_runners_concurrency_overrides_only_the_apps_default(store):
+    """`App.runners(concurrency=7)` replaces the app's default but not a decorator's own value, and
+    0 is rejected.
+    """
     runners = app_of_four().runners(store, concurrency=7)
 
     assert [7, 1] == [runner._slots.free for runner in runners[:2]]
@@ -127,21 +135,25 @@ async def test_runners_with_another_concurrency(store):
         ({"consumers": ["billing"], "concurrency": 0}, ValueError, "concurrency"),
     ],
 )
-async def test_runners_of_what_has_no_handler(store, chosen, error, told):
-    """A mistyped name would serve nothing, in silence."""
+async def test_runners_rejects_an_invalid_selection(store, chosen, error, told):
+    """`App.runners` raises for a name that has no handler, a selection that is not a list of
+    strings, or a concurrency of 0.
+    """
     with pytest.raises(error, match=told):
         app_of_four().runners(store, **chosen)
 
 
 async def test_runners_of_an_empty_app(store):
-    """It has none, and says so to who asks for one."""
+    """An `App` without handlers has no runners, and selecting a queue from it raises "handles
+    nothing".
+    """
     assert [] == App().runners(store)
     with pytest.raises(ValueError, match="handles nothing"):
         App().runners(store, queues=["a"])
 
 
-def test_a_queue_has_one_handler():
-    """A second one would get half of the jobs."""
+def test_a_second_handler_for_one_name_is_rejected():
+    """Registering a second handler for the same queue, outbox or consumer raises `ValueError`."""
     app = App()
     app.handler("q")(print)
     app.outbox("q")(print)
@@ -156,7 +168,7 @@ def test_a_queue_has_one_handler():
 
 
 def lifespan_of(told):
-    """A lifespan that tells what it was given and when it was left."""
+    """Return a lifespan that appends its store to `told` on entry, and "left" on exit."""
 
     @contextlib.asynccontextmanager
     async def lifespan(store):
@@ -169,8 +181,10 @@ def lifespan_of(told):
     return lifespan
 
 
-async def test_a_lifespan_is_around_all_that_handlers_do(store, start):
-    """Entered with the store before the first job is claimed, left when the last one has ended."""
+async def test_a_lifespan_encloses_all_handler_calls(store, start):
+    """`App.run` enters the lifespan with the store before the first job, and exits it after the
+    last handler has finished.
+    """
     told, stop = [], StopToken()
     app = App(lifespan=lifespan_of(told))
 
@@ -187,7 +201,9 @@ async def test_a_lifespan_is_around_all_that_handlers_do(store, start):
 
 
 async def test_a_lifespan_is_left_when_a_runner_fails(store, start):
-    """What it opened does not stay open, and the error is the runner's."""
+    """When a worker fails because its store closed, `App.run` exits the lifespan and raises the
+    worker's error.
+    """
     told = []
     app = App(lifespan=lifespan_of(told))
     app.handler("q")(print)
@@ -200,8 +216,8 @@ async def test_a_lifespan_is_left_when_a_runner_fails(store, start):
     assert [store, "left"] == told
 
 
-async def test_a_lifespan_that_fails_begins_nothing(engine, store):
-    """Its error is what the caller gets, and no job was claimed."""
+async def test_a_lifespan_that_fails_on_entry_starts_no_worker(engine, store):
+    """When the lifespan raises on entry, `App.run` raises that error and no job is claimed."""
 
     @contextlib.asynccontextmanager
     async def lifespan(_):
@@ -218,8 +234,10 @@ async def test_a_lifespan_that_fails_begins_nothing(engine, store):
     assert 0 == job.attempts
 
 
-async def test_what_is_no_lifespan_is_told_what_to_write(store):
-    """Not called with the store, or without its decorator."""
+async def test_an_invalid_lifespan_is_rejected_with_advice(store):
+    """A lifespan that is not callable, or that lacks `asynccontextmanager`, raises a `TypeError`
+    that says how to fix it.
+    """
 
     async def lifespan(_):
         yield

@@ -29,16 +29,20 @@ async def traced():
     loop.set_task_factory(None)
 
 
-async def test_a_task_waits_for_its_creator(traced):
-    """The application's factory creates the task, but cannot start it early."""
+async def test_start_task_never_starts_eagerly(traced):
+    """With an eager task factory, `start_task` creates its task through that factory, but the task
+    has not finished when the call returns.
+    """
     task = start_task(nothing(1))
     assert not task.done()
     assert "nothing" in traced
     await task
 
 
-async def test_cancellation_before_the_start(traced):
-    """The coroutine is closed, so Python does not warn that it was never awaited."""
+async def test_a_task_cancelled_before_it_starts_closes_its_coroutine(traced):
+    """Cancelling a task from `start_task` before it runs closes its coroutine, so Python does not
+    warn that it was never awaited.
+    """
     task = start_task(work := nothing(1))
     task.cancel()
     await asyncio.wait([task])
@@ -47,22 +51,26 @@ async def test_cancellation_before_the_start(traced):
 
 
 async def test_a_worker_claims_with_eager_tasks(traced, engine, store, work):
-    """The task factory does not keep a worker from running jobs."""
+    """On an event loop with an eager task factory, a worker still claims and completes a job."""
     await store.queue("q").enqueue(1)
     work(nothing)
     await until(lambda: not engine.data.jobs)
 
 
-async def test_a_task_that_returns_fails_the_worker(work, monkeypatch):
-    """A worker does not go on without its heartbeats."""
+async def test_a_background_task_that_returns_fails_the_worker(work, monkeypatch):
+    """If the heartbeat task returns early, `Worker.run` raises `RuntimeError` instead of continuing
+    without heartbeats.
+    """
     monkeypatch.setattr(Heartbeat, "run", nothing)
     with pytest.raises(RuntimeError, match="'nothing' returned unexpectedly"):
         await work(nothing).task
 
 
 @pytest.mark.parametrize("name", ["Heartbeat.run", "check for paused queues"])
-async def test_a_cancelled_task_fails_the_worker(work, name):
-    """That includes the tasks that the workers of a store share."""
+async def test_a_cancelled_background_task_fails_the_worker(work, name):
+    """If the heartbeat task or the shared check for paused queues is cancelled, `Worker.run` raises
+    a `RuntimeError` that names it.
+    """
 
     def named():
         return [task for task in asyncio.all_tasks() if task.get_name() == name]

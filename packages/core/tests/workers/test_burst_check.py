@@ -5,7 +5,9 @@ from alkstore_core.errors import Closed
 
 
 async def test_a_store_that_closes_during_the_check_is_not_an_error(monkeypatch):
-    """That happens to a shard when `--max-jobs` replaces the process."""
+    """If the backlog check of a burst worker raises `Closed`, as a shard's does under `--max-jobs`,
+    `until_idle` returns without an error.
+    """
     errors = [Closed("the store is closed")]
 
     async def backlog(_):

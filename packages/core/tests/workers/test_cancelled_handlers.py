@@ -13,17 +13,17 @@ TOLD = "the handler was cancelled, not by its worker"
 
 
 def cancel():
-    """Cancel the task of the caller, which does not notice before its next wait."""
+    """Cancel the current task, which notices only at its next suspension."""
     asyncio.current_task().cancel()
 
 
 async def returning(_):
-    """It is over before anybody notices."""
+    """Cancel this task and return before the cancellation is delivered."""
     cancel()
 
 
 async def calling(_):
-    """So it is with what it awaits."""
+    """Await a coroutine that cancels this task and returns without suspending."""
 
     async def inner():
         cancel()
@@ -33,13 +33,13 @@ async def calling(_):
 
 
 async def waiting(_):
-    """It notices itself."""
+    """Cancel this task and suspend, which raises `CancelledError`."""
     cancel()
     await asyncio.sleep(0)
 
 
 def two(first):
-    """A handler of several arguments, which are given in another way."""
+    """Wrap `first` in a job handler and an event handler that each take two arguments."""
 
     async def by_job(payload, job: Job):
         await first(payload)
@@ -54,21 +54,21 @@ CANCELLED = [returning, calling, waiting]
 
 
 async def noticing(_):
-    """It lets nobody else hear of it."""
+    """Cancel this task and swallow the `CancelledError`."""
     cancel()
     with contextlib.suppress(asyncio.CancelledError):
         await asyncio.sleep(0)
 
 
 async def timing_out(_):
-    """A time-out within cancels, and takes that back."""
+    """Handle an `asyncio.timeout`, which cancels this task internally."""
     with contextlib.suppress(TimeoutError):
         async with asyncio.timeout(0):
             await asyncio.Event().wait()
 
 
 async def grouping(_):
-    """So does a group, one of whose tasks fails."""
+    """Handle the failure of a `TaskGroup`, which cancels this task internally."""
 
     async def fail():
         raise ValueError
@@ -83,7 +83,7 @@ DONE = [noticing, timing_out, grouping]
 
 
 class First:
-    """What the handler does with the first event or job, once; later ones are remembered."""
+    """A handler that records its payloads, and runs `first` on its first call only."""
 
     def __init__(self, first):
         self.first = first
@@ -96,7 +96,7 @@ class First:
             await self.first(payload)
 
     async def hear(self, _, call_next):
-        """Remember what becomes of each call, as a middleware."""
+        """Record the outcome of each call, as a middleware."""
         error = None
         try:
             await call_next()
@@ -109,7 +109,9 @@ class First:
 
 @pytest.mark.parametrize("first", CANCELLED)
 async def test_a_job_whose_handler_cancelled_itself_is_retried(engine, store, runs, first):
-    """Also when it returned before it noticed; its middlewares hear the same."""
+    """A job whose handler cancels its own task is retried, even if the handler returns before
+    noticing, and middlewares see that outcome.
+    """
     queue = store.queue("q", QueueOpts(backoff_base_s=10))
     await queue.enqueue_many([1, 2])
     handler = First(first)
@@ -123,10 +125,12 @@ async def test_a_job_whose_handler_cancelled_itself_is_retried(engine, store, ru
 
 
 @pytest.mark.parametrize("first", CANCELLED)
-async def test_an_event_whose_handler_cancelled_itself_comes_again(
+async def test_an_event_whose_handler_cancelled_itself_is_retried(
     engine, store, runs, clock, first
 ):
-    """As with a job: it is a failed try, and the consumer goes on."""
+    """When a handler cancels its own task, the consumer retries that event a second later and then
+    continues with the next.
+    """
     await store.stream("s").publish_many([1, 2])
     handler = First(first)
 
@@ -145,7 +149,9 @@ async def test_an_event_whose_handler_cancelled_itself_comes_again(
 async def test_a_transaction_whose_handler_cancelled_itself_is_rolled_back(
     engine, store, runs, clock, first
 ):
-    """What it wrote is written once, with the event's next try."""
+    """When a transactional event handler cancels its own task, its writes are rolled back, and the
+    retry commits them once.
+    """
     await store.stream("s").publish(1)
     calls = First(first)
 
@@ -164,8 +170,12 @@ async def test_a_transaction_whose_handler_cancelled_itself_is_rolled_back(
 
 
 @pytest.mark.parametrize("first", CANCELLED)
-async def test_arguments_make_no_difference(engine, store, runs, clock, first):
-    """A handler that asks for more is treated alike."""
+async def test_a_handler_with_extra_parameters_that_cancels_itself_is_retried(
+    engine, store, runs, clock, first
+):
+    """A handler that also takes a `Job` or `StreamEvent` and cancels its own task fails its
+    attempt, under a worker and a consumer.
+    """
     by_job, by_event = two(first)
     await store.queue("q", QueueOpts(backoff_base_s=10)).enqueue(1)
     await store.stream("s").publish(1)
@@ -179,10 +189,10 @@ async def test_arguments_make_no_difference(engine, store, runs, clock, first):
 
 
 @pytest.mark.parametrize("first", DONE)
-async def test_a_cancellation_that_the_handler_has_dealt_with_is_its_own(
-    engine, store, runs, first
-):
-    """What it returns then is its answer, to a worker and to a consumer."""
+async def test_a_handler_that_handles_its_own_cancellation_succeeds(engine, store, runs, first):
+    """A handler that catches its own cancellation, timeout or `TaskGroup` failure and returns has
+    succeeded, under a worker and a consumer.
+    """
     await store.queue("q").enqueue_many([1, 2])
     await store.stream("s").publish_many([1, 2])
     jobs, events = First(first), First(first)
@@ -196,8 +206,10 @@ async def test_a_cancellation_that_the_handler_has_dealt_with_is_its_own(
 
 
 @pytest.mark.parametrize("first", [*CANCELLED, noticing])
-async def test_a_cancellation_is_none_of_the_later_events(store, runs, clock, first):
-    """All are handled in one task, which a `TaskGroup` would cancel again, from Python 3.13 on."""
+async def test_a_self_cancellation_does_not_leak_into_later_events(store, runs, clock, first):
+    """After a handler cancels its own task, the consumer's later handler calls start with
+    `Task.cancelling()` at 0.
+    """
     await store.stream("s").publish_many([1, 2])
     calls, requested = First(first), []
 
@@ -213,8 +225,12 @@ async def test_a_cancellation_is_none_of_the_later_events(store, runs, clock, fi
     assert {0} == set(requested)
 
 
-async def test_a_cancelled_handler_that_raises_is_judged_by_its_error(engine, store, runs, clock):
-    """The cancellation that it has not noticed meets nothing that comes after it."""
+async def test_a_handler_that_cancels_itself_and_raises_fails_with_its_own_error(
+    engine, store, runs, clock
+):
+    """When a handler cancels its own task and then raises `ValueError`, the worker and the consumer
+    both report the `ValueError`.
+    """
 
     async def handler(_):
         cancel()
@@ -235,8 +251,10 @@ async def test_a_cancelled_handler_that_raises_is_judged_by_its_error(engine, st
     assert "bad" == str(caught.value.__cause__)
 
 
-async def test_a_middleware_that_cancels_its_task_is_no_answer_either(engine, store, runs):
-    """It wraps the handler, so its return is that of the call."""
+async def test_a_middleware_that_cancels_its_task_fails_the_attempt(engine, store, runs):
+    """When a middleware cancels its own task after the handler has succeeded, the job fails with
+    the cancellation as its error.
+    """
 
     async def middleware(_, call_next):
         await call_next()

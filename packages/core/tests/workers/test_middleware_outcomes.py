@@ -1,4 +1,4 @@
-"""What becomes of a job or an event, as a middleware hears of it."""
+"""`ending` tells a middleware the outcome that its job or event will have."""
 
 import asyncio
 
@@ -12,7 +12,7 @@ from alkstore_core.worker import Consumer, Ending, Fail, Outcome, Retry, ending
 
 
 class Hearing:
-    """A middleware that asks at the end."""
+    """A middleware that records what `ending` returns after each call."""
 
     def __init__(self):
         self.heard = []
@@ -30,23 +30,27 @@ class Hearing:
 
 @pytest.fixture
 def hearing():
-    """What was heard."""
+    """A middleware that records the outcome of each call."""
     return Hearing()
 
 
 @pytest.mark.parametrize("scene", ENDINGS)
-async def test_a_middleware_hears_what_becomes_of_a_job(engine, store, runs, clock, hearing, scene):
-    """It is what the worker does with the job, however the handler ended."""
+async def test_ending_gives_the_outcome_of_a_job(engine, store, runs, clock, hearing, scene):
+    """For each way a job can end, `ending` gives a middleware the outcome that the worker applies,
+    and whether the job timed out.
+    """
     await Scenes(engine, store, runs, clock).play(scene, [hearing])
     outcome, timed_out, _ = ENDINGS[scene]
 
     assert [Ending(outcome=Outcome(outcome), timed_out=timed_out)] == hearing.heard
 
 
-async def test_a_handler_that_returns_when_its_time_is_up_is_retried(
+async def test_a_handler_that_returns_after_its_timeout_is_reported_as_retried(
     engine, store, work, clock, hearing
 ):
-    """It was cancelled, and returned all the same: that is no answer, as with a thread."""
+    """When a handler swallows the cancellation of its timeout and returns, `ending` reports the job
+    as timed out and retried.
+    """
     await store.queue("q").enqueue(1)
     begun = []
 
@@ -78,8 +82,10 @@ EVENTS = {
 
 
 @pytest.mark.parametrize("scene", EVENTS)
-async def test_a_middleware_hears_what_becomes_of_an_event(store, runs, hearing, scene):
-    """It is what the consumer does with the event."""
+async def test_ending_gives_the_outcome_of_an_event(store, runs, hearing, scene):
+    """For each way an event's handler can end, `ending` gives a middleware the consumer's outcome:
+    acked, retried or dead.
+    """
     error, options, outcome = EVENTS[scene]
     await store.stream("s").publish(1)
 
@@ -97,10 +103,12 @@ async def test_a_middleware_hears_what_becomes_of_an_event(store, runs, hearing,
     ("cut", "outcome"), [("lock lost", Outcome.LOST), ("grace over", Outcome.RELEASED)]
 )
 @pytest.mark.parametrize("raised", [None, ValueError("broken off")])
-async def test_a_middleware_hears_that_a_consumer_was_cut(
+async def test_ending_reports_a_cancelled_event_as_lost_or_released(
     engine, store, runs, clock, hearing, cut, outcome, raised
 ):
-    """Whatever the handler makes of it: its event has not failed, and comes again."""
+    """When a consumer cancels a handler, `ending` reports `LOST` for a lost lock and `RELEASED` for
+    a shutdown, whatever the handler raises.
+    """
     await store.stream("s").publish(1)
     begun = []
 
@@ -138,13 +146,17 @@ async def test_a_middleware_hears_that_a_consumer_was_cut(
         (asyncio.CancelledError(), Outcome.RELEASED),
     ],
 )
-def test_beside_any_worker_the_error_alone_decides(error, outcome):
-    """A loop of one's own may use the same middlewares."""
+def test_outside_a_worker_ending_depends_only_on_the_error(error, outcome):
+    """Called outside a worker or consumer, `ending` derives the outcome from the
+    exception alone.
+    """
     assert Ending(outcome=outcome) == ending(error)
 
 
-async def test_a_coroutine_that_is_closed_has_not_failed():
-    """Nobody runs it any more, so nothing is told of it; a handler's own `GeneratorExit` is."""
+async def test_ends_the_loop_is_false_for_a_handlers_own_exceptions():
+    """`ends_the_loop` is true for a real Ctrl-C or a coroutine being closed, and false for
+    `SystemExit`, a handler's `GeneratorExit` or a thread's `KeyboardInterrupt`.
+    """
     task = asyncio.current_task()
     other = asyncio.ensure_future(asyncio.sleep(0))
 

@@ -9,7 +9,7 @@ from alkstore_core._process.timers import Retrier
 
 
 async def test_backoff_grows_and_resets():
-    """Each error is reported, the waits double up to a limit, and a success starts them over."""
+    """`Retrier` reports each error and doubles its wait up to 2 s. A success resets the wait."""
     reported, waits = [], []
 
     async def sleep(seconds):
@@ -27,7 +27,9 @@ async def test_backoff_grows_and_resets():
 
 @pytest.mark.parametrize("kind", [NotSupported, Closed, KeyError, asyncio.CancelledError])
 async def test_other_errors_are_raised(kind):
-    """Fatal errors, unrelated ones and cancellation end the loop without a report."""
+    """`Retrier` propagates fatal database errors, `Closed`, unrelated exceptions and cancellation,
+    without reporting or retrying them.
+    """
     reported = []
 
     async def work():

@@ -16,7 +16,7 @@ pytestmark = pytest.mark.usefixtures("every_signal_counts")
 
 
 class Handler:
-    """A handler that remembers, and waits when told to."""
+    """A handler that records its payloads, and blocks while `go` is cleared."""
 
     def __init__(self):
         self.seen = []
@@ -30,12 +30,16 @@ class Handler:
 
 @pytest.fixture
 def handler():
-    """A handler."""
+    """A handler that records its payloads."""
     return Handler()
 
 
-async def test_everything_runs_until_the_stop(engine, store, start, handler, clock):
-    """Jobs, events and schedules, under one token."""
+async def test_workers_consumers_and_schedules_run_until_the_stop(
+    engine, store, start, handler, clock
+):
+    """`run` handles jobs, events and schedules until its token is stopped, and then releases all of
+    its locks.
+    """
     await store.schedule("tick", "@every 10s", "q", "tick")
     stop = StopToken()
 
@@ -62,7 +66,9 @@ async def test_everything_runs_until_the_stop(engine, store, start, handler, clo
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
 async def test_a_signal_stops_and_a_second_one_aborts(engine, store, start, handler, number):
-    """What runs goes on after the first; after the second its job is given back."""
+    """After one SIGTERM or SIGINT, `run` lets the running job continue. A second releases the job,
+    and the old signal handler is restored.
+    """
     before = signal.getsignal(number)
     handler.go.clear()
     await store.queue("q").enqueue_many([1, 2])
@@ -83,8 +89,10 @@ async def test_a_signal_stops_and_a_second_one_aborts(engine, store, start, hand
 
 
 @pytest.mark.parametrize("order", list(itertools.permutations(range(3))), ids=str)
-async def test_runs_that_overlap_leave_no_handler_behind(store, start, handler, order):
-    """In whatever order they end; the last one that was begun hears the signals until it ends."""
+async def test_overlapping_runs_restore_the_original_signal_handlers(store, start, handler, order):
+    """When three `run` calls overlap and end in any order, the last one left still gets SIGTERM,
+    and the original handlers are then restored.
+    """
     original = signal.signal(signal.SIGTERM, ignore := lambda *_: None)
     interrupting = signal.getsignal(signal.SIGINT)
     stops = [StopToken() for _ in range(3)]
@@ -109,8 +117,10 @@ async def test_runs_that_overlap_leave_no_handler_behind(store, start, handler, 
     assert interrupting is signal.getsignal(signal.SIGINT)
 
 
-async def test_a_handler_that_is_set_meanwhile_stays(store, start, handler):
-    """It is not of the run, which takes away only its own."""
+async def test_a_signal_handler_installed_during_the_run_is_kept(store, start, handler):
+    """If the application installs its own SIGTERM handler while `run` is running, `run` leaves it
+    in place when it ends.
+    """
     stop = StopToken()
     worker = Worker(store, "q", handler)
     before = {number: signal.getsignal(number) for number in (signal.SIGTERM, signal.SIGINT)}
@@ -125,8 +135,10 @@ async def test_a_handler_that_is_set_meanwhile_stays(store, start, handler):
     assert {**before, signal.SIGTERM: signal.SIG_IGN} == after
 
 
-async def test_signals_are_told_with_what_follows(store, start, handler, caplog):
-    """How long it may take and what a second one does; then that; then the end."""
+async def test_signals_are_logged_with_their_effect(store, start, handler, caplog):
+    """`run` logs the first signal with the longest grace period, the second as cancelling the
+    running jobs, and then its end.
+    """
     caplog.set_level("INFO", "alkstore_core.worker._service")
     handler.go.clear()
     await store.queue("q").enqueue(1)
@@ -149,8 +161,10 @@ async def test_signals_are_told_with_what_follows(store, start, handler, caplog)
     ]
 
 
-async def test_a_signal_after_a_stop_ends_the_grace(store, start, handler, caplog):
-    """It is the first signal, and no longer the first demand."""
+async def test_a_signal_after_a_stop_ends_the_grace_period(store, start, handler, caplog):
+    """If the stop token is already stopped, the first SIGTERM makes `run` cancel the running jobs
+    and end.
+    """
     caplog.set_level("INFO", "alkstore_core.worker._service")
     handler.go.clear()
     await store.queue("q").enqueue(1)
@@ -167,8 +181,8 @@ async def test_a_signal_after_a_stop_ends_the_grace(store, start, handler, caplo
     assert ["SIGTERM: cancelling and releasing running jobs", "ended"] == caplog.messages
 
 
-async def test_other_threads_run_without_signals(engine, handler):
-    """Python gives signals to the main thread alone; the rest works as everywhere."""
+async def test_run_works_outside_the_main_thread(engine, handler):
+    """In a thread that cannot install signal handlers, `run` starts and stops without an error."""
 
     async def main():
         stop = StopToken()
@@ -185,8 +199,10 @@ async def test_other_threads_run_without_signals(engine, handler):
     assert [1] == ended
 
 
-async def test_an_error_ends_the_others_in_order_and_is_raised(engine, store, start, handler):
-    """The worker beside the consumer that stopped finishes what it had begun."""
+async def test_a_failing_runner_stops_the_others_gracefully(engine, store, start, handler):
+    """When a consumer fails, `run` lets the worker beside it finish its running job, and then
+    raises the consumer's error.
+    """
     handler.go.clear()
 
     async def failing(_):
@@ -205,8 +221,10 @@ async def test_an_error_ends_the_others_in_order_and_is_raised(engine, store, st
     assert {} == engine.data.jobs
 
 
-async def test_a_store_that_closes_is_one_error(store, start, handler):
-    """However many of them use it, and with the schedules: who runs them catches `Closed`."""
+async def test_closing_the_store_raises_one_closed_error(store, start, handler):
+    """When a store that several workers, a consumer and the schedules share is closed, `run` raises
+    a single `Closed`, not a group.
+    """
     workers = [Worker(store, name, handler) for name in "ab"]
     consumer = Consumer(store, "s", "c", handler)
     running = start(run(*workers, consumer, schedules=store, signals=False))
@@ -217,8 +235,10 @@ async def test_a_store_that_closes_is_one_error(store, start, handler):
         await running
 
 
-async def test_several_errors_are_raised_together(clock, store, start, handler):
-    """None of them is hidden behind another: the stores are two."""
+async def test_closing_two_stores_raises_an_exception_group(clock, store, start, handler):
+    """When the stores of two workers are both closed, `run` raises an exception group with one
+    `Closed` for each.
+    """
     async with Store(DictEngine(clock)) as other:
         runners = Worker(store, "a", handler), Worker(other, "b", handler)
         running = start(run(*runners, signals=False))
@@ -230,8 +250,10 @@ async def test_several_errors_are_raised_together(clock, store, start, handler):
     assert [Closed, Closed] == [type(error) for error in caught.value.exceptions]
 
 
-async def test_several_errors_of_one_store_are_raised_together(store, start):
-    """Each tells of an event of its own."""
+async def test_two_failing_consumers_raise_an_exception_group(store, start):
+    """When two consumers of one store both fail, `run` raises an exception group with both
+    `PoisonedEvent` errors.
+    """
     both = asyncio.Event()
 
     async def failing(_):
@@ -249,8 +271,10 @@ async def test_several_errors_of_one_store_are_raised_together(store, start):
     assert [PoisonedEvent] * 2 == [type(error) for error in caught.value.exceptions]
 
 
-async def test_a_cancellation_is_a_stop_without_grace(engine, store, start, handler):
-    """Handlers are cancelled, jobs are given back, the cancellation is re-raised."""
+async def test_cancelling_run_releases_jobs_at_once(engine, store, start, handler):
+    """Cancelling `run` skips the grace period: it releases the running job and the scheduler lock,
+    and raises `CancelledError`.
+    """
     handler.go.clear()
     await store.queue("q").enqueue(1)
 
@@ -265,7 +289,9 @@ async def test_a_cancellation_is_a_stop_without_grace(engine, store, start, hand
 
 
 async def test_a_second_cancellation_leaves_no_runner_behind(engine, store, start, handler):
-    """`run` ends when they have: the store is closed under them by whoever waits for it."""
+    """When `run` is cancelled again while a worker is releasing its job, it still waits for that
+    release before it ends.
+    """
     handler.go.clear()
     await store.queue("q").enqueue(1)
     release = engine.hold("before", "release")
@@ -288,7 +314,7 @@ async def test_a_second_cancellation_leaves_no_runner_behind(engine, store, star
 
 @pytest.fixture
 async def unanswered(store, monkeypatch):
-    """Schedules whose database does not answer: they began, and do not even end by cancelling."""
+    """Make `run_schedules` hang and ignore cancellation. The event is set once it has started."""
     begun, go = asyncio.Event(), asyncio.Event()
 
     async def run_schedules(_):
@@ -304,10 +330,12 @@ async def unanswered(store, monkeypatch):
     go.set()
 
 
-async def test_schedules_that_get_no_answer_are_left_behind(
+async def test_a_hanging_scheduler_is_abandoned_after_six_seconds(
     store, start, handler, clock, caplog, unanswered
 ):
-    """The end has a bound, whatever the database does."""
+    """When the scheduler hangs on the database, a stopped `run` logs that and returns six seconds
+    later.
+    """
     stop = StopToken()
     running = start(run(Worker(store, "q", handler), schedules=store, stop=stop, signals=False))
     await unanswered.wait()
@@ -322,10 +350,12 @@ async def test_schedules_that_get_no_answer_are_left_behind(
     assert "schedules: the database is not responding" in caplog.text
 
 
-async def test_schedules_and_runners_have_one_bound(
+async def test_a_hanging_scheduler_and_worker_time_out_concurrently(
     engine, store, start, handler, clock, caplog, unanswered
 ):
-    """Neither waits for the other before its own time begins."""
+    """When the scheduler and a worker both hang on the database, their shutdown timeouts run in
+    parallel, and both are logged.
+    """
     gate = engine.hold("before", "claim")
     stop = StopToken()
     worker = Worker(store, "q", handler, grace=1)
@@ -344,8 +374,12 @@ async def test_schedules_and_runners_have_one_bound(
 
 
 @pytest.mark.parametrize("error", [LeadershipLost("gone"), DatabaseError("away")])
-async def test_schedules_stand_by_again(store, start, monkeypatch, caplog, error):
-    """Neither a lost leadership nor an outage ends the process."""
+async def test_the_scheduler_restarts_after_lost_leadership_or_an_outage(
+    store, start, monkeypatch, caplog, error
+):
+    """When `run_schedules` raises `LeadershipLost` or `DatabaseError`, `run` logs the error and
+    starts it again.
+    """
     errors = [error]
     again = asyncio.Event()
 
@@ -366,8 +400,8 @@ async def test_schedules_stand_by_again(store, start, monkeypatch, caplog, error
     assert str(error) in caplog.text
 
 
-async def test_nothing_to_run_is_a_mistake():
-    """A process that would end at once, or never, is not what was meant."""
+async def test_run_without_anything_to_run_is_rejected():
+    """`run()` without runners or schedules raises `ValueError`."""
     with pytest.raises(ValueError, match="nothing to run"):
         await run()
 
@@ -381,8 +415,10 @@ async def test_nothing_to_run_is_a_mistake():
         ("work", "objects of Worker, OutboxWorker and Consumer"),
     ],
 )
-async def test_what_cannot_run_is_told_what_to_pass(store, handler, wrong, advice):
-    """Nothing has begun, and the error says what to do instead."""
+async def test_run_rejects_arguments_that_are_not_runners(store, handler, wrong, advice):
+    """Given a function, an `App`, a store or a string as a runner, `run` raises a `TypeError` that
+    says what to pass instead.
+    """
     wrong = store if wrong == "store" else wrong
     with pytest.raises(TypeError, match=advice):
         await run(Worker(store, "q", handler), wrong)

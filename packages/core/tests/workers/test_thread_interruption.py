@@ -60,7 +60,9 @@ def running(function):
 
 @pytest.mark.parametrize("logs_again", [True, False])
 def test_a_thread_that_waits_for_a_handler_is_interrupted_after_its_log_call(log, logs_again):
-    """The exception would otherwise arrive just after the thread has taken the handler's lock."""
+    """A thread that is interrupted while waiting for a log handler's lock gets `JobInterrupted`
+    only after that log call, so the lock stays free.
+    """
     (handler,), waiting = log.handlers, threading.Event()
     handler.addFilter(lambda _: waiting.set() or True)
 
@@ -86,7 +88,9 @@ def test_a_thread_that_waits_for_a_handler_is_interrupted_after_its_log_call(log
 
 @pytest.mark.parametrize("hashes", [0, 50])
 def test_a_function_that_keeps_logging_is_interrupted_once(log, hashes):
-    """Its clean-up can log, and so can other threads while the clean-up runs."""
+    """A function that logs in a loop gets exactly one `JobInterrupted`. Its cleanup can log, and
+    the log handler's lock stays free.
+    """
     for _ in range(20):
         rows, cleaning, checked = [], threading.Event(), threading.Event()
 

@@ -15,8 +15,8 @@ from alkstore_core import (
 from alkstore_core.worker import Worker
 
 
-async def test_a_job_whose_handler_returns_is_gone(engine, store, work):
-    """The handler got the payload; the job is acknowledged."""
+async def test_a_job_is_deleted_when_its_handler_returns(engine, store, work):
+    """A worker passes the payload to the handler, and acks the job when the handler returns."""
     await store.queue("q").enqueue({"to": "ada"})
     seen = []
 
@@ -30,8 +30,8 @@ async def test_a_job_whose_handler_returns_is_gone(engine, store, work):
 
 
 async def test_a_worker_is_woken_by_an_enqueue(engine, store, work):
-    """An idle worker asks once as it begins and once as it is attached, and nothing more until a
-    job is enqueued, which it then handles.
+    """An idle worker claims twice at startup and then waits, until an enqueue wakes it to handle
+    the new job.
     """
     done = asyncio.Event()
 
@@ -50,7 +50,9 @@ async def test_a_worker_is_woken_by_an_enqueue(engine, store, work):
 
 
 async def test_nothing_is_claimed_while_no_slot_is_free(engine, store, work):
-    """With two slots a worker holds two claims of five, and asks again when one is free."""
+    """With `concurrency=2`, a worker claims two of five jobs, and claims again only when a handler
+    has finished.
+    """
     await store.queue("q").enqueue_many(range(5))
     gates = {n: asyncio.Event() for n in range(5)}
     running = []
@@ -77,8 +79,12 @@ async def test_nothing_is_claimed_while_no_slot_is_free(engine, store, work):
     await until(lambda: not engine.data.jobs)
 
 
-async def test_what_is_there_does_not_wait_for_wakes(engine, store, work, monkeypatch):
-    """A worker begins with the jobs that it finds, before it can hear of others."""
+async def test_existing_jobs_are_handled_before_notifications_are_set_up(
+    engine, store, work, monkeypatch
+):
+    """A worker handles the jobs already in its queue even while its subscription to notifications
+    hangs.
+    """
     await store.queue("q").enqueue(1)
 
     async def waiting(_):
@@ -94,7 +100,7 @@ async def test_what_is_there_does_not_wait_for_wakes(engine, store, work, monkey
 
 
 async def test_a_store_that_is_not_open_is_refused(engine, clock):
-    """Nothing is waited out there: it is a mistake."""
+    """`Worker.run` on a store that was never opened raises `Closed` instead of waiting."""
 
     async def handler(_):
         pass
@@ -104,7 +110,7 @@ async def test_a_store_that_is_not_open_is_refused(engine, clock):
 
 
 async def test_a_worker_runs_once(store, work):
-    """A second run is refused, as long as the first runs and afterwards."""
+    """Calling `run` again on a worker that has finished raises `RuntimeError`."""
 
     async def handler(_):
         pass

@@ -34,8 +34,12 @@ from alkstore_core.worker import Fail, Retry
     ],
     ids=lambda value: type(value).__name__ if isinstance(value, BaseException) else None,
 )
-async def test_what_a_handler_raises_decides(engine, store, work, raised, state, error):
-    """The job is retried or dead, its last error is readable, and the worker works on."""
+async def test_the_exception_decides_between_retry_and_dead_letter(
+    engine, store, work, raised, state, error
+):
+    """`Fail` dead-letters a job and any other exception retries it. The error is stored, and the
+    worker goes on to the next job.
+    """
     queue = store.queue("q", QueueOpts(backoff_base_s=10))
     await queue.enqueue("first")
     done = asyncio.Event()
@@ -55,14 +59,14 @@ async def test_what_a_handler_raises_decides(engine, store, work, raised, state,
 
 
 class Busy(Retry):
-    """Does not call what it overrides."""
+    """A `Retry` whose constructor does not call the base class's."""
 
     def __init__(self, host):
         self.host = host
 
 
 class Hopeless(Fail):
-    """Likewise."""
+    """A `Fail` whose constructor does not call the base class's."""
 
     def __init__(self, host):
         self.host = host
@@ -76,7 +80,7 @@ class NothingError(Exception):
 
 
 class Broken(Fail):
-    """What it is asked for raises."""
+    """A `Fail` whose `reason` raises when it is read."""
 
     @property
     def reason(self):
@@ -88,7 +92,7 @@ class Broken(Fail):
 
 
 def with_a_delay(delay):
-    """A `Retry` that was changed after it had checked its delay."""
+    """Return a `Retry` whose delay was replaced after validation."""
     error = Retry("busy")
     error.delay = delay
     return error
@@ -106,8 +110,12 @@ def with_a_delay(delay):
     ],
     ids=lambda value: type(value).__name__ if isinstance(value, BaseException) else None,
 )
-async def test_errors_of_any_make_end_their_claim(engine, store, work, raised, state, error):
-    """Else heartbeats would keep the job, which nobody works on, as long as the process lives."""
+async def test_a_malformed_exception_still_settles_the_job(
+    engine, store, work, raised, state, error
+):
+    """When a handler raises a falsy exception or a broken `Retry` or `Fail`, the job is still
+    retried or dead-lettered instead of staying claimed.
+    """
     await store.queue("q", QueueOpts(backoff_base_s=10)).enqueue("first")
 
     async def handler(_):
@@ -121,15 +129,17 @@ async def test_errors_of_any_make_end_their_claim(engine, store, work, raised, s
 
 
 class Unspeakable:
-    """A reason without a text."""
+    """A reason whose `__str__` raises."""
 
     def __str__(self):
         raise ZeroDivisionError
 
 
 @pytest.mark.parametrize("control", [Fail, Retry])
-async def test_a_reason_without_a_text_is_told_all_the_same(engine, store, work, control):
-    """The outcome is not lost, and the worker goes on."""
+async def test_an_unprintable_reason_still_settles_the_job(engine, store, work, control):
+    """When `str` fails on the reason of a `Fail` or `Retry`, the job is settled with an error text
+    and the worker handles the next job.
+    """
     await store.queue("q").enqueue_many([1, 2])
 
     async def handler(payload):
@@ -144,8 +154,10 @@ async def test_a_reason_without_a_text_is_told_all_the_same(engine, store, work,
     assert job.last_error
 
 
-async def test_what_is_raised_after_settling_is_logged(engine, store, work, caplog):
-    """The answer stands, the error is not swallowed."""
+async def test_an_exception_after_an_explicit_ack_is_logged(engine, store, work, caplog):
+    """When a handler acks its job and then raises, the job stays deleted and the exception is
+    logged.
+    """
     await store.queue("q").enqueue(1)
 
     async def handler(handle: JobHandle):
@@ -174,7 +186,7 @@ async def test_retry_with_a_delay_waits_that_long(engine, store, work):
 
 
 async def test_the_last_attempt_that_fails_leaves_a_dead_job(engine, store, work):
-    """A job without attempts left is dead with the error of its handler."""
+    """When a handler raises on a job's last attempt, the job is dead with the handler's error."""
     await store.queue("q", QueueOpts(max_attempts=1)).enqueue(1)
 
     async def handler(_):
@@ -186,8 +198,10 @@ async def test_the_last_attempt_that_fails_leaves_a_dead_job(engine, store, work
     assert "ValueError: again" == job(engine).last_error
 
 
-async def test_a_payload_that_does_not_fit_is_dead_at_once(engine, store, work):
-    """No retry makes a payload another type: the job is dead, the handler was not called."""
+async def test_a_payload_of_the_wrong_type_is_dead_lettered_at_once(engine, store, work):
+    """If a payload does not match the handler's annotation, the job is dead with a `CodecError` and
+    the handler is not called.
+    """
     await store.queue("q").enqueue({"from": "ada"})
     called = []
 
@@ -202,8 +216,12 @@ async def test_a_payload_that_does_not_fit_is_dead_at_once(engine, store, work):
 
 
 @pytest.mark.parametrize("error", [StopIteration, KeyboardInterrupt])
-async def test_a_plain_function_that_raises_is_retried(engine, store, work, error):
-    """Also what no future can carry, and what would be Ctrl-C outside of a thread."""
+async def test_stop_iteration_or_keyboard_interrupt_in_a_thread_fails_the_attempt(
+    engine, store, work, error
+):
+    """When a synchronous handler raises `StopIteration` or `KeyboardInterrupt`, the job's error is
+    a `RuntimeError` that names it.
+    """
     await store.queue("q").enqueue(1)
 
     def handler():
@@ -215,7 +233,9 @@ async def test_a_plain_function_that_raises_is_retried(engine, store, work, erro
     assert f"RuntimeError: the handler raised {error.__name__}" == job(engine).last_error
 
 
-def test_a_retry_checks_its_delay():
-    """A delay that no engine can store is the handler's mistake."""
+def test_retry_rejects_a_fractional_delay():
+    """`Retry(delay=1.5)` raises `DatabaseError` on construction, because the delay must be an
+    integer.
+    """
     with pytest.raises(DatabaseError, match="delay must be an int, not float"):
         Retry(delay=1.5)

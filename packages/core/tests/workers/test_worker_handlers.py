@@ -21,7 +21,7 @@ from alkstore_core.worker import Worker
 
 
 def settled(engine):
-    """Whether no job is claimed any more."""
+    """Return whether no job is claimed."""
     return not any(j.state is JobState.PROCESSING for j in engine.data.jobs.values())
 
 
@@ -39,8 +39,10 @@ async def idle(engine):
     )
 
 
-async def test_a_handler_gets_what_its_annotations_say(store, engine, work):
-    """Payload by type, the job and its handle, in any order and by keyword."""
+async def test_a_handler_gets_its_arguments_by_annotation(store, engine, work):
+    """A worker passes the decoded payload, the `Job` and the `JobHandle` to the parameters with
+    those annotations, in any order or by keyword.
+    """
     await store.queue("q").enqueue(Mail("ada"))
     seen = []
 
@@ -54,7 +56,7 @@ async def test_a_handler_gets_what_its_annotations_say(store, engine, work):
 
 
 class Sender:
-    """A handler that is an object."""
+    """A callable object whose methods are handlers with various signatures."""
 
     def __init__(self, seen):
         self.seen = seen
@@ -63,41 +65,41 @@ class Sender:
         self.seen.append((mail, extra))
 
     async def send(self, how, /, mail: Mail, times=1, other: int = 5):
-        """A method, of which `partial` fills the first parameter."""
+        """Take a first parameter that `partial` fills."""
         self.seen.append((how, mail, times, other))
 
     async def by_gap(self, mail: Mail, other: int = 5, job: Job | None = None, *rest):
-        """The job is asked for all the same, behind a parameter that keeps its default."""
+        """Take an optional job after a parameter with a default, and `*rest`."""
         self.seen.append((mail, other, job.id, rest))
 
     async def behind_gap(self, mail: Mail, other: int = 5, job: Job = None):
-        """The job stands behind a parameter that keeps its default."""
+        """Take the job after a parameter with a default."""
         self.seen.append((mail, other, job.id))
 
     async def only_by_position(self, mail: Mail, other: int = 5, job: Job = None, /):
-        """Likewise, where no name helps."""
+        """Take the job after a parameter with a default, by position only."""
         self.seen.append((mail, other, job.id))
 
     async def in_disguise(
         self, job: Job | None, mail: Mail | None, *, handle: Annotated[JobHandle, "mine"] = None
     ):
-        """Annotations that say more than a class."""
+        """Take parameters with union and `Annotated` annotations."""
         self.seen.append((job.id, handle.job.id, mail))
 
     async def whatever(self, *payload, other=5):
-        """The payload is what comes."""
+        """Take the payload in `*payload`."""
         self.seen.append((payload, other))
 
     async def of_tenant(self, tenant, job: Job):
-        """The first parameter is for who makes a partial call of it."""
+        """Take a first parameter that `partial` binds by keyword."""
         self.seen.append((tenant, job.id))
 
     async def with_job(self, mail: Mail, job: Job):
-        """What was bound stays, whatever its annotation."""
+        """Take a `Job` parameter that `partial` binds to another value."""
         self.seen.append((mail, job))
 
     async def of_the_loop(self, job: Job, tenant="acme"):
-        """As made in a loop, with `tenant=tenant`."""
+        """Take a default value, like a handler defined in a loop with `tenant=tenant`."""
         self.seen.append((job.id, tenant))
 
 
@@ -120,8 +122,10 @@ class Sender:
         *("bound job", "loop"),
     ],
 )
-async def test_whatever_can_be_called_can_handle(store, engine, work, handler, expected):
-    """Objects, methods and partial calls; parameters with defaults keep them."""
+async def test_any_callable_can_be_a_handler(store, engine, work, handler, expected):
+    """Callable objects, methods and partials work as handlers, and their bound or default arguments
+    keep their values.
+    """
     await store.queue("q").enqueue(Mail("ada"))
     seen = []
 
@@ -132,7 +136,9 @@ async def test_whatever_can_be_called_can_handle(store, engine, work, handler, e
 
 
 async def test_a_handler_gets_the_store(store, engine, work):
-    """To enqueue what comes next, also when its module knows no store."""
+    """A handler parameter annotated `Store` receives the worker's store, through which the handler
+    can enqueue.
+    """
     await store.queue("q").enqueue("x")
     seen = []
 
@@ -147,7 +153,7 @@ async def test_a_handler_gets_the_store(store, engine, work):
 
 
 async def test_a_handler_without_parameters_is_called(store, engine, work):
-    """Work whose payload says nothing needs no parameter."""
+    """A worker calls a handler that takes no parameters, and acks the job."""
     await store.queue("q").enqueue(None)
     done = asyncio.Event()
 
@@ -160,7 +166,9 @@ async def test_a_handler_without_parameters_is_called(store, engine, work):
 
 
 async def test_a_handler_that_settles_its_handle_is_left_alone(engine, store, work):
-    """The worker neither acknowledges nor retries what the handler settled itself."""
+    """When a handler calls `handle.fail` and returns, the job keeps that error and the worker does
+    not ack it.
+    """
     await store.queue("q").enqueue(1)
     done = asyncio.Event()
 
@@ -176,8 +184,10 @@ async def test_a_handler_that_settles_its_handle_is_left_alone(engine, store, wo
     assert "ack" not in engine.calls
 
 
-async def test_a_plain_function_runs_in_a_thread(engine, store, work):
-    """It does not block the loop, and its job is acknowledged when it has returned."""
+async def test_a_synchronous_handler_runs_in_a_thread(engine, store, work):
+    """A worker runs a synchronous handler off the event loop's thread, and acks the job when it
+    returns.
+    """
     await store.queue("q").enqueue("x")
     seen = []
     gate = threading.Event()
@@ -204,10 +214,10 @@ PROMISES = {
 
 @pytest.mark.parametrize("promise", PROMISES)
 @pytest.mark.parametrize("kind", ["plain", "async", "async without parameters"])
-async def test_a_handler_that_returns_a_promise_has_not_done_its_work(
-    engine, store, work, promise, kind
-):
-    """Its job is not taken for done: the error says what to do."""
+async def test_a_handler_that_returns_unfinished_work_fails(engine, store, work, promise, kind):
+    """When a handler returns a coroutine, generator or future, its job fails with an error that
+    explains why, instead of being acked.
+    """
     await store.queue("q").enqueue(1)
     make, told = PROMISES[promise]
 
@@ -229,15 +239,17 @@ async def returns_a_coroutine(_, call_next):
 
 
 async def returns_a_task(_, call_next):
-    """Another one."""
+    """A middleware that starts the handler in a task and does not await it."""
     return asyncio.create_task(call_next())
 
 
 @pytest.mark.parametrize("middleware", [returns_a_coroutine, returns_a_task])
-async def test_a_middleware_that_returns_a_promise_has_called_nothing(
+async def test_a_middleware_that_does_not_await_call_next_fails_the_job(
     engine, store, work, middleware
 ):
-    """The job is not taken for done: the error says what to do."""
+    """When a middleware returns the coroutine or task of `call_next` without awaiting it, the job
+    fails with advice to await it.
+    """
     await store.queue("q").enqueue(1)
 
     async def handler():
@@ -251,7 +263,9 @@ async def test_a_middleware_that_returns_a_promise_has_called_nothing(
 
 
 async def test_middlewares_wrap_the_handler(engine, store, work):
-    """The first is outermost; they see the handle, the result's error, and payloads that misfit."""
+    """Middlewares run in list order, outermost first, with the job's handle, and see the
+    `CodecError` of an undecodable payload.
+    """
     await store.queue("q").enqueue_many([{"to": "ada"}, 5])
     seen = []
 
@@ -279,7 +293,7 @@ async def test_middlewares_wrap_the_handler(engine, store, work):
 
 
 async def takes_two(one, two):
-    """A handler that asks for too much."""
+    """Take two payload parameters."""
 
 
 async def takes_unknown(mail: "Nowhere"):  # noqa: F821 - the point.
@@ -287,31 +301,31 @@ async def takes_unknown(mail: "Nowhere"):  # noqa: F821 - the point.
 
 
 async def takes_default(mail: Mail = None):
-    """A handler whose payload may be one, or not."""
+    """Take a parameter with a default, which may or may not be the payload."""
 
 
 async def takes_default_beside(job: Job, mail: Mail | None = None):
-    """Another one."""
+    """Take the job, and a parameter with a default that may be the payload."""
 
 
 async def takes_bound(tenant="acme"):
-    """A handler that a loop made."""
+    """Take only a default value, like a handler defined in a loop."""
 
 
 async def takes_either(job: Job | dict):
-    """A handler that cannot decide."""
+    """Take a union of `Job` and a payload type."""
 
 
 async def takes_event(payload, event: StreamEvent | None = None):
-    """A handler of a consumer."""
+    """Take a `StreamEvent`, which only a consumer can provide."""
 
 
 def plain_with_handle(handle: JobHandle):
-    """A handler in a thread with something of the loop."""
+    """Ask for a `JobHandle`, which a synchronous handler cannot use."""
 
 
 def plain_with_store(store: Store):
-    """Another one."""
+    """Ask for a `Store`, which a synchronous handler cannot use."""
 
 
 def generator(payload):
@@ -320,12 +334,12 @@ def generator(payload):
 
 
 async def async_generator(payload):
-    """Another one."""
+    """An async handler with a `yield` in it."""
     yield payload
 
 
 class Generator:
-    """An object that would be called for nothing."""
+    """A callable object whose call is a generator."""
 
     def __call__(self, payload):
         """Do nothing."""
@@ -333,7 +347,7 @@ class Generator:
 
 
 class AsyncGenerator:
-    """Another one."""
+    """A callable object whose call is an async generator."""
 
     async def __call__(self, payload):
         """Do nothing."""
@@ -345,7 +359,7 @@ class OtherStore(Store):
 
 
 async def of_another_store(store: OtherStore):
-    """A handler that was written for it."""
+    """Ask for a subclass of `Store` that the worker does not have."""
 
 
 @pytest.mark.parametrize(
@@ -373,7 +387,9 @@ async def of_another_store(store: OtherStore):
         (of_another_store, "asks for OtherStore, but its store is of class Store"),
     ],
 )
-def test_handlers_that_cannot_be_served_are_refused(store, handler, message):
-    """The mistake is told where the worker is made."""
+def test_an_unusable_handler_is_rejected_by_the_constructor(store, handler, message):
+    """`Worker(...)` raises an explanatory `TypeError` for a non-callable, a generator, or
+    parameters that are ambiguous or cannot be supplied.
+    """
     with pytest.raises(TypeError, match=message):
         Worker(store, "q", handler)

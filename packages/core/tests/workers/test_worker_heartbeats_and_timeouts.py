@@ -1,4 +1,4 @@
-"""Workers and time: heartbeats, lost claims, jobs that take too long."""
+"""A worker's heartbeats, lost claims and handler timeouts."""
 
 import asyncio
 import threading
@@ -13,7 +13,7 @@ from alkstore_core.worker._loop.jobs import heartbeat
 
 
 class Endless:
-    """A handler that runs until it is let go, and tells how it was cancelled."""
+    """A handler that runs until `go` is set, and records the reason if it is cancelled."""
 
     def __init__(self):
         self.begun = []
@@ -35,8 +35,12 @@ async def endless():
     return Endless()
 
 
-async def test_one_heartbeat_for_all_at_a_third(engine, store, work, clock, endless):
-    """Two jobs that run far beyond their visibility timeout are kept by one statement a third."""
+async def test_one_heartbeat_extends_all_claims_every_third_of_the_timeout(
+    engine, store, work, clock, endless
+):
+    """With a 30 s visibility timeout, a worker extends the claims of both running jobs in one
+    engine call every 10 s.
+    """
     queue = store.queue("q", QueueOpts(visibility_timeout_s=30))
     await queue.enqueue_many([1, 2])
 
@@ -55,10 +59,10 @@ async def test_one_heartbeat_for_all_at_a_third(engine, store, work, clock, endl
     assert [] == endless.cancelled
 
 
-async def test_jobs_of_other_timeouts_have_a_heartbeat_of_their_own(
+async def test_jobs_with_different_timeouts_get_separate_heartbeats(
     engine, store, work, clock, endless
 ):
-    """Each claim is extended by the visibility timeout of its own job."""
+    """A worker extends each claim by its own job's visibility timeout, and at its own interval."""
     await store.queue("q", QueueOpts(visibility_timeout_s=30)).enqueue(1)
     await store.queue("q", QueueOpts(visibility_timeout_s=90)).enqueue(2)
 
@@ -77,7 +81,7 @@ async def test_jobs_of_other_timeouts_have_a_heartbeat_of_their_own(
 
 
 class Extending:
-    """A handler that sends a heartbeat of its own, and then runs until it is let go."""
+    """A handler that sends its own heartbeat, and then runs until `go` is set."""
 
     def __init__(self, seconds):
         self.seconds = seconds
@@ -96,7 +100,9 @@ class Extending:
 
 
 async def test_a_shorter_heartbeat_of_the_handler_is_renewed_in_time(engine, store, work, clock):
-    """The claim ends when the handler said; the worker keeps it, by the same seconds each time."""
+    """After a handler shortens its claim with `heartbeat(30)`, the worker renews it by 30 s every
+    10 s.
+    """
     await store.queue("q", QueueOpts(visibility_timeout_s=300)).enqueue(1)
     handler = Extending(30)
 
@@ -114,10 +120,12 @@ async def test_a_shorter_heartbeat_of_the_handler_is_renewed_in_time(engine, sto
     assert [] == handler.cancelled
 
 
-async def test_a_longer_heartbeat_of_the_handler_is_not_cut_down(
+async def test_a_longer_heartbeat_of_the_handler_is_not_shortened(
     engine, store, work, clock, endless
 ):
-    """Neither the worker's next heartbeat ends the claim earlier, nor is the handler cancelled."""
+    """After a handler extends its claim with `heartbeat(120)`, the worker's own 30 s heartbeats
+    never move the expiry earlier.
+    """
     await store.queue("q", QueueOpts(visibility_timeout_s=30)).enqueue_many([1, 2])
     handler = Extending(120)
 
@@ -143,8 +151,12 @@ async def test_a_longer_heartbeat_of_the_handler_is_not_cut_down(
     assert [] == handler.cancelled
 
 
-async def test_of_two_heartbeats_at_once_the_shorter_is_believed(engine, store, work, clock):
-    """Nobody knows which the database took last, so the next one comes in time for either."""
+async def test_after_concurrent_heartbeats_the_worker_assumes_the_shorter(
+    engine, store, work, clock
+):
+    """When the worker's heartbeat overlaps a shorter one from the handler, the worker schedules the
+    next one in time for the shorter.
+    """
     await store.queue("q", QueueOpts(visibility_timeout_s=300)).enqueue(1)
     begun, beat, extended, go = (asyncio.Event() for _ in range(4))
 
@@ -172,8 +184,12 @@ async def test_of_two_heartbeats_at_once_the_shorter_is_believed(engine, store, 
     await until(lambda: not engine.data.jobs)
 
 
-async def test_a_refused_heartbeat_cancels_the_handler(engine, store, work, clock, endless, caplog):
-    """The job was cancelled: its handler hears of it by `ClaimLost`, and nothing is settled."""
+async def test_a_heartbeat_for_a_deleted_job_cancels_its_handler(
+    engine, store, work, clock, endless, caplog
+):
+    """When a heartbeat finds that a running job was deleted, its handler is cancelled with
+    `ClaimLost`, and the other job finishes normally.
+    """
     queue = store.queue("q", QueueOpts(visibility_timeout_s=30))
     await queue.enqueue_many([1, 2])
 
@@ -195,10 +211,12 @@ async def test_a_refused_heartbeat_cancels_the_handler(engine, store, work, cloc
 
 
 @pytest.mark.parametrize("trouble", ["refuses", "hangs"])
-async def test_without_a_heartbeat_the_handler_goes_before_the_claim(
+async def test_a_handler_is_cancelled_before_its_claim_expires_if_heartbeats_fail(
     engine, store, work, clock, endless, monkeypatch, trouble
 ):
-    """A database that refuses heartbeats, or does not answer: cancelled 1 s before the end."""
+    """When heartbeats keep failing or hang, the handler is cancelled with `ClaimLost` one second
+    before its claim expires.
+    """
     monkeypatch.setattr(heartbeat, "TRY_AGAIN_S", 0.001)
     await store.queue("q", QueueOpts(visibility_timeout_s=30)).enqueue(1)
     if trouble == "hangs":
@@ -253,7 +271,9 @@ async def test_a_late_heartbeat_does_not_interrupt_the_clean_up(engine, store, w
 
 
 async def test_a_slow_claim_does_not_use_up_the_timeout(engine, store, work, clock, endless):
-    """The timeout counts from the handler's start, not from the request for the job."""
+    """A handler's timeout counts from when the handler starts, even if claiming its job took longer
+    than that timeout.
+    """
     await store.queue("q").enqueue(1)
     gate = engine.hold("before", "claim")
 
@@ -266,10 +286,12 @@ async def test_a_slow_claim_does_not_use_up_the_timeout(engine, store, work, clo
     assert ([1], []) == (endless.begun, endless.cancelled)
 
 
-async def test_a_heartbeat_that_failed_is_tried_again(
+async def test_a_failed_heartbeat_is_retried(
     engine, store, work, clock, endless, monkeypatch, caplog
 ):
-    """One refusal costs nothing: the next heartbeat keeps the claim."""
+    """When one heartbeat raises a database error, the worker logs it and extends the claim again,
+    without cancelling the handler.
+    """
     monkeypatch.setattr(heartbeat, "TRY_AGAIN_S", 0.001)
     await store.queue("q", QueueOpts(visibility_timeout_s=30)).enqueue(1)
     engine.faults["extend"] += [DatabaseError("away")]
@@ -287,7 +309,9 @@ async def test_a_heartbeat_that_failed_is_tried_again(
 async def test_a_job_that_takes_too_long_is_cancelled_and_retried(
     engine, store, work, clock, endless
 ):
-    """Its last error says so, and its slot is free."""
+    """A handler that exceeds `timeout` is cancelled, its job is retried with a "timed out" error,
+    and the next job starts.
+    """
     await store.queue("q", QueueOpts(backoff_base_s=10)).enqueue_many([1, 2])
 
     work(endless, timeout=20, concurrency=1)
@@ -301,10 +325,10 @@ async def test_a_job_that_takes_too_long_is_cancelled_and_retried(
     assert ["it timed out"] == endless.cancelled
 
 
-async def test_a_handler_that_returns_when_its_time_is_up_has_not_done_its_work(
-    engine, store, work, clock
-):
-    """Who swallows the cancellation, as a library may, and returns is retried as anybody else."""
+async def test_a_handler_that_swallows_its_timeout_is_still_retried(engine, store, work, clock):
+    """When a handler catches the cancellation of its timeout and returns, its job is retried as
+    timed out instead of being acked.
+    """
     await store.queue("q", QueueOpts(backoff_base_s=10)).enqueue(1)
     begun = asyncio.Event()
 
@@ -325,10 +349,10 @@ async def test_a_handler_that_returns_when_its_time_is_up_has_not_done_its_work(
     assert "ack" not in engine.calls
 
 
-async def test_a_handler_that_settles_when_its_time_is_up_is_left_as_settled(
-    engine, store, work, clock
-):
-    """Who has done the work in spite of the time-out says so by its handle."""
+async def test_a_handler_that_acks_after_its_timeout_is_not_retried(engine, store, work, clock):
+    """When a handler catches the cancellation of its timeout and calls `handle.ack`, the job is
+    deleted and not retried.
+    """
     await store.queue("q").enqueue(1)
     begun = asyncio.Event()
 
@@ -348,8 +372,10 @@ async def test_a_handler_that_settles_when_its_time_is_up_is_left_as_settled(
     assert "requeue" not in engine.calls
 
 
-async def test_a_handler_that_will_not_be_cancelled_keeps_its_claim(engine, store, work, clock):
-    """As long as it runs heartbeats go on, so that nobody does its job beside it."""
+async def test_a_handler_that_ignores_its_timeout_keeps_its_claim(engine, store, work, clock):
+    """While a timed-out async handler ignores cancellation, heartbeats keep its claim. The job is
+    retried once the handler returns.
+    """
     await store.queue("q", QueueOpts(visibility_timeout_s=30)).enqueue(1)
     begun, go = asyncio.Event(), asyncio.Event()
 
@@ -371,10 +397,12 @@ async def test_a_handler_that_will_not_be_cancelled_keeps_its_claim(engine, stor
     await until(lambda: job(engine).state is JobState.PENDING)
 
 
-async def test_a_plain_function_that_takes_too_long_is_retried_when_it_returns(
+async def test_a_synchronous_handler_that_times_out_is_retried_when_it_returns(
     engine, store, work, clock, caplog
 ):
-    """Nobody can cancel a thread: the job is retried once it has returned, not beside it."""
+    """A thread cannot be cancelled, so a timed-out synchronous handler's job stays claimed until
+    the handler returns, and is then retried.
+    """
     await store.queue("q", QueueOpts(backoff_base_s=10)).enqueue(1)
     go = threading.Event()
 
@@ -393,10 +421,12 @@ async def test_a_plain_function_that_takes_too_long_is_retried_when_it_returns(
     assert "timed out after 20 s" == job(engine).last_error
 
 
-async def test_a_plain_function_that_hangs_loses_its_claim_and_no_earlier(
+async def test_a_hung_synchronous_handler_keeps_its_job_until_the_claim_expires(
     engine, store, work, clock
 ):
-    """Without heartbeats the claim lapses; then another handler gets the job."""
+    """After a synchronous handler times out and hangs, the worker sends no heartbeat, and the job
+    runs again once its claim has expired.
+    """
     await store.queue("q", QueueOpts(visibility_timeout_s=90)).enqueue(1)
     go = threading.Event()
     calls = []
@@ -411,7 +441,7 @@ async def test_a_plain_function_that_hangs_loses_its_claim_and_no_earlier(
     await asleep(clock, 1_020)
     await clock.advance(20)
     await until(lambda: clock.now() == 1_020)
-    # The queue's own timer asks once a real second when the claim will lapse.
+    # The queue's timer queries the claim's expiry once per real second.
     await wait_for(lambda: 1_091 in {sleeper.due for sleeper in clock._sleepers})
     await clock.advance(71)
     await wait_for(lambda: len(calls) == 2)
@@ -422,15 +452,17 @@ async def test_a_plain_function_that_hangs_loses_its_claim_and_no_earlier(
     assert "extend" not in engine.calls
 
 
-async def test_a_result_that_comes_after_the_lapse_is_told_and_dropped(
+async def test_an_ack_after_the_claim_expired_is_logged_and_ignored(
     engine, store, work, clock, caplog, monkeypatch
 ):
-    """An acknowledgement is fenced: who is late changes nothing, and the log says so."""
+    """When a handler returns after its claim has expired, the job is not deleted and the worker
+    logs that the outcome came too late.
+    """
     monkeypatch.setattr(heartbeat, "TRY_AGAIN_S", 0.001)
     await store.queue("q", QueueOpts(visibility_timeout_s=30)).enqueue(1)
 
     async def handler(_):
-        # As a handler that blocks the loop: nobody gets to beat meanwhile.
+        # Simulate a handler that blocks the event loop, so that no heartbeat is sent.
         clock._now += 31
 
     work(handler, concurrency=1)
@@ -439,10 +471,12 @@ async def test_a_result_that_comes_after_the_lapse_is_told_and_dropped(
     assert job(engine) is not None
 
 
-async def test_jobs_whose_claim_is_over_when_they_arrive_are_not_begun(
+async def test_a_job_whose_claim_ran_out_before_it_arrived_is_not_started(
     engine, store, work, clock, endless, caplog
 ):
-    """The process stood still between the claim and its answer: others have them by now."""
+    """If a claim's result reaches the worker only a second before that claim expires, the worker
+    logs it and does not start the handler.
+    """
     await store.queue("q", QueueOpts(visibility_timeout_s=30)).enqueue(1)
     gate = engine.hold("after", "claim")
 
@@ -457,10 +491,12 @@ async def test_jobs_whose_claim_is_over_when_they_arrive_are_not_begun(
     assert JobState.PROCESSING == job(engine).state
 
 
-async def test_an_engine_s_fault_does_not_stop_the_heart(
+async def test_an_engine_bug_does_not_stop_the_heartbeats(
     engine, store, work, clock, endless, monkeypatch, caplog
 ):
-    """A bug below is told with its traceback, and the next heartbeat is sent all the same."""
+    """When a heartbeat raises an unexpected exception, the worker logs its traceback and sends the
+    next heartbeat.
+    """
     monkeypatch.setattr(heartbeat, "TRY_AGAIN_S", 0.001)
     await store.queue("q", QueueOpts(visibility_timeout_s=30)).enqueue(1)
     engine.faults["extend"] += [ZeroDivisionError("a bug")]
@@ -475,7 +511,9 @@ async def test_an_engine_s_fault_does_not_stop_the_heart(
 
 
 async def test_a_closed_store_cancels_at_the_next_heartbeat(engine, store, work, clock, endless):
-    """Nobody keeps the claims any more, so what runs has to go."""
+    """After the store is closed, a worker's next heartbeat cancels the running handler with "the
+    store was closed".
+    """
     await store.queue("q", QueueOpts(visibility_timeout_s=30)).enqueue(1)
 
     running = work(endless)

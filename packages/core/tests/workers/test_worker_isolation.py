@@ -45,7 +45,9 @@ class Gated:
 
 @pytest.fixture
 def crash(store, clock):
-    """Enqueue one job per letter and let the claims of the whole queue expire."""
+    """Return a function that enqueues one job per letter and lets all claims expire
+    `times` times.
+    """
 
     async def run(names, times, queue="q", max_attempts=3):
         source = store.queue(queue, QueueOpts(max_attempts=max_attempts))
@@ -60,8 +62,12 @@ def crash(store, clock):
 @pytest.mark.parametrize(
     ("times", "max_attempts", "expected"), [(1, 3, "abc"), (2, 3, "a"), (1, 2, "a"), (2, 25, "a")]
 )
-async def test_when_jobs_are_isolated(store, work, crash, times, max_attempts, expected):
-    """One crash slows nothing unless the next is fatal. Waiting suspects are not claimed."""
+async def test_jobs_run_alone_after_two_crashes_or_before_their_last_attempt(
+    store, work, crash, times, max_attempts, expected
+):
+    """A worker claims jobs one at a time if their claims expired twice, or once with only one
+    attempt left. Otherwise it runs them together.
+    """
     await crash("abc", times, max_attempts=max_attempts)
     work(handler := Gated())
     await handler.after("", expected)
@@ -70,7 +76,9 @@ async def test_when_jobs_are_isolated(store, work, crash, times, max_attempts, e
 
 
 async def test_other_queues_drain_pause_and_resume(store, runs, work, crash):
-    """Suspects wait for running jobs and new jobs wait for suspects."""
+    """A job suspected of crashing waits for running jobs of other queues, and new jobs wait until
+    all suspects have run alone.
+    """
     await crash("ab", 2)
     await store.queue("other").enqueue("x")
     runs(Worker(store, "other", handler := Gated()))
@@ -87,7 +95,9 @@ async def test_other_queues_drain_pause_and_resume(store, runs, work, crash):
 async def test_a_suspect_waits_for_a_job_that_is_about_to_start(
     store, runs, work, crash, monkeypatch
 ):
-    """Another worker of the process has claimed that job, and has not started it yet."""
+    """A job suspected of crashing waits for a job that another worker in the process has claimed
+    but not yet started.
+    """
     claimed, may_start = asyncio.Event(), asyncio.Event()
 
     async def before_start(_, jobs):
@@ -108,7 +118,9 @@ async def test_a_suspect_waits_for_a_job_that_is_about_to_start(
 
 
 async def test_long_jobs_do_not_stall_the_process(store, runs, work, crash, monkeypatch):
-    """The drain and the pause end, but suspects still never overlap."""
+    """A suspected job and ordinary jobs wait for each other only for a limited time, but two
+    suspected jobs never run together.
+    """
     monkeypatch.setattr(_isolation, "DRAIN_S", 0.01)
     monkeypatch.setattr(_isolation, "PAUSE_S", 0.02)
     await crash("ab", 2)
@@ -124,7 +136,9 @@ async def test_long_jobs_do_not_stall_the_process(store, runs, work, crash, monk
 
 
 async def test_a_stopped_worker_passes_its_turn_on(store, runs, work, crash):
-    """Suspects of another queue wait for it, and no longer."""
+    """When a worker stops while it runs a suspected job alone, the suspected jobs of another queue
+    start once that job has finished.
+    """
     await crash("ab", 2)
     await crash("xy", 2, "other")
     first = work(handler := Gated())
@@ -136,7 +150,9 @@ async def test_a_stopped_worker_passes_its_turn_on(store, runs, work, crash):
 
 
 async def test_isolation_resumes_after_a_failed_claim(engine, work, crash):
-    """An outage neither strands the remaining suspects nor lets them run together."""
+    """When a claim fails between suspected jobs, the worker still runs the next one, and still runs
+    it alone.
+    """
     await crash("abc", 2)
     work(handler := Gated())
     await handler.after("", "a")
@@ -146,7 +162,9 @@ async def test_isolation_resumes_after_a_failed_claim(engine, work, crash):
 
 @pytest.mark.parametrize(("error", "wait"), [("failed", 5), ("failed", 5000), (None, 5)])
 async def test_ordinary_retries_are_not_isolated(store, work, clock, error, wait):
-    """Failed attempts are no crashes."""
+    """Jobs that were retried twice with `handle.retry` are not suspected of crashing, so a worker
+    runs them together.
+    """
     await store.queue("q").enqueue_many(list("abc"))
     for _ in range(2):
         for handle in await store.queue("q").claim_batch("w", 3):
@@ -159,7 +177,9 @@ async def test_ordinary_retries_are_not_isolated(store, work, clock, error, wait
 async def test_retries_without_a_reason_do_not_serialize_a_backlog(
     engine, work, store, clock, caplog
 ):
-    """They look like crashes only until the worker has seen its handler make one."""
+    """Jobs whose handler keeps raising `Retry` without a reason store no error, but the worker does
+    not isolate them as crashes.
+    """
     await store.queue("q", QueueOpts(max_attempts=9)).enqueue_many(list("abc"))
     calls = []
 
@@ -176,7 +196,9 @@ async def test_retries_without_a_reason_do_not_serialize_a_backlog(
 
 
 async def test_a_job_that_failed_before_the_crash_is_protected(store, work, crash):
-    """Its last attempt is not spent beside the job that may crash again."""
+    """A job on its last attempt after a failure and a crash is not claimed until the other job from
+    that crash has finished.
+    """
     await store.queue("q").enqueue("a")
     await (await store.queue("q").claim_one("w")).retry("failed", 0)
     await crash("p", 1)
@@ -201,7 +223,9 @@ def hanging():
 
 
 async def test_a_hung_job_frees_its_slot(engine, store, work, clock, hanging):
-    """It costs two threads at most and is dead-lettered with the reason."""
+    """A synchronous handler that hangs past its timeout is dead-lettered after two runs, and the
+    healthy job behind it still runs.
+    """
     handler, calls = hanging
     await store.queue("q").enqueue_many(["hang", "healthy"])
     work(handler, concurrency=1, timeout=10)
@@ -218,7 +242,9 @@ async def test_a_hung_job_frees_its_slot(engine, store, work, clock, hanging):
 
 
 async def test_too_many_hung_threads_fail_the_worker(store, work, clock, hanging, monkeypatch):
-    """The supervisor gets to restart a process that can no longer work."""
+    """When more handler threads hang than the worker has spare, `Worker.run` raises `RuntimeError`
+    so that the process can be restarted.
+    """
     monkeypatch.setattr(_slots, "SPARE_THREADS", 1)
     handler, calls = hanging
     await store.queue("q", QueueOpts(max_attempts=1)).enqueue_many(["hang"] * 3)

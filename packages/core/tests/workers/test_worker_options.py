@@ -15,8 +15,8 @@ from alkstore_core.sync import SyncStore
 from alkstore_core.worker import App, Consumer, OutboxWorker, Worker
 
 
-def test_a_blocking_store_is_refused_as_such(store):
-    """Whoever has one is told where it runs workers."""
+def test_a_sync_store_is_rejected_with_advice(store):
+    """Given a `SyncStore`, `Worker(...)` raises a `TypeError` that points to `SyncStore.run`."""
     with pytest.raises(TypeError, match=r"not a SyncStore; with a SyncStore, call its run\(app\)"):
         Worker(SyncStore(store), "q", print)
 
@@ -30,8 +30,10 @@ def test_a_blocking_store_is_refused_as_such(store):
         ({"worker_id": ""}, InvalidName),
     ],
 )
-def test_options_out_of_range_are_refused(store, options, error):
-    """Each has its bound."""
+def test_options_out_of_range_are_rejected(store, options, error):
+    """`Worker(...)` raises for a concurrency or timeout of 0, a negative grace period or an empty
+    worker id.
+    """
 
     async def handler(_):
         pass
@@ -50,8 +52,10 @@ NUMBERS = {
 @pytest.mark.parametrize("kind", [Worker, OutboxWorker])
 @pytest.mark.parametrize("value", [b"5", True, False, object(), [], Decimal(5), 5j])
 @pytest.mark.parametrize("option", NUMBERS)
-def test_options_of_another_type_are_refused(store, kind, option, value):
-    """The error names the option, what it must be, and what was given; a bool is no number."""
+def test_options_of_the_wrong_type_are_rejected(store, kind, option, value):
+    """A worker's numeric option of the wrong type, including bool, raises a `TypeError` that names
+    the option, the expected type and the value.
+    """
     expected = f"{option} must be {NUMBERS[option]}, not {value!r}"
     with pytest.raises(TypeError, match=re.escape(expected)):
         kind(store, "q", returned_coroutine, **{option: value})
@@ -76,14 +80,18 @@ def test_options_of_another_type_are_refused(store, kind, option, value):
         ({"middlewares": min}, TypeError, "middlewares must be functions in a list .*function min"),
     ],
 )
-def test_options_say_their_rule(store, kind, options, error, message):
-    """Where the worker is made, not when jobs have been claimed."""
+def test_option_errors_state_the_rule(store, kind, options, error, message):
+    """For an invalid option, `Worker(...)` and `OutboxWorker(...)` raise an error that states the
+    rule and the given value.
+    """
     with pytest.raises(error, match=message):
         kind(store, "q", returned_coroutine, **options)
 
 
-def test_options_at_their_ends_are_taken(store):
-    """Numbers of any kind, and endless times."""
+def test_extreme_valid_options_are_accepted(store):
+    """`Worker(...)` accepts the smallest and largest valid options, including infinite times, and
+    an iterator of middlewares.
+    """
     for options in (
         {"concurrency": 1, "timeout": 1e-9, "grace": 0},
         {"concurrency": 2**63 - 1, "timeout": math.inf, "grace": math.inf},
@@ -92,8 +100,10 @@ def test_options_at_their_ends_are_taken(store):
         Worker(store, "q", returned_coroutine, **options)
 
 
-def test_middlewares_of_an_app_are_functions():
-    """One that was not put in a list is told where it is given."""
+def test_a_middleware_outside_a_list_is_rejected():
+    """`App` and its decorators raise `TypeError` when `middlewares` is a single function instead of
+    a list or tuple.
+    """
     app = App()
     for give in (
         lambda: App(middlewares=min),
@@ -105,8 +115,10 @@ def test_middlewares_of_an_app_are_functions():
             give()
 
 
-def test_what_is_run_is_of_the_worker_s_kind(store):
-    """The error says what to make instead."""
+def test_a_source_of_the_wrong_kind_is_rejected(store):
+    """`Worker` raises `TypeError` for an outbox or a stream, and `OutboxWorker` for a queue, each
+    saying what to use instead.
+    """
     with pytest.raises(TypeError, match="'o' is an outbox; use an OutboxWorker"):
         Worker(store, store.outbox("o"), returned_coroutine)
     with pytest.raises(TypeError, match="queue must be a queue or its name"):
@@ -115,8 +127,10 @@ def test_what_is_run_is_of_the_worker_s_kind(store):
         OutboxWorker(store, store.queue("q"), returned_coroutine)
 
 
-def test_what_is_run_is_of_the_store_that_is_given(engine, store):
-    """The other one's jobs would be looked for where they are not."""
+def test_a_source_of_another_store_is_rejected(engine, store):
+    """`Worker`, `OutboxWorker` and `Consumer` raise `ValueError` for a queue, outbox or stream that
+    belongs to another store.
+    """
     other = Store(engine)
     with pytest.raises(ValueError, match="queue 'q' belongs to another store"):
         Worker(store, other.queue("q"), returned_coroutine)
@@ -126,8 +140,10 @@ def test_what_is_run_is_of_the_store_that_is_given(engine, store):
         Consumer(store, other.stream("s"), "c", returned_coroutine)
 
 
-def test_decorators_need_their_names():
-    """Without parentheses the handler would be taken for the queue, and never be called."""
+def test_decorators_without_a_name_are_rejected():
+    """When `app.handler`, `app.outbox` or `app.consumer` gets the function in place of a name, the
+    `TypeError` shows the correct usage.
+    """
     app = App()
     with pytest.raises(TypeError, match=r'write @app.handler\("queue"\)'):
         app.handler(returned_coroutine)

@@ -13,8 +13,10 @@ from alkstore_core import (
 )
 
 
-async def test_a_call_that_cancels_itself_is_no_orderly_end(engine, store, work):
-    """A worker that nobody stopped does not end as if somebody had."""
+async def test_a_cancelled_engine_call_fails_the_worker(engine, store, work):
+    """When a claim raises `CancelledError` although nobody stopped the worker, `Worker.run` raises
+    `RuntimeError` instead of returning.
+    """
     engine.faults["claim"] += [asyncio.CancelledError()]
 
     running = work(lambda: None)
@@ -22,8 +24,10 @@ async def test_a_call_that_cancels_itself_is_no_orderly_end(engine, store, work)
         await running.task
 
 
-async def test_a_claim_that_the_database_refuses_is_tried_again(engine, store, work, caplog):
-    """An outage is told and waited out; the job is handled afterwards."""
+async def test_a_failed_claim_is_retried(engine, store, work, caplog):
+    """When claiming fails twice with a database error, the worker logs it, retries and handles the
+    job.
+    """
     await store.queue("q").enqueue(1)
     engine.faults["claim"] += [DatabaseError("away"), DatabaseError("away")]
     done = asyncio.Event()
@@ -38,10 +42,10 @@ async def test_a_claim_that_the_database_refuses_is_tried_again(engine, store, w
 
 
 @pytest.mark.parametrize("call", ["ack", "requeue"])
-async def test_an_outcome_that_the_database_refuses_is_told_again(
-    engine, store, work, caplog, call
-):
-    """The handler runs once, and its outcome lands when the database takes it."""
+async def test_a_failed_ack_or_retry_is_saved_again(engine, store, work, caplog, call):
+    """When saving a job's outcome fails once, the worker logs it and saves it again, without
+    rerunning the handler.
+    """
     await store.queue("q", QueueOpts(backoff_base_s=10)).enqueue(1)
     engine.faults[call] += [DatabaseError("away")]
     calls = []
@@ -58,10 +62,12 @@ async def test_an_outcome_that_the_database_refuses_is_told_again(
     assert "cannot save 1 job outcomes, retrying: away" in caplog.text
 
 
-async def test_wakes_that_the_database_refuses_are_tried_again(
+async def test_a_failed_subscription_to_notifications_is_retried(
     engine, store, work, caplog, monkeypatch
 ):
-    """A worker that cannot attach tells so and attaches later."""
+    """When subscribing to a queue's notifications fails, the worker logs the error, handles the job
+    and subscribes again.
+    """
     await store.queue("q").enqueue(1)
     subscribe, tries = engine.signals.subscribe, []
 
@@ -82,8 +88,8 @@ async def test_wakes_that_the_database_refuses_are_tried_again(
     assert "cannot listen for new jobs, retrying: away" in caplog.text
 
 
-async def test_a_store_that_closes_ends_its_workers_with_an_error(engine, store, work):
-    """`run` raises `Closed`; a handler under way is cancelled."""
+async def test_closing_the_store_makes_run_raise_closed(engine, store, work):
+    """When the store is closed, `Worker.run` cancels the running handler and raises `Closed`."""
     await store.queue("q").enqueue(1)
     ends = []
     begun = asyncio.Event()
@@ -105,8 +111,10 @@ async def test_a_store_that_closes_ends_its_workers_with_an_error(engine, store,
     assert [1] == ends
 
 
-async def test_a_fault_of_the_engine_ends_the_worker_with_it(engine, store, work):
-    """What is no database trouble is not waited out for ever: it is raised."""
+async def test_an_engine_bug_ends_the_worker(engine, store, work):
+    """When a claim raises something other than a database error, `Worker.run` raises it instead of
+    retrying.
+    """
     engine.faults["claim"] += [ZeroDivisionError("a bug")]
 
     async def handler(_):

@@ -1,4 +1,4 @@
-"""Workers: how they end."""
+"""Stopping a `Worker`: the grace period, releasing jobs, and shutdown during an outage."""
 
 import asyncio
 import contextlib
@@ -14,7 +14,7 @@ from alkstore_core.worker._loop import runner as runner_module
 
 @pytest.fixture
 def endless():
-    """A handler that runs until it is let go, with what happened to it."""
+    """A handler that runs until `go` is set, and records which calls began and ended."""
 
     class Endless:
         def __init__(self):
@@ -30,8 +30,8 @@ def endless():
     return Endless()
 
 
-async def test_stop_lets_what_runs_end_and_claims_nothing(engine, store, work, endless):
-    """What was begun is acknowledged; what waits stays as it was."""
+async def test_stop_finishes_running_jobs_and_claims_no_more(engine, store, work, endless):
+    """A stopped worker finishes and acks its running job, and leaves the waiting job unclaimed."""
     await store.queue("q").enqueue_many([1, 2])
 
     running = work(endless, concurrency=1)
@@ -46,8 +46,12 @@ async def test_stop_lets_what_runs_end_and_claims_nothing(engine, store, work, e
     assert (JobState.PENDING, 0) == (job(engine, 2).state, job(engine, 2).attempts)
 
 
-async def test_after_the_grace_period_the_rest_is_given_back(engine, store, work, clock, endless):
-    """Handlers are cancelled; their jobs are pending at once, with their attempt restored."""
+async def test_running_jobs_are_released_after_the_grace_period(
+    engine, store, work, clock, endless
+):
+    """When the grace period ends, the worker cancels its handlers and releases their jobs with the
+    attempt refunded.
+    """
     await store.queue("q").enqueue_many([1, 2])
 
     running = work(endless, grace=10)
@@ -66,8 +70,12 @@ async def test_after_the_grace_period_the_rest_is_given_back(engine, store, work
         assert job(engine, number).last_error is None
 
 
-async def test_a_handler_that_returns_when_it_is_cut_gives_its_job_back(engine, store, work, clock):
-    """Who swallows the cancellation and returns has not done its work."""
+async def test_a_handler_that_swallows_the_shutdown_cancellation_is_released(
+    engine, store, work, clock
+):
+    """When a handler catches the cancellation at the end of the grace period and returns, its job
+    is released instead of acked.
+    """
     await store.queue("q").enqueue(1)
     begun = asyncio.Event()
 
@@ -88,7 +96,9 @@ async def test_a_handler_that_returns_when_it_is_cut_gives_its_job_back(engine, 
 
 
 async def test_abort_ends_the_grace_period(engine, store, work, endless):
-    """A second signal need not wait for the first one's grace."""
+    """Stopping the `abort` token makes a worker release its running job without waiting for the
+    grace period.
+    """
     await store.queue("q").enqueue(1)
 
     running = work(endless)
@@ -100,8 +110,10 @@ async def test_abort_ends_the_grace_period(engine, store, work, endless):
     assert (JobState.PENDING, 0) == (job(engine).state, job(engine).attempts)
 
 
-async def test_heartbeats_go_on_while_it_ends(engine, store, work, clock, endless):
-    """A grace period longer than the visibility timeout keeps the claims all the same."""
+async def test_heartbeats_continue_during_the_grace_period(engine, store, work, clock, endless):
+    """A stopping worker keeps extending the claim of its running job, which is acked when the
+    handler returns.
+    """
     await store.queue("q").enqueue(1)
 
     running = work(endless, grace=1_000)
@@ -116,8 +128,10 @@ async def test_heartbeats_go_on_while_it_ends(engine, store, work, clock, endles
     assert {} == engine.data.jobs
 
 
-async def test_a_cancelled_run_gives_back_at_once(engine, store, work, endless):
-    """Cancelling `run` cancels the handlers, gives their jobs back and is re-raised."""
+async def test_cancelling_run_releases_jobs_at_once(engine, store, work, endless):
+    """Cancelling `Worker.run` cancels the handlers, releases their jobs and raises
+    `CancelledError`.
+    """
     await store.queue("q").enqueue(1)
 
     running = work(endless)
@@ -130,10 +144,12 @@ async def test_a_cancelled_run_gives_back_at_once(engine, store, work, endless):
     assert (JobState.PENDING, 0) == (job(engine).state, job(engine).attempts)
 
 
-async def test_a_claim_that_comes_after_the_end_is_given_back(
+async def test_a_claim_that_returns_after_the_worker_has_ended_is_released(
     engine, store, work, clock, monkeypatch
 ):
-    """The worker left while its database did not answer; what it claimed meanwhile is free."""
+    """When a worker ends while its claim is still waiting for the database, the job that the claim
+    later returns is released.
+    """
     await store.queue("q").enqueue_many([1, 2])
     silence = asyncio.Event()
     telling = asyncio.Event()
@@ -162,8 +178,10 @@ async def test_a_claim_that_comes_after_the_end_is_given_back(
     assert JobState.PENDING is job(engine, 2).state
 
 
-async def test_giving_back_is_tried_once(engine, store, work, endless, caplog):
-    """A job whose release got no answer is left to its lapse: it may be somebody else's by now."""
+async def test_a_failed_release_at_shutdown_is_not_retried(engine, store, work, endless, caplog):
+    """When releasing a job at shutdown fails, the worker logs it and lets the claim expire, since
+    another worker may already have the job.
+    """
     await store.queue("q").enqueue(1)
     running = work(endless)
     await until(lambda: endless.begun)
@@ -178,8 +196,10 @@ async def test_giving_back_is_tried_once(engine, store, work, endless, caplog):
     assert "the answer is lost" in caplog.text
 
 
-async def test_jobs_that_arrive_after_the_stop_are_given_back(engine, store, work, endless):
-    """A claim that was on its way when the stop came starts nothing."""
+async def test_jobs_claimed_during_the_stop_are_released(engine, store, work, endless):
+    """When a claim returns a job after the worker was stopped, the job is released and its handler
+    never starts.
+    """
     await store.queue("q").enqueue(1)
     gate = engine.hold("after", "claim")
 
@@ -194,8 +214,10 @@ async def test_jobs_that_arrive_after_the_stop_are_given_back(engine, store, wor
     assert (JobState.PENDING, 0) == (job(engine).state, job(engine).attempts)
 
 
-async def test_a_handler_not_begun_yet_is_given_back(engine, store, work, endless):
-    """A stop without grace, in the very turn in which jobs arrive, loses none of them."""
+async def test_a_job_cancelled_before_its_handler_starts_is_released(engine, store, work, endless):
+    """When a worker aborts after dispatching a job but before the handler has started, the job is
+    released with its attempt refunded.
+    """
     await store.queue("q").enqueue(1)
     gate = engine.hold("after", "claim")
 
@@ -216,8 +238,10 @@ async def test_a_handler_not_begun_yet_is_given_back(engine, store, work, endles
     assert (JobState.PENDING, 0) == (job(engine).state, job(engine).attempts)
 
 
-async def test_a_plain_function_that_still_runs_is_not_given_back(engine, store, work, caplog):
-    """Its thread goes on, so nobody gets its job before the claim has lapsed."""
+async def test_a_job_still_running_in_a_thread_is_not_released(engine, store, work, caplog):
+    """When a synchronous handler outlasts the grace period, the worker logs that and ends, leaving
+    the job claimed.
+    """
     await store.queue("q").enqueue(1)
     begun, go = threading.Event(), threading.Event()
 
@@ -238,8 +262,10 @@ async def test_a_plain_function_that_still_runs_is_not_given_back(engine, store,
     assert "1 jobs could not be settled" in caplog.text
 
 
-async def test_a_handler_that_will_not_end_is_left_behind(engine, store, work, clock, caplog):
-    """The end of a worker has a bound; such a job is not given back, since it still runs."""
+async def test_a_handler_that_ignores_cancellation_is_abandoned(engine, store, work, clock, caplog):
+    """Five seconds after the grace period, a worker ends without a handler that ignores
+    cancellation, and leaves its job claimed.
+    """
     await store.queue("q").enqueue(1)
     begun, go = asyncio.Event(), asyncio.Event()
 
@@ -267,8 +293,10 @@ async def test_a_handler_that_will_not_end_is_left_behind(engine, store, work, c
     assert "1 jobs could not be settled" in caplog.text
 
 
-async def test_an_outage_does_not_hold_up_the_end_for_ever(engine, store, work, clock, caplog):
-    """Outcomes that the database does not take are given up after the grace period, and told."""
+async def test_an_outage_does_not_block_shutdown(engine, store, work, clock, caplog):
+    """When acks keep failing, a stopped worker gives up five seconds after the grace period and
+    logs the unsettled job.
+    """
     await store.queue("q").enqueue(1)
     engine.faults["ack"] += [DatabaseError("away")] * 10_000
     done = asyncio.Event()
@@ -291,7 +319,9 @@ async def test_an_outage_does_not_hold_up_the_end_for_ever(engine, store, work, 
 
 
 async def test_a_worker_leaves_no_task_and_no_thread(engine, store, work):
-    """After `run` has returned everything it started has ended."""
+    """After `Worker.run` returns, all of the asyncio tasks and handler threads that it started come
+    to an end.
+    """
     await store.queue("q").enqueue_many(range(3))
     tasks = len(asyncio.all_tasks())
     threads = threading.active_count()
@@ -309,10 +339,10 @@ async def test_a_worker_leaves_no_task_and_no_thread(engine, store, work):
             await asyncio.sleep(0.001)
 
 
-async def test_a_call_that_never_returns_does_not_hold_up_the_end_for_ever(
-    engine, store, work, clock, endless, caplog
-):
-    """After the grace period and five seconds a claim on its way is left to itself."""
+async def test_a_hanging_claim_does_not_block_shutdown(engine, store, work, clock, endless, caplog):
+    """When a claim never returns, a stopped worker logs that and returns six seconds after its
+    grace period.
+    """
     gate = engine.hold("before", "claim")
 
     running = work(endless, grace=10)

@@ -7,22 +7,22 @@ import attrs
 
 @attrs.frozen
 class Mail:
-    """A payload."""
+    """A typed payload."""
 
     to: str
 
 
 def job(engine, number=1):
-    """The job as it is stored, or `None`."""
+    """Return the stored job with this id, or `None`."""
     return engine.data.jobs.get(number)
 
 
 async def until_quiet(engine):
-    """Let everything run that does not wait for anything."""
+    """Let every task run until it is blocked."""
     for _ in range(50):
         await asyncio.sleep(0)
 
 
 async def returned_coroutine():
-    """What a handler may forget to await."""
+    """Stand in for a handler or coroutine that must never run."""
     raise AssertionError
