@@ -24,7 +24,7 @@ async def store(path, sql):
     async with SqliteStore(path) as store:
         sql(
             "CREATE TRIGGER verdict BEFORE INSERT ON __alkstore_jobs WHEN NEW.queue = 'bad' "
-            "BEGIN SELECT RAISE(ROLLBACK, 'no'); END"
+            "BEGIN SELECT RAISE(ROLLBACK, 'rejected by the trigger'); END"
         )
         yield store
 
@@ -64,7 +64,7 @@ class Transaction:
             if cause == "a trigger"
             else self.insert(1, "OR ROLLBACK")
         )
-        with pytest.raises(Exception, match=r"no|UNIQUE"):
+        with pytest.raises(Exception, match=r"rejected by the trigger|UNIQUE"):
             await bad
 
 

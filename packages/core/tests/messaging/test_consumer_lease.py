@@ -171,7 +171,7 @@ async def test_an_event_whose_handler_the_consumer_cancelled_is_not_skipped(
         await running.task
 
     assert "the handler raised while being cancelled" in caplog.text
-    assert "skips" not in caplog.text
+    assert "skipping" not in caplog.text
     assert 0 == offset(engine)
 
 
