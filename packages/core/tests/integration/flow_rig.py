@@ -3,7 +3,7 @@
 import pytest
 
 from alkstore_core._store.records import Records
-from alkstore_core.worker import current_job
+from alkstore_core.worker import App, current_job
 from alkstore_mem.testing import drain
 
 
@@ -20,6 +20,18 @@ engine_independent = pytest.mark.parametrize(
 """For tests of logic whose statements the other tests already run on every engine."""
 on_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
 """For tests of logic that stores nothing which the other tests do not."""
+
+
+class OnMemory:
+    """Gives each test an App on a memory store with a manual clock."""
+
+    @pytest.fixture
+    def url(self):
+        return "mem:"
+
+    @pytest.fixture
+    def app(self, store):
+        return App(store)
 
 
 async def settle(app):

@@ -1,4 +1,4 @@
-"""The App of test_flow_processes.py. It takes its store and its log from the environment."""
+"""The App of process_fleet.py. It takes its store and its log from the environment."""
 
 import asyncio
 import functools

@@ -1,4 +1,4 @@
-"""`eager` runs each job as it is enqueued. `test_flows_on_drivers.py` tries every driver."""
+"""`eager` runs each job as it is enqueued. `test_workflow_drivers.py` tries every driver."""
 
 import asyncio
 import contextlib

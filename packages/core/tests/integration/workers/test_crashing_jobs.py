@@ -1,15 +1,19 @@
-"""Handlers that kill or fork their process, on Postgres and SQLite."""
+"""Jobs that kill or fork their process, and the isolation of jobs after a crash."""
 
+import asyncio
+import os
 import signal
 import subprocess
 import sys
+from pathlib import Path
 
 import pytest
+from task_rig import OnEveryEngine, counts, running
+from waiting import until
 
-from alkstore_core import open_store
+from alkstore_core import App, Snooze, current_job, open_store
+from alkstore_core.fleet import Fleet
 from alkstore_core.sync import SyncStore
-
-pytestmark = pytest.mark.slow
 
 # Forks a worker process after each crash, with the clock past the previous one's claims.
 SUPERVISOR = """
@@ -47,7 +51,6 @@ for start in range(4):
         os._exit(0)
     print(os.waitstatus_to_exitcode(os.wait()[1]), flush=True)
 """
-
 FORKING = """
 import asyncio, multiprocessing, os, signal, sys, time
 from alkstore_core import open_store
@@ -82,6 +85,7 @@ def execute(program, url):
     return subprocess.run(command, capture_output=True, text=True, timeout=55, check=True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", ["sqlite", "postgres"])
 def test_only_the_crashing_job_is_dead_lettered(engine, tmp_path, postgres_url):
     """Jobs of two queues share two crashes with it and survive the third."""
@@ -94,7 +98,84 @@ def test_only_the_crashing_job_is_dead_lettered(engine, tmp_path, postgres_url):
     assert f"job {dead.id} runs in isolation" in done.stderr
 
 
+@pytest.mark.slow
 def test_forked_children_can_be_terminated(tmp_path):
     """Even right after the fork. The worker itself still shuts down gracefully."""
     done = execute(FORKING, f"sqlite:///{tmp_path}/app.db")
     assert done.stdout.split() == [*[str(-signal.SIGTERM)] * 5, "True", "[]"], done.stderr
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("url", "name", "timeout", "error"),
+    [
+        ("postgres", "crash", None, "worker process died: killed by SIGKILL"),
+        ("sqlite", "hang", 0.2, "timed out after 0.2 s"),
+    ],
+    indirect=["url"],
+)
+async def test_one_error_and_one_alert(url, name, timeout, error):  # noqa: ASYNC109
+    """That holds for a crash, and for a job that outlives its own timeout and an interruption."""
+    async with open_store(url) as store:
+        task = App(store).task(lambda: None, name=name, max_attempts=1)
+        ref = await task.using(timeout=timeout).enqueue()
+    main = "from alkstore_core.cli._entry import main; main()"
+    worker = await asyncio.create_subprocess_exec(
+        *(sys.executable, "-c", main, "worker", "dying_app:app", "--processes", "1", "--burst"),
+        cwd=Path(__file__).parents[1] / "procs",
+        env={**os.environ, "ALKSTORE_URL": url},
+        stdout=asyncio.subprocess.PIPE,
+    )
+    try:
+        output, _ = await asyncio.wait_for(worker.communicate(), 120)
+    finally:
+        if worker.returncode is None:
+            worker.kill()
+            await worker.wait()
+    assert sorted(output.decode().splitlines()) == [f"alert {name}: {error}", f"error {name}"]
+    async with open_store(url) as store:
+        (attempt,) = await Fleet(store).timeline(ref.id)
+    assert (attempt.state, attempt.error) == ("failed" if timeout else "crashed", error)
+    assert attempt.worker
+    assert attempt.started_at <= attempt.finished_at
+
+
+class TestIsolation(OnEveryEngine):
+    """Jobs that were running when their process died."""
+
+    async def test_snooze_clears_a_suspect(self, app, store, clock, caplog):
+        """After a crash a polling job runs in isolation once, not at every poll."""
+        polls = []
+
+        @app.task(name="poll", max_attempts=2)
+        async def poll():
+            polls.append(current_job().attempt)
+            raise Snooze(5)
+
+        await poll.enqueue()
+        await (await store.queue("poll").claim_one("dead")).retry("worker process died: SIGKILL", 0)
+        async with running(app):
+            for count in range(1, 4):
+                await until(lambda count=count: len(polls) == count)
+                await counts(store.queue("poll"), delayed=1)
+                await clock.advance(5 * (count < 3))
+        assert (polls, caplog.text.count("runs in isolation")) == ([2, 2, 2], 1)
+
+    async def test_suspects_run_one_at_a_time(self, app, store):
+        """Each is the only running job, also among the suspects of other tasks."""
+        inside, together = [], []
+
+        async def suspect():
+            inside.append(1)
+            await asyncio.sleep(0.01)
+            together.append(len(inside))
+            inside.pop()
+
+        for name in "ab":
+            task = app.task(suspect, name=name, queue="q", max_attempts=2)
+            await asyncio.gather(task.enqueue(), task.enqueue(), task.enqueue())
+            for handle in await store.queue(f"{name}@q").claim_batch("dead", 3):
+                await handle.retry("worker process died: SIGKILL", 0)
+        async with running(app):
+            await until(lambda: len(together) == 6)
+        assert together == [1] * 6

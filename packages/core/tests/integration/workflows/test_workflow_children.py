@@ -1,21 +1,20 @@
-"""The children of workflows."""
+"""`job.call` and `job.gather` start child jobs and return their results."""
 
 import asyncio
 from decimal import Decimal
 
 import pytest
-from flow_rig import engine_independent, leftovers, redrive, settle, slow, stored_job
-from task_rig import OnEveryEngine, reaches, running
-from waiting import until
+from flow_rig import engine_independent, leftovers, on_memory, settle
+from task_rig import OnEveryEngine, running
 
-from alkstore_core._state.flows import cancelling
 from alkstore_core._store.records import Records
-from alkstore_core.worker import Fail, TaskFailed, current_job
+from alkstore_core.fleet import Fleet
+from alkstore_core.worker import App, current_job
 from alkstore_mem.testing import drain
 
 
-class TestChildren(OnEveryEngine):
-    """`gather` and `call` on every engine."""
+class TestGatherAndCall(OnEveryEngine):
+    """Children that succeed."""
 
     async def test_results_in_order(self, app, store):
         """One slot suffices, children need no `keep_result`, and nothing stays stored."""
@@ -45,143 +44,6 @@ class TestChildren(OnEveryEngine):
         await Records(store).prune()
         assert await leftovers(store) == []
 
-    @pytest.mark.parametrize(
-        "how", ["raised", "crashed", slow("expired"), slow("deleted"), slow("cancelled")]
-    )
-    async def test_every_death_reaches_the_parent(self, app, store, clock, how):
-        """The parent continues once all children have ended, in whichever way."""
-
-        @app.task(name="child", max_attempts=1, visibility_timeout=5 if how == "crashed" else 10**6)
-        async def child() -> None:
-            raise Fail("broken")
-
-        @app.task
-        async def other() -> int:
-            return 1
-
-        @app.task(keep_result=10**6, visibility_timeout=10**6)
-        async def parent() -> list[str]:
-            calls = [child.using(expires=5 if how == "expired" else None).bind(), other.bind()]
-            return list(map(repr, await current_job().gather("all", calls, return_exceptions=True)))
-
-        ref = await parent.enqueue()
-        await drain(parent)
-        await drain(other)
-        await drain(parent)
-        queue = store.queue("child")
-        (job,) = await queue.jobs()
-        if how == "crashed":
-            await queue.claim_one("killed")
-        elif how == "deleted":
-            await queue.cancel(job.id)
-        elif how == "cancelled":
-            await child.ref(job.headers["alkstore-ref"]).cancel()
-
-        async def finished():
-            await clock.advance(5)
-            return (await ref.status()).finished
-
-        await clock.advance(6)
-        async with running(app):
-            await until(finished)
-        failure, result = await ref.result()
-        kind = "TaskCancelled" if how == "cancelled" else "TaskFailed"
-        word = {"raised": "broken", "crashed": "attempts"}.get(how, how)
-        assert (failure.startswith(kind), word in failure, result) == (True, True, "1")
-
-    async def test_redrive_runs_only_the_failed_children_again(self, app, store):
-        """A dead child is redriven with its parent, and a deleted one is enqueued again."""
-        calls = []
-
-        @app.task(name="child")
-        def child(number: int) -> int:
-            calls.append(number)
-            if calls == [0, 1]:
-                raise Fail("broken")
-            return number
-
-        @app.task(keep_result=600)
-        def parent() -> list[int]:
-            return current_job().gather_sync("all", [child.bind(n) for n in range(3)])
-
-        ref = await parent.enqueue()
-        await drain(parent)
-        await store.queue("child").cancel((await store.queue("child").jobs())[2].id)
-        (error,) = await settle(app)
-        assert isinstance(error, TaskFailed)
-        assert "broken" in str(error)
-        await redrive(store, ref)
-        await settle(app)
-        assert (await ref.result(), calls) == ([0, 1, 2], [0, 1, 1, 2])
-
-    @pytest.mark.parametrize("how", ["cancel", "delete"])
-    async def test_cancelling_a_parent_leaves_no_child(self, app, store, clock, how):
-        """Running and waiting descendants are cancelled, however the parent was removed."""
-        started = []
-
-        @app.task(name="leaf", concurrency=1, visibility_timeout=10**6)
-        async def leaf() -> None:
-            started.append(current_job().id)
-            await asyncio.Event().wait()
-
-        @app.task(name="node", visibility_timeout=10**6)
-        async def node(depth: int) -> None:
-            calls = [node.bind(depth - 1) if depth else leaf.bind() for _ in range(2)]
-            await current_job().gather("below", calls)
-
-        async def empty():
-            await clock.advance(5)
-            stored = await leftovers(store)
-            return not await store.queues() and not any(key.startswith("flow/") for key in stored)
-
-        ref = await node.enqueue(1)
-        await drain(node)
-        async with running(app):
-            await until(lambda: started)
-            if how == "cancel":
-                assert await ref.cancel()
-            else:
-                await store.queue("node").cancel((await stored_job(store, ref)).id)
-            await until(empty)
-        assert (await leaf.ref(started[0]).status()).state == "cancelled"
-
-    async def test_children_are_cancelled_in_batches(self, app, store, monkeypatch):
-        """Each call does bounded work, and the next one continues where it stopped."""
-        monkeypatch.setattr(cancelling, "BATCH", 2)
-        child = app.task(lambda: None, name="child").using(group="g")
-        parent = app.task(lambda: current_job().gather_sync("a", [child.bind()] * 5), name="parent")
-        ref = await parent.enqueue()
-        await drain(parent)
-        await store.queue("parent").cancel((await stored_job(store, ref)).id)
-        await cancelling.cancel_children(Records(store), [ref.id])
-        assert len(await store.queue("child").jobs()) == 3
-        await drain(parent)
-        assert await store.queues() == []
-        assert [key for key in await leftovers(store) if not key.startswith("step/")] == []
-
-    async def test_cancelling_a_running_parent(self, app, store):
-        """A parent that is cancelled after it has enqueued its children takes them along."""
-        parking = asyncio.Event()
-        child = app.task(lambda: None, name="child")
-
-        @app.task
-        async def parent() -> None:
-            try:
-                await current_job().call("child", child.using(delay=100).bind())
-            finally:
-                parking.set()
-                await asyncio.Event().wait()
-
-        async def empty():
-            return not await store.queues()
-
-        ref = await parent.enqueue()
-        async with running(app):
-            await parking.wait()
-            await ref.cancel()
-            await reaches(ref, state="cancelled")
-            await until(empty)
-
     @engine_independent
     async def test_changed_calls(self, app):
         """The children that were started count, even if a later run asks for others."""
@@ -198,11 +60,151 @@ class TestChildren(OnEveryEngine):
         await drain(app)
         assert await ref.result() == [0, 1, 2]
 
-    @engine_independent
-    async def test_result_that_cannot_be_saved(self, app):
-        """The child dies with the reason, and its parent sees that."""
-        child = app.task(lambda: "x" * 2**20, name="child")
-        parent = app.task(lambda: current_job().call_sync("big", child.bind()), name="parent")
+    @on_memory
+    async def test_chain(self, app, child, calls):
+        """A worker runs each of many successive calls once, while the clock stands still."""
+
+        @app.task(keep_result=600, max_attempts=1)
+        async def parent() -> int:
+            number = 0
+            for n in range(12):
+                number = await current_job().call(f"call-{n}", child.bind(number + 1))
+            return number
+
+        async with running(app, concurrency=1):
+            assert await (await parent.enqueue()).result() == 12
+        assert calls == list(range(1, 13))
+
+    @on_memory
+    async def test_mixed_tasks(self, app, child):
+        """Each result is decoded by the annotation of its own task."""
+        seen = []
+
+        @app.task(name="amount")
+        async def amount(number: int) -> Decimal:
+            return Decimal(number)
+
+        @app.task
+        async def parent() -> None:
+            bound = [(amount if n % 3 else child).bind(n) for n in range(12)]
+            seen.extend(await current_job().gather("all", bound))
+
+        await parent.enqueue()
+        await drain(app)
+        assert repr(seen) == repr([Decimal(n) if n % 3 else n for n in range(12)])
+
+    @on_memory
+    async def test_gathers_side_by_side(self, app, clock, child):
+        """A branch continues when its own children have ended."""
+        start = clock.now()
+
+        async def branch(job, delay):
+            await job.gather(f"gather-{delay}", [child.using(delay=delay).bind(0)] * 2)
+            return await job.step(f"time-{delay}", clock.now) - start
+
+        @app.task(keep_result=600)
+        async def parent() -> list[int]:
+            return await asyncio.gather(*(branch(current_job(), each) for each in (20, 10, 30)))
+
+        ref = await parent.enqueue()
+        await drain(app, advance=True)
+        assert await ref.result() == [20, 10, 30]
+
+    @on_memory
+    async def test_children_of_several_gathers_are_listed(self, app, store, child, broken):
+        """`Fleet.workflow` lists the children of each `gather` in order, with their states."""
+        broken.update({10, 13})
+
+        @app.task
+        async def parent() -> None:
+            for name, numbers in [("b", range(12)), ("a", range(12, 15))]:
+                await current_job().gather(name, map(child.bind, numbers), return_exceptions=True)
+            await current_job().wait_for("end")
+
+        ref = await parent.enqueue()
+        await drain(app)
+        flow = await Fleet(store).workflow(ref.id)
+        assert [(each.step, each.state) for each in flow.children] == [
+            ("b" if n < 12 else "a", "dead" if n in broken else "succeeded") for n in range(15)
+        ]
+
+
+class TestOptionsOfChildren(OnEveryEngine):
+    """The `using` options that a child may and may not have."""
+
+    @on_memory
+    async def test_options_of_children(self, store):
+        """A child gets the `using` options of its call."""
+        options = {"queue": "slow", "priority": 7, "max_attempts": 9, "headers": {"a": "b"}}
+        app = App(store, queues={"slow": 1})
+
+        @app.task(name="child")
+        async def child() -> list[object]:
+            job = current_job()
+            return [job.job.queue, job.job.priority, job.job.max_attempts, job.headers]
+
+        @app.task(keep_result=60)
+        async def parent() -> list[object]:
+            return await current_job().call("one", child.using(**options).bind())
+
+        ref = await parent.enqueue()
+        await drain(app)
+        assert await ref.result() == ["child@slow", 7, 9, {"a": "b"}]
+
+    @on_memory
+    @pytest.mark.parametrize("option", ["tx", "unique_key"])
+    async def test_forbidden_option(self, app, store, child, calls, option):
+        """One call with `tx` or `unique_key` makes the parent dead, and no child is enqueued."""
+
+        @app.task
+        async def parent() -> None:
+            async with store.transaction() as tx:
+                last = child.using(**{option: tx if option == "tx" else "k"}).bind(11)
+            await current_job().gather("all", [*map(child.bind, range(11)), last])
+
         ref = await parent.enqueue()
         await settle(app)
-        assert "the limit is 1048576" in (await ref.status()).last_error
+        assert (f"cannot use {option}" in (await ref.status()).last_error, calls) == (True, [])
+
+    @on_memory
+    async def test_children_in_a_group(self, app, child, calls):
+        """Children in another group than their parent's run in the order of their calls."""
+
+        @app.task
+        async def parent() -> None:
+            for first in (0, 12):
+                numbers = range(first, first + 12)
+                bound = [child.using(group="inner", priority=n).bind(n) for n in numbers]
+                await current_job().gather(f"from-{first}", bound)
+
+        await parent.using(group="outer").enqueue()
+        await drain(app)
+        assert calls == list(range(24))
+
+    @on_memory
+    async def test_distant_descendant_in_the_group(self, app):
+        """Starting a descendant in an ancestor's group is an error at any depth."""
+
+        @app.task
+        async def node(depth: int) -> None:
+            below = node.using(group="g" if depth == 11 else None)
+            await current_job().call("below", below.bind(depth + 1))
+
+        ref = await node.using(group="g").enqueue(0)
+        errors = await settle(app)
+        assert (await ref.status()).state == "failed"
+        assert "ancestor's group 'g'" in str(errors[0])
+
+    @pytest.mark.interpreter
+    @engine_independent
+    async def test_child_in_the_group_of_its_parent(self, app):
+        """The parent or ancestor dies with a clear error, instead of blocking the group forever."""
+        child = app.task(lambda: None, name="child").using(group="g")
+        parent = app.task(lambda: current_job().call_sync("a", child.bind()), name="parent")
+        ref = await parent.using(group="g").enqueue()
+        await settle(app)
+        assert "its parent's group 'g'" in (await ref.status()).last_error
+        top = app.task(lambda: current_job().call_sync("a", parent.bind()), name="top")
+        ref = await top.using(group="g").enqueue()
+        await settle(app)
+        assert "its ancestor's group 'g'" in (await ref.status()).last_error

@@ -8,12 +8,12 @@ import os
 import random
 
 import pytest
-from flow_faults import FaultyWorld
-from flow_programs import PROGRAMS
 from flow_rig import on_memory, slow
-from flow_world import World
 from sqlalchemy import create_engine
 from sqlalchemy.ext.asyncio import create_async_engine
+from workflow_faults import FaultyWorld
+from workflow_programs import PROGRAMS
+from workflow_world import World
 
 from alkstore_core import open_store
 from alkstore_core.sync import SyncStore

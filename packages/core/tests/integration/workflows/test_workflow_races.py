@@ -1,4 +1,4 @@
-"""The rules of `job.race`, `job.using` and deadlines."""
+"""`job.race`: which branch wins, and what happens to the losers."""
 
 import asyncio
 import threading
@@ -9,7 +9,7 @@ from flow_rig import engine_independent, error_of, redrive, settle, start
 from task_rig import OnEveryEngine, reaches, running
 from waiting import until
 
-from alkstore_core.worker import Fail, TaskFailed, current_job
+from alkstore_core.worker import Fail, current_job
 from alkstore_core.worker._tasks import thread_limit
 from alkstore_mem.testing import drain
 
@@ -25,7 +25,7 @@ async def _approval(job):
 
 @engine_independent
 class TestRace(OnEveryEngine):
-    """Who wins, and what the losers do."""
+    """Races between steps, sleeps, signals and children."""
 
     @pytest.mark.parametrize(
         ("signals", "winner"),
@@ -196,80 +196,3 @@ class TestRace(OnEveryEngine):
         await redrive(store, ref)
         await drain(app)
         assert await ref.result(timeout=0) == "ok"
-
-    async def test_a_late_signal_is_refused_until_the_job_is_dead(self, app, store, clock):
-        """No worker has to notice the deadline first."""
-        ref = await start(app, lambda job: job.wait_for("answer", timeout=10), advance=False)
-        await clock.advance(10)
-        assert not await ref.signal("answer", "late")
-        await settle(app)
-        assert "did not arrive" in await error_of(store, ref)
-        assert await ref.signal("answer", "again")
-        await redrive(store, ref)
-        await drain(app)
-        assert await ref.result(timeout=0) == "again"
-
-
-@pytest.mark.parametrize("url", ["mem"], indirect=True)
-class TestUsing(OnEveryEngine):
-    """The options of one step."""
-
-    @pytest.mark.parametrize("kind", ["step", "transaction"])
-    async def test_options_replace_those_of_the_task(self, app, clock, kind):
-        """A timeout is retried whatever `retry_on` says, as that of a task is."""
-        times = []
-
-        async def hang(*_):
-            times.append(clock.now())
-            await asyncio.Event().wait()
-
-        async def flow(job):
-            limited = job.using(timeout="10ms", backoff=600).using(max_attempts=2)
-            factory = [job.store.transaction] if kind == "transaction" else []
-            with pytest.raises(TaskFailed, match="timed out after 0.01 s") as raised:  # noqa: RUF043
-                await getattr(limited, kind)("quote", *factory, hang)
-            return raised.value.error_type
-
-        ref = await start(app, flow, max_attempts=5, retry_on=KeyError)
-        assert await ref.result(timeout=0) == "TimeoutError"
-        assert len(times) == 2
-        assert times[1] - times[0] >= 300
-
-    @pytest.mark.parametrize(
-        "options",
-        [
-            {"timeout": 0},
-            {"timeout": "soon"},
-            {"max_attempts": 0},
-            {"max_attempts": True},
-            {"backoff": "x"},
-        ],
-    )
-    async def test_options_are_validated_like_those_of_a_task(self, app, options):
-        """Both raise the same error."""
-
-        @app.task
-        async def flow():
-            current_job().using(**options)
-
-        with pytest.raises((TypeError, ValueError)) as expected:
-            app.task(name="other", **options)(lambda: None)
-        with pytest.raises(expected.type) as raised:
-            await flow()
-        assert str(raised.value) in str(expected.value)
-
-    async def test_a_timeout_that_cannot_be_enforced(self, app, store):
-        """A synchronous step is rejected before it runs."""
-
-        @app.task
-        def flow():
-            current_job().using(timeout=1).step_sync("quote", pytest.fail)
-
-        ref = await flow.enqueue()
-        await settle(app)
-        assert "cannot interrupt" in await error_of(store, ref)
-
-    async def test_other_checkpoints_reject_options(self, app, store):
-        """A wait does not silently ignore a timeout."""
-        ref = await start(app, lambda job: job.using(timeout=1).wait_for("answer"))
-        assert "applies to steps" in await error_of(store, ref)

@@ -1,10 +1,9 @@
-"""An `App.workflow` awaits only checkpoints, and keeps the work of its branches in steps."""
+"""An `@app.workflow` awaits only checkpoints, and keeps the work of its branches in steps."""
 
 import asyncio
 import contextlib
 import functools
 import gc
-import logging
 import subprocess
 import sys
 import threading
@@ -14,22 +13,14 @@ from pathlib import Path
 from unittest.mock import create_autospec
 
 import pytest
-from flow_rig import engine_independent, on_memory, stored_job
-from strict_rig import Deployment, assert_held
+from deployment_rig import assert_held
+from flow_rig import on_memory
 
 from alkstore_core import StopToken
-from alkstore_core._store.records import Records
-from alkstore_core.fleet import Fleet
-from alkstore_core.worker import App, CurrentJob, Fail, Snooze, WorkflowHeld, current_job
-from alkstore_mem.testing import drain, eager
+from alkstore_core.worker import App, CurrentJob, current_job
+from alkstore_mem.testing import drain
 
 pytestmark = pytest.mark.interpreter
-
-
-@pytest.fixture
-def site(store):
-    """A workflow whose code the test can replace."""
-    return Deployment(store)
 
 
 @pytest.fixture
@@ -106,7 +97,7 @@ async def _maps_a_set(site, job):
 
 @on_memory
 class TestAwaits:
-    """The function's own code awaits only checkpoints."""
+    """The function's own code may await only checkpoints."""
 
     @pytest.mark.parametrize(
         "body",
@@ -390,81 +381,26 @@ class TestBranches:
         assert site.effects == ["a"]
 
 
-@engine_independent
-class TestHolds:
-    """A held job is neither failed nor finished."""
+WITHOUT_LENIENT = """
+import sys
+from alkstore_core import App, ManualClock, current_job
+from alkstore_core.sync import SyncStore
+from alkstore_mem import MemStore
+from alkstore_mem.testing import drain
 
-    async def test_is_logged_once(self, site, caplog):
-        """Another try with the same reason logs nothing."""
-        body = functools.partial(_sleeps, site)
-        await site.start(body)
-        await site.redeploy(body)
-        await site.run_now()
-        errors = [each for each in caplog.records if each.levelno >= logging.ERROR]
-        assert [each.event_name for each in errors] == ["alkstore.workflow.held"]
+with SyncStore(MemStore(clock=ManualClock())) as store:
+    app = App(store)
 
-    async def test_ends_without_a_trace(self, site, store):
-        """A job that has gone on is not listed as held, and its last error says so."""
+    @app.workflow(name="flow", keep_result=60)
+    async def flow() -> list[str]:
+        job = current_job()
+        await job.race("r", a=lambda: job.sleep("s", 5), b=lambda: job.wait_for("never"))
+        return await job.map("m", lambda n: job.step("s", str, n), [1])
 
-        def snoozes(_job):
-            raise Snooze(10**10)
-
-        await site.start(functools.partial(_sleeps, site))
-        assert len([each async for each in Records(store).scan("held/")]) == 1
-        site.deploy(snoozes)
-        await drain(site.app)
-        assert (await site.ref.status()).last_error.startswith("no longer held: ")
-        assert [each async for each in Records(store).scan("held/")] == []
-
-    async def test_finished_job_is_not_shown_as_held(self, site, store):
-        """That is so even if it finishes in the run that ends its hold."""
-        await site.start(functools.partial(_sleeps, site))
-        await site.redeploy(lambda _: None, keep_finished="1d")
-        (found,) = await Fleet(store).search(task="flow")
-        assert (found.state, found.error[:14]) == ("succeeded", "no longer held")
-
-    async def test_corrected_job_can_die(self, site, store):
-        """A failure in code that no run has passed is the job's own."""
-
-        def fails(_job):
-            raise Fail("declined")
-
-        await site.start(functools.partial(_sleeps, site))
-        await site.redeploy(fails)
-        assert (await stored_job(store, site.ref)).last_error == "declined"
-        assert site.effects == ["on_dead"]
-
-    async def test_shared_client_stays_usable(self, site, store):
-        """A hold in the middle of a call does not break the store for the other jobs."""
-
-        async def body(job):
-            await job.store.queue("other").enqueue(1)
-            await asyncio.sleep(0)
-
-        assert_held(await site.start(body))
-        async with asyncio.timeout(20):
-            assert await store.queue("other").enqueue(2)
-
-    async def test_can_be_cancelled(self, site):
-        """It ends like any pending job."""
-        await site.start(functools.partial(_sleeps, site))
-        assert await site.ref.cancel()
-        assert (await site.ref.status()).state == "cancelled"
-
-    async def test_drain_raises(self, site):
-        """A test sees the reason without asking for it."""
-        site.deploy(functools.partial(_sleeps, site))
-        await site.flow.enqueue()
-        with pytest.raises(WorkflowHeld, match="awaits something other than a checkpoint"):
-            await drain(site.app)
-
-    @pytest.mark.parametrize("task", ["flow", "parent"])
-    async def test_eager_mode_raises(self, site, task):
-        """The enqueue raises the hold of its job, or of that job's child."""
-        site.deploy(functools.partial(_sleeps, site))
-        async with eager(site.app):
-            with pytest.raises(WorkflowHeld, match=r"job\.step"):
-                await getattr(site, task).enqueue()
+    ref = flow.enqueue_sync()
+    drain(app, advance=True)
+    print(ref.result_sync(), [name for name in sys.modules if ".lenient" in name])
+"""
 
 
 @on_memory
@@ -500,28 +436,6 @@ async def test_direct_call():
     assert await flow("a") == [None]
     with pytest.raises(TypeError, match="takes names"):
         await flow(["a"])
-
-
-WITHOUT_LENIENT = """
-import sys
-from alkstore_core import App, ManualClock, current_job
-from alkstore_core.sync import SyncStore
-from alkstore_mem import MemStore
-from alkstore_mem.testing import drain
-
-with SyncStore(MemStore(clock=ManualClock())) as store:
-    app = App(store)
-
-    @app.workflow(name="flow", keep_result=60)
-    async def flow() -> list[str]:
-        job = current_job()
-        await job.race("r", a=lambda: job.sleep("s", 5), b=lambda: job.wait_for("never"))
-        return await job.map("m", lambda n: job.step("s", str, n), [1])
-
-    ref = flow.enqueue_sync()
-    drain(app, advance=True)
-    print(ref.result_sync(), [name for name in sys.modules if ".lenient" in name])
-"""
 
 
 @pytest.mark.slow

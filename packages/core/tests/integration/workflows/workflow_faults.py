@@ -13,7 +13,7 @@ import asyncio
 from collections import Counter
 
 import pytest
-from flow_world import HOUR, World
+from workflow_world import HOUR, World
 
 from alkstore_core._attempts.decision import Cause
 from alkstore_core._attempts.exceptions import ClaimLost, Parked, Suspended

@@ -1,4 +1,4 @@
-"""Handlers, tasks and `drain` treat every ending of an attempt alike. So do Django's tasks."""
+"""What workers and `drain` store for each way that a handler's or task's attempt can end."""
 
 import asyncio
 import gc
@@ -11,7 +11,7 @@ from endings_table import ENDINGS, INTERRUPTED, Script, play, stored
 from task_rig import OnEveryEngine, counts, reaches, running
 from waiting import until
 
-from alkstore_core import App, QueueOpts, Retry, Snooze, current_job, open_store
+from alkstore_core import App, QueueOpts, Retry, Snooze, open_store
 from alkstore_core._store.records import Records
 from alkstore_core.worker._loop.jobs.completer import commit
 from alkstore_core.worker._loop.jobs.settlements import in_batches, settlement_of
@@ -30,8 +30,8 @@ def declare(kind, store, function):
 
 
 @pytest.mark.parametrize("kind", ["handler", "task"])
-class TestTable:
-    """The table in `endings_table`."""
+class TestOutcomeTable:
+    """The outcomes in `endings_table`, for handlers and for tasks."""
 
     @pytest.mark.parametrize("style", ["plain", "coroutine"])
     @pytest.mark.parametrize("ending", ENDINGS)
@@ -64,8 +64,8 @@ class TestTable:
         assert [each async for each in Records(store).scan("job/")] == []
 
 
-class TestTasks(OnEveryEngine):
-    """What only tasks store or promise."""
+class TestTaskOutcomes(OnEveryEngine):
+    """Errors, locks, expiry and results of a task's attempt."""
 
     async def test_unformattable_error_keeps_its_frames(self, app):
         """The status names the error and where it was raised."""
@@ -118,43 +118,6 @@ class TestTasks(OnEveryEngine):
         finally:
             logging.disable(logging.NOTSET)
             gc.enable()
-
-    async def test_snooze_clears_a_suspect(self, app, store, clock, caplog):
-        """After a crash a polling job runs in isolation once, not at every poll."""
-        polls = []
-
-        @app.task(name="poll", max_attempts=2)
-        async def poll():
-            polls.append(current_job().attempt)
-            raise Snooze(5)
-
-        await poll.enqueue()
-        await (await store.queue("poll").claim_one("dead")).retry("worker process died: SIGKILL", 0)
-        async with running(app):
-            for count in range(1, 4):
-                await until(lambda count=count: len(polls) == count)
-                await counts(store.queue("poll"), delayed=1)
-                await clock.advance(5 * (count < 3))
-        assert (polls, caplog.text.count("runs in isolation")) == ([2, 2, 2], 1)
-
-    async def test_suspects_run_one_at_a_time(self, app, store):
-        """Each is the only running job, also among the suspects of other tasks."""
-        inside, together = [], []
-
-        async def suspect():
-            inside.append(1)
-            await asyncio.sleep(0.01)
-            together.append(len(inside))
-            inside.pop()
-
-        for name in "ab":
-            task = app.task(suspect, name=name, queue="q", max_attempts=2)
-            await asyncio.gather(task.enqueue(), task.enqueue(), task.enqueue())
-            for handle in await store.queue(f"{name}@q").claim_batch("dead", 3):
-                await handle.retry("worker process died: SIGKILL", 0)
-        async with running(app):
-            await until(lambda: len(together) == 6)
-        assert together == [1] * 6
 
     async def test_two_claims_of_a_job_settle_separately(self, store, clock):
         """An engine call has each job once, even if the worker still holds an expired claim."""

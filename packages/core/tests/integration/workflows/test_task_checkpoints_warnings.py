@@ -9,19 +9,12 @@ from dataclasses import make_dataclass
 
 import pytest
 from flow_rig import on_memory
-from strict_rig import Deployment
 
 from alkstore_core.worker import Snooze
 from alkstore_core.worker._tasks.workflows.lenient import arguments, asyncio_internals
 from alkstore_mem.testing import drain
 
 pytestmark = on_memory
-
-
-@pytest.fixture
-def site(store):
-    """A task whose code the test can replace."""
-    return Deployment(store)
 
 
 class StatusError(Exception):

@@ -1,26 +1,15 @@
-"""A replay of an `App.workflow` repeats its history, apart from what `job.changed` declares."""
+"""A deploy that contradicts saved checkpoints holds the job, unless `job.changed` declares it."""
 
-import asyncio
 import functools
-import itertools
 import json
-import uuid
-from dataclasses import field, make_dataclass
 
 import pytest
-from flow_rig import engine_independent, on_memory, redrive, stored_job
-from strict_rig import Deployment, assert_held
+from deployment_rig import assert_held
+from flow_rig import engine_independent, on_memory, redrive
 
 from alkstore_core._state.flows.holds import changes_key
 from alkstore_core._store.records import Records
-from alkstore_core.worker import Fail, TaskFailed, current_job
-from alkstore_mem.testing import drain
-
-
-@pytest.fixture
-def site(store):
-    """A workflow whose code the test can replace."""
-    return Deployment(store)
+from alkstore_core.worker import Fail, TaskFailed
 
 
 def steps(site, text, *changed):
@@ -42,11 +31,6 @@ def in_branches(body, *changed):
         await job.map("m", lambda _: body(job), [0, 1])
 
     return outer
-
-
-async def excused(site):
-    """Return the mismatches that `job.changed` has excused."""
-    return json.loads((await Records(site.store).get(changes_key(site.ref.id))).value)
 
 
 def _number() -> int:
@@ -92,8 +76,8 @@ async def _repeats_a_name(site, job):
 
 
 @on_memory
-class TestUndeclared:
-    """A deploy that contradicts the history holds the job, and a rollback finishes it."""
+class TestUndeclaredChanges:
+    """Deploys without `job.changed`, and their rollbacks."""
 
     @pytest.mark.parametrize(
         "bad",
@@ -243,9 +227,14 @@ class TestUndeclared:
         assert (await site.result(), site.effects) == (None, ["pay", "mail"])
 
 
+async def excused(site):
+    """Return the mismatches that `job.changed` has excused."""
+    return json.loads((await Records(site.store).get(changes_key(site.ref.id))).value)
+
+
 @engine_independent
-class TestDeclared:
-    """`job.changed` lets a job continue, and each mismatch is stored for its timeline."""
+class TestDeclaredChanges:
+    """Deploys that `job.changed` lets a job continue through."""
 
     async def test_appending_needs_nothing(self, site):
         """Neither does a step's new argument."""
@@ -391,236 +380,3 @@ class TestDeclared:
         site.deploy(flow(lambda job: job.step("a", site.do, "a"), "p/0/a"))
         await site.go()
         assert (await site.result(), site.effects) == (None, ["a", "b"])
-
-
-@on_memory
-class TestSameWork:
-    """`map`, `parallel` and `gather` get the same work in every run."""
-
-    @pytest.mark.parametrize("kind", ["map", "parallel", "gather"])
-    async def test_shrinking_query(self, site, kind):
-        """The job is held. If the change is declared, the saved results are returned."""
-
-        async def body(job, *changed):
-            job.changed(*changed)
-            unpaid = [each for each in "abcd" if each not in site.effects][:2]
-            pay = functools.partial(job.step, "pay", site.do)
-            if kind == "map":
-                paid = await job.map("all", pay, unpaid)
-            elif kind == "parallel":
-                paid = await job.parallel("all", *(functools.partial(pay, x) for x in unpaid))
-            else:
-                paid = await job.gather("all", map(site.child.bind, unpaid))
-            await job.sleep("s", 5)
-            return list(paid)
-
-        async def declared(job):
-            return await body(job, "all*")
-
-        assert_held(await site.start(body), "differ", "job.changed('all")
-        await site.redeploy(declared)
-        assert await site.result() == sorted(site.effects) == ["a", "b"]
-
-    async def test_rollback_of_a_declared_gather(self, site):
-        """The code that has started the children is not held, whichever code saw them end."""
-
-        def flow(effect, *changed):
-            async def body(job):
-                job.changed(*changed)
-                results = await job.gather("all", [site.child.using(delay=5).bind(effect)])
-                await job.wait_for("go")
-                return results
-
-            return body
-
-        site.deploy(flow("old"))
-        site.ref = await site.flow.enqueue()
-        await drain(site.app, replay=False)
-        await site.redeploy(flow("new", "all"))
-        await site.redeploy(flow("old"))
-        await site.go()
-        assert await site.result() == site.effects == ["old"]
-
-    @pytest.mark.parametrize("difference", ["class", "masked text"])
-    async def test_swapped_functions(self, site, difference):
-        """Two calls differ although their methods have one name, or their arguments print alike."""
-        secret = type("Secret", (str,), {"__str__": lambda _: "***"})
-        carriers = [type(name, (), {"quote": classmethod(lambda _: 1)}) for name in "AB"]
-        calls = [(len, secret(each)) for each in "ab"]
-        calls = [(each.quote,) for each in carriers] if difference == "class" else calls
-
-        async def body(job):
-            await job.parallel("p", *(functools.partial(job.step, "do", *each) for each in calls))
-            await job.wait_for("go")
-
-        await site.start(body)
-        calls.reverse()
-        assert_held(await site.go(), "arguments")
-
-    async def test_numbered_steps_in_another_order(self, site):
-        """A new step does not get the item that a saved step had."""
-        users = ["a", "b"]
-
-        async def body(job):
-            for n, user in enumerate(users):
-                await job.step(f"mail-{n}", site.do, user)
-                await job.wait_for(f"wait-{n}", signal="go")
-
-        await site.start(body)
-        users.reverse()
-        assert_held(await site.go(), "arguments that 'mail-0' had")
-        assert site.effects == ["a"]
-
-    @pytest.mark.parametrize("kind", ["map", "parallel"])
-    async def test_new_optional_field(self, site, kind):
-        """Saved items get its default. Only a digest of a step's arguments is saved."""
-
-        def flow(*fields, changed=()):
-            line = make_dataclass("Line", [("id", int), *fields])(7)
-            type(line).__qualname__, type(line).__module__ = "<locals>.Line", __name__
-
-            async def body(job):
-                job.changed(*changed)
-                pack = functools.partial(job.step, "pack", lambda each: site.do(each.id))
-                if kind == "map":
-                    await job.map("all", pack, [line])
-                else:
-                    await job.parallel("all", functools.partial(pack, line))
-                await job.wait_for("go")
-
-            return body
-
-        note = "note", str | None, field(default=None)
-        await site.start(flow())
-        status = await site.redeploy(flow(note))
-        if kind == "parallel":
-            assert_held(status, "call job.changed('all/0/pack')")
-            await site.redeploy(flow(note, changed=["all/*/pack"]))
-        await site.go()
-        assert (await site.result(), site.effects) == (None, [7])
-
-    async def test_sets_in_a_child_s_arguments(self, site):
-        """Equal sets are the same work, although their JSON has another order."""
-        numbers = [0, 8]  # They collide in a small set, which then keeps the order of insertion.
-
-        async def body(job):
-            numbers.reverse()
-            return await job.gather("g", [count.bind(set(numbers))])
-
-        site.deploy(body)
-
-        @site.app.task(name="count")
-        def count(items: set[int]) -> int:
-            return len(items)
-
-        site.ref = await site.flow.enqueue()
-        await site.run()
-        assert await site.result() == [2]
-
-
-@on_memory
-class TestDecorators:
-    """A job continues when its task changes from one decorator to the other."""
-
-    @pytest.mark.parametrize("client", ["plain", "async", "blocking"])
-    @pytest.mark.parametrize(
-        ("first", "second"),
-        [
-            (("task", False), ("workflow", False)),
-            (("task", False), ("workflow", True)),
-            (("task", True), ("workflow", True)),
-            (("workflow", True), ("task", True)),
-        ],
-    )
-    async def test_nothing_is_repeated(self, site, client, first, second):
-        """That includes the branches that `App.task` has saved like steps."""
-
-        async def blocking(effect):
-            return site.do(effect)
-
-        send = {"plain": site.do, "async": site.do_async, "blocking": blocking}[client]
-
-        def flow(decorator, has_steps):
-            function = (lambda x: current_job().step("send", send, x)) if has_steps else send
-
-            async def body(job):
-                results = await job.map("m", function, ["a", "b"])
-                results += await job.parallel("p", *(functools.partial(function, x) for x in "cd"))
-                results += await job.gather("g", [site.child.bind("e")])
-                await job.wait_for("go")
-                return results
-
-            return body, decorator
-
-        await site.start(*flow(*first))
-        await site.redeploy(*flow(*second))
-        await site.go()
-        assert await site.result() == sorted(site.effects) == list("abcde")
-
-    async def test_held_job_continues_as_a_task(self, site, store):
-        """Going back to `App.task` is a deploy like any other."""
-
-        async def body(job):
-            await asyncio.sleep(0)
-            await job.wait_for("go")
-
-        assert_held(await site.start(body))
-        await site.redeploy(body, "task")
-        assert (await stored_job(store, site.ref)).last_error.startswith("no longer held")
-        assert (await site.go()).state == "succeeded"
-
-
-@on_memory
-class TestDrain:
-    """`drain` replays a workflow as it goes."""
-
-    @pytest.mark.parametrize(
-        ("decorator", "replay", "is_held"),
-        [
-            ("workflow", None, True),
-            ("workflow", False, False),
-            ("task", None, False),
-            ("task", True, True),
-        ],
-    )
-    async def test_read_outside_a_step(self, site, decorator, replay, is_held):
-        """The first test finds it, although the job never waits."""
-
-        def body(job):
-            job.step_sync("a", site.do, str(uuid.uuid4()))
-
-        status = await site.start(body, decorator, replay=replay)
-        if is_held:
-            assert_held(status, "arguments")
-        assert (status.state == "succeeded", len(site.effects)) == (not is_held, 1)
-
-    async def test_step_that_changes_its_argument(self, site):
-        """A replay would not call it, and so would lack the change."""
-
-        def body(job):
-            job.step_sync("add", list.append, [], 1)
-
-        assert_held(await site.start(body, replay=None), "changed during the call")
-
-    async def test_replays_are_few_and_hidden(self, site):
-        """They grow with the logarithm of the steps, and are not among the returned attempts."""
-        passes = itertools.count()
-
-        async def body(job):
-            for n in range(100):
-                next(passes)
-                await job.step(f"s{n}", site.do, n)
-
-        await site.start(body, replay=None)
-        assert (site.effects, len(site.handled)) == (list(range(100)), 1)
-        assert 200 < next(passes) < 600
-
-    async def test_asyncio_branches_of_a_task(self, site):
-        """`replay=True` runs them as it would without the option."""
-
-        async def body(job):
-            await asyncio.gather(*(job.step(name, site.do_async, name) for name in "ab"))
-            await job.sleep("s", 5)
-
-        await site.start(body, "task", replay=True)
-        assert (await site.result(), sorted(site.effects)) == (None, ["a", "b"])

@@ -1,4 +1,4 @@
-"""Run one of `flow_programs.py` under `drain`, and check its result and effects."""
+"""Run one of `workflow_programs.py` under `drain`, and check its result and effects."""
 
 import asyncio
 import itertools

@@ -1,4 +1,4 @@
-"""A deploy never strands a waiting workflow, and costs nothing for those it did not change."""
+"""After a deploy, workers replay suspended jobs so that none is left at a removed wait."""
 
 import asyncio
 import contextlib
@@ -8,12 +8,13 @@ import sys
 import zipfile
 
 import pytest
-from flow_rig import engine_independent
-from task_rig import counts, reaches, running
+from flow_rig import engine_independent, on_memory, stored_job
+from task_rig import OnEveryEngine, counts, reaches, running
 from waiting import until
 
 from alkstore_core import App, current_job
 from alkstore_core._store.records import Records, record
+from alkstore_core.fleet import Fleet
 from alkstore_core.worker._tasks.workflows import deploys, versions
 from alkstore_mem.testing import drain
 
@@ -23,6 +24,75 @@ def quick(monkeypatch):
     """Shorten the pauses, which are in real time."""
     for name in ("GRACE_S", "PAUSE_S", "POLL_S"):
         monkeypatch.setattr(deploys, name, 0.01)
+
+
+class TestChangedCode(OnEveryEngine):
+    """Suspended jobs whose code or settings change."""
+
+    @engine_independent
+    async def test_deploy(self, store):
+        """New code may add, remove and reorder the steps of a job in flight."""
+        calls = []
+
+        def version(before, after):
+            app = App(store)
+
+            @app.task(name="order", keep_result=600)
+            async def order() -> None:
+                for name in before:
+                    await current_job().step(name, calls.append, name)
+                await current_job().sleep("pause", 10)
+                for name in after:
+                    await current_job().step(name, calls.append, name)
+
+            return app, order
+
+        old, order = version("abc", "d")
+        ref = await order.enqueue()
+        await drain(old)
+        await drain(version("cx", "ae")[0], advance=True)
+        assert ("".join(calls), (await ref.status()).state) == ("abcxe", "succeeded")
+
+    @on_memory
+    async def test_successive_deploys(self, store):
+        """Many jobs continue after each deploy that removes their wait, also one of two waits."""
+        apps, calls = [App(store) for _ in range(3)], []
+
+        @apps[0].task(name="order")
+        async def first(number: int) -> None:
+            await asyncio.gather(current_job().wait_for("pay"), current_job().wait_for("check"))
+
+        @apps[1].task(name="order")
+        async def second(number: int) -> None:
+            await current_job().step("added", calls.append, number)
+            await current_job().wait_for("pay")
+
+        @apps[2].task(name="order")
+        async def third(number: int) -> None:
+            await current_job().step("added", calls.append, number)
+            calls.append(number + 12)
+
+        await apps[0].enqueue_many(map(first.bind, range(12)))
+        for app, total in zip(apps, (0, 12, 24), strict=True):
+            await drain(app)
+            assert sorted(calls) == list(range(total))
+
+    @on_memory
+    async def test_run_now_passes_a_skipped_wait(self, store):
+        """A job at a wait that a setting now skips continues after "Run now"."""
+        app, settings = App(store), {"approval": True}
+
+        @app.task(name="order", keep_result=60)
+        async def order() -> None:
+            if settings["approval"]:
+                await current_job().wait_for("approval")
+
+        ref = await order.enqueue()
+        await drain(app)
+        settings["approval"] = False
+        assert await Fleet(store).run_now("order", (await stored_job(store, ref)).id)
+        await drain(app)
+        assert (await ref.status()).state == "succeeded"
 
 
 async def waits() -> None:

@@ -1,0 +1,239 @@
+"""How a child's failure reaches its parent, and which children a redrive repeats."""
+
+import pytest
+from flow_rig import engine_independent, on_memory, redrive, settle, slow
+from task_rig import OnEveryEngine, running
+from waiting import until
+
+from alkstore_core.fleet import Fleet
+from alkstore_core.worker import Fail, TaskCancelled, TaskFailed, current_job
+from alkstore_mem.testing import drain
+
+
+async def children_of(app, store, ref):
+    """Return the refs of a job's children, in order."""
+    flow = await Fleet(store).workflow(ref.id, limit=1000)
+    return [app.ref(each.ref) for each in flow.children]
+
+
+class DeclinedError(Exception):
+    """An error of the application."""
+
+
+class TestFailedChildren(OnEveryEngine):
+    """Children that fail, expire or are cancelled."""
+
+    @pytest.mark.parametrize(
+        "how", ["raised", "crashed", slow("expired"), slow("deleted"), slow("cancelled")]
+    )
+    async def test_every_death_reaches_the_parent(self, app, store, clock, how):
+        """The parent continues once all children have ended, in whichever way."""
+
+        @app.task(name="child", max_attempts=1, visibility_timeout=5 if how == "crashed" else 10**6)
+        async def child() -> None:
+            raise Fail("broken")
+
+        @app.task
+        async def other() -> int:
+            return 1
+
+        @app.task(keep_result=10**6, visibility_timeout=10**6)
+        async def parent() -> list[str]:
+            calls = [child.using(expires=5 if how == "expired" else None).bind(), other.bind()]
+            return list(map(repr, await current_job().gather("all", calls, return_exceptions=True)))
+
+        ref = await parent.enqueue()
+        await drain(parent)
+        await drain(other)
+        await drain(parent)
+        queue = store.queue("child")
+        (job,) = await queue.jobs()
+        if how == "crashed":
+            await queue.claim_one("killed")
+        elif how == "deleted":
+            await queue.cancel(job.id)
+        elif how == "cancelled":
+            await child.ref(job.headers["alkstore-ref"]).cancel()
+
+        async def finished():
+            await clock.advance(5)
+            return (await ref.status()).finished
+
+        await clock.advance(6)
+        async with running(app):
+            await until(finished)
+        failure, result = await ref.result()
+        kind = "TaskCancelled" if how == "cancelled" else "TaskFailed"
+        word = {"raised": "broken", "crashed": "attempts"}.get(how, how)
+        assert (failure.startswith(kind), word in failure, result) == (True, True, "1")
+
+    async def test_redrive_runs_only_the_failed_children_again(self, app, store):
+        """A dead child is redriven with its parent, and a deleted one is enqueued again."""
+        calls = []
+
+        @app.task(name="child")
+        def child(number: int) -> int:
+            calls.append(number)
+            if calls == [0, 1]:
+                raise Fail("broken")
+            return number
+
+        @app.task(keep_result=600)
+        def parent() -> list[int]:
+            return current_job().gather_sync("all", [child.bind(n) for n in range(3)])
+
+        ref = await parent.enqueue()
+        await drain(parent)
+        await store.queue("child").cancel((await store.queue("child").jobs())[2].id)
+        (error,) = await settle(app)
+        assert isinstance(error, TaskFailed)
+        assert "broken" in str(error)
+        await redrive(store, ref)
+        await settle(app)
+        assert (await ref.result(), calls) == ([0, 1, 2], [0, 1, 1, 2])
+
+    @engine_independent
+    async def test_result_that_cannot_be_saved(self, app):
+        """The child dies with the reason, and its parent sees that."""
+        child = app.task(lambda: "x" * 2**20, name="child")
+        parent = app.task(lambda: current_job().call_sync("big", child.bind()), name="parent")
+        ref = await parent.enqueue()
+        await settle(app)
+        assert "the limit is 1048576" in (await ref.status()).last_error
+
+    @pytest.mark.parametrize("url", ["mem", "sqlite", "postgres"], indirect=True)
+    async def test_failures_keep_their_positions(self, app, store, child, broken):
+        """With `return_exceptions`, each of many children has its outcome at its own index."""
+        found = []
+        broken.update({2, 10, 17})
+
+        @app.task
+        def parent() -> None:
+            bound = map(child.bind, range(19))
+            found.extend(current_job().gather_sync("all", bound, return_exceptions=True))
+
+        ref = await parent.enqueue()
+        await drain(parent)
+        await (await children_of(app, store, ref))[16].cancel()
+        await drain(app)
+        failures = {16: TaskCancelled, **dict.fromkeys(broken, TaskFailed)}
+        outcomes = [type(each) if isinstance(each, Exception) else each for each in found]
+        assert outcomes == [failures.get(n, n) for n in range(19)]
+        assert all(f"child {n} broke" in str(found[n]) for n in broken)
+
+    @pytest.mark.parametrize("url", ["mem", "sqlite", "postgres"], indirect=True)
+    async def test_each_redrive_runs_the_failed_children(self, app, store, child, calls, broken):
+        """The parent reports its first failed child, and each redrive repeats only the failed."""
+
+        @app.task(keep_result=600)
+        async def parent() -> list[int]:
+            bound = [child.using(priority=n).bind(n) for n in range(12)]
+            return await current_job().gather("all", bound)
+
+        ref, expected = await parent.enqueue(), list(range(12))
+        for failing in ([2, 10, 11], [10, 11], [11]):
+            broken.clear()
+            broken.update(failing)
+            await settle(app)
+            assert sorted(calls) == expected
+            assert f"child {failing[0]} broke" in (await ref.status()).last_error
+            calls.clear()
+            expected = failing
+            await redrive(store, ref)
+        broken.clear()
+        await drain(app)
+        assert (calls, await ref.result()) == ([11], list(range(12)))
+
+    @on_memory
+    @pytest.mark.parametrize("late", [0, 5, 11])
+    async def test_failure_waits_for_the_last_child(self, app, clock, child, broken, late):
+        """`gather` raises only when all children have ended, whichever of them is last."""
+        broken.add(1)
+
+        @app.task(keep_result=600)
+        async def parent() -> int:
+            start = await current_job().step("start", clock.now)
+            bound = [child.using(delay=50 * (n == late)).bind(n) for n in range(12)]
+            with pytest.raises(TaskFailed):
+                await current_job().gather("all", bound)
+            return clock.now() - start
+
+        ref = await parent.enqueue()
+        await drain(app, advance=True)
+        assert await ref.result() == 50
+
+    @on_memory
+    async def test_cancelled_child(self, app, store, child, calls):
+        """A cancelled child raises `TaskCancelled`, and each redrive of the parent replaces it."""
+        parent = app.task(
+            lambda: current_job().call_sync("one", child.bind(7)), name="parent", keep_result=60
+        )
+        ref = await parent.enqueue()
+        for _ in range(2):
+            await drain(parent)
+            (only,) = await children_of(app, store, ref)
+            assert (await only.status()).state == "pending"
+            assert await only.cancel()
+            assert [type(error) for error in await settle(app)] == [TaskCancelled]
+            await redrive(store, ref)
+        await drain(app)
+        assert (await ref.result(), calls) == (7, [7])
+
+    @on_memory
+    async def test_caught_failure_is_not_redriven(self, app, store, child, calls, broken):
+        """A redrive repeats the children of the uncaught failure, and not those of a caught one."""
+        broken.update({0, 1})
+
+        @app.task(keep_result=600)
+        async def parent() -> int:
+            try:
+                return await current_job().call("first", child.bind(0))
+            except TaskFailed:
+                return await current_job().call("fallback", child.bind(1))
+
+        ref = await parent.enqueue()
+        await settle(app)
+        broken.clear()
+        await redrive(store, ref)
+        await drain(app)
+        assert (await ref.result(), calls) == (1, [0, 1, 1])
+
+    @on_memory
+    @pytest.mark.interpreter
+    async def test_error_type_of_children(self, app, shop):
+        """A child that is a workflow passes on the type of its step's error."""
+        shop.broken = {"charge": DeclinedError()}
+        plain = app.task(lambda: 1 / 0, name="plain", max_attempts=1)
+
+        @app.task(max_attempts=1)
+        async def flow() -> None:
+            await shop.act("charge")
+
+        @app.task(keep_result=60)
+        async def order() -> list[str]:
+            calls = [plain.bind(), flow.bind()]
+            errors = await current_job().gather("all", calls, return_exceptions=True)
+            return [each.error_type for each in errors]
+
+        ref = await order.enqueue()
+        await settle(app)
+        assert await ref.result() == ["ZeroDivisionError", f"{__name__}.DeclinedError"]
+
+    @pytest.mark.interpreter
+    @engine_independent
+    async def test_redrive_replaces_an_expired_child(self, app, store, clock):
+        """That does not depend on a worker having marked the child as dead first."""
+        child = app.task(lambda: 1, name="child")
+
+        @app.task(keep_result=600)
+        async def parent() -> int:
+            return await current_job().call("child", child.using(expires=5).bind())
+
+        ref = await parent.enqueue()
+        await drain(parent)
+        await clock.advance(6)
+        await drain(parent, collect_errors=True)
+        assert "expired" in (await ref.status()).last_error
+        await redrive(store, ref)
+        await drain(app)
+        assert await ref.result() == 1

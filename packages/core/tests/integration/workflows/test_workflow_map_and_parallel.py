@@ -1,0 +1,337 @@
+"""`job.map` and `job.parallel`: items, concurrency, failures and the order of a replay."""
+
+import asyncio
+import itertools
+import threading
+from decimal import Decimal
+from functools import partial
+
+import pytest
+from flow_rig import engine_independent, error_of, on_memory, redrive, settle, start
+from task_rig import OnEveryEngine, reaches, running
+from waiting import until
+
+from alkstore_core import StopToken
+from alkstore_core.worker import Fail, current_job
+from alkstore_core.worker._tasks import thread_limit
+from alkstore_core.worker._tasks.workflows.engine.forks import batching
+from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
+from alkstore_mem.testing import drain
+
+
+class TestMap(OnEveryEngine):
+    """Items, concurrency and failures of branches."""
+
+    @engine_independent
+    async def test_items_are_saved_with_their_types(self, app):
+        """A query that shrinks does not change the items, and is not read again."""
+        rows, seen = [(1, Decimal(2)), (3, Decimal(4))], []
+
+        async def query():
+            for row in rows:
+                yield row
+
+        async def flow(job):
+            async def one(row):
+                await job.step("remove", rows.remove, row)
+                await job.sleep("pause", 5)
+                return row
+
+            seen.extend(await job.map("all", one, query(), concurrency=1))
+
+        await start(app, flow)
+        assert seen == [(1, Decimal(2)), (3, Decimal(4))]
+
+    @engine_independent
+    @pytest.mark.parametrize(
+        ("items", "text"), [([1, object()], "cannot save its items"), (range(10**9), "limit of")]
+    )
+    async def test_bad_items_fail_before_any_branch(self, app, store, items, text):
+        """Nothing runs if the items cannot all be saved."""
+        calls = []
+        ref = await start(app, lambda job: job.map("all", calls.append, items))
+        assert text in await error_of(store, ref)
+        assert calls == []
+
+    @engine_independent
+    async def test_a_failed_inner_fork_keeps_its_turn(self, app):
+        """The next attempt gets a step's failure in the same order, since that does not repeat."""
+        orders = []
+
+        async def decline(_item):
+            raise Fail("declined")
+
+        async def flow(job):
+            orders.append(order := [])
+
+            async def failing():
+                try:
+                    await job.map("inner", lambda n: job.step("pay", decline, n), [1])
+                finally:
+                    order.append("failing")
+
+            async def slow():
+                await job.step("slow", asyncio.sleep, 0.05)
+                order.append("slow")
+
+            await job.parallel("both", failing, slow, return_exceptions=True)
+            if len(orders) == 1:
+                raise ConnectionError
+
+        await start(app, flow)
+        assert orders == [orders[0]] * 2
+
+    @engine_independent
+    async def test_one_redrive_resumes_every_failure(self, app, store):
+        """Every branch finishes, the first failure by position is raised, and none runs twice."""
+        broken, done = {1, 2, 4}, []
+
+        async def work(n, _nonce):
+            if n in broken:
+                raise Fail(f"item {n}")
+            done.append(n)
+
+        async def flow(job, nonces=itertools.count()):  # noqa: B008
+            await job.map(
+                "all", lambda n: job.step("work", work, n, next(nonces)), range(6), concurrency=2
+            )
+            await job.step("report", int, next(nonces))
+            await job.sleep("pause", 5)
+
+        ref = await start(app, flow)
+        assert "item 1" in await error_of(store, ref)
+        assert sorted(done) == [0, 3, 5]
+        broken.clear()
+        await redrive(store, ref)
+        await settle(app)
+        assert (await ref.status()).state == "succeeded"
+        assert sorted(done) == list(range(6))
+
+    @engine_independent
+    async def test_a_redrive_after_a_timeout_resumes_a_failed_sibling(self, app, store, clock):
+        """The job has died of one branch's timeout, after another one had failed for good."""
+        texts, failed = ["x"], asyncio.Event()
+
+        async def hang():
+            while texts == ["x"]:
+                await asyncio.Event().wait()
+
+        @app.task(keep_result=600, timeout=5, max_attempts=1)
+        async def flow() -> tuple[int, None]:
+            job = current_job()
+
+            async def parse():
+                try:
+                    return await job.step("parse", int, texts[0])
+                finally:
+                    failed.set()
+
+            return await job.parallel("both", parse, partial(job.step, "hang", hang))
+
+        ref = await flow.enqueue()
+        async with running(app):
+            await failed.wait()
+            await clock.advance(6)
+            await reaches(ref, state="failed")
+        texts[0] = "7"
+        await redrive(store, ref)
+        await drain(app)
+        assert await ref.result(timeout=0) == (7, None)
+
+    @engine_independent
+    async def test_a_stopping_worker_hands_the_rest_over(self, app, clock, monkeypatch):
+        """Late in the grace period, the running step is saved and no other one starts."""
+        monkeypatch.setattr(app, "_grace", 30)
+        paid, stop = [], StopToken()
+
+        async def pay(n):
+            paid.append(n)
+            if n == 0:
+                stop.stop()
+                for _ in range(20):  # Let the grace period begin.
+                    await asyncio.sleep(0.001)
+                await clock.advance(20)
+
+        @app.task(keep_result=600)
+        async def flow():
+            job = current_job()
+            await job.map("all", partial(job.step, "pay", pay), range(3), concurrency=1)
+
+        ref = await flow.enqueue()
+        await app.run(stop=stop, signals=False)
+        assert paid == [0]
+        await settle(app)
+        assert (paid, (await ref.status()).attempts) == ([0, 1, 2], 1)
+
+    @engine_independent
+    async def test_a_shared_list_is_replayed_in_its_order(self, app):
+        """Steps that are numbered from a list that branches fill get each item once."""
+        saved = []
+
+        async def flow(job):
+            shared = []
+
+            async def one(n):
+                await job.sleep("pause", 10 - n)
+                await job.progress(0.5)
+                shared.append(n)
+
+            await job.map("all", one, range(4))
+            for index, n in enumerate(shared):
+                await job.step(f"save-{index}", saved.append, n)
+                await job.sleep(f"rest-{index}", 1)
+
+        await start(app, flow)
+        assert saved == [3, 2, 1, 0]
+
+    @on_memory
+    async def test_threads_are_limited(self, app, monkeypatch):
+        """Plain steps beyond the limit wait for a thread."""
+        monkeypatch.setattr(thread_limit, "MAX_THREADS", 3)
+        threads, go = set(), threading.Event()
+
+        def work():
+            threads.add(threading.get_ident())
+            go.wait(30)
+
+        async def flow(job):
+            await job.map("all", lambda _: job.step("work", work), range(12), concurrency=None)
+
+        running = asyncio.create_task(start(app, flow))
+        await until(lambda: len(threads) >= 3)
+        go.set()
+        assert (await (await running).status()).state == "succeeded"
+        assert len(threads) == 3
+
+    @on_memory
+    async def test_a_direct_call_needs_no_job(self, app):
+        """`map` and `parallel` then only call their functions."""
+
+        @app.task
+        async def flow():
+            job = current_job()
+            return await job.parallel("both", lambda: job.map("all", str, [1, 2]), int)
+
+        assert await flow() == (["1", "2"], 0)
+
+    @on_memory
+    @pytest.mark.parametrize("size", [1, 10_000])
+    async def test_a_turn_is_not_stored_before_its_value(self, app, monkeypatch, size):
+        """That holds for a value that is too large for a batch, and at the end of a batch."""
+        monkeypatch.setattr(batching, "PAGE", 1)
+        stored, remember = [], RunState.remember
+
+        def spy(self, records):
+            stored.extend(records)
+            remember(self, records)
+
+        monkeypatch.setattr(RunState, "remember", spy)
+        await start(
+            app, lambda job: job.map("all", lambda n: job.step("a", str, "x" * n), [size, 1])
+        )
+        turns = [(n, each) for n, each in enumerate(stored) if "/turn-" in each.key]
+        assert len(turns) == 2
+        for n, turn in turns:
+            assert any(each.version in turn.value for each in stored[:n])
+
+
+@on_memory
+class TestChangedReplay(OnEveryEngine):
+    """Branches keep their saved order after a deploy or a redrive."""
+
+    async def test_a_step_before_the_saved_ones(self, app):
+        """A finished branch runs it, and the same branch gets a shared budget."""
+        paid, audited, deployed = [], [], []
+
+        async def flow(job):
+            budget = [1]
+
+            async def one(n):
+                if deployed:
+                    await job.step("audit", audited.append, n)
+                await job.sleep("pause", 10 - n)
+                if budget:
+                    return await job.step("pay", paid.append, (n, budget.pop()))
+                return await job.step("fail", int, "x")
+
+            await job.map("all", one, range(3), return_exceptions=True)
+            deployed.append(1)
+            await job.sleep("first", 5)
+            await job.sleep("second", 5)
+
+        assert (await (await start(app, flow)).status()).state == "succeeded"
+        assert (paid, sorted(audited)) == ([(2, 1)], [0, 1, 2])
+
+    @pytest.mark.parametrize("is_nested", [False, True])
+    async def test_a_step_that_hides_that_of_a_loser(self, app, store, is_nested):
+        """The job fails, because it would no longer know what to undo."""
+        deployed = []
+
+        async def flow(job):
+            async def check():
+                await job.step("check", int)
+                if deployed:
+                    await job.step("audit", int)
+
+            async def work():
+                await (job.parallel("checks", check) if is_nested else check())
+                await job.step("charge", int)
+                await job.wait_for("never")
+
+            await job.race("order", work=work, late=partial(job.sleep, "deadline", 5))
+            deployed.append(1)
+            await job.sleep("pause", 5)
+
+        assert "hides the saved 'order/work/charge'" in await error_of(
+            store, await start(app, flow)
+        )
+
+    async def test_redriven_branches_follow_the_finished_ones(self, app, store):
+        """They also stay within `concurrency`."""
+        broken, running, most = {0, 1, 2}, set(), []
+
+        async def work(n):
+            if n in broken:
+                raise Fail
+            running.add(n)
+            await asyncio.sleep(0.001)
+            most.append(len(running))
+            running.remove(n)
+
+        async def flow(job):
+            done = []
+
+            async def one(n):
+                await job.step("work", work, n)
+                done.append(n)
+
+            await job.map("all", one, range(5), concurrency=1)
+            return done
+
+        ref = await start(app, flow)
+        broken.clear()
+        await redrive(store, ref)
+        await drain(app)
+        assert await ref.result(timeout=0) == [3, 4, 0, 1, 2]
+        assert most == [1] * 5
+
+    @pytest.mark.parametrize("seconds", [0, 0.001])
+    async def test_work_that_is_moved_into_a_step(self, app, store, seconds):
+        """The items that have succeeded without the step are not repeated."""
+        paid, deployed = [], []
+
+        async def pay(n):
+            await asyncio.sleep(seconds)
+            if n == 1 and not deployed:
+                raise Fail
+            paid.append(n)
+
+        async def flow(job):
+            await job.map("all", partial(job.step, "pay", pay) if deployed else pay, range(3))
+
+        ref = await start(app, flow)
+        deployed.append(1)
+        await redrive(store, ref)
+        await settle(app)
+        assert (await ref.status()).state == "succeeded"
+        assert sorted(paid) == [0, 1, 2]

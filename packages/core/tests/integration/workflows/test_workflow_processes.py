@@ -1,0 +1,82 @@
+"""Workflows across real worker processes. ALKSTORE_TEST_FULL=1 runs them at full size."""
+
+import asyncio
+import contextlib
+import signal
+import statistics
+from random import Random
+
+import pytest
+from process_fleet import FULL, fleet, pooled_at_full_size, url  # noqa: F401 - fixtures
+from sqlalchemy import text
+
+from alkstore_core import DatabaseError
+
+pytestmark = [pytest.mark.slow, pytest.mark.timeout(1800 if FULL else 180), pytest.mark.pooler]
+
+
+@pytest.mark.repeat_on("postgres")
+async def test_orders_under_kills_and_freezes(fleet, monkeypatch):  # noqa: F811
+    """Every order finishes, and each of its transactions takes effect exactly once."""
+    orders, faults, lease = (1000, 8, 3) if FULL else (30, 1, 1)
+    random = Random(30)
+    monkeypatch.setenv("FLOW_LEASE", str(lease))
+    async with fleet.store.transaction() as tx:
+        await tx.connection.execute(text("CREATE TABLE ledger (number INTEGER, entry TEXT)"))
+    tasks = [fleet.task(name, lambda number: number) for name in ("order", "plain_order")]
+    await fleet.grow(3)
+    refs = await fleet.app.enqueue_many(tasks[n % 2].bind(n) for n in range(orders))
+
+    async def approve():
+        for number in random.sample(range(orders), orders):
+            await asyncio.sleep(random.uniform(0, 0.06))
+            while True:
+                # A frozen worker may hold SQLite's write lock.
+                with contextlib.suppress(DatabaseError):
+                    async with fleet.store.transaction() as tx:
+                        assert await refs[number].signal("approval", -number, tx=tx)
+                    break
+
+    async def disturb():
+        for fault in range(faults):
+            # An order writes six notes.
+            await fleet.progress(6 * orders * fault // faults + random.randrange(10, 50))
+            random.shuffle(fleet.workers)
+            fleet.workers.pop().kill()
+            fleet.workers[0].send_signal(signal.SIGSTOP)
+            await asyncio.sleep(lease + 1.2)
+            fleet.workers[0].send_signal(signal.SIGCONT)
+            await fleet.grow(int(FULL))
+
+    await asyncio.gather(approve(), disturb())
+    await fleet.finish()
+    async with fleet.store.transaction() as tx:
+        rows = sorted(map(tuple, await tx.connection.execute(text("SELECT * FROM ledger"))))
+    charges = {number: entry.split()[1] for number, entry in rows}
+    assert rows == [
+        (n, entry)
+        for n in range(orders)
+        for entry in (f"close {charges[n]} {-n} {[n, n + 1, n + 2]}", f"open {charges[n]}")
+    ]
+
+
+@pooled_at_full_size
+async def test_events_at_any_moment(fleet):  # noqa: F811
+    """Signals and last children race with the parking of their parents, and a child crashes."""
+    jobs, together = (1000, 10) if FULL else (30, 15)
+    race = fleet.task("race")
+    await fleet.grow(3 if FULL else 2)
+    for start in range(0, jobs, together):
+        await fleet.app.enqueue_many([race.bind()] * together)
+        await fleet.progress(2 * (start + together), "resumed")
+    if FULL:
+        delays = [float(seconds) for (seconds,) in fleet.notes("resumed")]
+        assert (statistics.median(delays) < 1, max(delays) < 10) == (True, True)
+
+    async def is_idle():
+        return not await fleet.store.queues()
+
+    await fleet.wait(is_idle)
+    await fleet.task("survive", visibility_timeout=2).enqueue()
+    await fleet.progress(1, "survived")
+    await fleet.finish(dead=["crash"])

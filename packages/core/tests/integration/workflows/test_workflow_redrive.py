@@ -1,0 +1,238 @@
+"""Redriving a dead workflow retries the steps whose failures it did not handle."""
+
+import asyncio
+import contextlib
+
+import pytest
+from flow_rig import engine_independent, on_memory, redrive, settle
+from shop_steps import together
+from task_rig import OnEveryEngine
+
+from alkstore_core.fleet import Fleet
+from alkstore_core.worker import Fail, Retry, TaskFailed, current_job
+from alkstore_mem.testing import drain
+
+
+class TestFailedSteps(OnEveryEngine):
+    """Redrives of a job that has died of a step's failure."""
+
+    @pytest.mark.parametrize(
+        ("url", "error", "count"),
+        [
+            ("mem", Fail("no"), 1),
+            ("mem", KeyError(), 1),
+            ("mem", Retry("x", 7), 2),
+            ("sqlite", OSError(), 2),
+            ("postgres", OSError(), 2),
+        ],
+        indirect=["url"],
+    )
+    async def test_redrive_resumes_at_the_failed_step(self, app, store, error, count):
+        """An uncaught failure makes the job dead, and redrive gives that step new attempts."""
+        calls = []
+
+        def ship():
+            calls.append("ship")
+            if calls.count("ship") <= 2 * count:
+                raise error
+
+        @app.task(max_attempts=2, retry_on=OSError, keep_result=600)
+        async def order() -> None:
+            await current_job().step("charge", calls.append, "charge")
+            await current_job().step("ship", ship)
+
+        ref = await order.enqueue()
+        for deaths in (1, 2):
+            assert isinstance((await settle(app))[-1], TaskFailed)
+            status = await ref.status()
+            assert (status.state, calls.count("ship")) == ("failed", deaths * count)
+            assert "step 'ship' failed" in status.last_error
+            await redrive(store, ref)
+        await settle(app)
+        assert ((await ref.status()).state, calls.count("charge")) == ("succeeded", 1)
+
+    @engine_independent
+    async def test_a_handled_failure_is_final(self, app, store):
+        """An order that was refunded does not ship after a redrive."""
+        calls = []
+
+        def ship():
+            calls.append("ship")
+            raise Fail("no stock")
+
+        @app.task
+        async def order() -> None:
+            try:
+                await current_job().step("ship", ship)
+            except TaskFailed:
+                await current_job().step("refund", calls.append, "refund")
+                raise
+
+        ref = await order.enqueue()
+        for _ in range(2):
+            await settle(app)
+            await redrive(store, ref)
+        await settle(app)
+        assert (calls, (await ref.status()).state) == (["ship", "refund"], "failed")
+
+    @on_memory
+    async def test_caught_failures_are_final(self, app, store):
+        """Later runs get each caught failure again, and a redrive repeats only the uncaught one."""
+        calls = []
+
+        async def once_broken(number):
+            calls.append(number)
+            if calls.count(number) == 1:
+                raise Fail(f"error {number}.")
+
+        @app.task(keep_result=600)
+        async def order() -> list[bool]:
+            job, caught = current_job(), []
+            for n in range(11):
+                try:
+                    await job.step(f"step-{n}", once_broken, n)
+                except TaskFailed as error:
+                    caught.append(f"error {n}." in str(error))
+                    await job.sleep(f"sleep-{n}", 1)
+            await job.step("last", once_broken, 11)
+            return caught
+
+        ref = await order.enqueue()
+        await settle(app)
+        await redrive(store, ref)
+        await drain(app)
+        assert (calls, await ref.result()) == ([*range(12), 11], [True] * 11)
+
+    @on_memory
+    @pytest.mark.parametrize("how", ["uncaught", "raised again", "in a task group"])
+    async def test_each_redrive_resumes_at_its_failure(self, app, store, how):
+        """A job that dies at one step after another repeats only the step that failed."""
+        calls = []
+
+        async def once_broken(number):
+            calls.append(number)
+            if calls.count(number) == 1:
+                raise Fail
+
+        async def attempt(step):
+            if how == "in a task group":
+                async with asyncio.TaskGroup() as group:
+                    group.create_task(step)
+            elif how == "raised again":
+                with pytest.raises(TaskFailed) as caught:
+                    await step
+                raise caught.value
+            else:
+                await step
+
+        @app.task(keep_result=600)
+        async def order() -> None:
+            for n in range(3):
+                step = current_job().step(f"step-{n}", once_broken, n)
+                await (step if n in calls else attempt(step))
+
+        ref = await order.enqueue()
+        for _ in range(3):
+            await drain(app, collect_errors=True)
+            assert (await ref.status()).state == "failed"
+            await redrive(store, ref)
+        await drain(app)
+        assert (calls, (await ref.status()).state) == ([0, 0, 1, 1, 2, 2], "succeeded")
+
+    @on_memory
+    @pytest.mark.interpreter
+    async def test_dead_job_shows_its_failed_step(self, app, store, shop):
+        """The failure is already reset for the redrive, but the details still have it."""
+        shop.broken, types = {"a": Fail("no stock")}, []
+
+        @app.task
+        async def order() -> None:
+            try:
+                await asyncio.gather(shop.act("a"))
+            except TaskFailed as error:
+                types.append(error.error_type)
+                raise
+
+        ref = await order.enqueue()
+        await settle(app)
+        (step,) = (await Fleet(store).workflow(ref.id)).steps
+        assert (step.state, step.error) == ("failed", "no stock")
+        assert types == ["alkstore_core.worker.Fail"]
+
+
+class DeclinedError(Exception):
+    """An error of the application."""
+
+
+@on_memory
+@pytest.mark.interpreter
+class TestAsyncioBranches(OnEveryEngine):
+    """Redrives of a job with failures in several asyncio branches."""
+
+    @pytest.mark.parametrize("how", ["gather", "group", "collect", "later", "wrapped"])
+    async def test_every_branch_resumes(self, app, store, shop, how):
+        """That includes a dead child that the parent has not yet heard of."""
+        shop.broken = dict.fromkeys(("a", "b", "child"), Fail())
+
+        @app.task
+        async def child() -> None:
+            await shop.act("child")
+
+        @app.task(keep_result=60, max_attempts=1)
+        async def order() -> None:
+            branches = shop.act("a"), shop.act("b", "a"), current_job().call("c", child.bind())
+            if how == "collect":
+                for error in filter(None, await asyncio.gather(*branches, return_exceptions=True)):
+                    raise error
+            elif how == "later":
+                tasks = list(map(asyncio.create_task, branches))
+                await shop.act("first", after="b")
+                await shop.act("second")
+                await asyncio.gather(*tasks)
+            elif how == "wrapped":
+                try:
+                    await asyncio.gather(*branches)
+                except TaskFailed as error:
+                    raise DeclinedError from error
+            else:
+                await (together if how == "group" else asyncio.gather)(*branches)
+
+        ref = await order.enqueue()
+        await settle(app)
+        shop.broken = {}
+        await redrive(store, ref)
+        await settle(app)
+        assert await ref.result() is None
+        assert [shop.effects.count(name) for name in ("a", "b", "child")] == [2, 2, 2]
+
+    @pytest.mark.parametrize("how", ["gather", "group", "sibling", "race"])
+    async def test_compensated_branches_do_not_resume(self, app, store, shop, how):
+        """A card that was declined is not charged after the order has been given up."""
+        shop.broken = dict.fromkeys(("charge", "notify", "reserve"), Fail())
+
+        async def release():
+            try:
+                await current_job().wait_for("go")
+            except asyncio.CancelledError:
+                await shop.act("notify")
+
+        @app.task
+        async def order() -> None:
+            if how == "sibling":
+                await together(shop.act("charge"), release())
+            with contextlib.suppress(TaskFailed, ExceptionGroup):
+                charge = shop.act("charge", after="reserve" if how != "race" else "notify")
+                if how == "race":
+                    loser = asyncio.create_task(charge)
+                    await shop.act("winner")
+                    loser.cancel()
+                else:
+                    run = together if how == "group" else asyncio.gather
+                    await run(charge, shop.act("reserve"))
+            await asyncio.gather(shop.act("notify"))
+
+        ref = await order.enqueue()
+        await settle(app)
+        await redrive(store, ref)
+        await settle(app)
+        assert (shop.effects.count("charge"), shop.effects.count("notify")) == (1, 2)

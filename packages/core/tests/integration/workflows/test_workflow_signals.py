@@ -1,0 +1,399 @@
+"""`ref.signal` and `job.wait_for`: delivery, timeouts and invalid values."""
+
+import asyncio
+import contextlib
+from decimal import Decimal
+
+import pytest
+from flow_rig import (
+    OnMemory,
+    engine_independent,
+    error_of,
+    leftovers,
+    on_memory,
+    redrive,
+    settle,
+    start,
+    stored_job,
+)
+from shop_steps import Charge, pause
+from task_rig import OnEveryEngine, reaches, running
+from waiting import until
+
+from alkstore_core import CodecError, InvalidArgument
+from alkstore_core._state.flows import layout
+from alkstore_core._store.records import Records
+from alkstore_core.fleet import Fleet
+from alkstore_core.worker import Fail, current_job
+from alkstore_core.worker._tasks.workflows import watcher
+from alkstore_mem.testing import drain
+
+
+@pytest.fixture
+def received():
+    """The values that `collect` has received, by the number of the signal."""
+    return {}
+
+
+@pytest.fixture
+def collect(app, received):
+    """A task that waits for the signals `go-0`, `go-1` and so on, one after another."""
+
+    @app.task(keep_result=600, max_attempts=1)
+    async def collect(count: int) -> list[object]:
+        for n in range(count):
+            received[n] = await current_job().wait_for(f"go-{n}")
+        return [received[n] for n in range(count)]
+
+    return collect
+
+
+class TestDelivery(OnEveryEngine):
+    """Which signals a job receives, and when it resumes."""
+
+    @pytest.fixture
+    def order(self, app):
+        @app.task(keep_result=3600)
+        async def order() -> str:
+            try:
+                return repr(await current_job().wait_for("paid", Charge, timeout=60))
+            except TimeoutError:
+                await current_job().sleep("pause", 60)
+                return "timed out"
+
+        return order
+
+    async def _pay(self, store, order):
+        ref = await order.enqueue()
+        await until(lambda: Records(store).get(layout.wait(ref.id)))
+        await ref.signal("paid", Charge(Decimal(1)))
+        await ref.result()
+
+    @pytest.mark.parametrize("early", [True, False])
+    async def test_first_signal_wins(self, app, order, early):
+        """A signal may arrive before the wait. A repeated or late one returns false."""
+        ref = await order.enqueue()
+        if not early:
+            await drain(app, advance=59)
+        assert await ref.signal("paid", Charge(Decimal(1)))
+        assert not await ref.signal("paid", Charge(Decimal(2)))
+        await drain(app)
+        assert await ref.result() == "Charge(amount=Decimal('1'))"
+        assert not await ref.signal("other", 1)
+        assert not await order.ref("no such job").signal("paid", 1)
+
+    async def test_timeout_wins(self, app, order):
+        """Once the wait has timed out, a signal changes nothing."""
+        ref = await order.enqueue()
+        await drain(app, advance=60)
+        assert not await ref.signal("paid", Charge(Decimal(1)))
+        await drain(app, advance=True)
+        assert await ref.result() == "timed out"
+
+    async def test_signal_commits_with_the_transaction(self, app, store, order):
+        """A signal that is rolled back was never sent, and a worker sees one that commits."""
+        ref = await order.enqueue()
+        await drain(app)
+        with contextlib.suppress(KeyError):
+            async with store.transaction() as tx:
+                assert await ref.signal("paid", {"amount": Decimal(1)}, tx=tx)
+                raise KeyError
+        async with running(app):
+            async with store.transaction() as tx:
+                assert await ref.signal("paid", {"amount": Decimal(2)}, tx=tx)
+            assert await ref.result() == "Charge(amount=Decimal('2'))"
+
+    async def test_signal_while_the_job_parks(self, app, store):
+        """A signal that is sent and noticed after the job has read its checkpoints is not lost."""
+        parking, proceed = asyncio.Event(), asyncio.Event()
+
+        @app.task(keep_result=60)
+        async def order() -> int:
+            try:
+                return await current_job().wait_for("go", int)
+            finally:
+                parking.set()
+                await proceed.wait()
+
+        async def noticed():
+            return not any(key.startswith("flow/") for key in await leftovers(store))
+
+        ref = await order.enqueue()
+        async with running(app):
+            await parking.wait()
+            await ref.signal("go", 7)
+            await until(noticed)
+            proceed.set()
+            assert await ref.result() == 7
+
+    @engine_independent
+    async def test_a_worker_that_reacts_late_takes_over(self, app, store, order, monkeypatch):
+        """A worker that others have beaten to every watch still handles those that they leave."""
+        monkeypatch.setattr(watcher, "DELAYS_S", (0.01, 0.02))
+        monkeypatch.setattr(watcher.Watcher, "_score", lambda own, **_: setattr(own, "_losses", 1))
+        async with running(app):
+            for _ in range(3):
+                await self._pay(store, order)
+
+    @pytest.mark.parametrize("url", ["mem", "sqlite", "postgres"], indirect=True)
+    async def test_every_signal_resumes_the_job(self, app, collect, received):
+        """A worker resumes the job at each of many signals, while the clock stands still."""
+        ref = await collect.enqueue(12)
+        await drain(app)
+        async with running(app):
+            for n in range(12):
+                await reaches(ref, state="pending")
+                assert await ref.signal(f"go-{n}", n)
+                await until(lambda n=n: n in received)
+            assert await ref.result() == list(range(12))
+
+    @pytest.mark.parametrize("url", ["mem", "sqlite", "postgres"], indirect=True)
+    async def test_early_signals(self, app, collect):
+        """Many signals can come early and in any order, and each name keeps its first value."""
+        ref = await collect.enqueue(12)
+        for n in reversed(range(12)):
+            assert [await ref.signal(f"go-{n}", value) for value in (n, -1)] == [True, False]
+        await drain(app)
+        assert await ref.result() == list(range(12))
+
+    @on_memory
+    async def test_false_values(self, app, collect):
+        """A signal whose value is false or empty is delivered like any other."""
+        values = [None, False, 0, "", [], {}]
+        ref = await collect.enqueue(len(values))
+        for n, value in enumerate(values):
+            await drain(app)
+            assert await ref.signal(f"go-{n}", value)
+        await drain(app)
+        assert repr(await ref.result()) == repr(values)
+
+    @on_memory
+    async def test_received_signal_cannot_be_repeated(self, app, collect):
+        """A name stays used after the job has moved on to a later wait."""
+        ref = await collect.enqueue(3)
+        for n in range(3):
+            assert not any([await ref.signal(f"go-{used}", -1) for used in range(n)])
+            assert await ref.signal(f"go-{n}", n)
+            await drain(app)
+        assert await ref.result() == [0, 1, 2]
+
+    @on_memory
+    async def test_signal_reaches_only_its_job(self, app, collect):
+        """Many jobs that wait for one name each get their own value, also all at once."""
+        refs = await app.enqueue_many([collect.bind(1)] * 13)
+        await drain(app)
+        for n, ref in enumerate(refs[:12]):
+            await ref.signal("go-0", n)
+        assert len(await drain(app)) == 12
+        assert [await ref.result() for ref in refs[:12]] == [[n] for n in range(12)]
+        assert (await refs[12].status()).state == "pending"
+
+    @on_memory
+    async def test_waits_side_by_side(self, app):
+        """Each signal resumes its own branch while the other branches still wait."""
+        calls = []
+
+        async def branch(job, number):
+            await job.step(f"note-{number}", calls.append, await job.wait_for(f"go-{number}"))
+
+        @app.task(keep_result=60)
+        async def order() -> None:
+            await asyncio.gather(*(branch(current_job(), n) for n in range(12)))
+
+        ref, numbers = await order.enqueue(), [5, 11, 0, 10, 1, 2, 9, 3, 8, 4, 7, 6]
+        await drain(app)
+        for count, number in enumerate(numbers, 1):
+            await ref.signal(f"go-{number}", number)
+            await drain(app)
+            assert calls == numbers[:count]
+        assert (await ref.status()).state == "succeeded"
+
+
+class TestInvalidSignals(OnMemory):
+    """Signals that the sender or the job rejects."""
+
+    async def test_uncaught_timeout_or_bad_value_waits_again_after_redrive(self, app, store):
+        """The job resumes at the wait, and takes a new signal."""
+
+        @app.task(keep_result=60)
+        async def order() -> int:
+            return await current_job().wait_for("count", int, timeout=5)
+
+        ref = await order.enqueue()
+        assert [type(error) for error in await settle(app)] == [TimeoutError]
+        await redrive(store, ref)
+        await drain(app, advance=4)
+        assert await ref.signal("count", "many")
+        assert [type(error) for error in await settle(app)] == [CodecError]
+        await redrive(store, ref)
+        assert await ref.signal("count", 3)
+        await drain(app)
+        assert await ref.result() == 3
+
+    async def test_bad_signal(self, app, store):
+        """The sender gets the error, and the job keeps waiting."""
+        ref = await app.task(lambda: current_job().wait_for_sync("a"), name="a").enqueue()
+        with pytest.raises(InvalidArgument, match="limit is"):
+            await ref.signal("a", "x" * 2**20)
+        with pytest.raises(InvalidArgument, match="name"):
+            await ref.signal("", 1)
+        await drain(app, advance=True)
+        assert (await stored_job(store, ref)).died_at is None
+
+
+class TestTimeoutsAndFailures(OnEveryEngine):
+    """Signals for waits that time out, for dead jobs, and with values that cannot be decoded."""
+
+    @on_memory
+    async def test_each_wait_has_its_own_timeout(self, app, clock):
+        """A timeout counts from its own wait, and later runs see the same winner."""
+        start = clock.now()
+
+        @app.task(keep_result=600)
+        def order() -> list[int]:
+            job, times = current_job(), []
+            for n in range(12):
+                with contextlib.suppress(TimeoutError):
+                    times.append(job.wait_for_sync(f"go-{n}", int, timeout=10))
+                times.append(job.step_sync(f"time-{n}", clock.now) - start)
+            return times
+
+        ref, expected = await order.enqueue(), []
+        for n in range(0, 12, 2):
+            await drain(app, advance=13)
+            assert not await ref.signal(f"go-{n}", -1)
+            assert await ref.signal(f"go-{n + 1}", n)
+            expected += [clock.now() - start - 3, n, clock.now() - start]
+        await drain(app)
+        assert await ref.result() == expected
+
+    @on_memory
+    @pytest.mark.parametrize(("limit", "seconds"), [(0, 0), (10, 9), (10, 10), (10, 11)])
+    async def test_signal_or_timeout_wins(self, app, clock, limit, seconds):
+        """Around the deadline, the job gets the value exactly if `signal` returned true."""
+
+        @app.task(keep_result=600)
+        async def order() -> bool:
+            try:
+                return await current_job().wait_for("go", bool, timeout=limit)
+            except TimeoutError:
+                return False
+
+        ref = await order.enqueue()
+        await drain(app)
+        await clock.advance(seconds)
+        accepted = await ref.signal("go", value=True)
+        await drain(app)
+        assert await ref.result() is accepted
+        assert accepted or seconds >= limit
+        assert not accepted or limit > 0
+
+    @on_memory
+    async def test_dead_job_keeps_signals(self, app, store):
+        """Signals sent before and after each death are there after the redrive."""
+        errors = [Fail(), Fail()]
+
+        @app.task(keep_result=600)
+        async def order() -> list[int]:
+            if errors:
+                raise errors.pop()
+            return [await current_job().wait_for(f"go-{n}", int) for n in range(3)]
+
+        ref = await order.enqueue()
+        assert await ref.signal("go-0", 0)
+        for n in (1, 2):
+            await drain(app)
+            assert await ref.signal(f"go-{n}", n)
+            await drain(app, advance=86_400)
+            await redrive(store, ref)
+        await drain(app)
+        assert await ref.result() == [0, 1, 2]
+
+    @on_memory
+    async def test_each_invalid_value_is_dropped(self, app, store, clock):
+        """After every death by `CodecError`, only that signal can be sent again."""
+
+        @app.task(keep_result=600)
+        async def order() -> list[int]:
+            return [await current_job().wait_for(name, int, timeout=60) for name in "ab"]
+
+        ref = await order.enqueue()
+        await ref.signal("a", 1)
+        for value in ("many", "more"):
+            await drain(app)
+            assert await ref.signal("b", value)
+            assert [type(error) for error in await settle(app)] == [CodecError]
+            await clock.advance(61)
+            await redrive(store, ref)
+        assert [await ref.signal(name, 2) for name in "ab"] == [False, True]
+        await drain(app)
+        assert await ref.result() == [1, 2]
+
+    @on_memory
+    async def test_caught_invalid_value_stays(self, app):
+        """If the job catches `CodecError`, later runs get it again and the name stays used."""
+
+        @app.task(keep_result=600)
+        async def order() -> int:
+            try:
+                return await current_job().wait_for("count", int)
+            except CodecError:
+                return await current_job().wait_for("corrected", int)
+
+        ref = await order.enqueue()
+        await ref.signal("count", "many")
+        await drain(app)
+        assert [await ref.signal("count", 1), await ref.signal("corrected", 2)] == [False, True]
+        await drain(app)
+        assert await ref.result() == 2
+
+    @on_memory
+    @pytest.mark.interpreter
+    async def test_waiting_for_one_signal_again(self, app, store, shop):
+        """A timeout leaves the signal open, and stays a timeout after the signal has come."""
+
+        @app.task(keep_result=60)
+        async def order() -> list[object]:
+            job, rounds = current_job(), []
+            for n in range(3):
+                try:
+                    rounds.append(await job.wait_for(f"round-{n}", int, signal="go", timeout=10))
+                except TimeoutError:
+                    rounds.append(await shop.act(f"remind-{n}"))
+            await pause()
+            return rounds
+
+        ref = await order.enqueue()
+        await drain(app, advance=15)
+        (waiting,) = (await Fleet(store).workflow(ref.id)).waiting_for
+        assert (waiting.name, waiting.signal) == ("round-1", "go")
+        assert [await ref.signal("go", value) for value in (7, 8)] == [True, False]
+        await drain(app, advance=True)
+        assert (await ref.result(), shop.effects) == ([None, 7, 7], ["remind-0"])
+
+    @on_memory
+    @pytest.mark.interpreter
+    async def test_bad_signals_do_no_harm(self, app):
+        """One that contains itself is refused, and unread ones do not count as saved values."""
+        task = app.task(lambda: current_job().step_sync("a", int), name="a", keep_result=60)
+        ref, cycle = await task.enqueue(), []
+        cycle.append(cycle)
+        with pytest.raises(CodecError, match="contains itself"):
+            await ref.signal("go", cycle)
+        for n in range(17):
+            await ref.signal(str(n), "x" * 10**6)
+        await drain(app)
+        assert await ref.result() == 0
+
+    @engine_independent
+    async def test_a_late_signal_is_refused_until_the_job_is_dead(self, app, store, clock):
+        """No worker has to notice the deadline first."""
+        ref = await start(app, lambda job: job.wait_for("answer", timeout=10), advance=False)
+        await clock.advance(10)
+        assert not await ref.signal("answer", "late")
+        await settle(app)
+        assert "did not arrive" in await error_of(store, ref)
+        assert await ref.signal("answer", "again")
+        await redrive(store, ref)
+        await drain(app)
+        assert await ref.result(timeout=0) == "again"

@@ -1,0 +1,64 @@
+"""`job.sleep` resumes a workflow on time."""
+
+import asyncio
+import time
+from datetime import UTC, datetime, timedelta
+
+from flow_rig import on_memory
+from task_rig import OnEveryEngine
+
+from alkstore_core import open_store
+from alkstore_core.fleet import Fleet
+from alkstore_core.worker import App, current_job
+from alkstore_mem.testing import drain
+
+
+@on_memory
+class TestSleeps(OnEveryEngine):
+    """The time at which a sleep ends."""
+
+    async def test_lengths(self, app, clock):
+        """Each sleep counts from its own start and is rounded up. One in the past ends at once."""
+        start = clock.now()
+        past, future = (datetime.fromtimestamp(start + s, UTC) for s in (-5, 20.2))
+        sleeps = [(0.2, 1), (10, 11), (timedelta(seconds=1.2), 13), (0, 13), (past, 13)]
+        sleeps += [(future, 21), *((2, 23 + 2 * n) for n in range(6))]
+
+        @app.task(keep_result=600)
+        async def order() -> list[int]:
+            job, times = current_job(), []
+            for n, (duration, _) in enumerate(sleeps):
+                await job.sleep(f"sleep-{n}", duration)
+                times.append(await job.step(f"time-{n}", clock.now) - start)
+            return times
+
+        ref = await order.enqueue()
+        await drain(app, advance=True)
+        assert await ref.result() == [end for _, end in sleeps]
+
+    async def test_sleeps_side_by_side(self, app, clock):
+        """Each branch wakes at its own time, which the runs for other branches do not move."""
+        start, lengths = clock.now(), [7, 2, 11, 10, 1, 12, 3, 9, 4, 8, 5, 6]
+
+        async def branch(job, seconds):
+            await job.sleep(f"sleep-{seconds}", seconds)
+            return await job.step(f"time-{seconds}", clock.now) - start
+
+        @app.task(keep_result=600)
+        async def order() -> list[int]:
+            return await asyncio.gather(*(branch(current_job(), each) for each in lengths))
+
+        ref = await order.enqueue()
+        await drain(app, advance=True)
+        assert await ref.result() == lengths
+
+
+async def test_rounding_on_the_system_clock():
+    """A sleep is never shortened, and is at most two seconds longer."""
+    async with open_store("mem:") as store:
+        app = App(store)
+        ref = await app.task(lambda: current_job().sleep_sync("a", 1000), name="order").enqueue()
+        before = time.time()
+        await drain(app)
+        (step,) = (await Fleet(store).workflow(ref.id)).waiting_for
+        assert before + 1000 <= step.until <= time.time() + 1002

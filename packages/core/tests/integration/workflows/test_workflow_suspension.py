@@ -1,0 +1,206 @@
+"""What a wait does to a workflow's run, and to its locks, limits and timeouts."""
+
+import asyncio
+import contextlib
+
+import pytest
+from flow_rig import OnMemory, on_memory, stored_job
+from task_rig import OnEveryEngine, reaches, running
+from waiting import until
+
+from alkstore_core.fleet import Fleet
+from alkstore_core.worker import current_job
+from alkstore_mem.testing import drain
+
+
+class TestTaskOptions(OnEveryEngine):
+    """Locks, unique keys, limits, timeouts and expiry of a job that waits."""
+
+    async def test_waiting_frees_the_lock_and_keeps_the_key(self, app):
+        """Another job can take the lock and the task's only share, but not the unique key."""
+
+        @app.task(global_concurrency=1, keep_result=60)
+        async def order(wait: bool) -> None:
+            if wait:
+                await current_job().wait_for("go")
+
+        first = await order.using(lock="a", unique_key="k").enqueue(wait=True)
+        async with running(app):
+            await (await order.using(lock="a").enqueue(wait=False)).result()
+            await reaches(first, state="pending")
+            assert (await order.using(unique_key="k").enqueue(wait=True)).id == first.id
+            await first.signal("go")
+            await first.result()
+
+    @on_memory
+    @pytest.mark.parametrize("limit", ["lock", "global_concurrency"])
+    async def test_every_wait_frees_the_limit(self, app, limit):
+        """At each wait another job can run, while the waiting job keeps its unique key."""
+        reached = set()
+
+        @app.task(global_concurrency=1 if limit == "global_concurrency" else None, keep_result=60)
+        async def order(waits: int) -> None:
+            for n in range(waits):
+                reached.add(n)
+                await current_job().wait_for(f"go-{n}")
+
+        limited = order.using(lock="a") if limit == "lock" else order
+        first = await limited.using(unique_key="k").enqueue(3)
+        async with running(app):
+            for n in range(3):
+                await until(lambda n=n: n in reached)
+                await reaches(first, state="pending")
+                await (await limited.enqueue(0)).result()
+                assert (await limited.using(unique_key="k").enqueue(3)).id == first.id
+                await first.signal(f"go-{n}")
+            await first.result()
+
+    @on_memory
+    async def test_timeout_applies_to_each_run(self, app, clock):
+        """Waiting does not count towards `timeout`, but a later run that hangs times out."""
+        reached = set()
+
+        @app.task(timeout=100, max_attempts=1, visibility_timeout=10**6)
+        async def order() -> None:
+            for n in range(2):
+                reached.add(n)
+                await current_job().wait_for(f"go-{n}")
+            reached.add(2)
+            await asyncio.Event().wait()
+
+        ref = await order.enqueue()
+        async with running(app):
+            for n in range(2):
+                await until(lambda n=n: n in reached)
+                await reaches(ref, state="pending")
+                await clock.advance(101)
+                await ref.signal(f"go-{n}")
+            await until(lambda: 2 in reached)
+            await clock.advance(101)
+            assert "time" in (await reaches(ref, state="failed")).last_error.lower()
+
+    @on_memory
+    async def test_rate_limit_applies_to_each_run(self, app, clock):
+        """Each resumed run counts as a start."""
+        start, times = clock.now(), []
+
+        @app.task(rate_limit="1/100s", visibility_timeout=10**6)
+        async def order() -> None:
+            times.append(clock.now() - start)
+            for n in range(2):
+                await current_job().sleep(f"sleep-{n}", 1)
+
+        async def done():
+            if (await ref.status()).state == "pending":
+                await clock.advance(20)
+            return len(times) == 3
+
+        ref = await order.enqueue()
+        async with running(app):
+            await until(done)
+        assert all(time >= 100 * n for n, time in enumerate(times))
+
+    @on_memory
+    async def test_expiry_applies_to_the_whole_workflow(self, app, clock):
+        """No run starts after `expires`, which the waits do not extend."""
+        start, times = clock.now(), []
+
+        @app.task
+        async def order() -> None:
+            times.append(clock.now() - start)
+            for n in range(5):
+                await current_job().sleep(f"sleep-{n}", 10)
+
+        await order.using(expires=25).enqueue()
+        await drain(app, advance=100)
+        assert times == [0, 10, 20]
+
+
+class TestPendingCheckpoints(OnMemory):
+    """Other checkpoints of a run that a wait is ending."""
+
+    async def test_swallowed_suspension_still_parks(self, app):
+        """No checkpoint runs after one that must wait, not even in `finally`."""
+        calls = []
+
+        @app.task
+        async def order() -> None:
+            try:
+                with contextlib.suppress(BaseException):
+                    await current_job().sleep("pause", 5)
+            finally:
+                await current_job().step("clean up", calls.append, 1)
+
+        ref = await order.enqueue()
+        await drain(app)
+        assert ((await ref.status()).state, calls) == ("pending", [])
+        await drain(app, advance=True)
+        assert calls == [1]
+
+    async def test_concurrent_checkpoints(self, app, clock):
+        """A step that runs beside a wait is finished and saved before the job parks."""
+        calls = []
+
+        async def slow():
+            calls.append(1)
+            for _ in range(50):
+                await asyncio.sleep(0)
+
+        @app.task(keep_result=60)
+        async def order() -> None:
+            job = current_job()
+            await asyncio.gather(job.step("slow", slow), job.sleep("a", 9), job.sleep("b", 5))
+
+        start, ref = clock.now(), await order.enqueue()
+        await drain(app, advance=True)
+        assert (await ref.result(), calls, clock.now() - start) == (None, [1], 9)
+
+
+@on_memory
+class TestRuns(OnEveryEngine):
+    """How waits divide a job into runs."""
+
+    async def test_every_wait_ends_the_run(self, app):
+        """Each run starts at the top, and each wait runs `finally` but not `except Exception`."""
+        events = []
+
+        @app.task(max_attempts=1)
+        async def order() -> None:
+            events.append("top")
+            try:
+                for n in range(12):
+                    with contextlib.suppress(Exception):
+                        await current_job().sleep(f"sleep-{n}", 1)
+                events.append("end")
+            finally:
+                events.append("finally")
+
+        await order.enqueue()
+        await drain(app, advance=True)
+        assert events == ["top", "finally"] * 12 + ["top", "end", "finally"]
+
+    @pytest.mark.parametrize("wait", ["sleep", "signal", "child"])
+    async def test_run_now_does_not_end_a_wait(self, app, store, clock, wait):
+        """The job stays pending and delayed, uses no attempt, and continues at the same time."""
+        start = clock.now()
+        child = app.task(lambda: None, name="child").using(delay=100)
+
+        @app.task(name="order", keep_result=600, max_attempts=1)
+        async def order() -> int:
+            if wait == "sleep":
+                await current_job().sleep("a", 100)
+            elif wait == "child":
+                await current_job().call("a", child.bind())
+            else:
+                with contextlib.suppress(TimeoutError):
+                    await current_job().wait_for("a", timeout=100)
+            return clock.now() - start
+
+        ref = await order.enqueue()
+        for _ in range(3):
+            await drain(app, advance=10)
+            status, stats = await ref.status(), await store.queue("order").stats()
+            assert (status.state, status.attempts, stats.delayed) == ("pending", 0, 1)
+            await Fleet(store).run_now("order", (await stored_job(store, ref)).id)
+        await drain(app, advance=True)
+        assert await ref.result() == 100

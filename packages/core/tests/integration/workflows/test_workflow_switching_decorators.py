@@ -1,0 +1,62 @@
+"""A job continues when a deploy switches between `@app.task` and `@app.workflow`."""
+
+import asyncio
+import functools
+
+import pytest
+from deployment_rig import assert_held
+from flow_rig import on_memory, stored_job
+
+from alkstore_core.worker import current_job
+
+
+@on_memory
+class TestSwitchingDecorators:
+    """Deploys that change a function's decorator."""
+
+    @pytest.mark.parametrize("client", ["plain", "async", "blocking"])
+    @pytest.mark.parametrize(
+        ("first", "second"),
+        [
+            (("task", False), ("workflow", False)),
+            (("task", False), ("workflow", True)),
+            (("task", True), ("workflow", True)),
+            (("workflow", True), ("task", True)),
+        ],
+    )
+    async def test_nothing_is_repeated(self, site, client, first, second):
+        """That includes the branches that `App.task` has saved like steps."""
+
+        async def blocking(effect):
+            return site.do(effect)
+
+        send = {"plain": site.do, "async": site.do_async, "blocking": blocking}[client]
+
+        def flow(decorator, has_steps):
+            function = (lambda x: current_job().step("send", send, x)) if has_steps else send
+
+            async def body(job):
+                results = await job.map("m", function, ["a", "b"])
+                results += await job.parallel("p", *(functools.partial(function, x) for x in "cd"))
+                results += await job.gather("g", [site.child.bind("e")])
+                await job.wait_for("go")
+                return results
+
+            return body, decorator
+
+        await site.start(*flow(*first))
+        await site.redeploy(*flow(*second))
+        await site.go()
+        assert await site.result() == sorted(site.effects) == list("abcde")
+
+    async def test_held_job_continues_as_a_task(self, site, store):
+        """Going back to `App.task` is a deploy like any other."""
+
+        async def body(job):
+            await asyncio.sleep(0)
+            await job.wait_for("go")
+
+        assert_held(await site.start(body))
+        await site.redeploy(body, "task")
+        assert (await stored_job(store, site.ref)).last_error.startswith("no longer held")
+        assert (await site.go()).state == "succeeded"
