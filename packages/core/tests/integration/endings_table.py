@@ -1,4 +1,4 @@
-"""Every way in which an attempt can end, and what must become of its job.
+"""Every way in which an attempt can end, and the job's expected state afterwards.
 
 The jobs have two attempts, a timeout of 10 s and a claim of 60 s, on a manual clock.
 """
@@ -23,7 +23,7 @@ class ApiError(Exception):
 
 
 class Expected(NamedTuple):
-    """The stored job after the attempt; `None` stands for a job that is gone."""
+    """The stored job after the attempt. In `ENDINGS`, `None` means that the job is deleted."""
 
     standing: str
     attempts: int
@@ -55,13 +55,15 @@ ENDINGS = {
 
 
 class Script:
-    """The body of the job under test, and of the one after it."""
+    """The function of the job under test, in a `def` and an async version that
+    record their calls.
+    """
 
     def __init__(self):
         self.calls, self.gate = [], threading.Event()
 
     def plain(self, ending: str) -> None:
-        """End as asked, or block until the test lets go."""
+        """Return or raise as `ending` says, or block until `gate` is set."""
         self.calls.append(ending)
         if ending in RAISED:
             error = RAISED[ending]()
@@ -70,7 +72,7 @@ class Script:
             self.gate.wait(30)
 
     async def coroutine(self, ending: str) -> None:
-        """End as asked, or wait to be cancelled."""
+        """Return or raise as `ending` says, or wait to be cancelled."""
         if ending not in INTERRUPTED:
             return self.plain(ending)
         self.calls.append(ending)
@@ -78,13 +80,15 @@ class Script:
 
 
 async def stored(store, queue, job_id):
-    """Describe a job as `ENDINGS` does."""
+    """Return a job's stored state as an `Expected`, or `None` if the job is deleted."""
     job = await store.queue(queue).get_job(job_id)
     return job and Expected(job.standing(await store.now()), job.attempts, job.last_error)
 
 
 async def play(ending, script, app, store, clock, queue, enqueue):
-    """Let a worker with one slot end a job in one way, and check the job and the worker."""
+    """Run a job to the given ending, check its state, and check that the worker
+    takes the next job.
+    """
     stop, fleet, jobs = StopToken(), Fleet(store), store.queue(queue)
     await enqueue(ending)
     job_id = (await jobs.jobs())[-1].id

@@ -17,9 +17,9 @@ FLOW_PREFIXES = ("flow/", "line/", "step/", "child/", "group-limit/")
 engine_independent = pytest.mark.parametrize(
     "url", ["mem", slow("sqlite"), slow("postgres")], indirect=True
 )
-"""For tests of logic whose statements the other tests already run on every engine."""
+"""Run a test in memory, and as a slow test on SQLite and Postgres, but not on PgBouncer."""
 on_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
-"""For tests of logic that stores nothing which the other tests do not."""
+"""Run a test only in memory, because other tests cover what it stores on every engine."""
 
 
 class OnMemory:

@@ -1,4 +1,6 @@
-"""Run the simulator on fixed seeds. It replaces the process's clocks, so it gets its own."""
+"""Run the simulator on fixed seeds and scenarios, in a subprocess because it
+replaces the clocks.
+"""
 
 import os
 import subprocess
@@ -43,8 +45,10 @@ def simulate(*arguments, **environment):
         pytest.param("postgres", 236, 8, "", marks=pytest.mark.slow),
     ],
 )
-def test_promises_hold(engine, seed, count, flags, request):
-    """Generated applications keep the guides' promises through generated faults."""
+def test_generated_scenarios_keep_the_documented_guarantees(engine, seed, count, flags, request):
+    """For fixed seeds, the simulator runs generated applications through generated faults and finds
+    no violation of the manual's guarantees.
+    """
     server = request.getfixturevalue("server_url") if engine == "postgres" else ""
     arguments = (
         "--engine",
@@ -61,7 +65,9 @@ def test_promises_hold(engine, seed, count, flags, request):
 
 @pytest.mark.parametrize("takes", [2.5, 7])
 def test_a_losing_step_keeps_the_limit(takes, tmp_path):
-    """The next job waits for the thread of a step that lost a race and outlasts the timeout."""
+    """With `global_concurrency=1`, the next job waits for the thread of a step that has lost a race
+    and outlasts the task's timeout.
+    """
     step = {"do": "step", "name": "step1", "takes": takes, "plain": True}
     race = {"do": "parallel", "name": "parallel2", "style": "race", "branches": [[step], []]}
     scenario = {
@@ -73,8 +79,10 @@ def test_a_losing_step_keeps_the_limit(takes, tmp_path):
     assert "1 of 1" in simulate("--replay", path, "--no-shrink")
 
 
-def test_a_stopping_worker_frees_its_start_of_a_group(tmp_path):
-    """The job that it has returned counts once against the rate, so the next one does not wait."""
+def test_job_released_at_shutdown_counts_once_in_a_group_rate(tmp_path):
+    """A job that a stopping worker releases unstarted counts only once against its group's rate
+    limit, so the next job does not wait.
+    """
     options = {"group": "g1", "group_rate_limit": "2/3s"}
     enqueue = {"do": "enqueue", "task": "t0", "options": options}
     events = [{**enqueue, "job": "j0"}, {"do": "deploy"}, {**enqueue, "job": "j1", "after": 1}]
@@ -85,8 +93,10 @@ def test_a_stopping_worker_frees_its_start_of_a_group(tmp_path):
     )
 
 
-def test_an_idle_worker_keeps_a_crash_suspect(tmp_path):
-    """If it released the job first, idle workers could take it from each other forever."""
+def test_idle_worker_runs_a_crashed_job_without_releasing_it(tmp_path):
+    """After a crash, an idle worker runs each returned job in isolation without releasing it first,
+    so workers cannot pass it around forever.
+    """
     work = {"do": "work", "name": "work1", "takes": 1}
     task = {"options": {"max_attempts": 2, "visibility_timeout": 6}, "body": [work]}
     events = [{"do": "enqueue", "job": job, "task": "t0"} for job in ("j0", "j1")]
@@ -98,8 +108,10 @@ def test_an_idle_worker_keeps_a_crash_suspect(tmp_path):
     assert "has not started job j0" not in log
 
 
-def test_a_deploy_before_the_old_worker_is_listed(tmp_path):
-    """A job leaves its removed wait in about a minute, although the old worker is then killed."""
+def test_removed_wait_ends_although_the_old_worker_was_unlisted(tmp_path):
+    """When a deploy starts before the old worker has registered, and that worker suspends a job and
+    is killed, the new worker finishes the job.
+    """
     events = [
         {"do": "outage", "kind": "read_only", "seconds": 2},
         {"do": "deploy", "after": 1, "overlap": 12, "ending": "kill"},
@@ -115,7 +127,9 @@ def test_a_deploy_before_the_old_worker_is_listed(tmp_path):
 
 
 def test_a_hold_after_a_crash_keeps_its_reason(tmp_path):
-    """The job's last error is the reason of the hold, and not the note about its lost claim."""
+    """When a workflow is held in the attempt after a crash, its last error is the reason for the
+    hold, and not the lost claim.
+    """
     step = {"do": "step", "name": "n1", "work": "w1", "takes": 1}
     releases = [{"body": [step, {"do": "violation", "name": "n2", "how": "sleep"}]}]
     tasks = {"flow": {"options": {"visibility_timeout": 6}}, "child": {}}
@@ -129,7 +143,9 @@ def test_a_hold_after_a_crash_keeps_its_reason(tmp_path):
 
 @pytest.mark.slow
 def test_awaits_that_beat_a_checkpoint(tmp_path):
-    """Polls, I/O and sleeps win on time, and stay the winner after a suspension or a lost claim."""
+    """Polling, I/O or an `asyncio.sleep` that beats a checkpoint still wins in the replay after a
+    suspension or a lost claim.
+    """
     wait, sleep = {"do": "wait", "name": "wait1"}, {"do": "sleep", "name": "sleep1", "seconds": 10}
     step = {"do": "step", "name": "step1", "takes": 5}
     cases = [
@@ -170,7 +186,7 @@ def outage_scenarios():
 
 
 def prefetch_scenarios():
-    """Yield backlogs in which prefetched jobs absorb enqueues, approach a limit, and go back."""
+    """Yield backlogs whose prefetched jobs get duplicates, approach a limit or are released."""
     body = [{"do": "work", "name": "work1", "takes": 0.005}]
     tasks = {
         "quick": {"options": {"queue": "bulk"}, "body": body},
@@ -191,8 +207,10 @@ def prefetch_scenarios():
 
 
 @pytest.mark.slow
-def test_outages_and_prefetched_jobs(tmp_path):
-    """Neither an outage nor returning prefetched jobs costs an attempt or breaks a promise."""
+def test_outages_and_released_prefetched_jobs_use_no_attempt(tmp_path):
+    """In scenarios with database outages and with prefetched jobs that are released, no job needs a
+    second attempt and no guarantee is violated.
+    """
     for n, scenario in enumerate([*outage_scenarios(), *prefetch_scenarios()]):
         settings = {"seed": n, "brief": True, "concurrency": 2, "latency": 0.002}
         (tmp_path / f"{n}.py").write_text(repr(settings | scenario))
@@ -203,7 +221,9 @@ def test_outages_and_prefetched_jobs(tmp_path):
 
 @pytest.mark.slow
 def test_workers_admit_each_others_jobs():
-    """The generated bursts reach that path, and keep the limit on it."""
+    """In a generated burst, one worker runs a job that another has admitted under a shared limit,
+    and the limit is not exceeded.
+    """
     log = simulate("--bursts", "--seed", 7, "--no-shrink", "--verbose")
     assert "another worker has admitted" in log
 
@@ -211,7 +231,7 @@ def test_workers_admit_each_others_jobs():
 @pytest.mark.slow
 @pytest.mark.timeout(600)
 def test_a_seed_repeats():
-    """Two processes give the same log for the same seeds."""
+    """Two runs of the simulator with the same seeds print the same log."""
     arguments = ("--seed", 100, "--count", 5, "--verbose", "--no-shrink")
     first, second = (simulate(*arguments).splitlines()[:-1] for _ in range(2))
     assert first == second

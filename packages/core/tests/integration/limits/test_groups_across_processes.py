@@ -37,8 +37,10 @@ def _peak(events, killed):
 
 
 @pooled_at_full_size
-async def test_groups_under_failures_and_kills(fleet):  # noqa: F811
-    """Under a supervisor, groups run in order, without overlap and within their limits."""
+async def test_groups_keep_order_and_limits_when_workers_are_killed(fleet):  # noqa: F811
+    """While jobs fail and supervised worker processes are killed, each group runs all its jobs in
+    order, within its concurrency and rate limits.
+    """
     groups, jobs, kills = (100, 100, 10) if FULL else (6, 12, 1)
     member = fleet.task("member", lambda group, number, seconds: None)  # noqa: ARG005
     wide = member.using(group="wide", group_concurrency=3)

@@ -1,4 +1,4 @@
-"""Run a `Consumer` until a signal; it writes each event's payload in the offset's transaction.
+"""Run a `Consumer` that inserts each payload in the transaction that saves its offset.
 
 consuming.py PATH
 """
@@ -15,7 +15,7 @@ from alkstore_sqlite import SqliteStore
 
 
 async def main(path) -> None:
-    """Note events, and say which one was begun."""
+    """Consume the stream `news`, and print each event as its handler begins."""
 
     async def handler(number: int, tx: SqlTxHandle) -> None:
         say("began", number)

@@ -1,7 +1,7 @@
-"""Copy one file to another; say the counts at the end, unless killed.
+"""Copy one SQLite store to another and print the counts.
 
-With a step, a number and a delay a thread kills the process so many seconds after the step has
-told its progress for the so-manieth time: anywhere in what follows.
+Usage: `copier.py SOURCE TARGET BATCH [STEP COUNT DELAY]`. With the last three arguments, the
+process kills itself DELAY seconds after STEP has reported its progress COUNT times.
 """
 
 import asyncio
@@ -17,7 +17,9 @@ from alkstore_sqlite import SqliteStore
 
 
 def killer(step, count, delay):
-    """Something to be told the progress."""
+    """Return a progress callback that kills the process `delay` s after `count`
+    reports of `step`.
+    """
     left = int(count)
 
     def told(at) -> None:
@@ -31,7 +33,7 @@ def killer(step, count, delay):
 
 
 async def main(source, target, batch, *kill) -> None:
-    """Copy until killed, or to the end."""
+    """Copy the store, and print the counts unless the process is killed first."""
     moved = []
     progress = killer(*kill) if kill else None
     async with SqliteStore(source) as before, SqliteStore(target) as after:

@@ -16,7 +16,7 @@ def say(text):
 
 
 class Tracker(logging.Handler):
-    """Stands where an error tracker would: in the process that has imported the App."""
+    """A logging handler that stands in for an error tracker in the App's process."""
 
     def emit(self, record):
         """Print the task of a dead job."""
@@ -29,7 +29,7 @@ logging.getLogger("alkstore_core.worker").addHandler(Tracker(logging.ERROR))
 
 @app.task(name="alert")
 def alert(dead: DeadJob) -> None:
-    """Print a death."""
+    """Print the task and the error of a dead job."""
     say(f"alert {dead.task}: {dead.error}")
 
 

@@ -1,4 +1,4 @@
-"""Run a `Worker` until a signal; say when each handler begins and ends, by the host's clock.
+"""Run a `Worker` until it is signalled, and print when each handler begins and ends.
 
 handling.py URL NAME
 """
@@ -14,13 +14,13 @@ from alkstore_postgres import PostgresStore
 
 
 def say(*words):
-    """Write one line, at once."""
+    """Print one line and flush it."""
     sys.stdout.write(f"{' '.join(map(str, words))}\n")
     sys.stdout.flush()
 
 
 async def main(url, name):
-    """Handle jobs that take from no time at all to longer than their visibility timeout."""
+    """Handle jobs that sleep for a random time, sometimes beyond their visibility timeout."""
     dice = random.Random(name)
 
     async def handler(handle: JobHandle):

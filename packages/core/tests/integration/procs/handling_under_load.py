@@ -1,6 +1,6 @@
-"""Run a `Worker` until a signal; say when each handler begins and ends, by the host's clock.
+"""Run a `Worker` until it is signalled, and print when each handler begins and ends.
 
-handling.py PATH NAME GRACE
+handling_under_load.py PATH NAME GRACE
 """
 
 import asyncio
@@ -16,7 +16,7 @@ from alkstore_sqlite import SqliteStore
 
 
 async def main(path, name, grace) -> None:
-    """Handle jobs that take from no time at all to longer than their visibility timeout."""
+    """Handle jobs that sleep for a random time, sometimes beyond their visibility timeout."""
     dice = random.Random(name)
 
     async def handler(handle: JobHandle) -> None:

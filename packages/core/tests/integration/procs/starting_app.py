@@ -50,7 +50,7 @@ app = App(lifespan=lifespan)
 
 @app.task(name="job")
 async def job() -> None:
-    """Leave an orphan, and run until released."""
+    """Start an orphaned subprocess, and wait in the stage `running`."""
     subprocess.run(["/bin/sh", "-c", "(sleep 0.01 &); exit 0"], check=True)  # noqa: ASYNC221
     await wait("running")
     held("finished")

@@ -31,7 +31,7 @@ async def lifespan(_):
 
 
 def act(what: str) -> None:
-    """Do what the job says."""
+    """Record the call, and then crash, hang, sleep or wait as `what` says."""
     note(what)
     if what == "crash":
         os.kill(os.getpid(), signal.SIGKILL)

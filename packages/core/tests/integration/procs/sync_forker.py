@@ -1,4 +1,4 @@
-"""A server that forks its workers around a blocking store: `sync_forker.py PATH [late]`."""
+"""Fork a process that has a `SyncStore`, as a web server does: `sync_forker.py PATH [late]`."""
 
 import os
 import signal
@@ -11,11 +11,11 @@ from alkstore_core import DatabaseError
 from alkstore_core.sync import SyncStore
 from alkstore_sqlite import SqliteStore
 
-warnings.simplefilter("ignore", DeprecationWarning)  # forking beside threads is the very test
+warnings.simplefilter("ignore", DeprecationWarning)  # the test forks while threads run
 
 
 def early(path) -> None:
-    """Open, fork, and call in the child."""
+    """Open the store before forking, and print the error that the child gets from it."""
     with SyncStore(SqliteStore(path)) as store:
         store.queue("x").enqueue("before")
         child = os.fork()
@@ -32,7 +32,7 @@ def early(path) -> None:
 
 
 def late(path) -> None:
-    """Construct, fork three times, and open in each process."""
+    """Create the store, fork three children, and open the store separately in each process."""
     store = SyncStore(SqliteStore(path))
     for _ in range(3):
         if not os.fork():

@@ -68,7 +68,9 @@ def ready(app, queue="q"):
     "urls", ["sqlite", pytest.param("postgres", marks=pytest.mark.slow)], indirect=True
 )
 def test_options_select_the_shard(shop, urls, monkeypatch):
-    """`--shard` works on either side of the command, and outranks ALKSTORE_URL."""
+    """`--shard` selects the database before or after the command name, and overrides
+    `ALKSTORE_URL`.
+    """
     cli("enqueue q 1")
     cli("--shard eu enqueue q 1")
     cli("--shard us enqueue q 1 --shard eu")
@@ -82,8 +84,10 @@ def test_options_select_the_shard(shop, urls, monkeypatch):
     assert ready(shop.app) == [3, 3, 1]
 
 
-def test_contradictions_change_nothing(shop, urls, monkeypatch):
-    """Every ambiguous choice of a database is a usage error."""
+def test_conflicting_shard_options_are_usage_errors(shop, urls, monkeypatch):
+    """A command with an unknown shard, or with options and job ids that name different databases,
+    exits with status 2 and changes nothing.
+    """
     eu = shop.where.using(shard="eu").enqueue_sync().id
     for line, message in {
         "enqueue q 1 --shard asia": "no shard 'asia'; use one of 'main', 'eu', 'us'",
@@ -108,7 +112,9 @@ def test_contradictions_change_nothing(shop, urls, monkeypatch):
 
 
 def test_an_id_selects_its_shard(shop):
-    """Each shard has a job 1. Only the one with the id is shown, run and cancelled."""
+    """When every shard has a job number 1, `jobs`, `run-now` and `cancel` act only on the shard
+    named in the given ref id.
+    """
     main, eu, us = (shop.where.using(shard=name, delay=999).enqueue_sync() for name in NAMES)
     assert cli(f"jobs where --id {eu.id} --json")["ref"] == eu.id
     assert cli("jobs where --json")["jobs"][0]["ref"] == main.id
@@ -120,7 +126,9 @@ def test_an_id_selects_its_shard(shop):
 
 
 def test_workflows_print_ids_that_the_app_accepts(shop):
-    """A signal reaches the workflow's shard, and its children are listed with their prefix."""
+    """`alkstore jobs` lists a sharded workflow's children with ids that `app.ref` accepts, and
+    `alkstore signal` reaches the workflow in its shard.
+    """
 
     @shop.app.task(name="flow", keep_result=60)
     async def flow() -> list[object]:
@@ -138,7 +146,9 @@ def test_workflows_print_ids_that_the_app_accepts(shop):
 
 
 def test_a_task_is_enqueued_and_run_in_a_shard(shop):
-    """A worker that is limited before the command's name leaves the other shards alone."""
+    """`enqueue --shard` puts a task's job in that shard, and `--shard eu worker` runs only the jobs
+    of `eu`.
+    """
     for name in ("eu", "us"):
         cli(f"enqueue where {{}} --shard {name}")
     cli("--shard eu worker shop:app --burst")
@@ -147,7 +157,9 @@ def test_a_task_is_enqueued_and_run_in_a_shard(shop):
 
 
 def test_hints_keep_the_shard(shop):
-    """A command that `doctor` suggests must not act on the main store."""
+    """A command that `doctor --shard` suggests includes that `--shard`. Without the option,
+    `status` and `doctor` name the other shards.
+    """
     cli("enqueue q 1 --shard eu")
     cli("pause q --shard eu")
     assert "alkstore --app shop:app --shard eu resume q" in cli("doctor --app shop:app --shard eu")
@@ -155,8 +167,10 @@ def test_hints_keep_the_shard(shop):
         assert "use --shard for eu, us" in cli(command)
 
 
-def test_stores_given_as_objects(shop, tmp_path):
-    """They are opened like URLs, so a missing file is not created."""
+def test_shards_given_as_store_objects_work_like_urls(shop, tmp_path):
+    """`--shard` works for shards that the App was given as store objects, and reports a missing
+    SQLite file instead of creating it.
+    """
     main, eu, missing = (SqliteStore(tmp_path / f"{name}.db") for name in (None, "eu", "missing"))
     shop.other = App(main, shards={"eu": SyncStore(eu), "us": missing})
     cli("enqueue q 1 --app shop:other --shard eu")

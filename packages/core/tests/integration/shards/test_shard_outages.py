@@ -1,4 +1,6 @@
-"""A shard that is slow, down or frozen neither holds up the others nor is forgotten."""
+"""A shard that is slow, down or frozen does not delay the others, and is served once
+it recovers.
+"""
 
 import asyncio
 import concurrent.futures
@@ -20,7 +22,7 @@ from alkstore_mem import MemStore
 
 
 class Link:
-    """Decides what happens to the claims, outcomes and probes of the shard `eu`."""
+    """Lets a test delay or fail the claims, saved outcomes and probes of the shard `eu`."""
 
     def __init__(self, monkeypatch):
         self.store = MemStore()
@@ -46,7 +48,7 @@ class Link:
 
 @pytest.fixture
 async def link(monkeypatch):
-    """A link that works until a test changes it."""
+    """A `Link` to the shard `eu`, which works until the test changes it."""
     monkeypatch.setattr(pool, "STALLED_S", 0.05)
     link = Link(monkeypatch)
     async with link.store:
@@ -59,7 +61,9 @@ async def refuse():
 
 
 async def test_a_slow_shard_starts_jobs_beside_a_busy_one(link, monkeypatch):
-    """Each of its claims takes longer than the pool usually keeps slots for one."""
+    """A shard whose claims take longer than the worker reserves a slot for them still starts its
+    job, although the main store always has work.
+    """
     monkeypatch.setattr(pool, "SHORTEST_S", 0.01)
     monkeypatch.setattr(pool, "LONGEST_S", 0.01)
     app, answering, started = link.app(concurrency=1), asyncio.Event(), []
@@ -89,7 +93,9 @@ async def test_a_slow_shard_starts_jobs_beside_a_busy_one(link, monkeypatch):
 
 
 async def test_a_slow_claim_leaves_a_slot_to_the_others(link, monkeypatch):
-    """It was granted every slot, because no other shard had jobs."""
+    """While one shard's claim hangs after being granted the worker's free slots, a job in the main
+    store still runs.
+    """
 
     async def timed(seat, work):
         seat.timeout = 1 if active_shard.get() == "eu" else 0.1
@@ -115,7 +121,9 @@ async def test_a_slow_claim_leaves_a_slot_to_the_others(link, monkeypatch):
 
 
 async def test_a_shard_claims_again_after_a_stall(link, caplog):
-    """Its jobs have ended by the time it answers, so nothing else would wake it."""
+    """When a stalled shard responds again after its running job has ended, the worker claims its
+    next job. The stall is logged once.
+    """
     app, answer, proceed = link.app(concurrency=1), asyncio.Event(), asyncio.Event()
     started = []
 
@@ -138,8 +146,10 @@ async def test_a_shard_claims_again_after_a_stall(link, caplog):
     await app.close()
 
 
-async def test_unsaved_outcomes_keep_no_limit(link):
-    """A shard whose rejected outcomes keep it from claiming is not granted a task's limit."""
+async def test_shard_that_cannot_save_does_not_hold_a_tasks_limit(link):
+    """While one shard rejects the outcomes of a task with `concurrency=1`, that task's jobs in the
+    main store still run.
+    """
     app, started = link.app(concurrency=2), []
 
     @app.task(concurrency=1, keep_result=60)
@@ -157,8 +167,10 @@ async def test_unsaved_outcomes_keep_no_limit(link):
 
 
 @pytest.mark.parametrize("outage", ["down", "frozen"])
-async def test_suspects_do_not_wait_for_a_missing_shard(link, outage, monkeypatch):
-    """The shard fails while it is first in line. Its own suspect runs once it is back."""
+async def test_isolated_jobs_do_not_wait_for_an_unavailable_shard(link, outage, monkeypatch):
+    """When a shard goes down or freezes while its job is next to run in isolation, the main store's
+    isolated job runs, and the shard's job runs after the outage.
+    """
     monkeypatch.setattr(isolation, "DRAIN_S", 600)
     monkeypatch.setattr(isolation, "PAUSE_S", 600)
     monkeypatch.setattr(isolation.Isolation, "suspects", lambda _, runs: list(runs))
@@ -183,8 +195,10 @@ async def test_suspects_do_not_wait_for_a_missing_shard(link, outage, monkeypatc
     await app.close()
 
 
-async def test_a_process_is_replaced_without_a_missing_shard(link):
-    """At `--max-jobs` it serves no shard, so it must not wait for outcomes that cannot be saved."""
+async def test_max_jobs_does_not_wait_for_an_unavailable_shard(link):
+    """A process that reaches `--max-jobs` starts no further job and counts as finished, although a
+    shard that is down cannot save its outcome.
+    """
     app, stop, started = link.app(), StopToken(), []
     work = app.task(lambda: started.append(1), name="work", keep_result=60)
     link.before |= {"save": refuse, "probe": refuse}
@@ -205,7 +219,9 @@ async def test_a_process_is_replaced_without_a_missing_shard(link):
 
 
 async def test_callers_share_the_opening_of_a_frozen_shard(tmp_path, monkeypatch):
-    """They would otherwise fill the event loop's thread pool, which also resolves host names."""
+    """Five concurrent enqueues to a shard that hangs while opening share one attempt to open it,
+    and leave the event loop's thread pool usable.
+    """
     app = App("mem:", shards={"eu": f"sqlite:///{tmp_path}/eu.db"})
     work = app.task(lambda: None, name="work").using(shard="eu")
     answer, attempts, original = threading.Event(), [], StoreSource._open_own
@@ -228,7 +244,9 @@ async def test_callers_share_the_opening_of_a_frozen_shard(tmp_path, monkeypatch
 
 
 async def test_busy_shards_claim_whole_batches(monkeypatch):
-    """A claim costs about the same for one job as for ten, so short jobs take turns."""
+    """When three shards have backlogs of short jobs, most claims take a full batch of ten jobs
+    instead of one job per free slot.
+    """
     monkeypatch.setattr(pool.Seat, "_time_out", lambda _: None)
     monkeypatch.setattr(pool.Seat, "timeout", property(lambda _: 1, lambda *_: None), raising=False)
     monkeypatch.setattr(pool.Seat, "cycle", property(lambda _: 0.1, lambda *_: None), raising=False)

@@ -52,7 +52,9 @@ async def ready(url):
 
 
 async def test_a_transaction_selects_its_shard(urls):
-    """Every kind of connection is traced to its database, and a rollback removes the job."""
+    """A job enqueued with `tx=` goes to the shard of that transaction's database, for every kind of
+    connection, and its id finds it there.
+    """
     app, where = sharded(urls)
     parsed, is_file = make_url(urls["eu"]), urls["eu"].startswith("sqlite")
     if is_file:
@@ -95,7 +97,9 @@ async def test_a_transaction_selects_its_shard(urls):
 
 
 async def test_identical_servers_are_told_apart(cluster):
-    """Servers that were set up alike have the same OIDs. A restart changes their identity."""
+    """When two Postgres servers were set up identically, `tx=` still selects the right shard, also
+    after one restarts and the other stops.
+    """
     with contextlib.ExitStack() as stack:
         servers = [cluster.server(), cluster.server()]
         for server in servers:
@@ -119,7 +123,9 @@ async def test_identical_servers_are_told_apart(cluster):
 
 
 async def test_a_foreign_transaction_is_rejected(tmp_path):
-    """Nothing is enqueued in the main store instead."""
+    """Enqueuing with a `tx` of none of the App's databases, or one batch for two shards, raises
+    `InvalidArgument` and enqueues nothing.
+    """
     urls = {name: f"sqlite:///{tmp_path}/{name}.db" for name in NAMES}
     app, where = sharded(urls)
     with contextlib.closing(sqlite3.connect(tmp_path / "other.db")) as raw:
@@ -136,7 +142,9 @@ async def test_a_foreign_transaction_is_rejected(tmp_path):
 
 
 async def test_what_a_job_enqueues_stays_in_its_shard(caplog):
-    """That includes a handler's jobs, a workflow's children and an alert."""
+    """By default, the jobs that a task or handler enqueues, a workflow's children and `on_dead`
+    jobs stay in its shard. A child in another shard is an error.
+    """
     app, where = sharded()
     seen = {}
 
@@ -180,7 +188,9 @@ async def test_what_a_job_enqueues_stays_in_its_shard(caplog):
 
 
 async def test_keys_and_schedules_belong_to_a_shard():
-    """A unique key holds per shard, `cron` runs once, and a saved schedule runs where it is."""
+    """A unique key deduplicates only within a shard, a periodic task runs only in the main store,
+    and a saved schedule runs in its own shard.
+    """
     clock = ManualClock()
     app, where = sharded({name: MemStore(clock=clock) for name in NAMES})
     ticks = []
@@ -202,7 +212,9 @@ async def test_keys_and_schedules_belong_to_a_shard():
 
 
 async def test_use_shard_rejects_a_context_that_the_route_would_not_see():
-    """FastAPI enters a plain def dependency in its thread pool. A plain route may use the block."""
+    """`use_shard` raises in a `def` FastAPI dependency, whose context the route would not see, but
+    works inside a `def` route.
+    """
     app, where = sharded()
 
     @contextlib.contextmanager
@@ -221,7 +233,9 @@ async def test_use_shard_rejects_a_context_that_the_route_would_not_see():
 
 
 async def test_use_store_replaces_the_shards():
-    """A test never reaches a real shard."""
+    """Inside `use_store`, a job for any shard goes to the given store, and the App's real shards
+    are never opened.
+    """
     app, where = sharded({name: f"postgresql://unused.invalid/{name}" for name in NAMES})
     async with MemStore() as store:
         with app.use_store(store):
@@ -232,7 +246,9 @@ async def test_use_store_replaces_the_shards():
 
 
 async def test_a_worker_serves_the_named_shards():
-    """The others' jobs wait."""
+    """A worker started with `shards=["us", "main"]` runs the jobs of those two, and leaves the job
+    in `eu` pending.
+    """
     app, where = sharded()
     refs = {name: await where.using(shard=name).enqueue() for name in NAMES}
     async with running(app, shards=["us", "main"]):
@@ -253,13 +269,17 @@ async def test_a_worker_serves_the_named_shards():
     ],
 )
 def test_invalid_shards(shards, message):
-    """The error names the shard."""
+    """`App` raises a `ValueError` for a shard with a reserved or invalid name, no URL, or the same
+    database as the main store.
+    """
     with pytest.raises(ValueError, match=message):
         App("postgresql:///a", shards=shards)
 
 
 async def test_unknown_shards():
-    """The error lists the names."""
+    """`using`, `use_shard` and `run` raise a `ValueError` for an unknown shard, with the valid
+    names or the way to declare shards.
+    """
     app, where = sharded()
     for use in (lambda: where.using(shard="asia"), lambda: app.use_shard("asia")):
         with pytest.raises(ValueError, match="no shard 'asia'; use one of 'main', 'eu', 'us'"):

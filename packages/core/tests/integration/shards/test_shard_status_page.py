@@ -1,4 +1,4 @@
-"""The status page of an App shows each shard in a directory of its own."""
+"""The status page of an App serves each shard under `shards/NAME/`."""
 
 import asyncio
 import re
@@ -42,7 +42,9 @@ def visitor(page, **headers):
 
 
 async def test_a_session_covers_all_shards(app):
-    """The login returns to the shard, forms act on it alone, and the logout ends it everywhere."""
+    """One login to the status page covers all shards and returns to the requested one. A shard's
+    form acts only on that shard, and logging out ends access.
+    """
     main, eu = [await app.send("send", shard=name) for name in (None, "eu")]
     async with visitor(status_app(app, token=TOKEN, actions=True)) as client:
         for path in ("", "shards/down/", "shards/asia/", "shards/eu/queue?queue=send"):
@@ -68,14 +70,18 @@ async def test_a_session_covers_all_shards(app):
 
 
 async def test_a_shard_opens_without_its_trailing_slash(app):
-    """The redirect stays under the mount point."""
+    """A request for `shards/eu` is redirected to `shards/eu/` under the status
+    page's mount point.
+    """
     async with visitor(status_app(app, token=TOKEN), **{"alkstore-token": TOKEN}) as client:
         page = await client.get("shards/eu")
     assert (page.status_code, page.url.path) == (200, "/jobs/shards/eu/")
 
 
 async def test_read_only_applies_to_shards(app):
-    """Without `actions`, a shard has no forms and accepts none."""
+    """Without `actions=True`, a shard's job page has no forms, and a POST to cancel the job returns
+    405.
+    """
     ref = await app.send("send", shard="eu")
     async with visitor(status_app(app, token=TOKEN), **{"alkstore-token": TOKEN}) as client:
         page = await client.get("shards/eu/job?queue=send&id=1")
@@ -85,7 +91,9 @@ async def test_read_only_applies_to_shards(app):
 
 
 async def test_one_scrape_covers_all_shards(app):
-    """`/metrics` takes a bearer token, and works while a shard is down."""
+    """The status page's `/metrics` requires the bearer token, and has a shard's labelled series
+    even while another shard is down.
+    """
     await app.send("send", shard="eu")
     async with visitor(status_app(app, token=TOKEN)) as client:
         assert (await client.get("metrics")).status_code == 401
@@ -95,7 +103,9 @@ async def test_one_scrape_covers_all_shards(app):
 
 
 async def test_an_id_leads_to_its_shard(app):
-    """It does so even from a shard that is down, whose error page links to the others."""
+    """Looking up a ref id from any shard's page, even one that is down, leads to the job's own
+    shard. Error pages link to the other shards.
+    """
     ref = await app.send("send", shard="eu")
     async with visitor(status_app(app, token=None, insecure_without_token=True)) as client:
         for start in ("", "shards/eu/", "shards/down/"):
@@ -109,7 +119,9 @@ async def test_an_id_leads_to_its_shard(app):
 
 
 async def test_a_frozen_main_store_delays_no_shard(app):
-    """Without a token, a shard's forms work across processes and need no other database."""
+    """While the main store hangs, a shard's page loads without a login, and a second status page
+    instance accepts its form.
+    """
     ref, frozen = await app.send("send", shard="eu"), asyncio.Event()
 
     async def freeze():

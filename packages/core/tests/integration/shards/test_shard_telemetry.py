@@ -21,8 +21,10 @@ def tracing():
     return provider, exporter.get_finished_spans
 
 
-def test_handlers_are_told_apart(tracing):
-    """The same task runs in two databases."""
+def test_job_metrics_and_spans_name_their_shard(tracing):
+    """When a task runs in the main store and in a shard, only the shard's jobs have a shard label
+    on their metrics and spans.
+    """
     (provider, spans), registry = tracing, CollectorRegistry()
     middlewares = [otel.trace_jobs(tracer_provider=provider), WorkerMetrics(registry=registry).jobs]
     app = App("mem:", shards={"eu": "mem:"}, middlewares=middlewares)
@@ -41,7 +43,7 @@ def test_handlers_are_told_apart(tracing):
 
 
 async def test_gauges_take_a_shard():
-    """The label is added to every series of the store."""
+    """`metrics_text(shard="eu")` adds the label `shard="eu"` to every series."""
     async with MemStore() as store:
         await store.queue("mail").enqueue(1)
         lines = (await metrics_text(store, registry=None, shard="eu")).splitlines()
@@ -50,7 +52,9 @@ async def test_gauges_take_a_shard():
 
 
 def test_an_instrumented_app_names_the_destination(tracing, tmp_path):
-    """A job in one shard enqueues in another, on stores that are opened later."""
+    """With `otel.instrument`, each enqueue span names the shard that receives the job, also when a
+    job in another shard enqueues it.
+    """
     provider, spans = tracing
     main, eu, us = (f"sqlite:///{tmp_path}/{name}.db" for name in ("main", "eu", "us"))
     app = App(main, shards={"eu": eu, "us": us})

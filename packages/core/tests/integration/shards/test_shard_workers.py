@@ -30,7 +30,9 @@ def in_memory(**options):
 
 @pytest.mark.parametrize("concurrency", [1, 2, 7])
 async def test_limits_of_a_process_hold_across_shards(concurrency):
-    """Slots, a task's limit and a queue's limit are never exceeded, and every job runs once."""
+    """With jobs in three databases, a worker never exceeds its own, a task's or a queue's
+    concurrency, and runs every job once.
+    """
     app, rng = in_memory(concurrency=concurrency, queues={"few": 2}), random.Random(concurrency)
     now, peak, done = Counter(), Counter(), []
 
@@ -62,7 +64,9 @@ async def test_limits_of_a_process_hold_across_shards(concurrency):
 
 @pytest.mark.parametrize(("slots", "limit"), [(1, None), (10, 1)])
 async def test_shards_take_turns(slots, limit, monkeypatch):
-    """A backlog in one shard does not keep a slot, or a task's limit, from the others."""
+    """When all shards have backlogs and only one job can run at a time, the worker alternates
+    between the shards.
+    """
     monkeypatch.setattr(pool, "SHORTEST_S", 60)
     monkeypatch.setattr(pool, "LONGEST_S", 60)
     app, order, gate = in_memory(concurrency=slots), [], asyncio.Event()
@@ -86,7 +90,9 @@ async def test_shards_take_turns(slots, limit, monkeypatch):
 
 
 async def test_one_shard_can_use_every_slot():
-    """Idle shards reserve nothing, and a waiting job lends its slot to another shard."""
+    """One shard's jobs can fill all of a worker's slots, and lend them to another shard's jobs
+    while they await those results.
+    """
     app, barrier = in_memory(concurrency=4), asyncio.Barrier(4)
 
     @app.task(keep_result=60)
@@ -103,7 +109,9 @@ async def test_one_shard_can_use_every_slot():
 
 @pytest.mark.parametrize("frozen", [None, "eu"])
 async def test_a_frozen_store_holds_up_no_other(frozen, databases, proxy_to, monkeypatch):
-    """It may be frozen at start-up, or while its jobs fill every slot. It then resumes."""
+    """While one Postgres database is frozen, at start-up or with its jobs in every slot, the
+    other's jobs run. Its own jobs finish once it responds.
+    """
     monkeypatch.setattr(pool, "STALLED_S", 0.2)
     healthy = "eu" if frozen is None else None
     with databases.empty() as first, databases.empty() as second:
@@ -158,7 +166,9 @@ def pay(n: int) -> None:
 
 @pytest.mark.slow
 async def test_killing_a_server_loses_nothing(cluster, tmp_path):
-    """With supervised processes and two servers, each payment is made once, in its own shard."""
+    """When a shard's Postgres server and the worker process are killed, the main store's jobs keep
+    running, and each payment is made once in its own shard.
+    """
 
     def paid(server):
         with psycopg.connect(server.url) as connection:

@@ -20,8 +20,10 @@ def url(request, tmp_path):
     return request.getfixturevalue("postgres_url").replace(":", "+asyncpg:", 1)
 
 
-async def test_rolled_back_transaction(url):
-    """Jobs, their children, markers and results stay in the test's transaction."""
+async def test_drain_stays_inside_the_tests_transaction(url):
+    """On a store joined to a test's connection, `drain` runs jobs, their children and `once`
+    markers, and a rollback removes the job and its result.
+    """
     app, engine = App("unknown://"), create_async_engine(url)
 
     @app.task(keep_result=60)
@@ -46,7 +48,9 @@ async def test_rolled_back_transaction(url):
 
 
 async def test_async_tasks_use_the_tests_loop(url):
-    """A task can use the test's async resources although the App was given a URL."""
+    """`drain` runs an async task on the test's event loop, although the App was given a URL instead
+    of an open store.
+    """
     app = App(url)
 
     @app.task
@@ -60,7 +64,9 @@ async def test_async_tasks_use_the_tests_loop(url):
 
 @pytest.mark.parametrize("level", ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"])
 async def test_children_at_every_isolation_level(postgres_url, level):
-    """A workflow starts its children even if its transaction cannot tell that it still exists."""
+    """On a store joined to a test's Postgres transaction, `drain` runs a workflow and its child at
+    every isolation level.
+    """
     url = postgres_url.replace(":", "+asyncpg:", 1)
     app, engine = App("unknown://"), create_async_engine(url, isolation_level=level)
     child = app.task(lambda n: n + 1, name="child")

@@ -7,11 +7,13 @@ from alkstore_core import App, Fail
 from alkstore_mem.testing import drain
 
 
-class TestAwaited(OnEveryEngine):
+class TestAsyncDrain(OnEveryEngine):
     """Async tasks in an awaited `drain`."""
 
-    async def test_nested_waits(self, app):
-        """Each job can wait for the next."""
+    async def test_jobs_can_await_each_others_results(self, app):
+        """`drain` finishes a chain of three async jobs in which each awaits the
+        result of the next.
+        """
 
         @app.task(keep_result=60)
         async def count(n: int) -> int:
@@ -22,8 +24,10 @@ class TestAwaited(OnEveryEngine):
 
 
 @pytest.mark.parametrize("fails", [False, True])
-def test_blocking(url, fails):
-    """A plain function can wait in the calling thread, and an error of its child is raised."""
+def test_plain_task_can_wait_for_another_job(url, fails):
+    """Under a synchronous `drain`, a `def` task gets another job's result from `result_sync`. If
+    that job fails, `drain` raises its exception.
+    """
     app = App(url)
 
     @app.task(keep_result=60)
@@ -50,8 +54,10 @@ def test_blocking(url, fails):
 class TestAdmission(OnEveryEngine):
     """`drain` starts only the jobs that a worker would start."""
 
-    async def test_redriven_duplicate(self, app, store):
-        """A redriven job goes back to the dead jobs if a newer job holds its unique key."""
+    async def test_redriven_duplicate_is_not_run(self, app, store):
+        """If a newer job holds a redriven job's unique key, `drain` makes the redriven job dead
+        again without running it.
+        """
 
         @app.task(name="charge")
         async def charge() -> None:
@@ -69,8 +75,10 @@ class TestAdmission(OnEveryEngine):
             assert dead.last_error == f"not run: job {newer.id} holds the same unique key"
 
     @pytest.mark.parametrize("advance", [False, True])
-    async def test_lock(self, app, clock, advance):
-        """Jobs wait for a lock while its holder awaits a result, without moving the clock."""
+    async def test_jobs_with_one_lock_run_one_at_a_time(self, app, clock, advance):
+        """Under `drain`, jobs that share a lock do not overlap while the holder awaits another
+        job's result, and the clock does not move.
+        """
         events, start = [], clock.now()
 
         @app.task(keep_result=60)
@@ -92,8 +100,8 @@ class TestAdmission(OnEveryEngine):
         assert [each.outcome for each in handled] == ["acked"] * 6
         assert clock.now() == start
 
-    async def test_limits_are_ignored(self, app):
-        """Rate limits of tasks and groups do not hold back a test's jobs."""
+    async def test_rate_limits_are_ignored(self, app):
+        """`drain` runs all jobs at once despite the rate limits of their task and their group."""
 
         @app.task(rate_limit="1/h")
         async def send(n: int) -> int:

@@ -42,7 +42,7 @@ class Recording:
     """Provides an App with a task that records its calls."""
 
     def define(self, app):
-        """Declare the tasks."""
+        """Declare `note`, which records its argument, and `spread`, which enqueues `note` jobs."""
         self.app, self.seen = app, []
 
         @app.task(name="note", keep_result=60)
@@ -69,7 +69,9 @@ class TestAsync(Recording):
         self.define(App(store))
 
     async def test_every_way_to_enqueue(self):
-        """The job and the jobs that it enqueues have run when the call returns."""
+        """In eager mode, when `enqueue`, `send` or `enqueue_many` returns, its jobs and the jobs
+        that they enqueued have run.
+        """
         with eager(self.app):
             await self.spread.enqueue(["a", "b"])
             assert self.seen == ["a", "b"]
@@ -79,7 +81,9 @@ class TestAsync(Recording):
             assert self.seen[3:] == ["d", "e"]
 
     async def test_other_jobs_stay_pending(self):
-        """Jobs from before and after the block keep their attempts and their order."""
+        """Jobs enqueued before or after an `eager` block do not run in it, and keep their attempts
+        and their order.
+        """
         await self.app.enqueue_many(map(self.note.bind, "ab"))
         with eager(self.app):
             await self.note.enqueue("eager")
@@ -88,16 +92,20 @@ class TestAsync(Recording):
         handled = await drain(self.app)
         assert [(each.result, each.job.attempts) for each in handled] == [(c, 1) for c in "ABC"]
 
-    async def test_duplicate_of_an_older_job(self):
-        """The holder of the key runs, but not the jobs that were enqueued after it."""
+    async def test_duplicate_runs_the_job_that_holds_the_key(self):
+        """An eager enqueue that duplicates an older job's unique key runs that older job, and no
+        other pending job.
+        """
         await self.note.using(unique_key=1).enqueue("holder")
         await self.note.enqueue("other")
         with eager(self.app):
             await self.note.using(unique_key=1).enqueue("duplicate")
         assert self.seen == ["holder"]
 
-    async def test_exception(self):
-        """The caller gets the exception, and no retry is left to hold a key or fail later."""
+    async def test_enqueue_raises_the_jobs_exception(self):
+        """An eager enqueue raises its job's exception. The job is dead without a retry, and
+        `on_dead` runs.
+        """
 
         @self.app.task
         def alert(dead: DeadJob) -> None:
@@ -112,13 +120,17 @@ class TestAsync(Recording):
         assert sorted(self.seen) == ["bad", "dead bad", "dead fail", "fail", "good"]
         assert await drain(self.app, advance=True) == []
 
-    async def test_wrong_arguments(self):
-        """Arguments that are checked only when the job runs do not fail silently."""
+    async def test_send_with_wrong_arguments_raises(self):
+        """In eager mode, `app.send` raises if its arguments do not fit the task, instead of failing
+        silently.
+        """
         with eager(self.app), pytest.raises((CodecError, TypeError)):
             await self.app.send("note", {"other": 1})
 
-    async def test_time(self, clock):
-        """A delayed job waits for `drain`, and an enqueue fires no schedule."""
+    async def test_delayed_jobs_and_schedules_do_not_run_eagerly(self, clock):
+        """In eager mode, a delayed job waits for `drain` and its `result` raises `TimeoutError`. An
+        enqueue does not fire a due schedule.
+        """
         with eager(self.app):
             ref = await self.spread.using(delay=60).enqueue(["late"])
             with pytest.raises(TimeoutError, match="eager mode does not wait"):
@@ -130,8 +142,10 @@ class TestAsync(Recording):
             await self.note.enqueue("now")
         assert self.seen == ["late", "now"]
 
-    async def test_workflow(self):
-        """A workflow catches the errors of its steps and children, and a signal continues it."""
+    async def test_workflow_catches_failures_and_resumes_on_a_signal(self):
+        """In eager mode, a workflow can catch the failures of its steps and children. `signal`
+        continues it at once, and raises its uncaught error.
+        """
 
         @self.app.task
         async def order() -> None:
@@ -148,8 +162,10 @@ class TestAsync(Recording):
             with pytest.raises(TaskFailed, match="fail"):
                 await ref.signal("go", "fail")
 
-    async def test_slow_job(self, clock):
-        """A job outlasts its visibility timeout, and costs an older job no attempt."""
+    async def test_job_may_outlast_its_visibility_timeout(self, clock):
+        """An eager job that runs past its visibility timeout runs once and raises its own error,
+        and an older pending job loses no attempt.
+        """
 
         @self.app.task
         async def slow() -> None:
@@ -165,8 +181,10 @@ class TestAsync(Recording):
         assert [each.job.attempts for each in await drain(self.app)] == [1]
         assert self.seen == ["slow", "older"]
 
-    async def test_wait_of_the_test(self, clock):
-        """A wait raises only its own job's error, and the end of the block raises the others."""
+    async def test_result_raises_only_its_own_jobs_error(self, clock):
+        """When `ref.result` runs several due jobs in eager mode, it raises only its own job's
+        error, and the end of the block raises the other error.
+        """
         with pytest.raises(Fail), eager(self.app):  # noqa: PT012
             calls = map(self.note.using(delay=5).bind, ["bad", "fail", "a"])
             bad, _, good = await self.app.enqueue_many(calls)
@@ -177,14 +195,14 @@ class TestAsync(Recording):
         assert self.seen[-1] == "A"
 
     async def test_concurrent_callers(self):
-        """Each caller gets the exception of its own job."""
+        """When three eager enqueues run concurrently, only the one whose job fails raises."""
         with eager(self.app):
             calls = map(self.note.enqueue, ["a", "bad", "b"])
             results = await asyncio.gather(*calls, return_exceptions=True)
         assert [isinstance(each, KeyError) for each in results] == [False, True, False]
 
-    async def test_own_transaction(self, store):
-        """The commit of `store.transaction()` runs the job."""
+    async def test_commit_of_a_store_transaction_runs_the_job(self, store):
+        """An eager job enqueued in `store.transaction()` runs at the commit, and not before."""
         with eager(self.app):
             async with store.transaction() as tx:
                 await self.note.using(tx=tx).enqueue("a")
@@ -204,8 +222,10 @@ class TestSync(Recording):
             yield
         self.app.close_sync()
 
-    def test_shards_and_threads(self):
-        """A plain function runs in the caller's thread, and its job on another shard runs too."""
+    def test_plain_task_runs_in_the_callers_thread_across_shards(self):
+        """An eager `def` task runs in the caller's thread, and a job that it enqueues on another
+        shard runs too.
+        """
 
         @self.app.task
         def forward() -> None:
@@ -216,7 +236,9 @@ class TestSync(Recording):
         assert self.seen == [threading.get_ident(), "main"]
 
     def test_connections_of_the_tests_thread(self):
-        """A plain task can use the connections that work in only one thread."""
+        """An eager `def` task can use the test's scoped session, in-memory SQLite engine and
+        thread-local connection.
+        """
         engine = create_engine("sqlite://")
         session = orm.scoped_session(orm.sessionmaker(engine))
         session.execute(text("CREATE TABLE t AS SELECT 1"))
@@ -233,8 +255,10 @@ class TestSync(Recording):
         session.remove()
         engine.dispose()
 
-    def test_wrapped_connections(self):
-        """As in 0.4, a task can use a connection however a thread local holds it."""
+    def test_task_sees_connections_wrapped_in_a_thread_local(self):
+        """An eager task sees the caller's thread-local value if that is a dict of connections, a
+        cursor or a mock.
+        """
         read = self.app.task(lambda: self.seen.append(Request.stack.items), name="read")
         with contextlib.closing(sqlite3.connect(":memory:")) as connection:
             for Request.stack.items in {"default": connection}, connection.cursor(), mock.Mock():
@@ -242,8 +266,10 @@ class TestSync(Recording):
                 assert self.seen.pop() is Request.stack.items
 
     @pytest.mark.parametrize("joins", [False, True])
-    def test_thread_locals(self, joins):
-        """Each job starts with a new thread's values, also on the test's connection."""
+    def test_each_job_gets_fresh_thread_locals(self, joins):
+        """Each eager job starts with the initial values of a `threading.local` and leaves the
+        caller's unchanged, also on a store joined to the test's connection.
+        """
         pop = self.app.task(lambda: self.seen.append(Request.stack.items.pop()), name="pop")
         Request.stack.items = ["caller"]
         with contextlib.closing(sqlite3.connect(self.path)) as connection:
@@ -253,8 +279,10 @@ class TestSync(Recording):
         assert (self.seen, Request.stack.items) == (["initial"] * 2, ["caller"])
 
     @pytest.mark.parametrize("call", ["sync", "session", "transaction", "async", "async session"])
-    def test_job_that_another_thread_runs(self, call):
-        """Its error goes to the thread that enqueued it. A job may wait for that other thread."""
+    def test_error_goes_to_the_caller_that_enqueued_the_job(self, call):
+        """When an eager task enqueues a failing job and then waits for another thread's enqueue,
+        the original caller gets the error, and the other thread does not.
+        """
 
         @self.app.task
         def delegate() -> None:
@@ -276,8 +304,10 @@ class TestSync(Recording):
             asyncio.run(awaiting()) if "async" in call else delegate.using(tx=tx).enqueue_sync()
         assert self.seen == ["bad", "a", None]
 
-    async def test_claim_on_a_blocked_loop(self, monkeypatch):
-        """A request through `TestClient` returns, although it blocks the loop of another call."""
+    async def test_enqueue_returns_while_another_callers_loop_is_blocked(self, monkeypatch):
+        """An eager enqueue in a second thread returns although the event loop of an unfinished
+        enqueue is blocked, as with `TestClient`. Both jobs run.
+        """
         monkeypatch.setattr("alkstore_mem.testing._eager.POLL_S", 0)
         background = asyncio.create_task(self.note.enqueue("a"))
         while not self.app._modes[-1]._scope.busy:  # noqa: ASYNC110
@@ -287,8 +317,10 @@ class TestSync(Recording):
         await background
         assert sorted(self.seen) == ["a", "b"]
 
-    def test_ctrl_c(self):
-        """Ctrl+C in a plain task stops the test run, instead of failing one test."""
+    def test_keyboard_interrupt_reaches_the_caller(self):
+        """`KeyboardInterrupt` in an eager `def` task is raised to the caller, and the next job does
+        not start.
+        """
 
         @self.app.task
         def interrupted() -> None:
@@ -299,14 +331,18 @@ class TestSync(Recording):
             self.app.enqueue_many_sync([interrupted.bind(), interrupted.bind()])
         assert self.seen == ["started"]
 
-    async def test_inside_an_event_loop(self):
-        """A blocking enqueue does not wait for the event loop that it blocks."""
+    async def test_sync_enqueue_works_inside_an_event_loop(self):
+        """In eager mode, `enqueue_sync` called on a running event loop runs an async task without
+        deadlocking.
+        """
         await self.note.enqueue("a")
         self.spread.enqueue_sync(["b"])
         assert self.seen == ["a", "b"]
 
-    def test_session(self):
-        """A task can use the session that enqueued it, and an exception leaves that usable."""
+    def test_task_can_use_the_session_that_enqueued_it(self):
+        """An eager task can query the SQLAlchemy session that enqueued it. If a task raises at the
+        commit, the session stays usable.
+        """
         engine = create_engine(f"sqlite:///{self.path}")
         with orm.Session(engine) as session:
             read = self.app.task(
@@ -323,7 +359,9 @@ class TestSync(Recording):
     @pytest.mark.parametrize("commits", ["session", "connection"])
     @pytest.mark.parametrize("joins", ["session", "connection"])
     def test_session_and_its_connection(self, joins, commits):
-        """A job that has joined either one runs when either one commits."""
+        """An eager job enqueued with a session or its connection as `tx` runs when either of the
+        two commits.
+        """
         engine = prepare_engine(create_engine(f"sqlite:///{self.path}"))
         with engine.connect() as connection:
             connection.begin()
@@ -337,7 +375,9 @@ class TestSync(Recording):
         engine.dispose()
 
     def test_enqueue_during_the_commit(self):
-        """A job from a session's event runs once the session is usable again."""
+        """An eager job enqueued in a session's `before_commit` event runs after the commit, when it
+        can query that session.
+        """
         engine = create_engine(f"sqlite:///{self.path}")
         with orm.Session(engine) as session:
             read = self.app.task(
@@ -352,7 +392,9 @@ class TestSync(Recording):
 
     @pytest.mark.parametrize("joins", [False, True])
     async def test_session_in_a_tests_transaction(self, joins):
-        """The session's commit counts, although the transaction around it never commits."""
+        """When a session uses savepoints inside a test's open transaction, its commit runs its
+        eager jobs, and its rollback discards them.
+        """
         engine = prepare_engine(create_engine(f"sqlite:///{self.path}"))
         with engine.connect() as outer, contextlib.ExitStack() as stack:
             outer.begin()
@@ -367,15 +409,19 @@ class TestSync(Recording):
         assert self.seen == ["a"]
         engine.dispose()
 
-    def test_own_transaction(self):
-        """The commit of a synchronous handle runs the job."""
+    def test_commit_of_a_sync_store_transaction_runs_the_job(self):
+        """An eager job enqueued in a synchronous `store.transaction()` runs at the commit, and not
+        before.
+        """
         with self.app.store.transaction() as tx:
             self.note.using(tx=tx).enqueue_sync("a")
             assert self.seen == []
         assert self.seen == ["a"]
 
     def test_result_after_a_drivers_commit(self):
-        """Waiting for the result runs a job whose commit could not be observed."""
+        """Eager mode cannot observe the commit of a raw sqlite3 connection, so `result_sync` runs
+        the job and returns its result.
+        """
         with contextlib.closing(sqlite3.connect(self.path)) as connection, connection:
             connection.execute("BEGIN")
             ref = self.note.using(tx=connection).enqueue_sync("a")
@@ -383,8 +429,10 @@ class TestSync(Recording):
 
 
 @pytest.mark.parametrize("has_plugin", [True, False])
-async def test_variables_that_imports_have_set(has_plugin, monkeypatch):
-    """Eager jobs see them under any test runner. The jobs of `drain` see the test's values."""
+async def test_eager_jobs_see_context_variables_set_at_import(has_plugin, monkeypatch):
+    """An eager job sees a context variable's import-time value, with or without the pytest plugin,
+    while a job under `drain` sees the test's value.
+    """
     if not has_plugin:
         monkeypatch.delitem(sys.modules, "alkstore_mem.pytest_plugin")
     async with open_store("mem:") as store:
@@ -399,7 +447,9 @@ async def test_variables_that_imports_have_set(has_plugin, monkeypatch):
 
 
 async def test_cost_is_independent_of_idle_tasks(clock):
-    """Further tasks add no function calls to an enqueue."""
+    """An eager enqueue on an App with 300 tasks makes less than one extra function call per task,
+    compared with an App with one task.
+    """
 
     async def nothing() -> None: ...
 
@@ -435,15 +485,17 @@ print(local.user)
 
 
 @pytest.mark.slow
-def test_gevent():
-    """The caller's greenlet runs a plain task, without its own locals."""
+def test_plain_task_under_gevent_gets_fresh_locals():
+    """Under gevent, an eager `def` task does not see the caller's `threading.local` values, and the
+    caller keeps them.
+    """
     pytest.importorskip("gevent")
     output = subprocess.check_output([sys.executable, "-c", ON_GEVENT], text=True, timeout=120)
     assert output.split() == ["{}", "caller"]
 
 
 def test_commit_methods_are_restored():
-    """SQLAlchemy is patched only until the last eager block ends."""
+    """`eager` patches SQLAlchemy's `commit`, and restores it when the outermost block ends."""
     before = orm.SessionTransaction.commit
     with eager(App()):
         with eager(App()):

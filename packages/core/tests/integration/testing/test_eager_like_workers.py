@@ -154,8 +154,10 @@ CASES = [(p, o) for p in PROGRAMS for o in OPTIONS if (p, o) != ("workflow", "un
 
 
 @pytest.mark.parametrize(("program", "options"), CASES)
-async def test_same_as_a_worker(program, options):
-    """Each job sees and returns the same, and the enqueue raises the worker's first error."""
+async def test_eager_mode_has_the_same_effects_as_a_worker(program, options):
+    """A program's jobs see the same context and give the same results and errors in eager mode as
+    in a worker, and `enqueue` raises the first uncaught error.
+    """
     async with open_store("mem:", clock=ManualClock()) as store:
         real = Shop(store, OPTIONS[options])
         await asyncio.create_task(_awaiting(real.declare(program)))

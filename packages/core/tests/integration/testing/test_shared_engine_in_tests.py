@@ -35,7 +35,9 @@ async def backend(engine):
 async def test_jobs_on_another_loop_get_their_own_connections(
     engine, postgres_url, mode, disposes, store_in
 ):
-    """The test keeps its connection, also if the App's lifespan disposes of the engine."""
+    """Jobs that `eager` or `drain` runs on another event loop never use the test's pooled
+    connection, which survives even if the App's lifespan disposes of the engine.
+    """
 
     @contextlib.asynccontextmanager
     async def lifespan(_store):

@@ -35,14 +35,16 @@ class TestOutcomeTable:
 
     @pytest.mark.parametrize("style", ["plain", "coroutine"])
     @pytest.mark.parametrize("ending", ENDINGS)
-    async def test_worker(self, store, clock, kind, style, ending):
-        """The job ends as the table says, and its slot is free for the next one."""
+    async def test_worker_stores_each_outcome(self, store, clock, kind, style, ending):
+        """For each way that an attempt can end, a worker leaves the job in the state that `ENDINGS`
+        lists, and frees its slot for the next job.
+        """
         script = Script()
         app, enqueue = declare(kind, store, getattr(script, style))
         await play(ending, script, app, store, clock, "q", enqueue)
 
-    async def test_drain(self, store, kind):
-        """`drain` has no timeouts or shutdown, and stores every other ending as a worker does."""
+    async def test_drain_stores_the_same_outcomes_as_a_worker(self, store, kind):
+        """When a job returns or raises, `drain` leaves it in the same state as a worker does."""
         app, enqueue = declare(kind, store, Script().coroutine)
         endings = [ending for ending in ENDINGS if ending not in INTERRUPTED]
         for ending in endings:
@@ -53,7 +55,9 @@ class TestOutcomeTable:
         ]
 
     async def test_drain_with_a_lost_claim(self, store, kind):
-        """Nothing is written for a job that was deleted during its attempt."""
+        """When a job is deleted during its attempt, `drain` reports the outcome `lost` and stores
+        nothing for it.
+        """
 
         async def cancel(job_id: int) -> None:
             await store.queue("q").cancel(job_id)
@@ -68,7 +72,9 @@ class TestTaskOutcomes(OnEveryEngine):
     """Errors, locks, expiry and results of a task's attempt."""
 
     async def test_unformattable_error_keeps_its_frames(self, app):
-        """The status names the error and where it was raised."""
+        """When Python cannot format a task's exception, the job's status still has the error and
+        the frames of its traceback.
+        """
         task = app.task(Script().plain, max_attempts=1)
         async with running(app):
             status = await reaches(await task.enqueue("unformattable source"), state="failed")
@@ -76,7 +82,9 @@ class TestTaskOutcomes(OnEveryEngine):
         assert status.errors[0].error.startswith("SyntaxError: bad")
 
     async def test_shutdown_keeps_the_lock_of_a_thread(self, app, store, clock):
-        """A job that cannot be stopped keeps its lock, and its only attempt."""
+        """When a worker stops while a `def` task still runs, the job keeps its lock until its claim
+        expires, and does not lose its only attempt.
+        """
         script, steps = Script(), []
         slow = app.task(script.plain, max_attempts=1, name="slow")
         other = app.task(lambda: steps.append(1), name="other", keep_result=600)
@@ -100,7 +108,7 @@ class TestTaskOutcomes(OnEveryEngine):
         assert (await store.queue("slow").claim_one("next")).job.attempts == 1
 
     async def test_failed_attempt_frees_its_locals(self, app):
-        """No reference cycle keeps them until the next garbage collection."""
+        """The local variables of a task that raised are freed without garbage collection."""
         alive = weakref.WeakSet()
 
         @app.task(max_attempts=1)
@@ -120,7 +128,9 @@ class TestTaskOutcomes(OnEveryEngine):
             gc.enable()
 
     async def test_two_claims_of_a_job_settle_separately(self, store, clock):
-        """An engine call has each job once, even if the worker still holds an expired claim."""
+        """When a worker holds both an expired and a current claim of one job, it saves their
+        outcomes in separate batches, and only the current one takes effect.
+        """
         queue = store.queue("q")
         await queue.enqueue(1)
         handles = [await queue.claim_one("w")]
@@ -131,7 +141,9 @@ class TestTaskOutcomes(OnEveryEngine):
         assert [await commit(Records(store), batch) for batch in batches] == [0, 1]
 
     async def test_expiry_spares_a_running_job(self, app, store, clock):
-        """`expires` only keeps a job from starting."""
+        """When `expires` passes, a job that is already running finishes, while one that has not
+        started becomes dead.
+        """
         gate = asyncio.Event()
 
         @app.task(name="t", keep_result=600, visibility_timeout=600, concurrency=1)
@@ -149,8 +161,10 @@ class TestTaskOutcomes(OnEveryEngine):
             assert await started.result() == "done"
         assert (await late.status()).last_error == "expired"
 
-    async def test_deaths_without_a_worker_are_reported_once(self, app, store, clock, caplog):
-        """An expiry and a last claim that expired are logged, like any other death."""
+    async def test_deaths_outside_an_attempt_are_logged_once(self, app, store, clock, caplog):
+        """A job that expires, one whose last claim expires, and one that fails in a worker are each
+        logged as dead exactly once.
+        """
 
         @app.task(name="t", max_attempts=1)
         async def retries():
@@ -174,7 +188,9 @@ class TestTaskOutcomes(OnEveryEngine):
         assert len(deaths) == 3
 
     async def test_large_results_commit_in_bounded_batches(self, app, store, monkeypatch):
-        """Jobs that finish together do not send all their results at once."""
+        """When many jobs with large results finish together, the worker saves the results in
+        batches of at most `BATCH_BYTES`.
+        """
         session, sizes = Records(store).reader(), []
         settle = session.settle
 
@@ -196,7 +212,9 @@ class TestTaskOutcomes(OnEveryEngine):
 
 @pytest.mark.parametrize("error", [Snooze(1), Retry("busy", 1)])
 async def test_requested_delay_is_never_shortened(error):
-    """The engine counts whole seconds from the start of the current one."""
+    """With the real clock, a job that raises `Snooze(1)` or `Retry` with one second is due at least
+    a full second later, despite whole-second timestamps.
+    """
     async with open_store("mem:") as store:
         app, raised = App(store), []
 

@@ -23,7 +23,9 @@ async def store(request, tmp_path, postgres_url, monkeypatch):
 
 
 async def test_a_claim_stops_at_the_first_limit(store):
-    """Each batch is the shortest prefix of the queue that reaches the count or the bytes."""
+    """`claim_batch` takes jobs in queue order, and stops as soon as it reaches either the requested
+    count or `CLAIM_BYTES`.
+    """
     rng, queue = random.Random(1), store.queue("q")
     for priority in (0, 2, 1):
         payloads = ["é" * rng.choice([4, 49, 4999]) for _ in range(20)]
@@ -42,7 +44,9 @@ async def test_a_claim_stops_at_the_first_limit(store):
 
 
 async def test_a_worker_holds_a_bounded_number_of_bytes(store, monkeypatch):
-    """It fills its budget over several claims, then continues as jobs finish."""
+    """A worker with free slots stops claiming once its jobs' payloads reach `CLAIMED_BYTES`, and
+    claims the rest as jobs finish.
+    """
     monkeypatch.setattr(_slots, "BATCH_BYTES", 200)
     monkeypatch.setattr(_slots, "CLAIMED_BYTES", 500)
     await store.queue("q").enqueue_many(["x" * 98] * 20)

@@ -1,4 +1,4 @@
-"""Consumer processes that are killed: one is live, its successor follows, nothing counts twice."""
+"""When the active process of a stream consumer is killed, a standby process takes over."""
 
 import asyncio
 import random
@@ -10,12 +10,12 @@ from alkstore_sqlite import SqliteStore
 
 pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
 
-# The lease, a third of it until somebody looks, whole seconds, and a machine that is busy.
+# Allow for the lease, the standby's next poll, whole-second timestamps and a busy machine.
 TAKEOVER_S = 3 + 1 + 1 + 15
 
 
 class Crew:
-    """Consumer processes, and which event each of them began last."""
+    """Starts consumer processes, and tracks the last event that each has begun."""
 
     def __init__(self, spawn, path):
         self._spawn, self._path = spawn, path
@@ -24,7 +24,7 @@ class Crew:
         self.heard = asyncio.Event()
 
     async def join(self):
-        """Start one."""
+        """Start a consumer process."""
         child = self._spawn("consuming.py", self._path)
         await child.expect("ready")
         self.hearing.append(asyncio.create_task(self._hear(child)))
@@ -37,7 +37,7 @@ class Crew:
                 self.heard.set()
 
     async def live(self, after):
-        """The process that began an event above a number."""
+        """Wait for a running process that has begun an event later than `after`, and return it."""
         async with asyncio.timeout(TAKEOVER_S):
             while True:
                 for child, number in self.began.items():
@@ -49,10 +49,11 @@ class Crew:
 
 @pytest.mark.slow
 @pytest.mark.timeout(400)
-async def test_each_event_counts_once_whoever_is_killed(path, spawn_script, sqlite_sql, scaled):
-    """SIGKILL of the live one, in the middle of its transactions: effects are there once, in order.
-
-    A successor follows within its lease and a third; at SIGTERM another one follows at once.
+async def test_each_event_is_written_once_when_consumers_are_killed(
+    path, spawn_script, sqlite_sql, scaled
+):
+    """When the active consumer process is repeatedly killed or terminated, another takes over, and
+    each event's write commits once, in order.
     """
     kills, each = scaled(3, 20), 300
     dice = random.Random(3)
@@ -71,7 +72,7 @@ async def test_each_event_counts_once_whoever_is_killed(path, spawn_script, sqli
             live.process.send_signal(signal.SIGTERM if number == 1 else signal.SIGKILL)
             await crew.join()
         async with asyncio.timeout(2 * TAKEOVER_S):
-            while await news.get_offset("notes") < made:  # noqa: ASYNC110 - others save it
+            while await news.get_offset("notes") < made:  # noqa: ASYNC110 - polls the offset
                 await asyncio.sleep(0.02)
     for task in crew.hearing:
         task.cancel()

@@ -88,7 +88,9 @@ def execute(program, url):
 @pytest.mark.slow
 @pytest.mark.parametrize("engine", ["sqlite", "postgres"])
 def test_only_the_crashing_job_is_dead_lettered(engine, tmp_path, postgres_url):
-    """Jobs of two queues share two crashes with it and survive the third."""
+    """When one job keeps killing its process, it is run in isolation and dead-lettered. The jobs of
+    two queues that shared its first two crashes succeed.
+    """
     url = f"sqlite:///{tmp_path}/app.db" if engine == "sqlite" else postgres_url
     done = execute(SUPERVISOR, url)
     assert done.stdout.split() == [*[str(-signal.SIGKILL)] * 3, "0"], done.stderr
@@ -100,7 +102,9 @@ def test_only_the_crashing_job_is_dead_lettered(engine, tmp_path, postgres_url):
 
 @pytest.mark.slow
 def test_forked_children_can_be_terminated(tmp_path):
-    """Even right after the fork. The worker itself still shuts down gracefully."""
+    """A handler's forked child can be ended with SIGTERM right after the fork, and the worker
+    itself still shuts down gracefully on SIGTERM.
+    """
     done = execute(FORKING, f"sqlite:///{tmp_path}/app.db")
     assert done.stdout.split() == [*[str(-signal.SIGTERM)] * 5, "True", "[]"], done.stderr
 
@@ -114,8 +118,10 @@ def test_forked_children_can_be_terminated(tmp_path):
     ],
     indirect=["url"],
 )
-async def test_one_error_and_one_alert(url, name, timeout, error):  # noqa: ASYNC109
-    """That holds for a crash, and for a job that outlives its own timeout and an interruption."""
+async def test_job_that_dies_with_its_process_is_reported_once(url, name, timeout, error):  # noqa: ASYNC109
+    """When a job crashes its process, or hangs until the process is replaced, one error is logged,
+    `on_dead` runs once, and the timeline has the attempt.
+    """
     async with open_store(url) as store:
         task = App(store).task(lambda: None, name=name, max_attempts=1)
         ref = await task.using(timeout=timeout).enqueue()
@@ -143,8 +149,10 @@ async def test_one_error_and_one_alert(url, name, timeout, error):  # noqa: ASYN
 class TestIsolation(OnEveryEngine):
     """Jobs that were running when their process died."""
 
-    async def test_snooze_clears_a_suspect(self, app, store, clock, caplog):
-        """After a crash a polling job runs in isolation once, not at every poll."""
+    async def test_snooze_ends_the_isolation_after_a_crash(self, app, store, clock, caplog):
+        """A job whose process crashed runs in isolation once. After it raises `Snooze`, its later
+        runs are not isolated.
+        """
         polls = []
 
         @app.task(name="poll", max_attempts=2)
@@ -161,8 +169,10 @@ class TestIsolation(OnEveryEngine):
                 await clock.advance(5 * (count < 3))
         assert (polls, caplog.text.count("runs in isolation")) == ([2, 2, 2], 1)
 
-    async def test_suspects_run_one_at_a_time(self, app, store):
-        """Each is the only running job, also among the suspects of other tasks."""
+    async def test_jobs_of_a_crashed_process_run_one_at_a_time(self, app, store):
+        """Six jobs of two tasks, all returned by a crashed process, each run as the worker's only
+        job.
+        """
         inside, together = [], []
 
         async def suspect():

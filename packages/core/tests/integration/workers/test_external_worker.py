@@ -1,4 +1,4 @@
-"""The reports of another framework's worker."""
+"""`ExternalWorker` reports the jobs that another framework's worker runs."""
 
 import asyncio
 
@@ -27,7 +27,9 @@ async def start(store, **options):
 
 
 async def test_a_job_is_running_while_its_worker_reports(store, clock):
-    """A long job stays listed, and that of a killed worker does not."""
+    """A job that an `ExternalWorker` has started is listed as running while the worker keeps
+    reporting, and disappears once the reports stop.
+    """
     worker, job = await start(store)
     for _ in range(3):
         await worker._write()
@@ -40,7 +42,9 @@ async def test_a_job_is_running_while_its_worker_reports(store, clock):
 
 
 async def test_an_outcome_outlasts_an_outage(store, clock, monkeypatch):
-    """It is stored afterwards, and deleted in time without a native worker."""
+    """If the database is down when an `ExternalWorker` reports a failed job, the next report stores
+    it, and `prune_expired` deletes it after `keep_finished`.
+    """
     (worker, job), records = await start(store, keep_finished="1m"), Records(store)
     await worker._write()
     await clock.advance(2)
@@ -63,7 +67,9 @@ async def test_an_outcome_outlasts_an_outage(store, clock, monkeypatch):
 
 
 async def test_stopping_saves_the_counts(store, monkeypatch):
-    """Jobs are counted even if they are not kept, and the worker leaves the list."""
+    """An `ExternalWorker` that stops saves its job counts and leaves the list of workers. Without
+    `keep_finished`, it stores no finished job.
+    """
     monkeypatch.setattr("alkstore_core.worker._loop.reporting.reporter.LEAVE_S", 60)
     (worker, job), fleet = await start(store), Fleet(store)
     task = asyncio.create_task(worker.run())
@@ -78,6 +84,8 @@ async def test_stopping_saves_the_counts(store, monkeypatch):
 
 
 async def test_a_bad_retention_is_rejected(store):
-    """The error names the option."""
+    """`ExternalWorker` raises `InvalidArgument`, naming the option, for a `keep_finished` that is
+    not a duration.
+    """
     with pytest.raises(InvalidArgument, match="keep_finished"):
         await start(store, keep_finished="soon")

@@ -100,7 +100,9 @@ class Shop:
 
 
 async def test_quick_jobs_are_prefetched(store):
-    """They are claimed while all slots are busy, and each starts once, in order."""
+    """After a run of quick jobs, a worker claims further jobs while all its slots are busy, and
+    starts each of them once, in order.
+    """
     async with Shop(store).blocked() as shop:
         await shop.until_claimed(JOBS)
         assert len(shop.started) == NEXT
@@ -119,7 +121,9 @@ async def test_quick_jobs_are_prefetched(store):
     ids=str,
 )
 async def test_no_prefetching(store, options):
-    """With the setting off, or one attempt or a nearly reached limit, no job is prefetched."""
+    """A worker prefetches no job if `prefetch=False`, or if the task has one attempt or is close to
+    its rate or concurrency limit.
+    """
     async with Shop(store, **options).blocked() as shop:
         await shop.until_claimed(NEXT)
         await asyncio.sleep(0.05)
@@ -128,7 +132,9 @@ async def test_no_prefetching(store, options):
 
 @pytest.mark.parametrize("option", ["lock", "unique_key"])
 async def test_jobs_with_options_are_prefetched(store, option):
-    """Limits that are far away, a lock and a key do not stop prefetching."""
+    """A worker prefetches jobs that have a lock or a unique key, and whose task is far below its
+    rate and concurrency limits.
+    """
     limits = {"rate_limit": "1000/s", "global_concurrency": 1000}
     async with Shop(store, limits).blocked(**{option: "a"}) as shop:
         await shop.until_claimed(JOBS)
@@ -137,8 +143,10 @@ async def test_jobs_with_options_are_prefetched(store, option):
 
 @in_memory
 @pytest.mark.parametrize("options", [{"max_attempts": 2}, {"expires": 99}], ids=str)
-async def test_job_that_needs_a_slot_is_never_prefetched(store, options):
-    """If it is claimed while the slots are blocked, it is in one of them."""
+async def test_job_with_few_attempts_or_an_expiry_is_not_prefetched(store, options):
+    """A job with `max_attempts=2` or `expires` is claimed only when it can start at once, and later
+    jobs do not delay it.
+    """
     async with Shop(store).blocked(**options) as shop:
         await asyncio.sleep(0.05)
         if 55 in await shop.claimed():
@@ -154,14 +162,18 @@ async def test_job_that_needs_a_slot_is_never_prefetched(store, options):
     ids=str,
 )
 async def test_one_slot_keeps_the_order(store, options):
-    """No job overtakes another, whatever it needs before it starts."""
+    """A prefetching worker with one slot starts jobs in queue order, even if one of them has few
+    attempts, a lock or a unique key.
+    """
     async with Shop(store, concurrency=1).blocked(**options) as shop:
         assert await shop.finish() == list(range(JOBS))
 
 
 @in_memory
 async def test_prefetched_job_absorbs_duplicates_until_it_starts(store):
-    """It keeps its key while it is prefetched, and after it has gone back."""
+    """A job with `unique_until="started"` still deduplicates enqueues while it is prefetched, and
+    after the worker has released it.
+    """
     options = {"unique_key": "a", "unique_until": "started"}
     async with Shop(store).blocked(**options) as shop:
         await shop.until_claimed(JOBS)
@@ -172,7 +184,9 @@ async def test_prefetched_job_absorbs_duplicates_until_it_starts(store):
 @in_memory
 @pytest.mark.parametrize("when", ["admitted", "being admitted"])
 async def test_returned_jobs_free_their_locks_and_limits(store, monkeypatch, when):
-    """The rate limit counts only real starts, and another job can take the lock."""
+    """When a stopping worker releases prefetched jobs, they use no attempt, do not count against
+    the rate limit, and free their locks.
+    """
     acquire, reached, go = checks.acquire, asyncio.Event(), asyncio.Event()
 
     async def slowly(*arguments):
@@ -207,14 +221,18 @@ async def test_returned_jobs_free_their_locks_and_limits(store, monkeypatch, whe
 @pytest.mark.parametrize("limit", [(Rate(10, 60), None), (None, 10)], ids=["rate", "concurrency"])
 @pytest.mark.parametrize(("without_slot", "admitted"), [(12, 5), (5, 7), (0, 10)])
 async def test_prefetched_jobs_leave_half_of_a_limit(store, limit, without_slot, admitted):
-    """Jobs that have a slot may use all of it."""
+    """Jobs without a slot are admitted only up to half of a rate or concurrency limit, while jobs
+    that have a slot may use all of it.
+    """
     limiter = Limiter(Records(store), Limits("work", "limit/work", *limit))
     assert await limiter.admit([new_id() for _ in range(12)], without_slot) == admitted
 
 
 @pytest.mark.parametrize("queues", ["a", "ab"])
-async def test_engines_claim_up_to_the_first_other_job(store, queues):
-    """The conformance suite allows stopping earlier, which would make prefetching useless."""
+async def test_claim_ahead_stops_at_the_first_ineligible_job(store, queues):
+    """Each engine's `claim_ahead` claims all jobs before the first one that has too few attempts to
+    be prefetched, in one queue or across two.
+    """
     ids = [
         await store.queue(queues[n % len(queues)]).enqueue(n, EnqueueOpts(max_attempts=attempts))
         for n, attempts in enumerate([3, 3, 3, 2, 3])
@@ -224,8 +242,10 @@ async def test_engines_claim_up_to_the_first_other_job(store, queues):
     assert [job.id for job in claimed.jobs] == ids[:3]
 
 
-async def test_pause_returns_jobs(store):
-    """They keep their place and their attempt."""
+async def test_pausing_a_queue_releases_its_prefetched_jobs(store):
+    """Pausing a queue makes the worker release its prefetched jobs. After the resume, they run in
+    order, in their first attempt.
+    """
     async with Shop(store).blocked() as shop:
         await shop.until_claimed(JOBS)
         await Fleet(store).pause("work")
@@ -235,8 +255,10 @@ async def test_pause_returns_jobs(store):
 
 
 @in_memory
-async def test_shutdown_returns_jobs(store):
-    """They return before the grace period ends, and none starts."""
+async def test_shutdown_releases_prefetched_jobs_at_once(store):
+    """A stopping worker releases its prefetched jobs while its running jobs are still busy, without
+    starting them or using an attempt.
+    """
     async with Shop(store).blocked() as shop:
         await shop.until_claimed(JOBS)
         shop.stop.stop()
@@ -246,8 +268,10 @@ async def test_shutdown_returns_jobs(store):
 
 
 @in_memory
-async def test_waiting_jobs_return(store, monkeypatch):
-    """Jobs that get no slot in time return with their place and their attempt."""
+async def test_prefetched_jobs_that_wait_too_long_are_released(store, monkeypatch):
+    """Prefetched jobs that get no slot within `MAX_WAIT_S` are released, and later run in order, in
+    their first attempt.
+    """
     monkeypatch.setattr(prefetched, "MAX_WAIT_S", 0.1)
     async with Shop(store).blocked() as shop:
         await shop.until_claimed(NEXT)
@@ -257,7 +281,9 @@ async def test_waiting_jobs_return(store, monkeypatch):
 @pytest.mark.parametrize("through", ["ref", "queue"])
 @pytest.mark.parametrize("url", ["mem", "postgres"], indirect=True)
 async def test_cancelled_job_does_not_start(store, through):
-    """That holds even if its slot becomes free right after the cancellation."""
+    """A prefetched job that is cancelled never starts, even if a slot becomes free right after the
+    cancellation.
+    """
     async with Shop(store).blocked() as shop:
         await shop.until_claimed(JOBS)
         ref, queue = shop.refs[NEXT], store.queue("work")
@@ -280,8 +306,10 @@ async def test_cancellation_needs_no_slot(store):
 
 
 @in_memory
-async def test_memory_bound(store, monkeypatch):
-    """Prefetched payloads count towards the bytes that a worker may claim."""
+async def test_prefetched_payloads_count_towards_the_byte_limit(store, monkeypatch):
+    """A worker stops prefetching when the payloads of its claimed jobs reach `CLAIMED_BYTES`, and
+    still runs every job in order.
+    """
     monkeypatch.setattr(slots, "CLAIMED_BYTES", 100)
     async with Shop(store).blocked() as shop:
         await asyncio.sleep(0.05)
@@ -291,8 +319,10 @@ async def test_memory_bound(store, monkeypatch):
 
 
 @in_memory
-async def test_shard_prefetches_beside_jobs_that_need_a_slot(store, monkeypatch):
-    """The pool grants it slots to keep for them, even when it has prefetched no job."""
+async def test_shard_prefetches_among_jobs_that_need_a_slot(store, monkeypatch):
+    """When a shard's backlog mixes ordinary jobs with one-attempt jobs, prefetching reserves slots
+    for the one-attempt jobs, and every job starts once.
+    """
     add, with_slots = prefetched.PrefetchedJobs.add, []
 
     def spy(self, runs, misses):
@@ -340,8 +370,10 @@ async def test_shards_share_the_slots(store):
 
 
 @in_memory
-async def test_setting_must_be_a_bool(store):
-    """A string from the environment, or Celery's count, does not silently turn it on."""
+async def test_prefetch_option_must_be_a_bool(store):
+    """`App` and `Worker` raise `TypeError` if `prefetch` is a string or a number, instead of
+    treating it as true.
+    """
     with pytest.raises(TypeError, match="prefetch must be True or False, not 'false'"):
         App(store, prefetch="false")
     with pytest.raises(TypeError, match="prefetch must be True or False, not 4"):
@@ -352,8 +384,10 @@ async def test_setting_must_be_a_bool(store):
 @pytest.mark.parametrize(
     ("ranks", "expected"), [((0, 0), {"long": 10, "short": 100}), ((0, 1), {"long": 110})]
 )
-async def test_division_among_queues(store, monkeypatch, ranks, expected):
-    """Queues get equal time in the slots, unless `--in-order` puts one first."""
+async def test_prefetch_gives_queues_equal_slot_time(store, monkeypatch, ranks, expected):
+    """A prefetch plan takes ten times as many jobs from a queue whose jobs are ten times shorter.
+    With `--in-order`, it takes only the first queue's jobs.
+    """
     monkeypatch.undo()
     groups = [QueueGroup(rank=rank) for rank in ranks]
     for group, name, seconds in zip(groups, ("long", "short"), (0.04, 0.004), strict=True):
@@ -382,8 +416,10 @@ async def claimed_run(route):
 
 @in_memory
 @pytest.mark.parametrize(("seconds", "prefetches"), [(0.01, False), (9999, True)])
-async def test_earlier_queue_at_its_limit(store, seconds, prefetches):
-    """With `--in-order`, no later queue's job is prefetched for a slot that it is about to need."""
+async def test_later_queue_is_prefetched_only_behind_slow_urgent_jobs(store, seconds, prefetches):
+    """With `--in-order` and the first queue at its concurrency limit, a later queue is prefetched
+    only if the first queue's running job is expected to take long.
+    """
     urgent = quick_route(store, "urgent", QueueGroup(limit=1))
     bulk = quick_route(store, "bulk", QueueGroup(rank=1))
     urgent.executor.duration.seconds = seconds
@@ -396,7 +432,9 @@ async def test_earlier_queue_at_its_limit(store, seconds, prefetches):
 @in_memory
 @pytest.mark.parametrize("limit", [1, None])
 async def test_limited_queue_is_refilled_at_once(store, monkeypatch, limit):
-    """Its next job does not wait until the prefetched jobs of other queues run low."""
+    """When a job of a queue with a concurrency limit ends, the worker wants to claim at once,
+    although it still has prefetched jobs of other queues.
+    """
     ten = slots.Slots(10)
     jobs, bulk = (
         prefetched.PrefetchedJobs(ten, None, None),
@@ -413,8 +451,10 @@ async def test_limited_queue_is_refilled_at_once(store, monkeypatch, limit):
 
 @in_memory
 @pytest.mark.parametrize(("behind", "place"), [("other", 0), ("own", 1), ("urgent", 1)])
-async def test_series_does_not_wait_behind_other_queues(store, behind, place):
-    """A busy group or lock would otherwise run one job for each batch of the other queues."""
+async def test_next_job_of_a_group_or_lock_overtakes_other_queues(store, behind, place):
+    """A prefetched job that continues a group or lock goes ahead of the prefetched jobs of other
+    queues, but not of its own or a more urgent queue.
+    """
     ranks = {"urgent": 0, "own": 1, "other": 1}
     routes = {name: quick_route(store, name, QueueGroup(rank=n)) for name, n in ranks.items()}
     first, run = await claimed_run(routes[behind]), await claimed_run(routes["own"])
@@ -430,8 +470,10 @@ async def test_series_does_not_wait_behind_other_queues(store, behind, place):
 
 
 @in_memory
-async def test_slow_shard_leaves_slots_to_a_prefetching_one(store, monkeypatch):
-    """A shard keeps its slot while its prefetched jobs are on their way."""
+async def test_shard_with_slow_jobs_leaves_a_slot_to_a_prefetching_one(store, monkeypatch):
+    """While one shard's prefetch is in flight, another shard's slow jobs do not take its slot, so
+    all 200 of its quick jobs start.
+    """
     session = store._runtime.session()
     claim_ahead = session.claim_ahead
 
@@ -469,7 +511,9 @@ async def test_slow_shard_leaves_slots_to_a_prefetching_one(store, monkeypatch):
 @in_memory
 @pytest.mark.parametrize("task", [{"concurrency": 1}, {"global_concurrency": 1}], ids=str)
 async def test_shard_that_gets_room_under_a_limit_claims_at_once(store, monkeypatch, task):
-    """The room may come from another shard's job, or only from the commit of an outcome."""
+    """With two shards and a task limited to one job at a time, most jobs are claimed by an
+    immediate refill when the limit has room again.
+    """
     fetch, release, refills = intake.Intake._fetch, slots.Slots.release, []
 
     async def spy(self, *arguments):
@@ -491,7 +535,9 @@ async def test_shard_that_gets_room_under_a_limit_claims_at_once(store, monkeypa
 
 @in_memory
 async def test_refill_does_not_wait_for_the_jobs_of_other_shards(store, monkeypatch):
-    """An ordinary claim does, so that it is larger."""
+    """While other shards have prefetched jobs, a shard postpones an ordinary claim to make it
+    larger, but not a claim that refills a limit.
+    """
     ten, bulk = slots.Slots(10), quick_route(store, "bulk", QueueGroup())
     own, others = (prefetched.PrefetchedJobs(ten, None, None) for _ in range(2))
     planner = prefetch.Prefetch(ten, own, enabled=True)

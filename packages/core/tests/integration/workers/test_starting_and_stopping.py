@@ -48,7 +48,7 @@ async def eventually(condition):
 
 
 class Site:
-    """A directory with the App and one worker."""
+    """A directory with a copy of `procs/starting_app.py`, and one worker process that runs it."""
 
     def __init__(self, path):
         self.path, self.url, self.process = path, f"sqlite:///{path}/a.db", None
@@ -102,7 +102,9 @@ def down():
 
 
 def test_signals_within_a_second_are_one_request(monkeypatch):
-    """A stream of duplicates does not postpone the next request."""
+    """Stop signals within one second of a request count as duplicates, and do not extend that
+    second.
+    """
     requests, now = os_signals.StopRequests(), iter((5, 5.02, 5.99, 6, 6.5, 7.1))
     with monkeypatch.context() as patch:
         patch.setattr(os_signals.time, "monotonic", lambda: next(now))
@@ -112,8 +114,10 @@ def test_signals_within_a_second_are_one_request(monkeypatch):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("mode", MODES)
-async def test_a_duplicate_request_spares_jobs_and_clean_up(site, mode):
-    """Every process gets two signals at once."""
+async def test_two_simultaneous_signals_do_not_force_a_shutdown(site, mode):
+    """When every worker process gets SIGTERM and SIGINT at once, the running job and the lifespan's
+    clean-up still finish, and the exit status is 0.
+    """
     await site.enqueue("job")
     await site.start(MODES[mode], "running")
     site.process.suspend()  # so that a slow test cannot separate them
@@ -131,8 +135,10 @@ async def test_a_duplicate_request_spares_jobs_and_clean_up(site, mode):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("mode", MODES)
-async def test_a_request_cancels_a_lifespan_that_is_entered(site, mode):
-    """Its `finally` block runs, and no job starts."""
+async def test_sigterm_cancels_a_lifespan_that_is_starting(site, mode):
+    """SIGTERM during the lifespan's start-up runs its `finally` block, starts no job, and exits
+    with status 0.
+    """
     await site.enqueue("job")
     await site.start(MODES[mode], "entering")
     site.process.terminate()
@@ -141,16 +147,20 @@ async def test_a_request_cancels_a_lifespan_that_is_entered(site, mode):
 
 
 @pytest.mark.slow
-async def test_a_request_ends_a_start_up_that_blocks(site):
-    """The event loop cannot cancel it, so the signal gets its default action."""
+async def test_sigterm_ends_a_start_up_that_blocks(site):
+    """When the lifespan blocks the event loop at start-up, SIGTERM terminates the process through
+    the signal's default action.
+    """
     await site.start(COMMAND, "blocked", STARTUP_S="1.1")
     site.process.terminate()
     assert await site.status() == -signal.SIGTERM
 
 
 @pytest.mark.slow
-async def test_only_a_second_request_interrupts_the_clean_up(site):
-    """The first one arrives when a burst has already ended."""
+async def test_only_a_second_sigterm_interrupts_the_clean_up(site):
+    """While a burst worker is in its lifespan's clean-up, the first SIGTERM lets it continue, and a
+    second one terminates it.
+    """
     await site.start([*COMMAND, "--burst"], "leaving")
     site.process.terminate()
     await eventually(lambda: "shutting down" in site.log())
@@ -163,8 +173,10 @@ async def test_only_a_second_request_interrupts_the_clean_up(site):
 @pytest.mark.slow
 @pytest.mark.parametrize("stage", ["importing", "running"])
 @pytest.mark.skipif(sys.platform != "linux", reason="PID namespaces exist only on Linux")
-async def test_process_one_stops_and_reaps_orphans(site, stage):
-    """Where the kernel allows no PID namespace, a subreaper stands in for process 1."""
+async def test_worker_as_pid_1_stops_and_reaps_orphans(site, stage):
+    """As process 1 of a container, `alkstore worker` reaps orphaned processes and exits cleanly on
+    SIGTERM, during import or during a job.
+    """
     real = shutil.which("unshare") and not subprocess.call([*NAMESPACE, "true"])  # noqa: ASYNC221
     await site.enqueue("job")
     await site.start([*(NAMESPACE if real else [sys.executable, "-c", SUBREAPER]), *COMMAND], stage)
@@ -181,7 +193,9 @@ async def test_process_one_stops_and_reaps_orphans(site, stage):
 @pytest.mark.slow
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
 async def test_a_jobs_forked_child_enqueues(site, url):
-    """It opens the App's URL instead of using the worker's connections. SQLite cannot fork."""
+    """On Postgres, a child process that a job has forked can enqueue a job, which the worker then
+    runs.
+    """
     site.url = url
     ref = await site.enqueue("forks")
     await site.start([*COMMAND, "--burst"], "left")
@@ -194,7 +208,9 @@ async def test_a_jobs_forked_child_enqueues(site, url):
 
 @pytest.mark.slow
 async def test_the_command_stops_while_it_waits_for_the_database(site, down):
-    """The option has priority over the environment."""
+    """`alkstore worker --wait-for-database` overrides the environment variable, and SIGTERM during
+    the wait exits with status 0.
+    """
     command = [*MODES["supervised"], "--wait-for-database", "600"]
     await site.start(command, "waiting up to", ALKSTORE_URL=down, **{VARIABLE: "0"})
     site.process.terminate()
@@ -203,13 +219,17 @@ async def test_the_command_stops_while_it_waits_for_the_database(site, down):
 
 @pytest.mark.slow
 async def test_the_command_gives_up_on_the_database(site, down):
-    """It then exits with the status of a database error."""
+    """When the database is still unreachable at the end of the wait, `alkstore worker` exits with
+    status 3.
+    """
     await site.start(COMMAND, "Error: cannot", ALKSTORE_URL=down, **{VARIABLE: "0.2"})
     assert await site.status() == 3
 
 
 async def test_a_worker_waits_for_its_database(postgres_url, proxy_to, caplog):
-    """It then runs the job that was waiting."""
+    """A worker that starts while Postgres refuses connections logs that it is waiting, and runs the
+    pending job once it can connect.
+    """
     proxy, done = await proxy_to(postgres_url), asyncio.Event()
     app = App(proxy.url)
 
@@ -227,7 +247,9 @@ async def test_a_worker_waits_for_its_database(postgres_url, proxy_to, caplog):
 
 
 async def test_the_wait_ends_at_its_limit_or_at_a_stop(down, caplog, monkeypatch):
-    """The argument has priority over the environment."""
+    """With a database wait of 0, `App.run` raises `DatabaseError` at once. `wait_for_database=`
+    overrides the environment, and a stop request ends that wait.
+    """
     monkeypatch.setenv(VARIABLE, "0")
     with pytest.raises(DatabaseError, match="cannot use"):
         await App(down).run()
@@ -241,7 +263,9 @@ async def test_the_wait_ends_at_its_limit_or_at_a_stop(down, caplog, monkeypatch
 
 @pytest.mark.parametrize("wrong", ["username", "database", "file"])
 async def test_a_wrong_url_fails_at_once(postgres_url, tmp_path, caplog, wrong):
-    """Waiting would not help."""
+    """For an unknown user, database or SQLite directory, `App.run` raises `DatabaseError` without
+    waiting for the database.
+    """
     url = f"sqlite:///{tmp_path}/missing/a.db"
     if wrong != "file":
         url = make_url(postgres_url).set(**{wrong: "missing"})
@@ -265,15 +289,19 @@ async def test_a_wrong_url_fails_at_once(postgres_url, tmp_path, caplog, wrong):
     ],
 )
 def test_which_errors_are_waited_out(cause, waits):
-    """PgBouncer reports both an outage and a wrong password as protocol violations."""
+    """A starting worker waits after errors that mean an outage, but not after a wrong password, a
+    bad certificate or a corrupt file.
+    """
     error = DatabaseError("cannot use the database")
     error.__cause__ = cause
     assert is_unavailable(error) is waits
 
 
 @pytest.mark.parametrize("value", ["soon", "-1", "nan", "inf"])
-async def test_a_bad_limit_is_named(monkeypatch, value):
-    """The error names the variable and its value."""
+async def test_invalid_database_wait_in_the_environment_is_rejected(monkeypatch, value):
+    """If the environment's database wait is negative or not a finite number, `App.run` raises a
+    `ValueError` that names the variable and its value.
+    """
     monkeypatch.setenv(VARIABLE, value)
     with pytest.raises(ValueError, match=f"{VARIABLE} must be .* not '{value}'"):
         await App("mem:").run()

@@ -153,7 +153,9 @@ async def site(url, tmp_path):
 
 @on("postgres")
 async def test_a_killed_process_is_replaced_and_only_its_jobs_return(site):
-    """They keep the attempt and the cause. Signals are forwarded, and SIGTERM drains."""
+    """When a worker process is killed, the supervisor replaces it and requeues only its jobs, with
+    the cause as their error. It then forwards SIGUSR1, and stops gracefully on SIGTERM.
+    """
     await site.store.queue("plain").enqueue("wait")
     await site.store.queue("plain").claim_one("another worker")
     await site.store.queue("plain").enqueue("wait")
@@ -197,7 +199,9 @@ app.task(lambda what: sold.inc(2), name="sell", middlewares=[metrics.jobs])
 
 @on("sqlite")
 async def test_metrics_are_totals_of_all_processes(site):
-    """They include processes that were replaced between scrapes, and do not fall after a kill."""
+    """The supervisor's `/metrics` sums the counters of all processes, including replaced ones, and
+    the totals do not fall when a process is killed.
+    """
     site.source.write_text(site.source.read_text() + MEASURED)
     for _ in range(3):
         await site.task("sell").enqueue("one")
@@ -220,7 +224,9 @@ async def test_metrics_are_totals_of_all_processes(site):
 @on("sqlite")
 @pytest.mark.parametrize(("processes", "neighbours"), [(1, 2), (2, 60)] if FULL else [(1, 2)])
 async def test_a_poison_job_is_dead_lettered_without_its_neighbours(site, processes, neighbours):
-    """Returned jobs are isolated although they have an error, and restarts back off."""
+    """A job that keeps killing its process is dead after three attempts, the jobs that ran beside
+    it succeed, and the supervisor's restart delay grows.
+    """
     await site.store.queue("plain").enqueue_many(["short", "crash"] + ["short"] * neighbours)
     await site.task("task", max_attempts=3).enqueue("short")
     site.start(f"--processes={processes}", "--burst")
@@ -233,7 +239,9 @@ async def test_a_poison_job_is_dead_lettered_without_its_neighbours(site, proces
 
 @on("sqlite")
 async def test_a_hung_thread_ends_with_its_process_after_the_other_jobs(site):
-    """The other jobs are not limited to the grace period, and subprocesses end too."""
+    """When a `def` job hangs past its timeout, its process is replaced once the other jobs have
+    finished, even beyond the grace period. Its subprocesses end too.
+    """
     await site.store.queue("plain").enqueue("wait")
     site.start("--processes", "1", GRACE="0")
     (first,) = await site.seen("wait")
@@ -254,7 +262,9 @@ async def test_a_hung_thread_ends_with_its_process_after_the_other_jobs(site):
 
 @on("sqlite")
 async def test_a_process_with_a_blocked_event_loop_is_replaced_once_its_claims_expire(site):
-    """The log shows where it was blocked, and only its replacement runs the next job."""
+    """The supervisor kills a process whose event loop is blocked only after its claims expire, and
+    logs where it was blocked. The replacement runs the next job.
+    """
     shorten = "import alkstore_core._supervisor.parent as p\np.SILENCE_S = p.DATABASE_S = 1\n"
     site.source.write_text(site.source.read_text() + shorten)
     ref = await site.task("block", max_attempts=1, visibility_timeout=3).enqueue("wait")
@@ -275,7 +285,9 @@ async def test_a_process_with_a_blocked_event_loop_is_replaced_once_its_claims_e
 @on("postgres")
 @pytest.mark.realtime
 async def test_no_process_outlives_a_killed_supervisor(site):
-    """A responsive child releases its jobs, and a frozen one is killed with its subprocess."""
+    """When the supervisor is killed, a responsive worker process releases its jobs and exits, and a
+    frozen one is killed. No subprocess remains.
+    """
     await site.store.queue("plain").enqueue("hang")
     site.start("--processes", "2")
     await site.seen("v1", 2)
@@ -292,7 +304,9 @@ async def test_no_process_outlives_a_killed_supervisor(site):
 
 @on("postgres")
 async def test_a_second_signal_returns_running_jobs(site):
-    """Both keep their attempt, and a thread's job does not wait for its claim to expire."""
+    """A second SIGINT makes a supervised worker exit at once, and its running async and `def` jobs
+    become pending without using an attempt.
+    """
     await site.store.queue("async").enqueue(None)
     await site.store.queue("plain").enqueue("wait")
     site.start("--processes", "1")
@@ -309,7 +323,9 @@ async def test_a_second_signal_returns_running_jobs(site):
 
 @on("postgres")
 async def test_max_jobs_is_exact_across_queues(site):
-    """Jobs beyond the limit keep their only attempt for the next process."""
+    """With `--max-jobs 3` and five jobs in two queues, the first process runs exactly three, and
+    its replacement runs the other two.
+    """
     await site.store.queue("plain", ONCE).enqueue_many(["quick"] * 4)
     await site.task("task", max_attempts=1).enqueue("quick")
     site.start("--max-jobs", "3", "--burst")
@@ -320,7 +336,9 @@ async def test_max_jobs_is_exact_across_queues(site):
 
 @on("sqlite")
 async def test_max_memory_replaces_a_process_once_it_has_worked(site):
-    """A limit that is too low does not prevent progress."""
+    """A process that exceeds `--max-memory` from the start is replaced only after it has run a job,
+    so a low limit does not prevent progress.
+    """
     await site.store.queue("plain").enqueue("quick")
     site.start("--max-memory", "1M", "--queue", "plain")
     first, _ = await site.seen("v1", 2)
@@ -332,7 +350,9 @@ async def test_max_memory_replaces_a_process_once_it_has_worked(site):
 
 @on("sqlite")
 async def test_reload_runs_new_code_and_survives_a_syntax_error(site):
-    """The next edit recovers from a broken one."""
+    """With `--reload`, an edit with a syntax error is logged, and the next valid edit starts a
+    process with the new code.
+    """
     text = site.source.read_text()
     site.start("--reload")
     await site.seen("v1")
@@ -346,7 +366,9 @@ async def test_reload_runs_new_code_and_survives_a_syntax_error(site):
 
 @on("sqlite")
 async def test_a_failure_at_startup_ends_the_supervisor(site):
-    """A broken deploy does not look like a running service."""
+    """When the App's lifespan fails at start-up, the supervisor logs the error and exits with
+    status 1.
+    """
     site.start("--processes", "1", BROKEN="1")
     assert await site.status() == 1
     assert "lifespan failed: RuntimeError: no credentials" in site.log()
@@ -355,7 +377,9 @@ async def test_a_failure_at_startup_ends_the_supervisor(site):
 @on("sqlite")
 @pytest.mark.parametrize("given", ["{}", "open_store({})", "SyncStore(open_store({}))"])
 async def test_burst_empties_the_apps_own_store(site, given):
-    """It handles events, their jobs and jobs behind a lock, and leaves delayed and paused ones."""
+    """`--burst` uses the App's own store, handles its events, the jobs that they enqueue and jobs
+    behind a lock, and exits without running delayed or paused jobs.
+    """
     imports = "from alkstore_core import open_store\nfrom alkstore_core.sync import SyncStore\n"
     plain = 'os.environ["APP_URL"]'
     site.source.write_text(imports + site.source.read_text().replace(plain, given.format(plain)))

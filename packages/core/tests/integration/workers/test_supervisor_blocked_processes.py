@@ -1,4 +1,4 @@
-"""The supervisor does not kill a blocked process that may still finish its work."""
+"""The supervisor kills a process with a blocked event loop only once it can finish no work."""
 
 import asyncio
 from types import SimpleNamespace
@@ -20,7 +20,7 @@ async def store(tmp_path, monkeypatch):
 
 
 async def is_killed(store, answers, **report):
-    """Watch a blocked process. `answers` says for each database which of its checks succeed."""
+    """Return whether a blocked process is killed. `answers` lists which database checks succeed."""
     signals, over = [], asyncio.Event()
     process = SimpleNamespace(
         pid=1, silent_s=100, report=Report(pid=1, **report), send_signal=signals.append
@@ -47,21 +47,27 @@ async def is_killed(store, answers, **report):
 
 
 @pytest.mark.parametrize("answers", [[[False] * 3], [[True, False, False], [True] * 3]])
-async def test_a_claim_outlasts_an_outage(store, answers):
-    """That holds for the only database, and for one shard among several."""
+async def test_blocked_process_with_a_claim_survives_an_outage(store, answers):
+    """The supervisor does not kill a blocked process while the only database, or the shard in which
+    the process was seen to hold a claim, is down.
+    """
     await store.queue("pay").enqueue(1)
     await store.queue("pay").claim_one("worker")
     assert not await is_killed(store, answers, worker_ids=["worker"])
 
 
 async def test_a_shard_that_is_down_does_not_protect_a_process(store):
-    """The replacement can serve the other shards."""
+    """The supervisor kills a blocked process that holds no known claim, even if one of its shards
+    is down.
+    """
     assert await is_killed(store, [[False] * 3, [True] * 3], worker_ids=["worker"])
 
 
 @pytest.mark.parametrize(("lease", "killed"), [(30, True), (3600, False)])
 async def test_a_consumer_may_block_for_its_lease(store, lease, killed):
-    """Its event would otherwise be started again for ever."""
+    """The supervisor does not consider killing a blocked process until it has been silent for
+    longer than its consumer's lease.
+    """
     checked = []
 
     async def open_it():

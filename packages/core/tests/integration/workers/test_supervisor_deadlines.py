@@ -14,7 +14,7 @@ pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
 
 
 async def test_a_process_that_ignores_shutdown_is_killed(monkeypatch):
-    """The supervisor's own shutdown has a deadline."""
+    """The supervisor kills a worker process that ignores SIGTERM beyond the shutdown deadline."""
     monkeypatch.setattr(process, "TEARDOWN_S", 0)
     script = (
         "import os, signal, sys; signal.signal(signal.SIGTERM, signal.SIG_IGN); "
@@ -27,7 +27,9 @@ async def test_a_process_that_ignores_shutdown_is_killed(monkeypatch):
 
 @pytest.mark.parametrize(("grace", "teardown"), [(60, 0), (0, 60)])
 async def test_a_process_that_shuts_down_in_time_is_not_killed(monkeypatch, grace, teardown):
-    """It has its grace period, and the time for its teardown on top."""
+    """The supervisor does not kill a stopping process that exits within its grace period plus the
+    time allowed for teardown.
+    """
     monkeypatch.setattr(process, "CHECK_S", 0.01)
     monkeypatch.setattr(process, "TEARDOWN_S", teardown)
     script = (
@@ -40,7 +42,9 @@ async def test_a_process_that_shuts_down_in_time_is_not_killed(monkeypatch, grac
 
 
 async def test_a_stopped_process_is_killed(monkeypatch, caplog):
-    """It is treated as a crash, so the supervisor recovers its jobs and replaces it."""
+    """The supervisor kills a worker process that SIGSTOP has stopped, logs that, and treats it as a
+    crash.
+    """
     monkeypatch.setattr(process, "CHECK_S", 0.01)
     script = "import signal; signal.raise_signal(signal.SIGSTOP)"
     async with process.spawn((sys.executable, "-c", script), None) as child:
@@ -50,7 +54,9 @@ async def test_a_stopped_process_is_killed(monkeypatch, caplog):
 
 
 async def test_a_process_paused_with_its_supervisor_survives(monkeypatch):
-    """Only the time during which the supervisor runs counts."""
+    """A worker process that is paused while its supervisor is paused too is not killed, and exits
+    normally.
+    """
     monkeypatch.setattr(process, "CHECK_S", 0.01)
     script = """import os, sys; os.write(int(sys.argv[1]), b'{"ready": true}\\n'); """
     script += "import time; time.sleep(0.5)"

@@ -1,6 +1,6 @@
-"""Workers and consumers on a server: killed, terminated, cut off, and two at the same event.
+"""Workers and consumers on Postgres that are killed, disconnected or lose their lock.
 
-`ALKSTORE_STRESS=full` makes the first one long.
+`ALKSTORE_STRESS=full` runs the test of killed workers with more jobs and kills.
 """
 
 import asyncio
@@ -25,7 +25,7 @@ pytestmark = pytest.mark.slow
 FULL = os.environ.get("ALKSTORE_STRESS") == "full"
 JOBS, ENDINGS = (8_000, 40) if FULL else (400, 4)
 VISIBILITY_S = 5
-# Whole seconds, the queue's look at the time once a second, and a machine that is busy.
+# Allow for whole-second timestamps, the queue's poll once a second, and a busy machine.
 SLACK_S = 2 + 15
 FREE_LOCK = "DELETE FROM alkstore.__alkstore_locks WHERE name = $1"
 
@@ -41,7 +41,7 @@ class Handling:
 
 
 class Crew:
-    """Worker processes and what they say: which handler ran when."""
+    """Starts worker processes, and records from their output when each handler ran."""
 
     def __init__(self, spawn, url):
         self._spawn, self._url = spawn, url
@@ -51,7 +51,7 @@ class Crew:
         self.running = collections.defaultdict(dict)
 
     async def join(self):
-        """Start one."""
+        """Start a worker process and return it."""
         child = await self._spawn("handling.py", self._url, f"w{next(self._number)}")
         self.hearing.append(asyncio.create_task(self._hear(child)))
         return child
@@ -73,7 +73,7 @@ class Crew:
             handling.ended, handling.killed = time.monotonic(), True
 
     def neighbours(self):
-        """Each call of a handler with the next one for the same job."""
+        """Yield each job's id with each pair of successive calls of its handler."""
         for number, handlings in self.of_job.items():
             for one, after in itertools.pairwise(sorted(handlings, key=lambda h: h.began)):
                 yield number, one, after
@@ -82,17 +82,15 @@ class Crew:
 async def empty(queue, within):
     """Wait until no job is left."""
     async with asyncio.timeout(within):
-        while await queue.jobs(limit=1):  # noqa: ASYNC110 - others empty it
+        while await queue.jobs(limit=1):  # noqa: ASYNC110 - other processes empty the queue
             await asyncio.sleep(0.05)
 
 
 @pytest.mark.slow
 @pytest.mark.timeout(400)
 async def test_killed_and_terminated_workers_lose_nothing(postgres_url, postgres_store, spawn):
-    """SIGKILL and SIGTERM under load: each job handled to its end, by one handler at a time.
-
-    What a dead worker held comes back within its visibility timeout; what one that was told to
-    end held comes back at once.
+    """When busy worker processes get SIGKILL or SIGTERM, every job is handled, by one handler at a
+    time, and a killed worker's jobs restart after the visibility timeout.
     """
     dice = random.Random(5)
     options = QueueOpts(visibility_timeout_s=VISIBILITY_S, max_attempts=1_000)
@@ -129,7 +127,9 @@ async def test_killed_and_terminated_workers_lose_nothing(postgres_url, postgres
 async def test_a_disconnected_worker_stops_before_its_claims_expire(
     postgres_url, postgres_store, proxy_to
 ):
-    """Without a database its handler is cancelled before others get the job; then all is done."""
+    """A worker that is cut off from Postgres cancels its handler before another worker gets the
+    job, and keeps running.
+    """
     proxy = await proxy_to(postgres_url)
     options = QueueOpts(visibility_timeout_s=4, max_attempts=1_000)
     (number,) = await postgres_store.queue("work", options).enqueue_many([None])
@@ -169,7 +169,9 @@ async def test_a_disconnected_worker_stops_before_its_claims_expire(
 
 
 async def test_two_active_consumers_write_each_event_once(postgres_store, postgres_url, sql):
-    """With its lock stolen, a consumer under way and its successor meet at the offset's lock."""
+    """When a consumer loses its lock in mid-transaction and a second consumer starts, each event's
+    write is still committed only once.
+    """
     await sql.execute("CREATE TABLE effects (who text)")
     await postgres_store.stream("s").publish(None)
     begun, go = asyncio.Event(), asyncio.Event()
@@ -193,7 +195,7 @@ async def test_two_active_consumers_write_each_event_once(postgres_store, postgr
         await sql.execute(FREE_LOCK, first.lock)
         tasks.append(asyncio.create_task(second.run()))
         async with asyncio.timeout(60):
-            while not await sql.fetchval(  # noqa: ASYNC110 - the server has no event of ours
+            while not await sql.fetchval(  # noqa: ASYNC110 - there is no event to wait for
                 "SELECT count(*) FROM pg_stat_activity "
                 "WHERE wait_event_type = 'Lock' AND datname = current_database()"
             ):

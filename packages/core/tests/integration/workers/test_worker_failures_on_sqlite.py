@@ -1,4 +1,4 @@
-"""Worker processes under load that are killed or terminated: nothing lost, nothing at once."""
+"""Workers on SQLite that are killed, terminated or locked out lose no job and never overlap."""
 
 import asyncio
 import collections
@@ -18,7 +18,7 @@ from alkstore_sqlite import SqliteStore
 pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
 
 VISIBILITY_S = 5
-# Whole seconds, the queue's look at the time once a second, and a machine that is busy.
+# Allow for whole-second timestamps, the queue's poll once a second, and a busy machine.
 SLACK_S = 2 + 15
 
 
@@ -33,14 +33,14 @@ class Handling:
 
 
 class Records:
-    """What the workers said: which handler ran when."""
+    """Records from the workers' output when each handler ran."""
 
     def __init__(self):
         self.of_job = collections.defaultdict(list)
         self.of_child = collections.defaultdict(list)
 
     async def follow(self, child):
-        """Read a child to its end, which is when its handlers ended that did not say so."""
+        """Read a worker's output until it exits, and mark its unfinished handlers as killed."""
         while (line := await child.line(within=60)) is not None:
             word, *rest = line.split()
             if word == "began":
@@ -59,7 +59,7 @@ class Records:
                 handling.ended, handling.killed = time.monotonic(), True
 
     def overlaps(self):
-        """Jobs that two handlers had at the same time."""
+        """Return the ids of the jobs that two handlers ran at the same time."""
         return [
             number
             for number, all_of_it in self.of_job.items()
@@ -68,7 +68,7 @@ class Records:
         ]
 
     def longest_return(self):
-        """The longest time from the end of a killed process to the next handler of its job."""
+        """Return the longest time between a worker's death and the restart of one of its jobs."""
         waits = [
             next_.began - one.ended
             for all_of_it in self.of_job.values()
@@ -80,7 +80,7 @@ class Records:
 
 @pytest.fixture
 async def crew(spawn_script, path):
-    """Start workers, and follow what they say."""
+    """A function that starts a worker process and records its output."""
     records, following = Records(), []
 
     async def start(name, grace=20):
@@ -100,16 +100,15 @@ async def crew(spawn_script, path):
 async def emptied(store, within):
     """Wait until no job is left."""
     async with asyncio.timeout(within):
-        while await store.queue("work").jobs(limit=1):  # noqa: ASYNC110 - others empty it
+        while await store.queue("work").jobs(limit=1):  # noqa: ASYNC110 - other processes empty it
             await asyncio.sleep(0.05)
 
 
 @pytest.mark.slow
 @pytest.mark.timeout(300)
 async def test_killed_workers_lose_nothing_and_overlap_nowhere(path, crew, integrity, scaled):
-    """SIGKILL under load: each job is handled to its end, by one handler at a time.
-
-    What a dead worker held comes back within its visibility timeout.
+    """When busy worker processes get SIGKILL, every job is completed, by one handler at a time, and
+    a killed worker's jobs restart after the visibility timeout.
     """
     jobs, kills = scaled(400, 6_000), scaled(4, 40)
     dice = random.Random(11)
@@ -145,7 +144,9 @@ async def test_killed_workers_lose_nothing_and_overlap_nowhere(path, crew, integ
 @pytest.mark.slow
 @pytest.mark.timeout(300)
 async def test_terminated_workers_release_their_jobs_at_once(path, crew, scaled):
-    """SIGTERM under load: they end in order, no job is left claimed, no attempt is spent."""
+    """When busy worker processes get SIGTERM, they exit cleanly, leave no job claimed, and use no
+    attempt of the jobs that they release.
+    """
     rounds = scaled(2, 20)
     async with SqliteStore(path) as store:
         queue = store.queue("work", QueueOpts(visibility_timeout_s=300))
@@ -154,7 +155,7 @@ async def test_terminated_workers_release_their_jobs_at_once(path, crew, scaled)
             await queue.enqueue_many(range(300))
             before = len(crew.records.of_job)
             async with asyncio.timeout(60):
-                while len(crew.records.of_job) < before + 30:  # noqa: ASYNC110 - others do it
+                while len(crew.records.of_job) < before + 30:  # noqa: ASYNC110 - polls workers
                     await asyncio.sleep(0.01)
             for worker in workers:
                 worker.process.send_signal(signal.SIGTERM)
@@ -178,9 +179,8 @@ async def test_terminated_workers_release_their_jobs_at_once(path, crew, scaled)
 @pytest.mark.timeout(120)
 @pytest.mark.realtime
 async def test_a_disconnected_worker_stops_before_its_claims_expire(path):
-    """While somebody else keeps the file locked no heartbeat lands: handlers go in time.
-
-    When the lock is gone all jobs are done, by one handler at a time, and none is lost.
+    """While another connection locks the SQLite file, workers cannot renew claims and cancel their
+    handlers. Afterwards, each job runs again without overlap.
     """
     visibility, jobs = 3, 5
     began, gone = collections.defaultdict(list), {}
@@ -209,7 +209,7 @@ async def test_a_disconnected_worker_stops_before_its_claims_expire(path):
         intruder = sqlite3.connect(path, isolation_level=None)
         intruder.execute("BEGIN IMMEDIATE")
         async with asyncio.timeout(30):
-            while len(gone) < jobs:  # noqa: ASYNC110 - time decides, not an event
+            while len(gone) < jobs:  # noqa: ASYNC110 - there is no event to wait for
                 await asyncio.sleep(0.01)
         locked = False
         intruder.execute("ROLLBACK")
@@ -223,5 +223,5 @@ async def test_a_disconnected_worker_stops_before_its_claims_expire(path):
 
     assert [2] * jobs == [len(times) for times in began.values()]
     for payload, (first, second) in began.items():
-        # Every heartbeat that may have landed lay before the lock.
+        # The handler was cancelled before the job started again.
         assert first < gone[payload] < second

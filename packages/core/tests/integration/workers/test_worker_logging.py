@@ -43,7 +43,9 @@ def to(*handlers):
     ids=["named", "elsewhere", "root"],
 )
 def test_each_line_is_printed_once(config, flags, tmp_path):
-    """Named handlers do not double a line, and `disable_existing_loggers` hides no failure."""
+    """Whichever handlers the application sets with `dictConfig`, `alkstore worker` prints a task's
+    log line and its failure exactly once each.
+    """
     (tmp_path / "shop.py").write_text(APP % {"version": 1, "handlers": HANDLERS, **config})
     command = [
         sys.executable,

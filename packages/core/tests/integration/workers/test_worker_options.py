@@ -40,20 +40,24 @@ def parse(monkeypatch):
     ],
 )
 def test_invalid_options_are_usage_errors(flags, message):
-    """They are reported before the App is imported."""
+    """`alkstore worker` exits with status 2 and a message for an invalid option, before it imports
+    the App.
+    """
     done = CliRunner().invoke(root, ["worker", "missing:app", *flags.split()])
     assert done.exit_code == 2
     assert message in done.stderr
 
 
 @pytest.mark.parametrize(("text", "mib"), [("512", 512), ("64mb", 64), ("1.5Gi", 1536)])
-def test_sizes_are_binary(parse, text, mib):
-    """A plain number is MiB."""
+def test_max_memory_uses_binary_units(parse, text, mib):
+    """`--max-memory` reads `mb` and `Gi` as binary units, and a plain number as MiB."""
     assert parse("worker", "a:b", "--max-memory", text).max_memory == mib * 2**20
 
 
-def test_only_a_typed_url_overrides_the_apps_store(parse):
-    """It may come before or after the command."""
+def test_only_the_url_option_overrides_the_apps_store(parse):
+    """`--url`, before or after `worker`, replaces the App's own store, but
+    `ALKSTORE_URL` does not.
+    """
     assert parse("worker", "a:b").url is None
     assert parse("--url", "x:", "worker", "a:b").url == "x:"
     assert parse("worker", "a:b", "--url", "x:").url == "x:"
@@ -69,13 +73,17 @@ def test_only_a_typed_url_overrides_the_apps_store(parse):
         (("--burst", "--schedules"), True),
     ],
 )
-def test_either_flag_turns_schedules_off(parse, flags, fires):
-    """A burst fires none, unless it has `--schedules`."""
+def test_no_schedules_or_burst_turns_schedules_off(parse, flags, fires):
+    """A worker fires schedules unless it has `--no-schedules`, or has `--burst` without
+    `--schedules`.
+    """
     assert parse("worker", "a:b", *flags).schedules is fires
 
 
 def test_one_silent_process_fails_the_liveness_probe(parse):
-    """A process that is still starting fails only the readiness probe."""
+    """The supervisor's liveness probe fails if one process sends no heartbeat for too long.
+    Processes that are still starting fail only the readiness probe.
+    """
     supervisor = parent.Supervisor(None, parse("worker", "a:b", "--processes", "2"), ())
     assert (supervisor.live(), supervisor.ready()) == (None, "no worker process is running")
     supervisor.slots[1].heartbeat_at -= parent.SILENCE_S + 1
@@ -83,7 +91,9 @@ def test_one_silent_process_fails_the_liveness_probe(parse):
 
 
 def test_a_health_port_in_use_is_reported(path, monkeypatch):
-    """The command fails before it starts a process."""
+    """If the `--health-port` is already in use, `alkstore worker` exits with status 1 and names the
+    address.
+    """
     monkeypatch.setattr(f"{COMMAND}.load", lambda _: App(f"sqlite:///{path}"))
     with socket.create_server(("127.0.0.1", 0)) as taken:
         port = str(taken.getsockname()[1])

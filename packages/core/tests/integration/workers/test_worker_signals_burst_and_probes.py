@@ -1,4 +1,4 @@
-"""What the operations guide promises about signals, readiness and bursts, in real processes."""
+"""SIGHUP, `--burst` and the health probes of `alkstore worker`, in real processes."""
 
 import asyncio
 import contextlib
@@ -77,8 +77,10 @@ def _pid() -> int:
 
 
 @pytest.mark.parametrize("hangup", ["SIG_DFL", "SIG_IGN"], ids=["terminal", "nohup"])
-async def test_signals(start, tmp_path, log, hangup):
-    """A child ignores SIGUSR2. SIGHUP shuts down like SIGTERM, except under `nohup`."""
+async def test_sighup_stops_the_worker_and_sigusr2_does_not(start, tmp_path, log, hangup):
+    """A supervised worker keeps its process after SIGUSR2. SIGHUP shuts it down like SIGTERM,
+    except under `nohup`, where it is ignored.
+    """
     url = f"sqlite:///{tmp_path}/app.db"
     async with open_store(url) as store:
         pid = App(store).task(_pid, name="pid", keep_result=600)
@@ -95,7 +97,9 @@ async def test_signals(start, tmp_path, log, hangup):
 
 
 async def test_burst_fires_no_schedule_and_logs_a_crash(start, tmp_path):
-    """Overdue schedules of both kinds are left, and the supervisor's events have their names."""
+    """`alkstore worker --burst` fires no overdue periodic task or queue schedule, and its
+    supervisor logs `process.failed` and `job.recovered` for a crash.
+    """
     url = f"sqlite:///{tmp_path}/app.db"
     async with open_store(url, clock=ManualClock(int(time.time()) - 600)) as store:
         app = App(store)
@@ -111,7 +115,9 @@ async def test_burst_fires_no_schedule_and_logs_a_crash(start, tmp_path):
 
 
 async def test_not_ready_without_the_database(start, own_server, log):
-    """`/ready` fails with the reason while `/live` passes, and recovers with the database."""
+    """While the database is down, a worker's `/ready` returns 503 with the reason and `/live`
+    returns 200. `/ready` recovers with the database.
+    """
     start(own_server.url, "--health-port=0")
     port = (await until(lambda: re.search(r"checks on 127.0.0.1:(\d+)\n", log.read_text())))[1]
     async with httpx.AsyncClient(base_url=f"http://127.0.0.1:{port}", trust_env=False) as client:

@@ -9,7 +9,7 @@ from alkstore_core.worker import Fail
 
 @pytest.fixture
 def site(store):
-    """A workflow whose code the test can replace."""
+    """A `Deployment`: one workflow whose code the test can replace."""
     return Deployment(store)
 
 
@@ -41,5 +41,5 @@ def child(app, calls, broken):
 
 @pytest.fixture
 def shop():
-    """The steps of a test."""
+    """A `Shop`, whose steps record their effects and fail on request."""
     return Shop()

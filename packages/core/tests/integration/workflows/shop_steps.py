@@ -39,7 +39,7 @@ async def together(*branches):
 
 
 async def pause():
-    """Make the function run twice more."""
+    """Sleep twice, so that the workflow is replayed twice."""
     for name in "12":
         await current_job().sleep(name, 1000)
 

@@ -25,7 +25,9 @@ class TestCancelledBranches(OnEveryEngine):
     @on_memory
     @pytest.mark.parametrize("at", ["step", "own step", "retry", "sleep", "signal", "child"])
     async def test_cancelled_branch_goes_no_further(self, app, shop, at):
-        """Its running step is saved, and nothing of it happens after the refund."""
+        """When a `TaskGroup` cancels a branch because its sibling failed, the branch's running step
+        is saved, and its later steps never run, in replays too.
+        """
         shop.broken = {"reserve": Fail(), **({"charge": Retry("", 5)} if at == "retry" else {})}
         child = app.task(lambda: None, name="child")
 
@@ -59,8 +61,10 @@ class TestCancelledBranches(OnEveryEngine):
         assert (shop.effects, await ref.result()) == (["charge", "reserve", "refund"], None)
 
     @on_memory
-    async def test_branch_that_release_3_cancelled(self, app, store, shop):
-        """That release did not save the cancelled step, which must not run after the refund."""
+    async def test_step_that_release_0_3_cancelled_does_not_run(self, app, store, shop):
+        """Release 0.3 saved only the failed step of a `TaskGroup`. Replaying such a job does not
+        run the sibling step that was cancelled.
+        """
 
         @app.task(keep_result=60)
         async def order() -> None:
@@ -79,7 +83,9 @@ class TestCancelledBranches(OnEveryEngine):
     @on_memory
     @pytest.mark.parametrize("added", ["step", "child"])
     async def test_deploy_does_not_revive_a_branch(self, app, shop, added):
-        """The wait at which it was cancelled is gone, but its next checkpoint does not start."""
+        """When a deploy removes the sleep at which a branch was cancelled, the replay still does
+        not start that branch's next step or child.
+        """
         shop.broken, has_wait = {"reserve": Fail()}, [True]
         child = app.task(lambda: shop.effects.append("ship"), name="child")
 
@@ -102,7 +108,9 @@ class TestCancelledBranches(OnEveryEngine):
 
     @on_memory
     async def test_cancelled_step_is_finished_after_a_restart(self, app, shop):
-        """Its worker stopped while the failed group was waiting for it."""
+        """If the worker stops while a failed `TaskGroup` waits for a running step, the next run
+        repeats that step before it runs the refund.
+        """
         shop.broken, failed = {"reserve": Fail()}, []
 
         async def charge():
@@ -129,8 +137,10 @@ class TestCancelledBranches(OnEveryEngine):
         assert shop.effects == ["charge", "reserve", "charge", "refund"]
 
     @on_memory
-    async def test_failed_group_waits_for_a_cleanup(self, app, shop):
-        """The failure is not taken for uncaught, and the group ends before any other turn."""
+    async def test_failed_task_group_waits_for_a_clean_up(self, app, shop):
+        """When a failed `TaskGroup` cancels a branch that sleeps in `finally`, the function can
+        still catch the failure, and every run does so before a longer sleep ends.
+        """
         shop.broken, seen = {"reserve": Fail()}, []
 
         async def hold(job):
@@ -159,7 +169,9 @@ class TestCancelledBranches(OnEveryEngine):
 
     @on_memory
     async def test_shutdown_starts_no_compensation(self, app, shop):
-        """The function cannot tell a shutdown from a cancellation by another branch."""
+        """When a worker's shutdown cancels a step, a refund step in `except CancelledError` does
+        not run, and the next run repeats the cancelled step.
+        """
 
         async def charge():
             shop.effects.append("charge")
@@ -182,7 +194,9 @@ class TestCancelledBranches(OnEveryEngine):
 
     @engine_independent
     async def test_cancellation_reaches_a_step_beside_a_failure(self, app):
-        """A step that is finishing after its function has ended does not outlive the job."""
+        """If the function has failed while a step in another branch still runs, cancelling the job
+        cancels that step.
+        """
         began, ended, stopped = asyncio.Event(), asyncio.Event(), []
 
         async def hang():
@@ -220,8 +234,10 @@ class DeclinedError(Exception):
 class TestReplayedOutcomes(OnEveryEngine):
     """Which branch decides the outcome of a run."""
 
-    async def test_same_failure_wins(self, app, shop):
-        """Later runs get the failure that came first, with its type and without its cause."""
+    async def test_every_run_gets_the_failure_that_came_first(self, app, shop):
+        """When two gathered steps fail, every run gets the `TaskFailed` of the one that failed
+        first, with its `error_type` and without a cause.
+        """
         shop.broken, seen = {"slow": Fail(), "quick": DeclinedError()}, []
 
         @app.task(max_attempts=1)
@@ -238,7 +254,9 @@ class TestReplayedOutcomes(OnEveryEngine):
 
     @pytest.mark.parametrize("winner", ["sleep", "signal"])
     async def test_same_branch_wins_a_race(self, app, winner):
-        """The loser's event comes too, before the next run."""
+        """When `asyncio.wait` races a sleep against a signal, every replay has the first run's
+        winner, although both have ended by then.
+        """
         seen = []
 
         @app.task
@@ -257,8 +275,10 @@ class TestReplayedOutcomes(OnEveryEngine):
         assert set(seen) == {winner}
 
     @pytest.mark.parametrize("cause", ["timeout", "shutdown"])
-    async def test_result_outlasts_an_interruption(self, app, clock, cause):
-        """The function has returned, and only the step of a branch that lost was still running."""
+    async def test_result_is_kept_if_a_leftover_step_is_interrupted(self, app, clock, cause):
+        """If the function has returned while a step in another branch still runs, a timeout or a
+        shutdown does not discard the result or repeat the job.
+        """
         returned = []
 
         @app.task(timeout=8, keep_result=60)
@@ -288,7 +308,9 @@ class TestWaitsInBranches(OnEveryEngine):
 
     @on_memory
     async def test_wait_lets_a_busy_branch_reach_its_step(self, app, shop):
-        """The branch awaits a thread, many turns of the event loop and nested branches first."""
+        """A `wait_for` does not suspend the job while another branch awaits a thread, the event
+        loop or nested tasks on the way to its steps.
+        """
 
         async def ask():
             await asyncio.to_thread(int)
@@ -310,7 +332,9 @@ class TestWaitsInBranches(OnEveryEngine):
 
     @on_memory
     async def test_return_ends_the_job(self, app, shop):
-        """A branch that still waits does not suspend the job while `around` cleans up."""
+        """When the function returns while one branch still waits for a signal, the job succeeds,
+        and a step in its `around` hook still runs.
+        """
         shop.broken = {"reserve": Fail()}
 
         @contextlib.asynccontextmanager
@@ -329,8 +353,12 @@ class TestWaitsInBranches(OnEveryEngine):
 
     @on_memory
     @pytest.mark.parametrize("how", ["shield", "event"])
-    async def test_parent_that_needs_a_waiting_branch(self, app, monkeypatch, how):
-        """The job is suspended after the grace period, and resumes."""
+    async def test_function_that_indirectly_awaits_a_sleep_is_suspended(
+        self, app, monkeypatch, how
+    ):
+        """When the function waits for a sleeping branch through `asyncio.shield` or an event, the
+        job is suspended after a grace period and later finishes.
+        """
         monkeypatch.setattr("alkstore_core.worker._tasks.workflows.lenient.branches.GRACE_S", 0.01)
 
         @app.task(keep_result=60, max_attempts=1)
@@ -346,7 +374,9 @@ class TestWaitsInBranches(OnEveryEngine):
     @on_memory
     @pytest.mark.parametrize("blocker", ["own branch", "other job"])
     async def test_blocked_branch_is_tried_again(self, app, shop, monkeypatch, blocker):
-        """The job neither hangs, nor waits for its signal without running that branch again."""
+        """When a branch is blocked on a future or a semaphore while another waits, the job is
+        suspended, and a later run executes the blocked branch's step without a signal.
+        """
         monkeypatch.setattr("alkstore_core.worker._tasks.workflows.lenient.branches.GRACE_S", 0.01)
         limit = asyncio.Semaphore(0)
 
@@ -374,7 +404,9 @@ class TestWaitsInBranches(OnEveryEngine):
 
     @on_memory
     async def test_grace_ends_before_the_timeout(self, app, clock, monkeypatch):
-        """A background task does not make a job time out at its wait."""
+        """A background asyncio task that never ends does not make a waiting job time out: the job
+        is suspended before its `timeout`.
+        """
         for name in ("GRACE_S", "MAX_GRACE_S"):
             monkeypatch.setattr(
                 f"alkstore_core.worker._tasks.workflows.lenient.branches.{name}", 3600
@@ -396,7 +428,9 @@ class TestWaitsInBranches(OnEveryEngine):
     @engine_independent
     @pytest.mark.parametrize("together", [asyncio.gather, _in_task_group])
     async def test_a_wait_does_not_stall_another_branch(self, app, together):
-        """The branch that asks for an approval proceeds while the other one waits for it."""
+        """While one asyncio branch waits for a signal, another branch still runs its steps and its
+        sleep.
+        """
         calls = []
 
         async def ask(job):
@@ -422,7 +456,9 @@ class TestWaitsInBranches(OnEveryEngine):
 
     @engine_independent
     async def test_a_snooze_beside_a_wait_keeps_its_delay(self, app, clock):
-        """The wait of one branch does not lengthen the delay that another one asks for."""
+        """When one branch raises `Snooze(5)` while another waits for a signal, the job runs again
+        after five seconds.
+        """
         times = []
 
         async def poll():
@@ -442,7 +478,9 @@ class TestWaitsInBranches(OnEveryEngine):
     @engine_independent
     @pytest.mark.parametrize("event", ["signal", "sleep", "run now"])
     async def test_only_run_now_shortens_the_delay_of_a_step(self, app, store, clock, event):
-        """The event of another branch does not retry it early."""
+        """A signal or a timeout in another branch does not retry a failed step before its delay
+        ends, but `Fleet.run_now` does.
+        """
         times = []
 
         async def flaky():
@@ -472,7 +510,9 @@ class TestWaitsInBranches(OnEveryEngine):
 
     @engine_independent
     async def test_a_branch_that_outlives_the_run_starts_no_step(self, app, monkeypatch):
-        """Its job is parked, and may already be running on another worker."""
+        """An asyncio task that reaches a step after its job has been suspended does not run that
+        step.
+        """
         monkeypatch.setattr("alkstore_core.worker._tasks.workflows.lenient.branches.GRACE_S", 0.01)
         proceed, calls, branches = asyncio.Event(), [], []
 
@@ -496,8 +536,10 @@ class TestWaitsInBranches(OnEveryEngine):
 class TestEventLoopsAndTimeouts(OnEveryEngine):
     """Checkpoints in a task's own event loop, and inside asyncio timeouts."""
 
-    async def test_plain_function_with_one_loop_after_another(self, app):
-        """Each loop stops as soon as its checkpoint has returned."""
+    async def test_plain_task_can_run_steps_in_successive_loops(self, app):
+        """A `def` task that runs each async step in a new event loop, and closes that loop at once,
+        succeeds.
+        """
 
         @app.task(keep_result=60)
         def order() -> None:
@@ -510,7 +552,9 @@ class TestEventLoopsAndTimeouts(OnEveryEngine):
         assert await ref.result() is None
 
     async def test_step_keeps_its_task_and_its_own_timeout(self, app):
-        """The protection from other branches changes neither."""
+        """A step in an asyncio branch runs in its caller's asyncio task, and an `asyncio.timeout`
+        inside the step still works.
+        """
 
         async def work(task) -> bool:
             with contextlib.suppress(TimeoutError):
@@ -529,8 +573,10 @@ class TestEventLoopsAndTimeouts(OnEveryEngine):
         await drain(app)
         assert await ref.result() == [True]
 
-    async def test_plain_function_with_its_own_loop(self, app, shop):
-        """Its branches take turns too."""
+    async def test_plain_task_can_run_branches_in_its_own_loop(self, app, shop):
+        """In a `def` task that calls `asyncio.run`, two steps beside a sleep run before the job is
+        suspended, and are not repeated.
+        """
 
         async def main():
             await together(current_job().sleep("a", 5), shop.act("one"), shop.act("two"))
@@ -542,8 +588,10 @@ class TestEventLoopsAndTimeouts(OnEveryEngine):
         assert (await ref.result(), shop.effects) == (None, ["one", "two"])
 
     @pytest.mark.parametrize("how", ["timeout", "wait_for", "wait", "child", "expired", "retry"])
-    async def test_asyncio_timeout(self, app, shop, how):
-        """It is rejected around a wait, and once it has expired. A step's retry may be inside."""
+    async def test_asyncio_timeout_around_a_wait_makes_the_job_dead(self, app, shop, how):
+        """An asyncio timeout around a sleep, signal or child, or one that expires during a step,
+        makes the job dead. One around a step that is retried is allowed.
+        """
         shop.broken = {"charge": Retry("", 5)}
         child = app.task(lambda: shop.effects.append("child"), name="child")
 

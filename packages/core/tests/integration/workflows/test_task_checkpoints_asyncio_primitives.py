@@ -1,4 +1,4 @@
-"""Workflows with asyncio's queues, semaphores and timeouts are right, or die with a clear error."""
+"""Checkpoints in `@app.task` beside asyncio's queues, semaphores and timeouts."""
 
 import asyncio
 import contextlib
@@ -30,12 +30,14 @@ async def ignore(*_):
     """Do nothing, as a step."""
 
 
-class TestOrder(OnEveryEngine):
-    """Replays in which the branches come in another order."""
+class TestReplayOrder(OnEveryEngine):
+    """Replays in which asyncio branches reach their steps in another order."""
 
     @pytest.mark.parametrize("names", ["numbered", "by item"])
-    async def test_items_change_order(self, app, store, names):
-        """That is fatal only if a saved step gets another item. The time may differ."""
+    async def test_reordered_items_fail_only_numbered_steps(self, app, store, names):
+        """When a replay completes items in another order, steps named by item succeed despite new
+        timestamp arguments, while numbered steps make the job dead.
+        """
         items = [1, 2, 3]
 
         async def flow(job):
@@ -59,8 +61,10 @@ class TestOrder(OnEveryEngine):
         else:
             assert await ref.result(0) is None
 
-    async def test_redrive_delays_a_step_without_a_turn(self, app, store):
-        """It began as the failure ended the function. Now it follows that step's success."""
+    async def test_changed_argument_after_a_redrive_makes_the_job_dead(self, app, store):
+        """A step behind a semaphore started when its sibling failed. After a redrive it follows the
+        sibling's success and gets another argument, so the job is dead.
+        """
         texts = ["x"]
 
         async def flow(job):
@@ -82,8 +86,10 @@ class TestOrder(OnEveryEngine):
         await settle(app)
         assert "arguments differ" in await error_of(store, ref)
 
-    async def test_retry_delays_a_step_without_a_turn(self, app):
-        """An error outside steps had made room for it, and its argument is new in every run."""
+    async def test_new_argument_after_a_retry_is_tolerated(self, app):
+        """A step behind a semaphore started when its sibling raised outside a step. The retry
+        reaches it later with a new counter value, and the job still succeeds.
+        """
         errors, numbers = [ConnectionError()], itertools.count()
 
         async def flow(job):
@@ -104,8 +110,10 @@ class TestOrder(OnEveryEngine):
 
         assert await (await start(app, flow)).result(0) is None
 
-    async def test_redrive_delays_a_saved_step(self, app, store):
-        """A failure had made room for it. Now a sibling does, after changing its argument."""
+    async def test_saved_step_with_a_new_argument_after_a_redrive_fails(self, app, store):
+        """After a redrive, a saved step gets its semaphore only once a sibling has changed the
+        step's argument, so the job is dead with "arguments differ".
+        """
         errors, done, began = [Fail()], [], asyncio.Event()
 
         async def work(name, _done):
@@ -132,8 +140,10 @@ class TestOrder(OnEveryEngine):
         await settle(app)
         assert "arguments differ" in await error_of(store, ref)
 
-    async def test_awaits_outside_steps_swap_items(self, app, store):
-        """The checkpoints keep their order, but two of them exchange an argument."""
+    async def test_steps_that_swap_items_make_the_job_dead(self, app, store):
+        """When awaits outside steps make two saved steps exchange their items in a replay, the job
+        is dead with an error that recommends `job.map`.
+        """
         items = [1, 2]
 
         async def flow(job):
@@ -155,7 +165,9 @@ class TestOrder(OnEveryEngine):
         assert "job.map" in await error_of(store, await start(app, flow))
 
     async def test_a_saved_step_does_not_overtake_a_sleep(self, app):
-        """The sleep wins the race in the replay too, although the step then takes no time."""
+        """An `asyncio.sleep` that beat a step in the first run also wins in the replay, although
+        the saved step then takes no time.
+        """
 
         async def flow(job):
             decided = asyncio.Event()
@@ -170,7 +182,7 @@ class TestOrder(OnEveryEngine):
         assert await (await start(app, flow)).result(0) == "late"
 
     async def test_a_replay_does_not_end_a_sleep_that_lost(self, app):
-        """I/O has beaten the sleep while a step was running."""
+        """An `asyncio.sleep` that lost to I/O while a step was running also loses in the replay."""
 
         async def flow(job):
             loop, decided = asyncio.get_running_loop(), asyncio.Event()
@@ -188,7 +200,9 @@ class TestOrder(OnEveryEngine):
         assert await (await start(app, flow)).result(0) is True
 
     async def test_a_cancelled_sleep_stays_cancelled(self, app, monkeypatch):
-        """It has lost before any other turn, and does not win once its time has passed."""
+        """A `job.sleep` that lost to an `asyncio.sleep` and was cancelled also loses in the replay,
+        although its time has passed by then.
+        """
         monkeypatch.setattr(branches, "GRACE_S", 30)
 
         async def flow(job):
@@ -202,7 +216,9 @@ class TestOrder(OnEveryEngine):
         assert await (await start(app, flow)).result(0) is True
 
     async def test_steps_may_swap_servers(self, app):
-        """A value that several steps share is not taken for an item."""
+        """When concurrent steps exchange an argument that several of them share, such as a server
+        name, the replay succeeds.
+        """
         servers = ["a", "b"]
 
         async def fetch(job, n):
@@ -217,7 +233,9 @@ class TestOrder(OnEveryEngine):
         assert await (await start(app, flow)).result(0) is None
 
     async def test_arguments_may_differ_in_the_same_order(self, app):
-        """Steps before, in and after the branches get a new number and a growing list."""
+        """When a replay reaches its steps in the original order, their arguments may differ: the
+        job succeeds and no step is repeated.
+        """
         numbers, log = itertools.count(), []
 
         async def flow(job):
@@ -240,12 +258,14 @@ async def in_turn(items, function):
     return await asyncio.gather(*map(one, items))
 
 
-class TestNewIds(OnEveryEngine):
-    """Replays in another order, in which a saved step gets a value that it has not had."""
+class TestUuidArguments(OnEveryEngine):
+    """Reordered replays in which a saved step gets a different UUID."""
 
     @pytest.mark.parametrize("form", [lambda key: key, str, lambda key: key.hex])
-    async def test_random_uuid(self, app, caplog, form):
-        """A step that gets a new UUID in each run is not repeated, and the worker warns once."""
+    async def test_step_with_a_new_random_uuid_is_not_repeated(self, app, caplog, form):
+        """When reordered steps get a new random UUID in each run, the job succeeds without
+        repeating them, and the worker warns once.
+        """
         items, sent = [1, 2, 3, 4], []
 
         async def send(item, _key):
@@ -266,8 +286,10 @@ class TestNewIds(OnEveryEngine):
         assert "@app.workflow" in warning
 
     @pytest.mark.parametrize("source", ["job's arguments", "step's argument", "step's value"])
-    async def test_known_uuid_is_an_item(self, app, store, source):
-        """The job is dead if a saved step gets a UUID from its arguments or from another step."""
+    async def test_saved_step_with_another_known_uuid_makes_the_job_dead(self, app, store, source):
+        """When a reordered replay gives a saved step a different UUID that came from the job's
+        arguments or from another step, the job is dead.
+        """
         ids, order = [str(uuid.uuid4()) for _ in range(2)], [0, 1]
 
         @app.task
@@ -292,7 +314,9 @@ class TestNewIds(OnEveryEngine):
 
     @pytest.mark.parametrize("form", ["uuid", "text"])
     async def test_numbered_steps_do_not_repeat_an_item(self, app, store, form):
-        """The job is dead before a new step gets the item that a saved step has had."""
+        """When a replay reverses items that contain UUIDs, the job is dead before a new numbered
+        step gets the item that a saved step had.
+        """
         ids, saved = {n: uuid.uuid4() for n in range(2)}, []
         order = list(ids)
 
@@ -307,8 +331,10 @@ class TestNewIds(OnEveryEngine):
         assert "arguments differ" in await error_of(store, await start(app, flow))
         assert len(saved) == 1
 
-    async def test_new_step_gets_the_item_first(self, app, store):
-        """The job is dead if a saved step's UUID has gone to a step that came before it."""
+    async def test_uuid_that_moves_to_an_earlier_step_makes_the_job_dead(self, app, store):
+        """When a reordered replay gives a saved step's UUID to a new step before it, and another
+        UUID to the saved step, the job is dead.
+        """
         ids, order = {n: uuid.uuid4() for n in range(2)}, [0, 1]
 
         async def flow(job):
@@ -322,13 +348,15 @@ class TestNewIds(OnEveryEngine):
         assert "arguments differ" in await error_of(store, await start(app, flow))
 
 
-class TestTime(OnEveryEngine):
+class TestWaitsAndTimeouts(OnEveryEngine):
     """Waits and asyncio timeouts beside running branches."""
 
     @pytest.mark.parametrize("beside", ["step", "busy branch"])
     @pytest.mark.parametrize("event", ["sleep", "signal"])
     async def test_wait_ends_on_time(self, app, clock, monkeypatch, beside, event):
-        """The other branch ends only after the wait, and the job is never suspended."""
+        """A sleep or a signal ends its wait while another asyncio branch is still busy, and the job
+        finishes in a single run.
+        """
         monkeypatch.setattr(branches, "GRACE_S", 3600)
         ended, runs = asyncio.Event(), []
 
@@ -351,8 +379,10 @@ class TestTime(OnEveryEngine):
             await reaches(ref, state="succeeded")
         assert len(runs) == 1
 
-    async def test_late_signal_is_refused(self, app, store, clock):
-        """No worker has noticed the deadline yet."""
+    async def test_late_signal_is_rejected_before_a_worker_notices(self, app, store, clock):
+        """After the deadline of `wait_for`, `signal` returns false although no worker has run
+        since, and the job dies of the timeout.
+        """
         ref = await start(app, lambda job: job.wait_for("go", timeout=2), advance=False)
         await clock.advance(8)
         assert not await ref.signal("go")
@@ -360,7 +390,9 @@ class TestTime(OnEveryEngine):
         assert "did not arrive" in await error_of(store, ref)
 
     async def test_timeout_ends_a_step_that_hangs(self, app):
-        """The function may return a fallback."""
+        """`asyncio.wait_for` interrupts a step that hangs, and the function can catch the timeout
+        and return a fallback.
+        """
 
         async def flow(job):
             with contextlib.suppress(TimeoutError):
@@ -369,8 +401,10 @@ class TestTime(OnEveryEngine):
 
         assert await (await start(app, flow)).result(0) == "fallback"
 
-    async def test_wait_beside_an_interrupted_step(self, app, store):
-        """The job is dead, because each later run would call the step again."""
+    async def test_sleep_beside_a_timed_out_step_makes_the_job_dead(self, app, store):
+        """When `asyncio.wait_for` interrupts a step and the job must then be suspended, it is dead
+        with an error that recommends `job.using`.
+        """
 
         async def flow(job):
             pause = asyncio.create_task(job.sleep("pause", 5))
@@ -381,8 +415,12 @@ class TestTime(OnEveryEngine):
         assert "job.using" in await error_of(store, await start(app, flow))
 
     @pytest.mark.parametrize("has_failed", [False, True])
-    async def test_timeout_that_ends_the_attempt_is_undone(self, app, store, has_failed):
-        """A retry or a redrive gets the value that the step has saved since."""
+    async def test_retry_after_an_asyncio_timeout_gets_the_saved_value(
+        self, app, store, has_failed
+    ):
+        """When `asyncio.wait` times out on a step and the attempt fails, the retry or redrive gets
+        the value that the step has saved since, and succeeds.
+        """
         late = asyncio.Event()
 
         async def flow(job):
@@ -399,8 +437,10 @@ class TestTime(OnEveryEngine):
         assert await ref.result(0) is None
 
     @pytest.mark.parametrize("slow_run", [0, 1])
-    async def test_timeout_in_a_library(self, app, slow_run):
-        """It expires beside a step in one run, and is not forced on the other one."""
+    async def test_unrelated_asyncio_timeout_is_not_replayed(self, app, slow_run):
+        """An `asyncio.timeout` around a request beside a step expires only in the run where the
+        request is slow, and the job succeeds.
+        """
         seen, called = [], asyncio.Event()
 
         async def request(is_slow):
@@ -421,12 +461,14 @@ class TestTime(OnEveryEngine):
         assert (seen[slow_run], seen[1 - slow_run]) == (None, "answer")
 
 
-class TestStalls(OnEveryEngine):
+class TestOtherAwaits(OnEveryEngine):
     """Branches that await something other than a checkpoint."""
 
     @pytest.mark.parametrize("how", ["retry", "plain task", "redrive"])
     async def test_pipeline_resumes(self, app, store, how):
-        """The consumer is at its queue when a step of the producer fails."""
+        """When a producer's step fails while a consumer waits on an `asyncio.Queue`, a retry or a
+        redrive finishes the job and saves each item once.
+        """
         errors, saved = [Fail() if how == "redrive" else Retry("", 1)], []
 
         async def fetch(page):
@@ -458,7 +500,9 @@ class TestStalls(OnEveryEngine):
         assert (await ref.result(0), saved) == (None, [0, 1, 2])
 
     async def test_branch_that_gathers_futures_is_tried_again(self, app):
-        """It is busy, unlike one that gathers tasks."""
+        """When a job is suspended while one branch awaits `asyncio.gather` on a future, the job
+        runs again without a signal, and that branch reaches its step.
+        """
         read, asked = asyncio.get_running_loop().create_future(), []
 
         async def ask(job):
@@ -470,8 +514,10 @@ class TestStalls(OnEveryEngine):
         await settle(app)
         assert asked == [1]
 
-    async def test_application_is_left_alone(self, app):
-        """Its background task outlives a suspension, and its loop is unwrapped afterwards."""
+    async def test_background_tasks_and_the_event_loop_are_left_intact(self, app):
+        """Background asyncio tasks that a job started survive its suspension, and the worker
+        removes its patch of the event loop when it stops.
+        """
         loop, tasks, closed = asyncio.get_running_loop(), [], asyncio.Event()
         stop, before = loop.create_future(), set(vars(loop))
 
@@ -490,8 +536,10 @@ class TestStalls(OnEveryEngine):
         closed.set()
         await asyncio.gather(*tasks)
 
-    async def test_waits_in_one_loop_after_another(self, app):
-        """A plain task's second event loop gets its signal while a step runs."""
+    async def test_signals_arrive_in_successive_event_loops(self, app):
+        """In a `def` task that calls `asyncio.run` twice, each loop's `wait_for` gets its signal
+        while a step is running.
+        """
 
         async def part(job, name):
             came = asyncio.Event()
@@ -522,8 +570,10 @@ class TestBesideMap(OnEveryEngine):
     """asyncio branches and timeouts must not overlap `map`, `parallel` or `race`."""
 
     @pytest.mark.parametrize("where", ["waits", "between steps", "starts during", "starts after"])
-    async def test_branch_beside(self, app, store, where):
-        """The job is dead, wherever that branch happens to be."""
+    async def test_asyncio_branch_beside_a_map_makes_the_job_dead(self, app, store, where):
+        """An asyncio task with checkpoints that overlaps `job.map` makes the job dead, whether that
+        task is waiting, between steps or not yet started.
+        """
 
         async def flow(job):
             reached, mapped = asyncio.Event(), asyncio.Event()
@@ -547,8 +597,12 @@ class TestBesideMap(OnEveryEngine):
 
     @pytest.mark.parametrize("is_inside", [False, True])
     @pytest.mark.parametrize("what", ["task", "timeout"])
-    async def test_around_or_inside(self, app, store, what, is_inside):
-        """The job is dead before any step runs."""
+    async def test_asyncio_task_or_timeout_with_a_map_makes_the_job_dead(
+        self, app, store, what, is_inside
+    ):
+        """An asyncio task or timeout around `job.map`, or around a step inside it, makes the job
+        dead before any step runs.
+        """
         calls = []
 
         async def wrapped(work):
@@ -566,8 +620,10 @@ class TestBesideMap(OnEveryEngine):
         assert "job.race" in await error_of(store, await start(app, flow))
         assert not calls
 
-    async def test_branches_before_and_after(self, app):
-        """That includes a loser that was only just cancelled, and a task without checkpoints."""
+    async def test_asyncio_branches_before_and_after_a_map_are_allowed(self, app):
+        """A job succeeds with asyncio branches before and after `job.map`, including one that was
+        just cancelled, and a background task without checkpoints.
+        """
 
         async def flow(job):
             loser = asyncio.create_task(job.wait_for("never"))

@@ -1,4 +1,4 @@
-"""A checkpoint that races an `await` outside a step has the same winner in every run."""
+"""In `@app.task`, a checkpoint that races an ordinary `await` has the same winner in every run."""
 
 import asyncio
 import time
@@ -34,7 +34,7 @@ async def polls(job, pause=lambda: asyncio.sleep(0.02)):
 
 
 async def polls_in_a_branch(job):
-    """Do the same as `polls`, in another task than the one that decides."""
+    """Run `polls` in a separate asyncio task, and return its result."""
     return await asyncio.create_task(polls(job))
 
 
@@ -101,8 +101,10 @@ class TestSavedSteps(OnEveryEngine):
         ("race", "path"),
         sorted({*((race, "step") for race in RACES), *(("polls", path) for path in PATHS)}),
     )
-    async def test_one_path(self, app, race, path):
-        """The result and the effects are those of the first run, and no attempt is used."""
+    async def test_replay_takes_the_path_of_the_first_run(self, app, race, path):
+        """When polling or I/O beat a step in the first run, the replay takes the same path although
+        the step is saved, with the same effects and no extra attempt.
+        """
         effects = []
 
         async def flow(job):
@@ -115,8 +117,10 @@ class TestSavedSteps(OnEveryEngine):
         ref = await start(app, flow, max_attempts=1)
         assert (await ref.result(0), effects) == ("refund", ["refund"])
 
-    async def test_wait_that_ends_during_a_suspension(self, app, monkeypatch):
-        """It had lost before the job was suspended."""
+    async def test_sleep_that_lost_to_io_also_loses_in_the_replay(self, app, monkeypatch):
+        """A `job.sleep` that lost to I/O before the job was suspended also loses in the replay,
+        although it has ended by then.
+        """
         monkeypatch.setattr(branches, "GRACE_S", 30)
 
         async def flow(job):
@@ -128,8 +132,10 @@ class TestSavedSteps(OnEveryEngine):
 
         assert await (await start(app, flow)).result(0) is True
 
-    async def test_deploy_removes_steps_of_the_winner(self, app):
-        """Its other steps do not wait for their turns until the rival has ended."""
+    async def test_winner_still_wins_after_a_deploy_removes_its_steps(self, app):
+        """When a deploy removes some steps of a branch that beat an `asyncio.sleep`, the branch
+        still wins in the replay.
+        """
         versions = ["ad", "abcd"]
 
         async def flow(job):
@@ -145,8 +151,10 @@ class TestSavedSteps(OnEveryEngine):
 
         assert await (await start(app, flow)).result(0) is True
 
-    async def test_plain_task(self, app):
-        """The loop that polls has begun before the first checkpoint."""
+    async def test_plain_task_that_polls_a_step_replays_its_path(self, app):
+        """A `def` task that polls its first step under `asyncio.run` takes the same path in the
+        replay as in the first run.
+        """
         effects = []
 
         @app.task(keep_result=60)
@@ -160,8 +168,10 @@ class TestSavedSteps(OnEveryEngine):
         assert (await ref.result(0), effects) == (None, ["refund"])
 
     @pytest.mark.parametrize("other", ["return", "raise", "wait"])
-    async def test_other_path_without_a_step(self, app, other):
-        """It does not end the job, or make it wait for ever."""
+    async def test_replay_does_not_end_on_the_path_not_taken(self, app, other):
+        """If a saved step's quick return would make the replay return, raise or wait forever, the
+        job still gets the result of the first run's path.
+        """
 
         async def flow(job):
             if await polls(job):
@@ -173,8 +183,10 @@ class TestSavedSteps(OnEveryEngine):
 
         assert await (await start(app, flow)).result(0) == "late"
 
-    async def test_progress_loop_is_not_repeated(self, app):
-        """A replay stays fast while no checkpoint depends on the loop."""
+    async def test_polling_loop_that_decides_nothing_needs_no_extra_run(self, app):
+        """When no checkpoint depends on a loop that polls a step, the job finishes with one replay
+        and no extra run to repeat the loop.
+        """
         runs = []
 
         async def flow(job):
@@ -184,8 +196,10 @@ class TestSavedSteps(OnEveryEngine):
 
         assert (await (await start(app, flow)).result(0), len(runs)) == (None, 2)
 
-    async def test_other_reasons_for_another_path(self, app):
-        """A retry may pass a clean-up step, and skip the steps of finished rows."""
+    async def test_retry_may_take_another_path_after_a_polling_loop(self, app):
+        """After a loop that polls a step, a retry may skip the steps of finished rows and reach a
+        saved clean-up step later, and the job succeeds.
+        """
         unpaid, errors = [1, 2], [Retry("", 1)]
 
         async def flow(job):
@@ -200,8 +214,10 @@ class TestSavedSteps(OnEveryEngine):
 
         assert (await (await start(app, flow)).result(0), unpaid) == (None, [])
 
-    async def test_loser_outlasts_a_failed_attempt(self, app, monkeypatch):
-        """It has had no turn, and its rival takes longer than a replay waits for a busy branch."""
+    async def test_step_that_lost_to_io_also_loses_in_the_retry(self, app, monkeypatch):
+        """When a step loses to slow I/O and is saved only as the attempt fails, it also loses in
+        the retry, so only the refund runs.
+        """
         monkeypatch.setattr(branches, "MAX_GRACE_S", 0)
         effects, errors, decided = [], [Retry("", 1)], asyncio.Event()
 
@@ -216,8 +232,10 @@ class TestSavedSteps(OnEveryEngine):
 
         assert (await (await start(app, flow)).result(0), effects) == (None, ["refund"])
 
-    async def test_busy_event_loop(self, app):
-        """The rival ends while other code blocks the loop, just after the step was entered."""
+    async def test_winner_is_replayed_after_a_blocked_event_loop(self, app):
+        """I/O that beat a step while other code was blocking the event loop also wins in the
+        replay.
+        """
         stalls, decided = [0, 0.06], asyncio.Event()
 
         async def flow(job):
@@ -232,8 +250,10 @@ class TestSavedSteps(OnEveryEngine):
 
         assert await (await start(app, flow)).result(0) is True
 
-    async def test_new_sleep_keeps_its_time(self, app):
-        """The step had lost to I/O, so a rate limiter's pause in a replay is not cut short."""
+    async def test_new_asyncio_sleep_in_a_replay_is_not_shortened(self, app):
+        """When a replay adds an `asyncio.sleep` before the I/O that had beaten a step, as a rate
+        limiter might, the sleep lasts its full time.
+        """
         pauses, were_whole = [0.1, 0], []
 
         async def request(_task):
@@ -251,7 +271,9 @@ class TestSavedSteps(OnEveryEngine):
         assert were_whole == [True]
 
     async def test_race_is_stored_once(self, app, monkeypatch):
-        """Steps that begin together do not each store the pending records."""
+        """When three steps start together after a polling loop, the record of the loop's outcome is
+        written only once.
+        """
         keys, put = [], Checkpoint.put
 
         async def slow_put(point, writes):
@@ -277,12 +299,14 @@ async def is_answered(job, seconds=3600):
     return tasks[0] in done
 
 
-class TestSleeps(OnEveryEngine):
-    """An `asyncio.sleep` beside a wait."""
+class TestAsyncioSleeps(OnEveryEngine):
+    """An `asyncio.sleep` or timeout that spans a suspension of the job."""
 
     @pytest.mark.parametrize("sent_after", [3000, 4000, None])
-    async def test_deadline(self, app, clock, sent_after):
-        """The earlier one wins, in later runs too, although no worker ran at the time."""
+    async def test_earlier_of_a_signal_and_an_asyncio_sleep_wins(self, app, clock, sent_after):
+        """When `wait_for` races an `asyncio.sleep`, the one that ended first wins in every run,
+        even if no worker ran at that time.
+        """
 
         async def flow(job):
             answered = await is_answered(job)
@@ -297,8 +321,10 @@ class TestSleeps(OnEveryEngine):
         await settle(app)
         assert await ref.result(0) is (sent_after == 3000)
 
-    async def test_other_sleep_takes_its_place(self, app, monkeypatch):
-        """A query omits the reminder that was sent, and the next one keeps its own time."""
+    async def test_remaining_sleep_keeps_its_own_deadline(self, app, monkeypatch):
+        """When a replay omits an `asyncio.sleep` that has ended, the longer sleep that takes its
+        position does not end early.
+        """
         monkeypatch.setattr(branches, "MAX_GRACE_S", 0.01)
         unsent = [600, 7200]
 
@@ -323,8 +349,12 @@ class TestSleeps(OnEveryEngine):
             (600, 600, asyncio.gather),
         ],
     )
-    async def test_computed_lengths(self, app, clock, before, after, wait):
-        """What is left of a later sleep is about as long as an earlier one was."""
+    async def test_recomputed_sleep_is_not_taken_for_an_ended_one(
+        self, app, clock, before, after, wait
+    ):
+        """When a replay recomputes its sleeps, and the later one is now about as long as the ended
+        one was, only the ended one returns.
+        """
         lengths, ended = [before, before + 600], []
 
         async def remind(seconds):
@@ -340,8 +370,10 @@ class TestSleeps(OnEveryEngine):
         await drain(app)
         assert ended == [0]
 
-    async def test_random_pause_lets_the_job_rest(self, app):
-        """A heartbeat has another length in every run."""
+    async def test_asyncio_sleep_of_varying_length_lets_the_job_finish(self, app):
+        """When an `asyncio.sleep` of about ten minutes has another length in every run and races a
+        day's `job.sleep`, the job finishes within 30 runs.
+        """
         lengths = [600.5 + n for n in range(30)]
 
         async def flow(job):
@@ -350,8 +382,10 @@ class TestSleeps(OnEveryEngine):
 
         assert await (await start(app, flow)).result(0) is None
 
-    async def test_deploy_changes_an_ended_sleep(self, app):
-        """It has still won."""
+    async def test_ended_sleep_still_wins_after_a_deploy_lengthens_it(self, app):
+        """An `asyncio.sleep` that has beaten a signal still wins after a deploy doubles its length
+        and the signal arrives.
+        """
         lengths = [3600]
 
         async def flow(job):
@@ -366,8 +400,10 @@ class TestSleeps(OnEveryEngine):
         await settle(app)
         assert await ref.result(0) is False
 
-    async def test_deadline_during_a_step(self, app, clock):
-        """The sleep ends while a later run is busy."""
+    async def test_asyncio_sleep_ends_on_time_during_a_later_step(self, app, clock):
+        """An hour's `asyncio.sleep` that began before a suspension ends at its original time, while
+        a later run is executing a step.
+        """
 
         async def flow(job):
             deadline = asyncio.create_task(asyncio.sleep(3600))
@@ -389,8 +425,10 @@ class TestSleeps(OnEveryEngine):
         await drain(app)
         assert await ref.result(0) is True
 
-    async def test_redrive_starts_it_again(self, app, store, clock):
-        """A signal soon after the redrive is in time."""
+    async def test_redrive_restarts_an_asyncio_sleep(self, app, store, clock):
+        """When a job has died because an `asyncio.sleep` beat its signal, a redrive restarts the
+        sleep, so a signal soon afterwards wins.
+        """
 
         async def flow(job):
             if not await is_answered(job):
@@ -404,8 +442,10 @@ class TestSleeps(OnEveryEngine):
         await settle(app)
         assert await ref.result(0) is None
 
-    async def test_background_task_keeps_its_time(self, app):
-        """Nothing in the workflow waits for it, so it may be the application's."""
+    async def test_sleep_of_a_background_task_is_not_shortened(self, app):
+        """An `asyncio.sleep` in a background task that the workflow never awaits is not ended early
+        when the job resumes a day later.
+        """
         tasks = []
 
         async def flow(job):
@@ -417,7 +457,9 @@ class TestSleeps(OnEveryEngine):
 
     @pytest.mark.parametrize("delay", [100, 900])
     async def test_timeout_runs_during_a_retry_delay(self, app, delay):
-        """`asyncio.wait` expires if the step's next attempt is too late."""
+        """`asyncio.wait(timeout=600)` on a step expires if the step's retry delay is longer than
+        that, and not if it is shorter.
+        """
         errors = [Retry("", delay)]
 
         async def work():

@@ -28,7 +28,9 @@ class TestWithoutCheckpoints(OnEveryEngine):
 
     @pytest.mark.parametrize("is_async", [True, False])
     async def test_values_and_errors_are_saved(self, app, is_async):
-        """The function runs once per item, and a later run gets the same outcomes."""
+        """A `map` function without checkpoints runs once per item, and a replay gets the same
+        values and exceptions.
+        """
         sent, seen = [], []
 
         def send(user):
@@ -56,7 +58,9 @@ class TestWithoutCheckpoints(OnEveryEngine):
         )
 
     async def test_a_retry_repeats_only_the_failed_items(self, app):
-        """An uncaught error uses an attempt of the job."""
+        """When a `map` function without checkpoints raises for one item, the job's next attempt
+        calls it only for that item.
+        """
         sent = []
 
         async def send(user):
@@ -69,7 +73,9 @@ class TestWithoutCheckpoints(OnEveryEngine):
         assert sent == ["a", "b", "c", "b"]
 
     async def test_skipped_items_are_replayed(self, app):
-        """A function with a checkpoint for some items is replayed for the others too."""
+        """When a `map` function reaches a checkpoint for only some items, replays call it for the
+        other items too.
+        """
 
         async def flow(job):
             skipped = []
@@ -83,7 +89,9 @@ class TestWithoutCheckpoints(OnEveryEngine):
         assert await (await start(app, flow)).result(timeout=0) == [0, 2]
 
     async def test_work_with_an_unsavable_value_is_not_repeated(self, app, store):
-        """A later run fails instead."""
+        """When a branch without checkpoints returns a value that cannot be saved, the replay makes
+        the job dead instead of calling the branch again.
+        """
         sent = []
 
         async def flow(job):
@@ -126,12 +134,16 @@ class TestUnsafeReplays(OnEveryEngine):
     @pytest.mark.parametrize(
         "flow", [_timeout_around, _timeout_inside, _gather_around, _gather_inside]
     )
-    async def test_asyncio_must_not_overlap(self, app, store, flow):
-        """The error names the call to use."""
+    async def test_asyncio_around_or_inside_a_map_is_rejected(self, app, store, flow):
+        """`asyncio.timeout` or `asyncio.gather` around a `map`, or around checkpoints inside it,
+        makes the job dead with an error that recommends `job.race`.
+        """
         assert "job.race" in await error_of(store, await start(app, flow))
 
-    async def test_an_order_that_is_not_saved(self, app, store):
-        """A list that is filled after other awaits loses no item silently."""
+    async def test_shared_list_in_another_order_makes_the_job_dead(self, app, store):
+        """When branches fill a list after awaits outside steps and a replay gets another order, the
+        job is dead instead of skipping or repeating an item.
+        """
         runs, saved = itertools.count(), []
 
         async def flow(job):
@@ -152,8 +164,10 @@ class TestUnsafeReplays(OnEveryEngine):
         assert saved == [1]
 
     @pytest.mark.parametrize("wrap", [partial, lambda function: lambda: function()])  # noqa: PLW0108
-    async def test_swapped_functions(self, app, store, wrap):
-        """The steps of `parallel` do not run again under another position."""
+    async def test_swapped_functions_of_parallel_make_the_job_dead(self, app, store, wrap):
+        """When a replay passes the functions of `parallel` in another order, the job is dead and
+        their steps do not run again.
+        """
         order, paid = [1, 2], []
 
         async def flow(job):
@@ -165,8 +179,10 @@ class TestUnsafeReplays(OnEveryEngine):
         assert "order" in await error_of(store, await start(app, flow))
         assert sorted(paid) == [1, 2]
 
-    async def test_a_decision_outside_a_step(self, app, store):
-        """A branch that sees its own effect does not silently skip its remaining steps."""
+    async def test_branch_that_skips_its_saved_steps_makes_the_job_dead(self, app, store):
+        """When a replayed branch returns early because it sees the effect of its own step, the job
+        is dead instead of silently skipping the remaining steps.
+        """
         paid = []
 
         async def flow(job):
@@ -181,8 +197,12 @@ class TestUnsafeReplays(OnEveryEngine):
         assert "returned before" in await error_of(store, await start(app, flow))
 
     @pytest.mark.parametrize("keeps_name", [False, True])
-    async def test_a_read_between_steps_after_a_deploy(self, app, store, monkeypatch, keeps_name):
-        """It is not taken for the removal of a checkpoint. An empty step can replace that."""
+    async def test_early_return_after_a_deploy_is_not_a_removed_sleep(
+        self, app, store, monkeypatch, keeps_name
+    ):
+        """After a deploy, a branch that awaits a changing read and returns before its saved sleep
+        makes the job dead, unless an empty step takes the sleep's name.
+        """
         monkeypatch.setattr(strands, "version_of", lambda _: "new")
         paid = []
 
@@ -203,8 +223,10 @@ class TestUnsafeReplays(OnEveryEngine):
         else:
             assert "returned before 'all/0/pause'" in await error_of(store, ref)
 
-    async def test_waiting_for_a_failed_sibling(self, app, store, monkeypatch):
-        """The job fails instead of hanging, and a redrive resumes it."""
+    async def test_waiting_for_a_failed_sibling_makes_the_job_dead(self, app, store, monkeypatch):
+        """When a branch of `parallel` waits on a queue that its failed sibling should fill, the job
+        is dead instead of hanging, and a redrive finishes it.
+        """
         monkeypatch.setattr(scheduler, "LOCK_STALL_S", 0.01)
         texts = ["x"]
 

@@ -1,4 +1,6 @@
-"""Checkpoints in an `App.task` give the right result where that is known, and otherwise warn."""
+"""Checkpoints in `@app.task` tolerate code that replays safely, and warn about code
+that may not.
+"""
 
 import asyncio
 import functools
@@ -26,8 +28,10 @@ class StatusError(Exception):
 
 
 @pytest.mark.parametrize("then", ["task", "workflow"])
-async def test_handled_error_that_cannot_be_saved(site, then):
-    """Once the workflow has acted on it, every run gets an error of its class."""
+async def test_unsavable_error_of_a_branch_is_replayed(site, then):
+    """When `map` has returned an exception that cannot be saved whole, later runs get one with the
+    same class and message, even if the branch would now succeed.
+    """
 
     async def deliver(_name):
         if await site.do_async(200 if site.effects else 503) == 503:
@@ -47,8 +51,10 @@ async def test_handled_error_that_cannot_be_saved(site, then):
 
 
 @pytest.mark.parametrize("decorator", ["task", "workflow"])
-async def test_renamed_item_class(site, monkeypatch, decorator):
-    """The items of a `map` are the same if they have the same fields."""
+async def test_renaming_the_class_of_map_items_repeats_nothing(site, monkeypatch, decorator):
+    """When a deploy renames the dataclass of a `map`'s items but keeps its fields, the job finishes
+    without repeating a step.
+    """
 
     def flow(name):
         monkeypatch.setitem(sys.modules, "shop", module := types.ModuleType("shop"))
@@ -67,8 +73,10 @@ async def test_renamed_item_class(site, monkeypatch, decorator):
     assert (await site.result(), site.effects) == (None, [7])
 
 
-async def test_snooze_in_a_race(site):
-    """A rival without checkpoints is cancelled, as when it loses."""
+async def test_snooze_in_a_race_cancels_a_rival_without_checkpoints(site):
+    """When one branch of `job.race` raises `Snooze`, a rival that hangs outside any checkpoint is
+    cancelled, and the next run finishes the race.
+    """
 
     async def until_set():
         await asyncio.Event().wait()
@@ -89,8 +97,10 @@ async def test_snooze_in_a_race(site):
     assert await site.result() == ["poll", 0]
 
 
-def test_time_from_a_coarse_clock(url):
-    """A time that is one tick of the clock older than the run still counts as the current time."""
+def test_time_from_a_coarse_clock_counts_as_the_current_time(url):
+    """The check of a step's arguments recognizes a timestamp 16 ms older than the run as the
+    current time, but not one that is a minute older.
+    """
     run = types.SimpleNamespace(began_at=0)
     host = types.SimpleNamespace(has_real_clock=True)
     workflow = types.SimpleNamespace(run=run, host=host)
@@ -139,7 +149,9 @@ async def _clean_up(site, job):
     ],
 )
 async def test_possibly_wrong_result_warns_once(site, caplog, body, event):
-    """The warning names `@app.workflow`, and the job goes on."""
+    """An `@app.task` that uses checkpoints in a way that may replay wrongly succeeds, and logs one
+    warning that recommends `@app.workflow`.
+    """
 
     async def replayed(job):
         await body(site, job)
@@ -152,8 +164,10 @@ async def test_possibly_wrong_result_warns_once(site, caplog, body, event):
     assert "@app.workflow" in warning.getMessage()
 
 
-async def test_asyncio_without_its_private_names(site, monkeypatch):
-    """Only a job with checkpoints in asyncio tasks needs them, and it waits for another worker."""
+async def test_missing_asyncio_internals_delay_only_asyncio_branches(site, monkeypatch):
+    """If Python lacks private asyncio names that alkstore uses, a job with checkpoints in asyncio
+    tasks stays pending with the reason, and other jobs run.
+    """
     assert asyncio_internals.missing() == []
     monkeypatch.setattr(asyncio_internals, "missing", lambda: ["Task._fut_waiter"])
 

@@ -19,7 +19,9 @@ class TestCancellingParents(OnEveryEngine):
 
     @pytest.mark.parametrize("how", ["cancel", "delete"])
     async def test_cancelling_a_parent_leaves_no_child(self, app, store, clock, how):
-        """Running and waiting descendants are cancelled, however the parent was removed."""
+        """Cancelling a parent, or deleting its job from the queue, cancels its running and waiting
+        descendants.
+        """
         started = []
 
         @app.task(name="leaf", concurrency=1, visibility_timeout=10**6)
@@ -49,7 +51,9 @@ class TestCancellingParents(OnEveryEngine):
         assert (await leaf.ref(started[0]).status()).state == "cancelled"
 
     async def test_children_are_cancelled_in_batches(self, app, store, monkeypatch):
-        """Each call does bounded work, and the next one continues where it stopped."""
+        """One call of `cancel_children` cancels only a batch of a deleted parent's children, and
+        `drain` then cancels the rest.
+        """
         monkeypatch.setattr(cancelling, "BATCH", 2)
         child = app.task(lambda: None, name="child").using(group="g")
         parent = app.task(lambda: current_job().gather_sync("a", [child.bind()] * 5), name="parent")
@@ -62,8 +66,10 @@ class TestCancellingParents(OnEveryEngine):
         assert await store.queues() == []
         assert [key for key in await leftovers(store) if not key.startswith("step/")] == []
 
-    async def test_cancelling_a_running_parent(self, app, store):
-        """A parent that is cancelled after it has enqueued its children takes them along."""
+    async def test_cancelling_a_running_parent_cancels_its_child(self, app, store):
+        """A parent that is cancelled after it has enqueued a child, but before it is suspended, has
+        that child cancelled too.
+        """
         parking = asyncio.Event()
         child = app.task(lambda: None, name="child")
 
@@ -87,7 +93,9 @@ class TestCancellingParents(OnEveryEngine):
 
     @on_memory
     async def test_cancelling_reaches_every_descendant(self, app, store, child, calls):
-        """That holds for a second `gather`, for branches, for many children and at any depth."""
+        """Cancelling a parent cancels all 240 waiting descendants, which were started in two
+        branches and up to thirteen levels down.
+        """
 
         @app.task(name="node")
         async def node(depth: int) -> None:
@@ -113,8 +121,10 @@ class TestCancellingParents(OnEveryEngine):
 
     @on_memory
     @pytest.mark.interpreter
-    async def test_cancelled_child_runs_again(self, app, store):
-        """So does its own child, which was running and was cancelled with it."""
+    async def test_redrive_restarts_a_cancelled_child_and_grandchild(self, app, store):
+        """Cancelling a child also cancels its running grandchild and fails the parent. Redriving
+        the parent runs both again.
+        """
         starts = []
 
         @app.task

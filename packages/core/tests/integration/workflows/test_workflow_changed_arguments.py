@@ -15,8 +15,10 @@ class TestChangedArguments:
     """Replays with other items or arguments than the first run."""
 
     @pytest.mark.parametrize("kind", ["map", "parallel", "gather"])
-    async def test_shrinking_query(self, site, kind):
-        """The job is held. If the change is declared, the saved results are returned."""
+    async def test_different_items_in_a_replay_hold_the_job(self, site, kind):
+        """When a replay gives `map`, `parallel` or `gather` different items, the job is held. Once
+        `job.changed` declares that, it gets the saved results.
+        """
 
         async def body(job, *changed):
             job.changed(*changed)
@@ -39,7 +41,9 @@ class TestChangedArguments:
         assert await site.result() == sorted(site.effects) == ["a", "b"]
 
     async def test_rollback_of_a_declared_gather(self, site):
-        """The code that has started the children is not held, whichever code saw them end."""
+        """When a `gather` ends under new code that declares different calls, rolling back to the
+        code that started the children does not hold the job.
+        """
 
         def flow(effect, *changed):
             async def body(job):
@@ -59,8 +63,10 @@ class TestChangedArguments:
         assert await site.result() == site.effects == ["old"]
 
     @pytest.mark.parametrize("difference", ["class", "masked text"])
-    async def test_swapped_functions(self, site, difference):
-        """Two calls differ although their methods have one name, or their arguments print alike."""
+    async def test_swapped_calls_that_look_alike_hold_the_job(self, site, difference):
+        """Swapping two steps of `parallel` holds the job, even if their methods have the same name
+        or their arguments print alike.
+        """
         secret = type("Secret", (str,), {"__str__": lambda _: "***"})
         carriers = [type(name, (), {"quote": classmethod(lambda _: 1)}) for name in "AB"]
         calls = [(len, secret(each)) for each in "ab"]
@@ -74,8 +80,10 @@ class TestChangedArguments:
         calls.reverse()
         assert_held(await site.go(), "arguments")
 
-    async def test_numbered_steps_in_another_order(self, site):
-        """A new step does not get the item that a saved step had."""
+    async def test_numbered_steps_in_another_order_hold_the_job(self, site):
+        """When a replay reverses the items of numbered steps, the job is held before a new step
+        gets the item that a saved step had.
+        """
         users = ["a", "b"]
 
         async def body(job):
@@ -89,8 +97,10 @@ class TestChangedArguments:
         assert site.effects == ["a"]
 
     @pytest.mark.parametrize("kind", ["map", "parallel"])
-    async def test_new_optional_field(self, site, kind):
-        """Saved items get its default. Only a digest of a step's arguments is saved."""
+    async def test_item_class_can_gain_an_optional_field(self, site, kind):
+        """When a deploy adds an optional field to a dataclass, a `map` over its instances
+        continues, while a step in `parallel` that takes one needs `job.changed`.
+        """
 
         def flow(*fields, changed=()):
             line = make_dataclass("Line", [("id", int), *fields])(7)
@@ -116,8 +126,10 @@ class TestChangedArguments:
         await site.go()
         assert (await site.result(), site.effects) == (None, [7])
 
-    async def test_sets_in_a_child_s_arguments(self, site):
-        """Equal sets are the same work, although their JSON has another order."""
+    async def test_equal_sets_in_a_childs_arguments_do_not_hold(self, site):
+        """A replay that passes an equal set to a child in `gather` is not held, although the set's
+        JSON has another order.
+        """
         numbers = [0, 8]  # They collide in a small set, which then keeps the order of insertion.
 
         async def body(job):

@@ -27,7 +27,9 @@ class TestFailedChildren(OnEveryEngine):
         "how", ["raised", "crashed", slow("expired"), slow("deleted"), slow("cancelled")]
     )
     async def test_every_death_reaches_the_parent(self, app, store, clock, how):
-        """The parent continues once all children have ended, in whichever way."""
+        """Whether a child raises, crashes, expires, is deleted or is cancelled,
+        `gather(return_exceptions=True)` returns its error beside the other child's result.
+        """
 
         @app.task(name="child", max_attempts=1, visibility_timeout=5 if how == "crashed" else 10**6)
         async def child() -> None:
@@ -68,7 +70,9 @@ class TestFailedChildren(OnEveryEngine):
         assert (failure.startswith(kind), word in failure, result) == (True, True, "1")
 
     async def test_redrive_runs_only_the_failed_children_again(self, app, store):
-        """A dead child is redriven with its parent, and a deleted one is enqueued again."""
+        """Redriving a parent redrives its dead child and enqueues its deleted child again, but does
+        not repeat the child that succeeded.
+        """
         calls = []
 
         @app.task(name="child")
@@ -93,8 +97,8 @@ class TestFailedChildren(OnEveryEngine):
         assert (await ref.result(), calls) == ([0, 1, 2], [0, 1, 1, 2])
 
     @engine_independent
-    async def test_result_that_cannot_be_saved(self, app):
-        """The child dies with the reason, and its parent sees that."""
+    async def test_oversized_result_of_a_child_fails_the_parent(self, app):
+        """When a child's result exceeds 1 MiB, the parent's last error names that limit."""
         child = app.task(lambda: "x" * 2**20, name="child")
         parent = app.task(lambda: current_job().call_sync("big", child.bind()), name="parent")
         ref = await parent.enqueue()
@@ -103,7 +107,9 @@ class TestFailedChildren(OnEveryEngine):
 
     @pytest.mark.parametrize("url", ["mem", "sqlite", "postgres"], indirect=True)
     async def test_failures_keep_their_positions(self, app, store, child, broken):
-        """With `return_exceptions`, each of many children has its outcome at its own index."""
+        """With `return_exceptions`, `gather` returns each child's result, `TaskFailed` or
+        `TaskCancelled` at the index of its call.
+        """
         found = []
         broken.update({2, 10, 17})
 
@@ -123,7 +129,9 @@ class TestFailedChildren(OnEveryEngine):
 
     @pytest.mark.parametrize("url", ["mem", "sqlite", "postgres"], indirect=True)
     async def test_each_redrive_runs_the_failed_children(self, app, store, child, calls, broken):
-        """The parent reports its first failed child, and each redrive repeats only the failed."""
+        """A parent's error names its first failed child, and each redrive of the parent repeats
+        only the children that failed.
+        """
 
         @app.task(keep_result=600)
         async def parent() -> list[int]:
@@ -147,7 +155,9 @@ class TestFailedChildren(OnEveryEngine):
     @on_memory
     @pytest.mark.parametrize("late", [0, 5, 11])
     async def test_failure_waits_for_the_last_child(self, app, clock, child, broken, late):
-        """`gather` raises only when all children have ended, whichever of them is last."""
+        """When one child fails early, `gather` raises `TaskFailed` only after the last child has
+        ended.
+        """
         broken.add(1)
 
         @app.task(keep_result=600)
@@ -163,8 +173,10 @@ class TestFailedChildren(OnEveryEngine):
         assert await ref.result() == 50
 
     @on_memory
-    async def test_cancelled_child(self, app, store, child, calls):
-        """A cancelled child raises `TaskCancelled`, and each redrive of the parent replaces it."""
+    async def test_redrive_replaces_a_cancelled_child(self, app, store, child, calls):
+        """`job.call` raises `TaskCancelled` if its child is cancelled, and each redrive of the
+        parent enqueues a new child.
+        """
         parent = app.task(
             lambda: current_job().call_sync("one", child.bind(7)), name="parent", keep_result=60
         )
@@ -181,7 +193,9 @@ class TestFailedChildren(OnEveryEngine):
 
     @on_memory
     async def test_caught_failure_is_not_redriven(self, app, store, child, calls, broken):
-        """A redrive repeats the children of the uncaught failure, and not those of a caught one."""
+        """Redriving a parent repeats the child whose failure it did not catch, but not the child
+        whose failure it caught.
+        """
         broken.update({0, 1})
 
         @app.task(keep_result=600)
@@ -200,8 +214,10 @@ class TestFailedChildren(OnEveryEngine):
 
     @on_memory
     @pytest.mark.interpreter
-    async def test_error_type_of_children(self, app, shop):
-        """A child that is a workflow passes on the type of its step's error."""
+    async def test_error_type_names_the_original_exception(self, app, shop):
+        """`TaskFailed.error_type` names the exception that a child raised. If the child failed in a
+        step, it names that step's exception.
+        """
         shop.broken = {"charge": DeclinedError()}
         plain = app.task(lambda: 1 / 0, name="plain", max_attempts=1)
 
@@ -222,7 +238,9 @@ class TestFailedChildren(OnEveryEngine):
     @pytest.mark.interpreter
     @engine_independent
     async def test_redrive_replaces_an_expired_child(self, app, store, clock):
-        """That does not depend on a worker having marked the child as dead first."""
+        """A child that expires fails its parent, even before a worker marks the child as dead, and
+        redriving the parent runs the child.
+        """
         child = app.task(lambda: 1, name="child")
 
         @app.task(keep_result=600)

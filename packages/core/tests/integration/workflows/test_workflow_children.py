@@ -16,8 +16,10 @@ from alkstore_mem.testing import drain
 class TestGatherAndCall(OnEveryEngine):
     """Children that succeed."""
 
-    async def test_results_in_order(self, app, store):
-        """One slot suffices, children need no `keep_result`, and nothing stays stored."""
+    async def test_gather_returns_results_in_the_order_of_the_calls(self, app, store):
+        """`gather` returns its children's results in call order, with one worker slot and without
+        `keep_result` on the children. No records remain afterwards.
+        """
         runs = []
 
         @app.task
@@ -45,8 +47,10 @@ class TestGatherAndCall(OnEveryEngine):
         assert await leftovers(store) == []
 
     @engine_independent
-    async def test_changed_calls(self, app):
-        """The children that were started count, even if a later run asks for others."""
+    async def test_gather_returns_the_children_that_were_started(self, app):
+        """If a replay of an `@app.task` passes fewer calls to `gather`, it still gets the results
+        of all the children that the first run started.
+        """
         count = [3]
         child = app.task(lambda number: number, name="child")
 
@@ -61,8 +65,10 @@ class TestGatherAndCall(OnEveryEngine):
         assert await ref.result() == [0, 1, 2]
 
     @on_memory
-    async def test_chain(self, app, child, calls):
-        """A worker runs each of many successive calls once, while the clock stands still."""
+    async def test_successive_calls_each_run_their_child_once(self, app, child, calls):
+        """When a parent makes twelve `job.call`s in a row, a worker with one slot runs each child
+        once, without the clock advancing.
+        """
 
         @app.task(keep_result=600, max_attempts=1)
         async def parent() -> int:
@@ -76,8 +82,10 @@ class TestGatherAndCall(OnEveryEngine):
         assert calls == list(range(1, 13))
 
     @on_memory
-    async def test_mixed_tasks(self, app, child):
-        """Each result is decoded by the annotation of its own task."""
+    async def test_each_result_is_decoded_by_its_own_task(self, app, child):
+        """When `gather` calls different tasks, each result is decoded by the return annotation of
+        its own task.
+        """
         seen = []
 
         @app.task(name="amount")
@@ -94,8 +102,10 @@ class TestGatherAndCall(OnEveryEngine):
         assert repr(seen) == repr([Decimal(n) if n % 3 else n for n in range(12)])
 
     @on_memory
-    async def test_gathers_side_by_side(self, app, clock, child):
-        """A branch continues when its own children have ended."""
+    async def test_concurrent_gathers_continue_independently(self, app, clock, child):
+        """When several asyncio branches call `job.gather`, each continues as soon as its own
+        children have ended.
+        """
         start = clock.now()
 
         async def branch(job, delay):
@@ -133,8 +143,10 @@ class TestOptionsOfChildren(OnEveryEngine):
     """The `using` options that a child may and may not have."""
 
     @on_memory
-    async def test_options_of_children(self, store):
-        """A child gets the `using` options of its call."""
+    async def test_child_gets_the_options_of_its_call(self, store):
+        """A child has the queue, priority, `max_attempts` and headers that its call set with
+        `using`.
+        """
         options = {"queue": "slow", "priority": 7, "max_attempts": 9, "headers": {"a": "b"}}
         app = App(store, queues={"slow": 1})
 
@@ -153,8 +165,10 @@ class TestOptionsOfChildren(OnEveryEngine):
 
     @on_memory
     @pytest.mark.parametrize("option", ["tx", "unique_key"])
-    async def test_forbidden_option(self, app, store, child, calls, option):
-        """One call with `tx` or `unique_key` makes the parent dead, and no child is enqueued."""
+    async def test_child_cannot_use_tx_or_unique_key(self, app, store, child, calls, option):
+        """If one call in a `gather` has `tx` or `unique_key`, the parent is dead and
+        no child runs.
+        """
 
         @app.task
         async def parent() -> None:
@@ -167,8 +181,10 @@ class TestOptionsOfChildren(OnEveryEngine):
         assert (f"cannot use {option}" in (await ref.status()).last_error, calls) == (True, [])
 
     @on_memory
-    async def test_children_in_a_group(self, app, child, calls):
-        """Children in another group than their parent's run in the order of their calls."""
+    async def test_children_in_a_group_run_in_order(self, app, child, calls):
+        """Children in a group other than their parent's run in the order of their calls, whatever
+        their priorities.
+        """
 
         @app.task
         async def parent() -> None:
@@ -182,8 +198,10 @@ class TestOptionsOfChildren(OnEveryEngine):
         assert calls == list(range(24))
 
     @on_memory
-    async def test_distant_descendant_in_the_group(self, app):
-        """Starting a descendant in an ancestor's group is an error at any depth."""
+    async def test_distant_descendant_cannot_use_an_ancestors_group(self, app):
+        """Starting a job in the group of an ancestor twelve levels up fails with an error that
+        names the group.
+        """
 
         @app.task
         async def node(depth: int) -> None:
@@ -197,8 +215,10 @@ class TestOptionsOfChildren(OnEveryEngine):
 
     @pytest.mark.interpreter
     @engine_independent
-    async def test_child_in_the_group_of_its_parent(self, app):
-        """The parent or ancestor dies with a clear error, instead of blocking the group forever."""
+    async def test_child_cannot_use_the_group_of_its_parent(self, app):
+        """Starting a child in the group of its parent or grandparent fails with a clear error,
+        instead of blocking the group forever.
+        """
         child = app.task(lambda: None, name="child").using(group="g")
         parent = app.task(lambda: current_job().call_sync("a", child.bind()), name="parent")
         ref = await parent.using(group="g").enqueue()

@@ -1,4 +1,4 @@
-"""A replay that only checks a deploy uses no attempt and leaves the wait as it was."""
+"""The replay that checks a suspended job after a deploy uses no attempt, even if it fails."""
 
 import asyncio
 import json
@@ -24,7 +24,7 @@ in_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
 
 
 async def old(user: str) -> str:
-    """The code that suspends the job."""
+    """Save a step and wait for a signal, as the code before the deploy does."""
     await current_job().step("welcome", str, user)
     return await current_job().wait_for("reply", str, timeout=1000)
 
@@ -54,7 +54,7 @@ def exits(user: str) -> None:
 
 
 def alert(_: DeadJob) -> None:
-    """Add a run for each death."""
+    """Do nothing, as the `on_dead` task, so that each dead job adds one run to the count."""
 
 
 def release(store, function, **options):
@@ -83,8 +83,10 @@ async def state(store, ref):
     return job.state, job.attempts, job.run_at, job.last_error, wait
 
 
-async def test_rollback(store, clock, caplog):
-    """Each deploy checks once, a failure is only logged, and the lock is free afterwards."""
+async def test_failed_check_is_only_logged_and_a_rollback_works(store, clock, caplog):
+    """Each bad deploy replays a suspended job once and logs the failure, leaving the job unchanged
+    and its lock free. After a rollback, the job finishes.
+    """
     ref = await suspended(store, lock="ann")
     before = await state(store, ref)
     await clock.advance(100)
@@ -99,8 +101,10 @@ async def test_rollback(store, clock, caplog):
 
 @in_memory
 @pytest.mark.parametrize("function", [wrong_kind, other_arguments, exits, "middleware"])
-async def test_kinds_of_failure(store, function):
-    """However the new code fails, the job keeps waiting."""
+async def test_any_failure_of_a_check_leaves_the_job_waiting(store, function):
+    """When the replay after a deploy fails through a wrong checkpoint, rejected arguments,
+    `sys.exit` or a middleware, the job keeps waiting unchanged.
+    """
 
     async def middleware(*_):
         raise NameError
@@ -118,8 +122,10 @@ async def test_kinds_of_failure(store, function):
 
 @in_memory
 @pytest.mark.parametrize("is_async", [False, True])
-async def test_timeout(store, clock, is_async):
-    """Even a thread that never returns uses no attempt."""
+async def test_check_that_times_out_uses_no_attempt(store, clock, is_async):
+    """When the replay after a deploy hangs until the task's timeout, in a thread or a coroutine,
+    the job keeps waiting and uses no attempt.
+    """
     users, ended = [], threading.Event()
 
     def blocks(user: str) -> None:
@@ -146,7 +152,9 @@ async def test_timeout(store, clock, is_async):
 @pytest.mark.parametrize("event", ["signal", "deadline"])
 @pytest.mark.parametrize("when", ["during", "after"])
 async def test_wait_still_ends(store, clock, event, when):
-    """The end of the wait starts a normal run, in which the error counts."""
+    """When a signal or deadline ends a job's wait during or after a failed deploy check, a normal
+    run follows, in which the error makes the job dead.
+    """
     ref, runs = await suspended(store), []
     await clock.advance(999)
 
@@ -167,8 +175,10 @@ async def test_wait_still_ends(store, clock, event, when):
 
 
 @in_memory
-async def test_children_still_wake_it(store):
-    """The job is due once its child has ended."""
+async def test_child_still_resumes_its_parent_after_a_failed_check(store):
+    """After a failed deploy check, a parent that waits for a child stays suspended, and runs again
+    when the child ends.
+    """
     other = App(store)
     child = other.task(lambda: None, name="child")
 
@@ -183,8 +193,10 @@ async def test_children_still_wake_it(store):
 
 @in_memory
 @pytest.mark.parametrize("snoozes", [False, True])
-async def test_getting_further(store, snoozes):
-    """After a new step, this run and the next are normal ones."""
+async def test_error_after_a_new_step_counts(store, snoozes):
+    """Once the replay after a deploy has run a new step, it is no longer only a check: an error in
+    that run or the next makes the job dead.
+    """
     errors = [NameError(), Snooze(0)][: 1 + snoozes]
 
     async def new(user: str) -> None:
@@ -198,8 +210,10 @@ async def test_getting_further(store, snoozes):
 
 @in_memory
 @pytest.mark.parametrize("kind", ["map", "parallel", "race"])
-async def test_typo_in_a_branch(store, kind):
-    """The branch's error is not saved, so a rollback undoes it."""
+async def test_error_in_a_branch_during_a_check_is_not_saved(store, kind):
+    """When a bad deploy raises inside a branch of `map`, `parallel` or `race`, the job stays
+    unchanged, and finishes after a rollback.
+    """
 
     async def fork(function, user):
         job = current_job()
@@ -226,7 +240,9 @@ async def test_typo_in_a_branch(store, kind):
 
 @in_memory
 async def test_rollback_of_a_wait_in_a_branch(store):
-    """The code that started a `map` may omit a checkpoint that other code has saved since."""
+    """When new code has suspended a `map` branch at an added wait, rolling back to the code that
+    started the `map` finishes the job.
+    """
 
     async def good(user: str) -> list[str]:
         return await current_job().map("all", old, [user])
@@ -246,8 +262,10 @@ async def test_rollback_of_a_wait_in_a_branch(store):
 
 
 @in_memory
-async def test_wait_of_release_0_3(store):
-    """Its record has no version, and does not identify the run."""
+async def test_job_suspended_by_0_3_is_checked_once(store):
+    """A job whose wait release 0.3 stored, without a code version, is replayed once after a bad
+    deploy and stays unchanged.
+    """
     ref, records = await suspended(store), Records(store)
     before, wait = await state(store, ref), await records.get(f"step/{ref.id}/wait")
     value = {k: v for k, v in json.loads(wait.value).items() if k not in {"version", "run"}}
@@ -259,8 +277,10 @@ async def test_wait_of_release_0_3(store):
 
 
 @engine_independent
-async def test_slow_second_worker(store):
-    """What it read before the check does not end the wait again."""
+async def test_second_worker_does_not_repeat_a_check(store):
+    """A worker that read a job's wait before another worker finished the deploy check does not
+    start a second check.
+    """
     ref, records = await suspended(store), Records(store)
     job, wait = await stored_job(store, ref), (await state(store, ref))[-1]
     listed = await records.get(f"step/{ref.id}/wait")
@@ -270,8 +290,10 @@ async def test_slow_second_worker(store):
 
 @in_memory
 @pytest.mark.parametrize("event", ["signal", "child"])
-async def test_failure_behind_the_wait(store, caplog, event):
-    """If a check finds that its wait has ended, a failure after that wait counts at once."""
+async def test_failure_after_an_ended_wait_counts(store, caplog, event):
+    """If a deploy check finds that the job's wait has ended, an error after that wait makes the job
+    dead, and is not logged as a failed check.
+    """
     other = App(store)
     child = other.task(lambda: None, name="child")
 
@@ -291,8 +313,10 @@ async def test_failure_behind_the_wait(store, caplog, event):
 
 
 @in_memory
-async def test_middleware_calls_again(store):
-    """The last call decides how the run ends."""
+async def test_middleware_retry_decides_the_outcome_of_a_check(store):
+    """When a middleware calls the function again after an error in a deploy check, the second
+    call's success finishes the job.
+    """
     errors = [OSError()]
 
     async def again(_, call_next):
@@ -312,8 +336,10 @@ async def test_middleware_calls_again(store):
 
 
 @in_memory
-async def test_typo_after_a_progress_loop(store, caplog):
-    """The failure is not taken for another path, which would make later runs repeat the loop."""
+async def test_failed_check_after_a_polling_loop_is_not_a_new_path(store, caplog):
+    """When a deploy check fails after a loop that polls a step, the worker does not treat that as a
+    changed path and replay the loop at its original speed.
+    """
 
     async def progress():
         count, enough = 0, asyncio.Event()
@@ -339,8 +365,10 @@ async def test_typo_after_a_progress_loop(store, caplog):
 @engine_independent
 @pytest.mark.parametrize("dies", [False, True])
 @pytest.mark.parametrize("nested", [False, True])
-async def test_step_moved_into_a_branch(store, caplog, nested, dies):
-    """Neither it nor its new sibling runs, and the old code can still finish the job."""
+async def test_step_moved_into_a_branch_does_not_run_twice(store, caplog, nested, dies):
+    """When a deploy moves a saved step into `parallel`, the replay fails before any branch's step
+    runs, and the old code can still finish the job.
+    """
     effects = []
 
     def step(name):
@@ -381,8 +409,10 @@ async def test_step_moved_into_a_branch(store, caplog, nested, dies):
 
 
 @in_memory
-async def test_same_name_around_branches(store):
-    """Unchanged code may use a name before, in and after a call, over waits and a redrive."""
+async def test_unchanged_code_may_reuse_a_name_around_branches(store):
+    """Unchanged code that uses the same step names outside and inside nested races finishes after a
+    wait and a redrive, without an error about a moved step.
+    """
     divisors = [1, 0]
 
     async def inner():
@@ -408,8 +438,10 @@ async def test_same_name_around_branches(store):
 
 
 @in_memory
-async def test_moved_step_after_a_lost_claim(store):
-    """A run whose claim may have expired keeps a fork's items, which another worker may use."""
+async def test_moved_step_after_a_lost_claim_keeps_the_map_items(store):
+    """When a run finds a step moved into a `map` after its claim may have expired, it keeps the
+    saved items, which another worker may be using.
+    """
 
     async def welcome(user):
         try:
@@ -427,7 +459,9 @@ async def test_moved_step_after_a_lost_claim(store):
 
 @in_memory
 async def test_recovery_from_a_name_shared_with_an_error_handler(store):
-    """Calling the outer step before the branches lets the job finish, and repeats no effect."""
+    """When an error handler's step has the same name as a step in the branches, the redriven job
+    dies. Calling the outer step first lets it finish with no repeated effect.
+    """
     effects, divisors = [], {"a": 1, "b": 0}
 
     def notify(text):

@@ -30,8 +30,10 @@ class TestChangedCode(OnEveryEngine):
     """Suspended jobs whose code or settings change."""
 
     @engine_independent
-    async def test_deploy(self, store):
-        """New code may add, remove and reorder the steps of a job in flight."""
+    async def test_deploy_may_add_remove_and_reorder_steps(self, store):
+        """When a deploy adds, removes and reorders the steps of a suspended `@app.task` job, the
+        job finishes and runs only the steps that it has not saved.
+        """
         calls = []
 
         def version(before, after):
@@ -54,8 +56,10 @@ class TestChangedCode(OnEveryEngine):
         assert ("".join(calls), (await ref.status()).state) == ("abcxe", "succeeded")
 
     @on_memory
-    async def test_successive_deploys(self, store):
-        """Many jobs continue after each deploy that removes their wait, also one of two waits."""
+    async def test_jobs_continue_after_each_deploy_that_removes_a_wait(self, store):
+        """Suspended jobs continue after a deploy removes one of their two waits, and again after
+        the next deploy removes the other.
+        """
         apps, calls = [App(store) for _ in range(3)], []
 
         @apps[0].task(name="order")
@@ -79,7 +83,9 @@ class TestChangedCode(OnEveryEngine):
 
     @on_memory
     async def test_run_now_passes_a_skipped_wait(self, store):
-        """A job at a wait that a setting now skips continues after "Run now"."""
+        """When a changed setting makes the code skip the wait at which a job is suspended,
+        `Fleet.run_now` lets the job finish.
+        """
         app, settings = App(store), {"approval": True}
 
         @app.task(name="order", keep_result=60)
@@ -96,12 +102,12 @@ class TestChangedCode(OnEveryEngine):
 
 
 async def waits() -> None:
-    """The old code."""
+    """Wait for a signal, as the code before the deploy does."""
     await current_job().wait_for("approval")
 
 
 async def skips() -> None:
-    """The new code."""
+    """Return at once, as the code after the deploy does."""
 
 
 def release(store, function):
@@ -118,12 +124,14 @@ async def resumed(store, function):
 
 
 async def listed(store):
-    """Return whether a worker has written its entry."""
+    """Return the record of a running worker, or `None` if no worker has registered."""
     return await anext(Records(store).scan("worker/"), None)
 
 
-async def test_after_the_last_old_worker(store):
-    """The job stays at its wait while the old code has a worker, and then continues."""
+async def test_job_resumes_after_the_last_old_worker_stops(store):
+    """When a deploy removes a job's wait, the job stays suspended while a worker with the old code
+    runs, and finishes once that worker stops.
+    """
     old, order = release(store, waits)
     ref = await order.enqueue()
     async with contextlib.AsyncExitStack() as new:
@@ -136,8 +144,10 @@ async def test_after_the_last_old_worker(store):
 
 
 @engine_independent
-async def test_old_worker_is_killed(store, clock, monkeypatch):
-    """It suspends its first job after the new worker has looked, and announces nothing."""
+async def test_job_resumes_after_an_old_worker_is_killed(store, clock, monkeypatch):
+    """When an old worker suspends a job after the new worker's first check and is then killed, the
+    job becomes ready once the old worker's entry expires.
+    """
     monkeypatch.setattr(deploys, "ROLLING_RECHECK_S", 0.01)
     old, order = release(store, waits)
     entry = {"queues": [["order"]], "versions": [versions.version_of(waits)]}
@@ -156,8 +166,10 @@ async def test_old_worker_is_killed(store, clock, monkeypatch):
 
 
 @engine_independent
-async def test_worker_of_another_queue_starts_first(store):
-    """It leaves the job to the workers of the job's own queue."""
+async def test_worker_of_another_queue_does_not_prevent_resuming(store):
+    """If the first worker with new code serves only another queue, a suspended job still resumes
+    when a new worker for its own queue starts.
+    """
     old, order = release(store, waits)
     ref = await order.enqueue()
     await drain(old)
@@ -168,8 +180,10 @@ async def test_worker_of_another_queue_starts_first(store):
 
 
 @engine_independent
-async def test_one_batch_at_a_time(store, monkeypatch):
-    """However many workers look, one batch is ahead of new jobs. Each job runs once more."""
+async def test_deploy_resumes_jobs_one_batch_at_a_time(store, monkeypatch):
+    """After a deploy, only one batch of suspended jobs is ready at a time, even with two workers,
+    and each job is replayed once. Unchanged code resumes none.
+    """
     monkeypatch.setattr(deploys, "BATCH", 2)
     monkeypatch.setattr(deploys, "GRACE_S", 0)
     runs = []
@@ -196,8 +210,10 @@ async def test_one_batch_at_a_time(store, monkeypatch):
 
 
 @engine_independent
-async def test_waits_of_release_0_3(store):
-    """They have no version and no listing. They continue once 0.3 has no worker of the task."""
+async def test_jobs_suspended_by_0_3_resume_after_its_last_worker(store):
+    """A job that release 0.3 suspended has no stored code version. New code resumes it only once no
+    0.3 worker serves its task.
+    """
     old, order = release(store, waits)
     ref = await order.enqueue()
     await drain(old)
@@ -214,8 +230,10 @@ async def test_waits_of_release_0_3(store):
     assert await resumed(store, skips) == 1
 
 
-async def test_a_name_that_changes_outside_the_code(store):
-    """A signal under the new name resumes the job. One under any other name ends nothing."""
+async def test_signal_name_may_change_without_a_deploy(store):
+    """When a setting changes the name that a suspended job waits for, a signal under the new name
+    resumes it. A signal under an unrelated name leaves it pending.
+    """
     names = ["approval"]
 
     async def order() -> str:
@@ -236,7 +254,9 @@ async def test_a_name_that_changes_outside_the_code(store):
 
 
 def test_version_follows_the_package(tmp_path, monkeypatch):
-    """Any source file of the function's package counts, and nothing else does."""
+    """A workflow's code version changes with any Python file in its package, including a zipped
+    one, but not with other files or modules.
+    """
     monkeypatch.syspath_prepend(tmp_path)
     for name in ("shop/__init__.py", "shop/rules/names.py", "other.py"):
         (tmp_path / name).parent.mkdir(exist_ok=True)

@@ -22,8 +22,10 @@ class TestDrainReplay:
             ("task", True, True),
         ],
     )
-    async def test_read_outside_a_step(self, site, decorator, replay, is_held):
-        """The first test finds it, although the job never waits."""
+    async def test_replay_finds_a_random_argument(self, site, decorator, replay, is_held):
+        """`drain` replays a job that never waits, and holds it if a step's argument changes. Replay
+        is on by default for workflows, and off for tasks.
+        """
 
         def body(job):
             job.step_sync("a", site.do, str(uuid.uuid4()))
@@ -33,8 +35,10 @@ class TestDrainReplay:
             assert_held(status, "arguments")
         assert (status.state == "succeeded", len(site.effects)) == (not is_held, 1)
 
-    async def test_step_that_changes_its_argument(self, site):
-        """A replay would not call it, and so would lack the change."""
+    async def test_step_that_mutates_its_argument_is_held(self, site):
+        """`drain` holds a workflow whose step mutates its argument, because a replay would not
+        repeat that change.
+        """
 
         def body(job):
             job.step_sync("add", list.append, [], 1)
@@ -42,7 +46,9 @@ class TestDrainReplay:
         assert_held(await site.start(body, replay=None), "changed during the call")
 
     async def test_replays_are_few_and_hidden(self, site):
-        """They grow with the logarithm of the steps, and are not among the returned attempts."""
+        """For 100 steps, `drain` replays only a few times, repeats no step, and returns a single
+        attempt.
+        """
         passes = itertools.count()
 
         async def body(job):
@@ -54,8 +60,10 @@ class TestDrainReplay:
         assert (site.effects, len(site.handled)) == (list(range(100)), 1)
         assert 200 < next(passes) < 600
 
-    async def test_asyncio_branches_of_a_task(self, site):
-        """`replay=True` runs them as it would without the option."""
+    async def test_replay_option_tolerates_asyncio_branches(self, site):
+        """With `drain(replay=True)`, an `@app.task` that runs steps in `asyncio.gather` succeeds
+        and runs each step once.
+        """
 
         async def body(job):
             await asyncio.gather(*(job.step(name, site.do_async, name) for name in "ab"))

@@ -1,4 +1,4 @@
-"""Groups, signals and `transaction` on every driver, isolation level and autocommit mode."""
+"""Signals, groups and `job.transaction` on every driver and isolation level, and in autocommit."""
 
 import contextlib
 import secrets
@@ -105,8 +105,10 @@ async def _check_level(site, client, level):
     "kind",
     [k if k in {"raw-asyncpg", "raw-sqlite3", "django-psycopg"} else slow(k) for k in KINDS],
 )
-async def test_every_isolation_level(sites, kind):
-    """Places, signals and saved values commit and roll back with the caller's transaction."""
+async def test_groups_signals_and_transactions_at_each_isolation_level(sites, kind):
+    """With each driver and isolation level, group enqueues, signals and `job.transaction` values
+    commit and roll back with the caller's transaction.
+    """
     site = _site(sites, kind)
     async with connect(kind, site.address) as client:
         for level in [None] if "sqlite" in kind else LEVELS:
@@ -115,7 +117,9 @@ async def test_every_isolation_level(sites, kind):
 
 @pytest.mark.parametrize("kind", KINDS)
 async def test_eager_waits_for_the_commit(sites, kind):
-    """An eager job sees the rows of its transaction, and does not run after a rollback."""
+    """In eager mode, a job enqueued with `tx=` runs after the commit and sees the transaction's
+    rows. After a rollback, it does not run.
+    """
     site, name, seen = _site(sites, kind), secrets.token_hex(6), []
     app = App(f"sqlite:///{site.address}" if "sqlite" in kind else site.address)
     await app.open()
@@ -144,8 +148,10 @@ async def test_eager_waits_for_the_commit(sites, kind):
 
 
 @pytest.mark.parametrize("driver", DRIVERS)
-async def test_autocommit(sites, driver):
-    """A group's job and a signal are complete without a transaction of the caller."""
+async def test_group_enqueue_and_signal_work_in_autocommit_mode(sites, driver):
+    """With `tx=` set to a connection in autocommit mode, a job enqueued in a group runs, and a
+    signal resumes it.
+    """
     site, name = _site(sites, driver), secrets.token_hex(6)
     app = App(site.store)
     order = app.task(lambda: current_job().wait_for_sync("go"), name=name, keep_result=60)
@@ -161,8 +167,10 @@ async def test_autocommit(sites, driver):
 @pytest.mark.parametrize(
     "kind", ["sqlite3", "psycopg connect", "psycopg block", "psycopg async", "asyncpg"]
 )
-async def test_factories_of_drivers(sites, kind):
-    """The function gets the connection behind a driver's own context manager."""
+async def test_transaction_accepts_a_drivers_own_context_manager(sites, kind):
+    """When the factory of `job.transaction` is a driver's `connect` or `transaction`, the function
+    gets the connection, and its write commits once.
+    """
     site, name, opened = _site(sites, kind), secrets.token_hex(6), []
     app, address = App(site.store), site.address
 
@@ -199,10 +207,12 @@ async def test_factories_of_drivers(sites, kind):
 
 
 class TestOpenTransactions:
-    """On Postgres, a transaction that stays open holds up nothing else."""
+    """Enqueues and signals in a Postgres transaction that stays open."""
 
-    async def test_group_enqueue(self, sites):
-        """Later jobs of the group run meanwhile, and its own job never overlaps with them."""
+    async def test_uncommitted_job_does_not_block_its_group(self, sites):
+        """While a transaction that enqueued into a group stays open, a later job of the group
+        starts. After the commit, the first job waits until that one ends.
+        """
         site, name, calls = sites["postgres"], secrets.token_hex(6), []
         app = App(site.store)
 
@@ -223,8 +233,10 @@ class TestOpenTransactions:
         assert calls == ["later", "later", "open"]
 
     @pytest.mark.parametrize("commits", [True, False])
-    async def test_signal_across_the_timeout(self, sites, commits):
-        """The sender was told that the job took the signal, so only a rollback lets it time out."""
+    async def test_uncommitted_signal_postpones_the_timeout(self, sites, commits):
+        """When a signal is accepted in a transaction that stays open past the wait's timeout, the
+        job gets the signal on commit, and times out only on rollback.
+        """
         site = sites["postgres"]
         app = App(site.store)
 
@@ -246,7 +258,9 @@ class TestOpenTransactions:
         assert await ref.result() == ("signalled" if commits else "timed out")
 
     async def test_signal_from_an_old_snapshot(self, sites):
-        """A job that was enqueued after the sender's snapshot is not taken for gone."""
+        """A signal sent in a REPEATABLE READ transaction reaches a job that was enqueued after the
+        transaction's snapshot.
+        """
         site = sites["postgres"]
         app, name = App(site.store), secrets.token_hex(6)
         order = app.task(lambda: current_job().wait_for_sync("go"), name=name, keep_result=60)

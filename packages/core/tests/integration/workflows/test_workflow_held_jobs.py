@@ -24,8 +24,10 @@ async def _sleeps(_site, _job):
 class TestHeldJobs:
     """A held job is neither failed nor finished."""
 
-    async def test_is_logged_once(self, site, caplog):
-        """Another try with the same reason logs nothing."""
+    async def test_hold_is_logged_once(self, site, caplog):
+        """A job that is held again for the same reason, after a deploy or `run_now`, logs only one
+        `workflow.held` error.
+        """
         body = functools.partial(_sleeps, site)
         await site.start(body)
         await site.redeploy(body)
@@ -33,8 +35,10 @@ class TestHeldJobs:
         errors = [each for each in caplog.records if each.levelno >= logging.ERROR]
         assert [each.event_name for each in errors] == ["alkstore.workflow.held"]
 
-    async def test_ends_without_a_trace(self, site, store):
-        """A job that has gone on is not listed as held, and its last error says so."""
+    async def test_ended_hold_leaves_no_record(self, site, store):
+        """When corrected code continues a held job, its hold record is deleted and its last error
+        says that it is no longer held.
+        """
 
         def snoozes(_job):
             raise Snooze(10**10)
@@ -47,14 +51,18 @@ class TestHeldJobs:
         assert [each async for each in Records(store).scan("held/")] == []
 
     async def test_finished_job_is_not_shown_as_held(self, site, store):
-        """That is so even if it finishes in the run that ends its hold."""
+        """When a job finishes in the run that ends its hold, `Fleet.search` shows it as succeeded
+        and no longer held.
+        """
         await site.start(functools.partial(_sleeps, site))
         await site.redeploy(lambda _: None, keep_finished="1d")
         (found,) = await Fleet(store).search(task="flow")
         assert (found.state, found.error[:14]) == ("succeeded", "no longer held")
 
     async def test_corrected_job_can_die(self, site, store):
-        """A failure in code that no run has passed is the job's own."""
+        """When the corrected code of a held job raises `Fail` at a point that no run has passed,
+        the job is dead and `on_dead` runs.
+        """
 
         def fails(_job):
             raise Fail("declined")
@@ -64,8 +72,10 @@ class TestHeldJobs:
         assert (await stored_job(store, site.ref)).last_error == "declined"
         assert site.effects == ["on_dead"]
 
-    async def test_shared_client_stays_usable(self, site, store):
-        """A hold in the middle of a call does not break the store for the other jobs."""
+    async def test_store_stays_usable_after_a_hold(self, site, store):
+        """When a workflow is held for awaiting the store outside a step, other callers can still
+        enqueue on that store.
+        """
 
         async def body(job):
             await job.store.queue("other").enqueue(1)
@@ -75,22 +85,24 @@ class TestHeldJobs:
         async with asyncio.timeout(20):
             assert await store.queue("other").enqueue(2)
 
-    async def test_can_be_cancelled(self, site):
-        """It ends like any pending job."""
+    async def test_held_job_can_be_cancelled(self, site):
+        """`ref.cancel` on a held job returns true, and the job's state becomes `cancelled`."""
         await site.start(functools.partial(_sleeps, site))
         assert await site.ref.cancel()
         assert (await site.ref.status()).state == "cancelled"
 
-    async def test_drain_raises(self, site):
-        """A test sees the reason without asking for it."""
+    async def test_drain_raises_workflow_held(self, site):
+        """When a job is held under `drain`, `drain` raises `WorkflowHeld` with the reason."""
         site.deploy(functools.partial(_sleeps, site))
         await site.flow.enqueue()
         with pytest.raises(WorkflowHeld, match="awaits something other than a checkpoint"):
             await drain(site.app)
 
     @pytest.mark.parametrize("task", ["flow", "parent"])
-    async def test_eager_mode_raises(self, site, task):
-        """The enqueue raises the hold of its job, or of that job's child."""
+    async def test_eager_enqueue_raises_workflow_held(self, site, task):
+        """In eager mode, `enqueue` raises `WorkflowHeld` if its job, or that job's
+        child, is held.
+        """
         site.deploy(functools.partial(_sleeps, site))
         async with eager(site.app):
             with pytest.raises(WorkflowHeld, match=r"job\.step"):

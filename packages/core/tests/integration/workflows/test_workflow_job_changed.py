@@ -86,8 +86,10 @@ class TestUndeclaredChanges:
             *(_new_wait, _new_wait_that_has_ended, _repeats_a_name),
         ],
     )
-    async def test_rollback(self, site, bad):
-        """Nothing runs twice, and neither the parent nor `on_dead` is told."""
+    async def test_bad_deploy_holds_the_job_until_a_rollback(self, site, bad):
+        """A deploy that contradicts a job's saved checkpoints holds the job. After a rollback it
+        finishes, with no step repeated and no failure reported to its parent or `on_dead`.
+        """
         ids = []
 
         async def good(job):
@@ -104,8 +106,10 @@ class TestUndeclaredChanges:
         assert (await parent.result(timeout=0), site.effects) == (None, ["pay", "ship"])
 
     @pytest.mark.parametrize("text", ["charge go ship", "go ship", "check pay go ship", ""])
-    async def test_rollback_in_branches(self, site, text):
-        """Each branch has its own history."""
+    async def test_bad_deploy_in_a_branch_holds_until_a_rollback(self, site, text):
+        """A deploy that renames, removes or inserts a step inside `map` branches holds the job, and
+        a rollback finishes it without repeating a step.
+        """
         await site.start(good := in_branches(steps(site, "pay go ship")))
         assert_held(await site.redeploy(in_branches(steps(site, text))), "'m/0/pay'")
         await site.redeploy(good)
@@ -113,7 +117,9 @@ class TestUndeclaredChanges:
         assert (await site.result(), site.effects) == (None, ["pay", "pay", "ship", "ship"])
 
     async def test_hold_outlasts_an_unrelated_deploy(self, site):
-        """No check depends on the version of the code. Run now ends it once the data is right."""
+        """A job that is held because changed data makes it skip saved steps stays held after a
+        deploy. `run_now` finishes it once the data is corrected.
+        """
 
         async def body(job):
             if "pay" not in site.effects:
@@ -127,8 +133,10 @@ class TestUndeclaredChanges:
         await site.run_now()
         assert (await site.result(), site.effects) == (None, ["ship"])
 
-    async def test_passing_error_is_retried(self, site):
-        """An error in replayed code holds the job only if it would otherwise die."""
+    async def test_transient_error_in_a_replay_is_retried(self, site):
+        """When replayed code raises a retryable error once, the job is retried instead of held, and
+        its saved step is not repeated.
+        """
         errors = [ConnectionError()]
 
         def body(job):
@@ -140,8 +148,10 @@ class TestUndeclaredChanges:
         await site.start(body)
         assert (await site.result(), site.effects) == (None, ["a"])
 
-    async def test_passing_error_after_a_hold(self, site):
-        """It is retried too, because no further deploy may come."""
+    async def test_transient_error_after_a_hold_is_retried(self, site):
+        """When the corrected code of a held job raises a retryable error once, the job is retried
+        and finishes without another deploy.
+        """
         errors = [ConnectionError()]
 
         async def corrected(job):
@@ -156,8 +166,10 @@ class TestUndeclaredChanges:
         assert await site.result() is None
 
     @pytest.mark.parametrize("wrap", [lambda body: body, in_branches], ids=["top", "branch"])
-    async def test_lasting_error_holds(self, site, wrap):
-        """The job uses its retries once. Further bad deploys use none."""
+    async def test_persistent_error_in_a_replay_holds_the_job(self, site, wrap):
+        """When a deploy makes replayed code always raise, the job uses its retries and is then
+        held. Another bad deploy uses no attempt, and a rollback finishes it.
+        """
 
         async def typo(_job):
             raise AttributeError("typo")
@@ -172,8 +184,10 @@ class TestUndeclaredChanges:
         assert await site.result() is None
 
     @pytest.mark.parametrize("wrap", [lambda body: body, in_branches], ids=["top", "branch"])
-    async def test_failure_that_is_no_longer_caught(self, site, wrap):
-        """The job had gone on after a step's failure, so that failure does not kill it now."""
+    async def test_failure_that_is_no_longer_caught_holds_the_job(self, site, wrap):
+        """When a deploy removes the `except` for a step failure that the job had already handled,
+        the job is held instead of dead.
+        """
 
         def decline():
             raise Fail("declined")
@@ -193,7 +207,9 @@ class TestUndeclaredChanges:
 
     @pytest.mark.parametrize("decorator", ["workflow", "task"])
     async def test_old_failure_does_not_become_the_result(self, site, decorator):
-        """The branch has charged since it caught that failure, even if its step is declared."""
+        """When a deploy re-raises a failure that a branch had handled before further steps,
+        `parallel` does not return it: a workflow stays pending and a task is dead.
+        """
 
         def decline():
             raise Fail("declined")
@@ -218,8 +234,10 @@ class TestUndeclaredChanges:
         site.deploy(flow(reraises=True), decorator)
         assert (await site.go()).state == ("pending" if decorator == "workflow" else "failed")
 
-    async def test_rollback_of_an_appended_step(self, site):
-        """The reason has the line that lets the older code go on. The hold comes at once."""
+    async def test_rollback_of_an_added_step_needs_job_changed(self, site):
+        """Rolling back to code that lacks a saved step holds the job at once. The reason gives the
+        `job.changed` call, and adding that call lets the job finish.
+        """
         await site.start(steps(site, "pay mail go"))
         assert_held(await site.redeploy(steps(site, "pay go")), "call job.changed('mail') at")
         await site.redeploy(steps(site, "pay go", "mail"))
@@ -236,8 +254,10 @@ async def excused(site):
 class TestDeclaredChanges:
     """Deploys that `job.changed` lets a job continue through."""
 
-    async def test_appending_needs_nothing(self, site):
-        """Neither does a step's new argument."""
+    async def test_appended_step_or_new_argument_needs_no_declaration(self, site):
+        """A deploy that appends a step and changes a saved step's argument lets the job finish
+        without `job.changed`.
+        """
 
         async def new(job):
             await job.step("pay", site.do, "other")
@@ -248,8 +268,10 @@ class TestDeclaredChanges:
         await site.go()
         assert (await site.result(), site.effects) == (None, ["pay", "ship"])
 
-    async def test_insertion_and_removal(self, site):
-        """The new step runs once, and the removed one is not needed."""
+    async def test_declared_insertion_and_removal_end_the_hold(self, site):
+        """A deploy that replaces a saved step holds the job until `job.changed` names both steps.
+        The new step then runs once, and both mismatches are stored.
+        """
         await site.start(steps(site, "old go"))
         assert_held(await site.redeploy(steps(site, "new go last")), "job.changed('new')")
         status = await site.redeploy(steps(site, "new go last", "old", "new"))
@@ -259,7 +281,9 @@ class TestDeclaredChanges:
         assert set(await excused(site)) == {"old", "new"}
 
     async def test_rename_is_not_an_insertion(self, site):
-        """Declaring only the new name does not let the same call run again."""
+        """When a deploy renames a saved step and `job.changed` names only the new name, the job is
+        held instead of repeating the same call.
+        """
 
         async def renamed(job):
             job.changed("charge")
@@ -270,7 +294,9 @@ class TestDeclaredChanges:
         assert site.effects == ["pay"]
 
     async def test_inserted_lambda_is_not_a_rename(self, site):
-        """All lambdas have the same name, so that says nothing about their work."""
+        """A declared new step runs although both it and a saved step call a lambda: their equal
+        function names do not count as a renamed step.
+        """
 
         def flow(*names):
             async def body(job):
@@ -286,8 +312,10 @@ class TestDeclaredChanges:
         assert ((await site.go()).state, site.effects) == ("succeeded", ["pay", "screen"])
 
     @pytest.mark.parametrize("is_in_branch", [False, True])
-    async def test_inserted_step_that_fails(self, site, store, is_in_branch):
-        """The job is dead, as with any step, so that a redrive can retry it."""
+    async def test_failure_of_an_inserted_step_makes_the_job_dead(self, site, store, is_in_branch):
+        """When a step that a deploy has inserted and declared fails, the job is dead rather than
+        held, and a redrive retries the step.
+        """
         outages = [Fail("unavailable")] * (1 + is_in_branch)
 
         def screen():
@@ -306,8 +334,10 @@ class TestDeclaredChanges:
         assert (await site.go()).state == "succeeded"
 
     @pytest.mark.parametrize("decorator", ["workflow", "task"])
-    async def test_failure_after_a_removed_wait(self, site, decorator):
-        """It is the branch's own outcome, although the branch never reaches that wait again."""
+    async def test_failure_after_a_removed_wait_is_the_branchs_result(self, site, decorator):
+        """When a deploy removes and declares a branch's wait, and a later step then fails,
+        `parallel` returns that failure as the branch's outcome.
+        """
 
         def decline():
             raise Fail("declined")
@@ -332,8 +362,10 @@ class TestDeclaredChanges:
         await site.redeploy(flow(""), decorator)
         assert (await site.result(), site.effects) == ("TaskFailed", ["hold", "undo"])
 
-    async def test_pattern(self, site):
-        """`*` stands for the key of a branch. No other character is special."""
+    async def test_only_the_asterisk_is_a_wildcard(self, site):
+        """In the names given to `job.changed`, `*` matches the key of any branch, while `?` and
+        brackets are ordinary characters.
+        """
         await site.start(in_branches(steps(site, "pay go")))
         new = steps(site, "check[1] pay go")
         assert_held(await site.redeploy(in_branches(new, "check[1]", "m/?/*")))
@@ -342,8 +374,10 @@ class TestDeclaredChanges:
         assert site.effects == ["pay", "pay", "check[1]", "check[1]"]
         assert set(await excused(site)) == {"m/0/check[1]", "m/1/check[1]"}
 
-    async def test_new_branch_of_parallel(self, site):
-        """A function can be appended, because the others keep their positions."""
+    async def test_declared_branch_can_be_appended_to_parallel(self, site):
+        """With `job.changed`, a deploy can append a function to a finished `parallel`. Inserting
+        the function before the others holds the job.
+        """
 
         def flow(names, *changed):
             async def body(job):
@@ -362,8 +396,10 @@ class TestDeclaredChanges:
         await site.go()
         assert await site.result() == site.effects == list("abc")
 
-    async def test_sleep_in_a_branch_becomes_a_step(self, site):
-        """The step runs, and the other branches get their outcomes after it."""
+    async def test_declared_sleep_in_a_branch_can_become_a_step(self, site):
+        """When a deploy turns a branch's sleep into a step and declares it, the step runs before
+        the other branch continues, and the job finishes.
+        """
 
         def flow(first, *changed):
             async def body(job):

@@ -39,8 +39,10 @@ class TestInvalidCheckpoints(OnMemory):
             (lambda job: job.transaction_sync("a", 1, int), "expected a factory"),
         ],
     )
-    async def test_mistake_fails_the_job(self, app, body, message):
-        """The job is dead at once with a clear error, even if the function swallows it."""
+    async def test_invalid_checkpoint_makes_the_job_dead(self, app, body, message):
+        """A checkpoint with a bad name, value or argument makes the job dead in its first attempt
+        with a clear error, even if the function catches the exception.
+        """
 
         @app.task
         def order() -> None:
@@ -61,8 +63,10 @@ MIB = 2**20
 class TestLimits(OnEveryEngine):
     """The names, number, size and retention of checkpoints."""
 
-    async def test_name_from_an_earlier_run(self, app):
-        """A loop that repeats the name of a finished wait makes the job dead."""
+    async def test_repeated_checkpoint_name_makes_the_job_dead(self, app):
+        """A loop that reuses the name of a sleep that ended in an earlier run makes
+        the job dead.
+        """
 
         @app.task
         async def order() -> None:
@@ -75,7 +79,9 @@ class TestLimits(OnEveryEngine):
         assert (status.state, "repeats the name" in status.last_error) == ("failed", True)
 
     async def test_checkpoints_last_as_long_as_the_job(self, app, store, clock):
-        """They outlast any wait, and are gone an hour after the job's result has expired."""
+        """Saved steps survive waits of 400 days, and are deleted within an hour after the job's
+        result has expired.
+        """
         calls, fleet = [], Fleet(store)
         other = app.task(lambda: None, name="other", keep_result=60)
 
@@ -100,8 +106,10 @@ class TestLimits(OnEveryEngine):
         async with running(app):
             await until(gone)
 
-    async def test_checkpoints(self, app):
-        """A job can save 1,000 checkpoints and resume, but cannot add another in a later run."""
+    async def test_job_can_save_at_most_1000_checkpoints(self, app):
+        """A job can save 1,000 checkpoints and resume, but one more checkpoint in a later run makes
+        it dead.
+        """
         calls = []
 
         async def note(number):
@@ -130,8 +138,10 @@ class TestLimits(OnEveryEngine):
             ("x", 10**6, 17, 16 * MIB),
         ],
     )
-    async def test_sizes(self, app, character, length, steps, limit):
-        """A value can have 1 MiB of JSON, and the values of all runs together 16 MiB."""
+    async def test_size_of_saved_values_is_limited(self, app, character, length, steps, limit):
+        """A job is dead if one step's value exceeds 1 MiB of JSON, or if all its values together
+        exceed 16 MiB. Up to those limits, it succeeds.
+        """
 
         @app.task(keep_result=60)
         async def order() -> None:
@@ -148,8 +158,10 @@ class TestLimits(OnEveryEngine):
 
     @pytest.mark.interpreter
     @pytest.mark.parametrize("advice", ["await job.step(...)", "instead of calling it"])
-    async def test_misused_step(self, app, advice):
-        """The error says what to write."""
+    async def test_error_for_a_misused_step_says_what_to_write(self, app, advice):
+        """Calling `step_sync` in an async task, or passing a coroutine object to `step`, fails the
+        job with an error that gives the correct call.
+        """
 
         @app.task(max_attempts=1)
         async def order() -> None:

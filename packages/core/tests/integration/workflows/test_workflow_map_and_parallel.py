@@ -24,7 +24,9 @@ class TestMap(OnEveryEngine):
 
     @engine_independent
     async def test_items_are_saved_with_their_types(self, app):
-        """A query that shrinks does not change the items, and is not read again."""
+        """`job.map` saves its items, so replays get the original items with their types although
+        the query that produced them has shrunk.
+        """
         rows, seen = [(1, Decimal(2)), (3, Decimal(4))], []
 
         async def query():
@@ -47,15 +49,19 @@ class TestMap(OnEveryEngine):
         ("items", "text"), [([1, object()], "cannot save its items"), (range(10**9), "limit of")]
     )
     async def test_bad_items_fail_before_any_branch(self, app, store, items, text):
-        """Nothing runs if the items cannot all be saved."""
+        """If an item cannot be saved, or there are too many, `job.map` makes the job dead before it
+        calls any branch.
+        """
         calls = []
         ref = await start(app, lambda job: job.map("all", calls.append, items))
         assert text in await error_of(store, ref)
         assert calls == []
 
     @engine_independent
-    async def test_a_failed_inner_fork_keeps_its_turn(self, app):
-        """The next attempt gets a step's failure in the same order, since that does not repeat."""
+    async def test_failed_nested_map_keeps_its_order_in_a_retry(self, app):
+        """When a step fails in a `map` nested in `parallel`, the job's next attempt sees the
+        branches end in the same order as the first.
+        """
         orders = []
 
         async def decline(_item):
@@ -83,7 +89,9 @@ class TestMap(OnEveryEngine):
 
     @engine_independent
     async def test_one_redrive_resumes_every_failure(self, app, store):
-        """Every branch finishes, the first failure by position is raised, and none runs twice."""
+        """When several items of a `map` fail, the others finish and the first failure by position
+        is raised. One redrive runs only the failed items.
+        """
         broken, done = {1, 2, 4}, []
 
         async def work(n, _nonce):
@@ -109,7 +117,9 @@ class TestMap(OnEveryEngine):
 
     @engine_independent
     async def test_a_redrive_after_a_timeout_resumes_a_failed_sibling(self, app, store, clock):
-        """The job has died of one branch's timeout, after another one had failed for good."""
+        """When one branch of `parallel` fails and the job then dies of a timeout in the other, a
+        redrive retries both steps.
+        """
         texts, failed = ["x"], asyncio.Event()
 
         async def hang():
@@ -139,8 +149,12 @@ class TestMap(OnEveryEngine):
         assert await ref.result(timeout=0) == (7, None)
 
     @engine_independent
-    async def test_a_stopping_worker_hands_the_rest_over(self, app, clock, monkeypatch):
-        """Late in the grace period, the running step is saved and no other one starts."""
+    async def test_stopping_worker_leaves_remaining_items_to_the_next(
+        self, app, clock, monkeypatch
+    ):
+        """Late in its grace period, a stopping worker saves the running step of a `map` and starts
+        no other. The next worker finishes the job in the same attempt.
+        """
         monkeypatch.setattr(app, "_grace", 30)
         paid, stop = [], StopToken()
 
@@ -165,7 +179,9 @@ class TestMap(OnEveryEngine):
 
     @engine_independent
     async def test_a_shared_list_is_replayed_in_its_order(self, app):
-        """Steps that are numbered from a list that branches fill get each item once."""
+        """When `map` branches append to a shared list, every replay builds the list in the same
+        order, so steps numbered from it get each item once.
+        """
         saved = []
 
         async def flow(job):
@@ -186,7 +202,9 @@ class TestMap(OnEveryEngine):
 
     @on_memory
     async def test_threads_are_limited(self, app, monkeypatch):
-        """Plain steps beyond the limit wait for a thread."""
+        """With `concurrency=None`, the `def` steps of a `map` use at most `MAX_THREADS` threads,
+        and the other steps wait for one.
+        """
         monkeypatch.setattr(thread_limit, "MAX_THREADS", 3)
         threads, go = set(), threading.Event()
 
@@ -205,7 +223,9 @@ class TestMap(OnEveryEngine):
 
     @on_memory
     async def test_a_direct_call_needs_no_job(self, app):
-        """`map` and `parallel` then only call their functions."""
+        """When a task is called as an ordinary function, `map` and `parallel` just call their
+        functions and return the results.
+        """
 
         @app.task
         async def flow():
@@ -216,8 +236,10 @@ class TestMap(OnEveryEngine):
 
     @on_memory
     @pytest.mark.parametrize("size", [1, 10_000])
-    async def test_a_turn_is_not_stored_before_its_value(self, app, monkeypatch, size):
-        """That holds for a value that is too large for a batch, and at the end of a batch."""
+    async def test_order_of_a_step_is_not_stored_before_its_value(self, app, monkeypatch, size):
+        """The record of a `map` step's position in the replay order is written after the step's
+        value, also for a value that is too large for a batch.
+        """
         monkeypatch.setattr(batching, "PAGE", 1)
         stored, remember = [], RunState.remember
 
@@ -239,8 +261,10 @@ class TestMap(OnEveryEngine):
 class TestChangedReplay(OnEveryEngine):
     """Branches keep their saved order after a deploy or a redrive."""
 
-    async def test_a_step_before_the_saved_ones(self, app):
-        """A finished branch runs it, and the same branch gets a shared budget."""
+    async def test_step_inserted_in_finished_branches_keeps_their_order(self, app):
+        """When a deploy inserts a step at the start of finished `map` branches, each runs it once,
+        and the same branch as before gets a shared budget.
+        """
         paid, audited, deployed = [], [], []
 
         async def flow(job):
@@ -263,8 +287,10 @@ class TestChangedReplay(OnEveryEngine):
         assert (paid, sorted(audited)) == ([(2, 1)], [0, 1, 2])
 
     @pytest.mark.parametrize("is_nested", [False, True])
-    async def test_a_step_that_hides_that_of_a_loser(self, app, store, is_nested):
-        """The job fails, because it would no longer know what to undo."""
+    async def test_step_inserted_in_a_race_loser_makes_the_job_dead(self, app, store, is_nested):
+        """When a deploy inserts a step before a saved step of a race's loser, the job is dead,
+        because the replay could not reach that saved step.
+        """
         deployed = []
 
         async def flow(job):
@@ -287,7 +313,9 @@ class TestChangedReplay(OnEveryEngine):
         )
 
     async def test_redriven_branches_follow_the_finished_ones(self, app, store):
-        """They also stay within `concurrency`."""
+        """After a redrive, the failed branches of a `map` finish after those that had succeeded,
+        and stay within `concurrency`.
+        """
         broken, running, most = {0, 1, 2}, set(), []
 
         async def work(n):
@@ -316,8 +344,10 @@ class TestChangedReplay(OnEveryEngine):
         assert most == [1] * 5
 
     @pytest.mark.parametrize("seconds", [0, 0.001])
-    async def test_work_that_is_moved_into_a_step(self, app, store, seconds):
-        """The items that have succeeded without the step are not repeated."""
+    async def test_moving_work_into_a_step_repeats_no_item(self, app, store, seconds):
+        """When a deploy wraps a `map`'s function in a step, a redrive does not repeat the items
+        that had succeeded without the step.
+        """
         paid, deployed = [], []
 
         async def pay(n):

@@ -1,4 +1,4 @@
-"""Workflows that workers of release 0.4 and of this release take turns to run."""
+"""Workflows that workers of release 0.4 and of this release both run during an upgrade."""
 
 import asyncio
 import itertools
@@ -22,7 +22,9 @@ class TestMixedReleases(OnEveryEngine):
     """Each test stores the record that a 0.4 worker would."""
 
     async def test_late_signal_for_a_wait_that_0_4_began(self, app, store, clock):
-        """The signal is delivered, because a 0.4 worker may already have acted on it."""
+        """If a 0.4 worker began a `wait_for`, a signal sent at its deadline is still delivered,
+        because 0.4 may already have acted on it.
+        """
         ref = await start(app, lambda job: job.wait_for("answer", timeout=10), advance=False)
         key = layout.step(ref.id, "answer", "until")
         deadline = json.loads((await Records(store).get(key)).value)
@@ -33,8 +35,10 @@ class TestMixedReleases(OnEveryEngine):
         await settle(app)
         assert await ref.result(timeout=0) == "late"
 
-    async def test_cancellation_that_0_4_saved_again(self, app, store):
-        """The replay keeps the first order, so a step's changing argument is still harmless."""
+    async def test_duplicate_cancellation_record_of_0_4_is_ignored(self, app, store):
+        """When a 0.4 worker has saved a branch's cancellation twice, the replay keeps the first
+        order, and succeeds although a step's argument changes.
+        """
         runs = itertools.count()
 
         async def flow(job):
@@ -52,8 +56,12 @@ class TestMixedReleases(OnEveryEngine):
         assert await ref.result(timeout=0) == ["0", None]
 
     @pytest.mark.parametrize("accepted", [False, True])
-    async def test_late_signal_from_an_old_snapshot(self, app, store, clock, accepted):
-        """A sender that saw no deadline has stored it. It counts only if 0.4 has accepted it."""
+    async def test_late_stored_signal_counts_only_if_0_4_accepted_it(
+        self, app, store, clock, accepted
+    ):
+        """A signal that was stored after the wait's deadline is delivered if a 0.4 worker has
+        accepted it. Otherwise, the wait times out.
+        """
         ref = await start(app, lambda job: job.wait_for("answer", timeout=10), advance=False)
         await clock.advance(10)
         sent = {"at": clock.now(), "wall": 0, "dead": False, "value": "late"}

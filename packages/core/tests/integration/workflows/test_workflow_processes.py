@@ -16,8 +16,10 @@ pytestmark = [pytest.mark.slow, pytest.mark.timeout(1800 if FULL else 180), pyte
 
 
 @pytest.mark.repeat_on("postgres")
-async def test_orders_under_kills_and_freezes(fleet, monkeypatch):  # noqa: F811
-    """Every order finishes, and each of its transactions takes effect exactly once."""
+async def test_workflows_finish_when_workers_are_killed_or_frozen(fleet, monkeypatch):  # noqa: F811
+    """While worker processes are killed and frozen, every workflow finishes, and each of its
+    `job.transaction` calls takes effect exactly once.
+    """
     orders, faults, lease = (1000, 8, 3) if FULL else (30, 1, 1)
     random = Random(30)
     monkeypatch.setenv("FLOW_LEASE", str(lease))
@@ -61,8 +63,10 @@ async def test_orders_under_kills_and_freezes(fleet, monkeypatch):  # noqa: F811
 
 
 @pooled_at_full_size
-async def test_events_at_any_moment(fleet):  # noqa: F811
-    """Signals and last children race with the parking of their parents, and a child crashes."""
+async def test_signals_and_children_resume_a_job_that_is_suspending(fleet):  # noqa: F811
+    """With several worker processes, a signal or a child's end resumes its job whether it comes
+    before, during or after the suspension. So does a child's crash.
+    """
     jobs, together = (1000, 10) if FULL else (30, 15)
     race = fleet.task("race")
     await fleet.grow(3 if FULL else 2)

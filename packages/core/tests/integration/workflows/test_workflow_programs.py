@@ -1,4 +1,4 @@
-"""Realistic workflows do the same, however they are run and wherever they are interrupted.
+"""The sample workflows in `workflow_programs.py` give the same results despite injected faults.
 
 Only a sample of the faults runs by default. Set `ALKSTORE_TEST_ALL_FAULTS=1` and pass `--timeout=0`
 for all of them, which takes several minutes on each engine.
@@ -62,8 +62,8 @@ async def check_faults(name, decorator, store, clock, count):
 
 @on_memory
 @under_both(PROGRAMS)
-async def test_undisturbed(name, decorator, store, clock):
-    """A program has its expected result and effects under `drain`."""
+async def test_program_has_its_expected_result_and_effects(name, decorator, store, clock):
+    """Without faults, each sample workflow has its expected result and effects under `drain`."""
     await World(PROGRAMS[name], store, clock, decorator).run()
 
 
@@ -71,7 +71,9 @@ async def test_undisturbed(name, decorator, store, clock):
 @on_memory
 @under_both(PROGRAMS)
 async def test_faults_on_memory(name, decorator, store, clock):
-    """A fault changes nothing, except that an interrupted step may repeat."""
+    """A crash, shutdown, suspension or outage does not change a sample workflow's result or
+    effects, except that an interrupted step may repeat.
+    """
     await check_faults(name, decorator, store, clock, 6)
 
 
@@ -79,13 +81,17 @@ async def test_faults_on_memory(name, decorator, store, clock):
 @on_databases
 @under_one(SAMPLE)
 async def test_faults_on_databases(name, decorator, store, clock):
-    """That also holds where the writes of branches overlap."""
+    """On SQLite and Postgres, an injected fault does not change a sample workflow's result or
+    effects, except that an interrupted step may repeat.
+    """
     await check_faults(name, decorator, store, clock, 3)
 
 
 @on_memory
 async def test_a_shutdown_keeps_a_saved_error(store, clock):
-    """A failed branch without steps does not run again, because the attempt has not failed."""
+    """When a worker shuts down during a `map` without steps, a branch whose exception was already
+    saved does not run again.
+    """
     program = PROGRAMS["mail_without_steps"]
     await (world := FaultyWorld(program, store, clock)).run()
     shutdowns = [fault for fault in world.passed if fault[0] == "shutdown"]
@@ -97,15 +103,17 @@ async def test_a_shutdown_keeps_a_saved_error(store, clock):
 @on_memory
 @under_both(SAMPLE)
 def test_blocking_drain(name, decorator, url, clock):
-    """A synchronous test gets the same result and effects."""
+    """Each sample workflow has its expected result and effects under `drain` on a `SyncStore`."""
     with SyncStore(open_store(url, clock=clock)) as store:
         World(PROGRAMS[name], store, clock, decorator).run_sync()
 
 
 @on_memory
 @under_both(name for name in SAMPLE if not PROGRAMS[name].retries)
-async def test_eager(name, decorator, store, clock):
-    """Eager mode gives the same result and effects."""
+async def test_program_has_the_same_result_in_eager_mode(name, decorator, store, clock):
+    """Each sample workflow that needs no retry has its expected result and effects
+    in eager mode.
+    """
     world = World(PROGRAMS[name], store, clock, decorator)
     async with eager(world.app):
         await world.run()
@@ -114,7 +122,9 @@ async def test_eager(name, decorator, store, clock):
 @on_databases
 @under_one(SAMPLE)
 async def test_joined_async_connection(name, decorator, url, store, clock):
-    """All branches can share the async connection of a test's transaction."""
+    """Each sample workflow has its expected result and effects when all its branches share the
+    async connection of a test's transaction.
+    """
     driver = "+aiosqlite:" if url.startswith("sqlite") else "+asyncpg:"
     engine = create_async_engine(url.replace(":", driver, 1))
     world = World(PROGRAMS[name], store, clock, decorator)
@@ -129,7 +139,9 @@ async def test_joined_async_connection(name, decorator, url, store, clock):
 @on_databases
 @under_one(SAMPLE)
 def test_joined_blocking_connection(name, decorator, url, clock, request):
-    """All branches can share the blocking connection of a test's transaction."""
+    """Each sample workflow has its expected result and effects when all its branches share the
+    blocking connection of a test's transaction.
+    """
     if url.startswith("sqlite"):
         engine = prepare_engine(create_engine(url))
     else:

@@ -36,8 +36,10 @@ class TestRace(OnEveryEngine):
             ({"approval": 10, "rejection": 500}, ["approved", "booked"]),
         ],
     )
-    async def test_waits_that_ended_during_a_suspension(self, app, clock, signals, winner):
-        """They go by their time, and a step gets the time that it would have had."""
+    async def test_earliest_branch_wins_although_no_worker_ran(self, app, clock, signals, winner):
+        """When signals and a deadline all pass while no worker runs, `job.race` is won by the
+        branch that would have finished first with a worker running.
+        """
         ref = await start(app, _approval, advance=False)
         for name, seconds in signals.items():
             await clock.advance(seconds)
@@ -47,8 +49,10 @@ class TestRace(OnEveryEngine):
         assert await ref.result(timeout=0) == winner
 
     @pytest.mark.parametrize("wait", ["sleep", "signal", "child"])
-    async def test_a_wait_ends_while_a_step_runs(self, app, clock, wait):
-        """It wins. The loser gets its step's value and goes no further, in a replay too."""
+    async def test_wait_that_ends_during_a_rivals_step_wins(self, app, clock, wait):
+        """A sleep, signal or child that ends while the other branch runs a step wins the race. The
+        loser gets that step's value but starts no further step, in replays too.
+        """
         began, won, calls = asyncio.Event(), asyncio.Event(), []
 
         async def charge():
@@ -93,7 +97,9 @@ class TestRace(OnEveryEngine):
         assert calls == []
 
     async def test_a_loser_drops_the_steps_that_wait_for_a_thread(self, app, monkeypatch):
-        """Only the running one finishes, and a replay does not start the others."""
+        """When a branch loses while its `def` steps queue for a thread, only the running step
+        finishes, and a replay does not start the others.
+        """
         monkeypatch.setattr(thread_limit, "MAX_THREADS", 1)
         paid, lost = [], threading.Event()
 
@@ -116,8 +122,10 @@ class TestRace(OnEveryEngine):
         assert (await (await start(app, flow)).status()).state == "succeeded"
         assert paid == [0]
 
-    async def test_a_loser_replays_its_own_race(self, app):
-        """The loser of that inner race does not hide the step that follows it."""
+    async def test_loser_with_a_nested_race_is_replayed_completely(self, app):
+        """When a losing branch contains its own race, a replay still gives that branch the value of
+        the step that followed the inner race.
+        """
 
         async def flow(job):
             charged, never = [], partial(job.wait_for, "never")
@@ -133,8 +141,10 @@ class TestRace(OnEveryEngine):
 
         assert await (await start(app, flow)).result(timeout=0) == [7]
 
-    async def test_stopping_between_items(self, app):
-        """A variable that a signal sets stops the batch at the same item in every run."""
+    async def test_signal_stops_a_map_at_the_same_item_in_every_run(self, app):
+        """When one branch of a race sets a variable on a signal, a `job.map` in the other branch
+        that checks the variable stops at the same item in every run.
+        """
         calls = []
 
         async def flow(job):
@@ -162,7 +172,9 @@ class TestRace(OnEveryEngine):
         assert calls == ["send 0", "book 0", "send 1", "book 1"]
 
     async def test_an_error_in_a_replay_does_not_win(self, app):
-        """It fails only the attempt, because an earlier run got past that code."""
+        """An exception in branch code that an earlier run had passed fails only the attempt. It
+        does not decide the race, and the branch can still win.
+        """
         runs = []
 
         async def flow(job):
@@ -180,7 +192,9 @@ class TestRace(OnEveryEngine):
         assert await (await start(app, flow)).result(timeout=0) == "work"
 
     async def test_a_signal_for_a_dead_job_wins(self, app, store, clock):
-        """After the redrive, it comes before the deadline that has made the job dead."""
+        """When a race's deadline branch has made the job dead, a signal sent before the redrive
+        wins the race after it.
+        """
 
         async def flow(job):
             async def late():

@@ -28,7 +28,9 @@ class TestFailedSteps(OnEveryEngine):
         indirect=["url"],
     )
     async def test_redrive_resumes_at_the_failed_step(self, app, store, error, count):
-        """An uncaught failure makes the job dead, and redrive gives that step new attempts."""
+        """A step's uncaught failure makes the job dead. Each redrive gives that step new attempts,
+        and does not repeat the earlier step.
+        """
         calls = []
 
         def ship():
@@ -52,8 +54,10 @@ class TestFailedSteps(OnEveryEngine):
         assert ((await ref.status()).state, calls.count("charge")) == ("succeeded", 1)
 
     @engine_independent
-    async def test_a_handled_failure_is_final(self, app, store):
-        """An order that was refunded does not ship after a redrive."""
+    async def test_redrive_does_not_retry_a_compensated_step(self, app, store):
+        """If the workflow has caught a step's failure and run a refund step before raising again, a
+        redrive repeats neither step.
+        """
         calls = []
 
         def ship():
@@ -76,8 +80,10 @@ class TestFailedSteps(OnEveryEngine):
         assert (calls, (await ref.status()).state) == (["ship", "refund"], "failed")
 
     @on_memory
-    async def test_caught_failures_are_final(self, app, store):
-        """Later runs get each caught failure again, and a redrive repeats only the uncaught one."""
+    async def test_redrive_repeats_only_the_uncaught_failure(self, app, store):
+        """Every replay raises a step's caught failure again without calling the step, and a redrive
+        repeats only the step whose failure was not caught.
+        """
         calls = []
 
         async def once_broken(number):
@@ -106,7 +112,9 @@ class TestFailedSteps(OnEveryEngine):
     @on_memory
     @pytest.mark.parametrize("how", ["uncaught", "raised again", "in a task group"])
     async def test_each_redrive_resumes_at_its_failure(self, app, store, how):
-        """A job that dies at one step after another repeats only the step that failed."""
+        """When a job dies at three steps in turn, each redrive repeats only the step that has just
+        failed.
+        """
         calls = []
 
         async def once_broken(number):
@@ -142,7 +150,9 @@ class TestFailedSteps(OnEveryEngine):
     @on_memory
     @pytest.mark.interpreter
     async def test_dead_job_shows_its_failed_step(self, app, store, shop):
-        """The failure is already reset for the redrive, but the details still have it."""
+        """`Fleet.workflow` shows a dead job's step as failed, with its error, although the step is
+        already reset for a redrive.
+        """
         shop.broken, types = {"a": Fail("no stock")}, []
 
         @app.task
@@ -171,7 +181,9 @@ class TestAsyncioBranches(OnEveryEngine):
 
     @pytest.mark.parametrize("how", ["gather", "group", "collect", "later", "wrapped"])
     async def test_every_branch_resumes(self, app, store, shop, how):
-        """That includes a dead child that the parent has not yet heard of."""
+        """When two steps and a child fail in concurrent branches, one redrive retries all three,
+        however the function raised the failure.
+        """
         shop.broken = dict.fromkeys(("a", "b", "child"), Fail())
 
         @app.task
@@ -207,7 +219,9 @@ class TestAsyncioBranches(OnEveryEngine):
 
     @pytest.mark.parametrize("how", ["gather", "group", "sibling", "race"])
     async def test_compensated_branches_do_not_resume(self, app, store, shop, how):
-        """A card that was declined is not charged after the order has been given up."""
+        """A redrive retries the step that made the job dead, but not a failed charge in a branch
+        that the workflow had already given up.
+        """
         shop.broken = dict.fromkeys(("charge", "notify", "reserve"), Fail())
 
         async def release():

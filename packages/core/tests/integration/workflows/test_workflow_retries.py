@@ -16,7 +16,9 @@ class TestStepRetries(OnEveryEngine):
     """The attempts and delays of a step that raises."""
 
     async def test_each_step_has_its_own_attempts(self, app, clock):
-        """A step is retried with the task's backoff, and the function sees none of that."""
+        """Each failing step gets its own `max_attempts` with the task's backoff. The workflow
+        function does not see the retried errors, but the status lists them.
+        """
         times, caught = {"a": [], "b": []}, []
 
         def flaky(name):
@@ -42,7 +44,9 @@ class TestStepRetries(OnEveryEngine):
 
     @on_memory
     async def test_backoff_of_a_step_grows(self, app, clock):
-        """A step gets all of more than ten attempts, with the task's exponential backoff."""
+        """A step that always fails is tried `max_attempts=12` times, with delays that grow from
+        `backoff` and stay within `max_backoff`.
+        """
         times = []
 
         async def broken():
@@ -60,8 +64,10 @@ class TestStepRetries(OnEveryEngine):
         assert delays[0] <= 2 < delays[-1] <= max(delays) <= 100
 
     @on_memory
-    async def test_snooze_keeps_the_count_of_attempts(self, app, clock):
-        """Each `Retry` and `Snooze` of a step sets its delay, and only `Retry` uses an attempt."""
+    async def test_retry_uses_an_attempt_and_snooze_does_not(self, app, clock):
+        """When a step raises `Retry` and `Snooze` in turn, each sets the next delay, and only
+        `Retry` uses one of the step's attempts.
+        """
         start, times = clock.now(), []
         errors = [Retry("a", 1), Snooze(20), Retry("b", 300), Snooze(4000), Retry("c", 5)]
 
@@ -79,8 +85,10 @@ class TestStepRetries(OnEveryEngine):
 
     @on_memory
     @pytest.mark.parametrize(("max_attempts", "state"), [(3, "failed"), (4, "succeeded")])
-    async def test_runs_share_the_attempts_of_the_job(self, app, max_attempts, state):
-        """Errors outside steps add up across waits."""
+    async def test_errors_outside_steps_use_the_attempts_of_the_job(self, app, max_attempts, state):
+        """Errors outside steps count against the job's `max_attempts`, and a sleep between them
+        does not reset the count.
+        """
         raised = set()
 
         @app.task(max_attempts=max_attempts, keep_result=600)
@@ -98,7 +106,9 @@ class TestStepRetries(OnEveryEngine):
 
     @on_memory
     async def test_run_now_skips_each_retry_delay(self, app, store):
-        """Each "Run now" retries a step at once."""
+        """Each `Fleet.run_now` retries a step at once, instead of after the delay of
+        its `Retry`.
+        """
         calls = []
 
         async def busy():
@@ -120,7 +130,9 @@ class TestSnooze(OnMemory):
     """Steps that poll with `Snooze`."""
 
     async def test_snooze_in_a_step_uses_no_attempt(self, app):
-        """A step can poll."""
+        """A step that raises `Snooze` four times is called again each time, although the task has
+        `max_attempts=1`.
+        """
         calls = []
 
         def poll():
@@ -139,7 +151,9 @@ class TestUsing(OnEveryEngine):
 
     @pytest.mark.parametrize("kind", ["step", "transaction"])
     async def test_options_replace_those_of_the_task(self, app, clock, kind):
-        """A timeout is retried whatever `retry_on` says, as that of a task is."""
+        """`job.using` sets the timeout, backoff and attempts of a step or transaction instead of
+        the task's, and a timeout is retried whatever `retry_on` says.
+        """
         times = []
 
         async def hang(*_):
@@ -169,7 +183,7 @@ class TestUsing(OnEveryEngine):
         ],
     )
     async def test_options_are_validated_like_those_of_a_task(self, app, options):
-        """Both raise the same error."""
+        """For an invalid option, `job.using` raises the same error as `app.task`."""
 
         @app.task
         async def flow():
@@ -181,8 +195,10 @@ class TestUsing(OnEveryEngine):
             await flow()
         assert str(raised.value) in str(expected.value)
 
-    async def test_a_timeout_that_cannot_be_enforced(self, app, store):
-        """A synchronous step is rejected before it runs."""
+    async def test_timeout_on_a_sync_step_is_rejected(self, app, store):
+        """`job.using(timeout=...).step_sync` makes the job dead before the step runs, because the
+        step could not be interrupted.
+        """
 
         @app.task
         def flow():
@@ -192,7 +208,9 @@ class TestUsing(OnEveryEngine):
         await settle(app)
         assert "cannot interrupt" in await error_of(store, ref)
 
-    async def test_other_checkpoints_reject_options(self, app, store):
-        """A wait does not silently ignore a timeout."""
+    async def test_using_with_wait_for_is_rejected(self, app, store):
+        """`job.using(timeout=...).wait_for` makes the job dead, instead of silently ignoring the
+        timeout.
+        """
         ref = await start(app, lambda job: job.using(timeout=1).wait_for("answer"))
         assert "applies to steps" in await error_of(store, ref)

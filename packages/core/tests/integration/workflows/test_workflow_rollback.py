@@ -16,8 +16,10 @@ pytestmark = pytest.mark.slow
 ORDERS = 100
 
 
-async def test_renamed_payment_step(request, spawn, monkeypatch):
-    """Nobody is charged twice, the alert's gauge counts every order, and a rollback is enough."""
+async def test_renamed_step_holds_every_job_until_the_rollback(request, spawn, monkeypatch):
+    """A deploy that renames a payment step holds all 100 jobs, which the held-jobs gauge counts.
+    After a rollback, each order is charged and shipped once.
+    """
     monkeypatch.setenv("ALKSTORE_URL", url := url_for("postgres", request))
     workers = []
 

@@ -108,7 +108,9 @@ class TestAwaits:
         ],
     )
     async def test_violation_names_its_line(self, site, body):
-        """The job is held before any effect, and the next deploy runs it again."""
+        """A workflow that awaits, enqueues or starts a task outside a step is held before any
+        effect, with the file and line as the reason. A corrected deploy finishes it.
+        """
         status = await site.start(functools.partial(body, site))
         assert_held(status, f"{Path(__file__).name}:{body.__code__.co_firstlineno + 1}: ")
         assert (site.effects, len(site.handled)) == ([], 1)
@@ -118,8 +120,10 @@ class TestAwaits:
     @pytest.mark.usefixtures("dropped_coroutines")
     @pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
     @pytest.mark.parametrize("mistake", ["plain", "async", "last", "returned", "refund"])
-    async def test_checkpoint_that_is_never_awaited(self, site, mistake):
-        """The job does not go on as if it had finished."""
+    async def test_checkpoint_that_is_never_awaited_holds_the_job(self, site, mistake):
+        """A workflow that calls a checkpoint without awaiting it is held with the advice to await
+        it, and none of its effects happen.
+        """
 
         def plain(job):
             if job.wait_for("approval"):
@@ -152,7 +156,9 @@ class TestAwaits:
     @pytest.mark.usefixtures("dropped_coroutines")
     @pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
     async def test_checkpoints_may_be_awaited_later(self, site):
-        """A suspension, an exception or a lost race may drop those that are left."""
+        """A workflow may create checkpoints and await them later. Those that a suspension, an
+        exception or a lost race leaves unawaited do not hold the job.
+        """
 
         async def in_turn(job, limit):
             step = functools.partial(job.step, "a", site.do)
@@ -168,8 +174,10 @@ class TestAwaits:
         await site.start(body)
         assert (await site.result(), site.effects) == (None, ["b"])
 
-    async def test_thread_that_outlives_its_worker(self, store):
-        """The job is going to be replayed, so its function still cannot enqueue outside a step."""
+    async def test_thread_that_outlives_its_worker_cannot_enqueue(self, store):
+        """A `def` workflow that keeps running after its worker has stopped still cannot enqueue
+        outside a step.
+        """
         app, stop = App(store, grace=0), StopToken()
         has_exited, has_ended, refs = threading.Event(), threading.Event(), []
 
@@ -188,8 +196,10 @@ class TestAwaits:
         assert await asyncio.to_thread(has_ended.wait, 30)
         assert refs == []
 
-    async def test_catching_the_rejection_does_not_help(self, site):
-        """No step runs after it."""
+    async def test_catching_a_violation_still_holds_the_job(self, site):
+        """A workflow that catches the exception raised for an `asyncio.sleep` is still held, and
+        its next step does not run.
+        """
 
         async def body(job):
             with contextlib.suppress(BaseException):
@@ -200,8 +210,10 @@ class TestAwaits:
         assert site.effects == []
 
     @pytest.mark.parametrize("shape", ["future", "request", "finally"])
-    async def test_await_that_may_have_begun_its_effect(self, site, shape):
-        """A deploy does not repeat what may already have been sent. Run now does run the job."""
+    async def test_hold_after_a_possible_effect_needs_run_now(self, site, shape):
+        """A job that is held for awaiting something that may have sent a request is not run again
+        by a deploy, only by `run_now`.
+        """
 
         async def body(job):
             if shape == "request":  # A client sends, and then limits its wait for the answer.
@@ -217,8 +229,10 @@ class TestAwaits:
         await site.run_now()
         assert await site.result() == "a"
 
-    async def test_finalizers_are_not_the_workflow_s_code(self, site):
-        """Some clients start a task when they are collected, which can happen in any job."""
+    async def test_task_started_by_a_finalizer_does_not_hold_the_job(self, site):
+        """When garbage collection during a workflow runs a `__del__` that starts an asyncio task,
+        the job is not held and the task runs.
+        """
 
         class Client:
             def __del__(self):
@@ -232,12 +246,16 @@ class TestAwaits:
         assert (await site.start(body)).state == "succeeded"
         assert await site.closing == "closed"
 
-    async def test_decorators_are_covered(self, site):
-        """A plain wrapper that returns the coroutine does not hide an `await`."""
+    async def test_await_behind_a_plain_wrapper_holds_the_job(self, site):
+        """A forbidden `await` holds the job even if the workflow is a `def` wrapper that returns
+        the coroutine.
+        """
         assert_held(await site.start(lambda job: _sleeps(site, job)), "job.step")
 
     async def test_hooks_steps_and_progress_may_await(self, site):
-        """They are not the function's own code. `progress` still lets other tasks run."""
+        """Awaits inside hooks and steps, and `await job.progress`, do not hold a workflow, and
+        `progress` lets other asyncio tasks run.
+        """
         turns = []
 
         @contextlib.asynccontextmanager
@@ -268,7 +286,7 @@ class TestAwaits:
         assert turns[:2] == ["other", "own"]
 
     async def test_await_after_progress_is_rejected(self, site):
-        """The permission for `progress` covers that one call."""
+        """An `asyncio.sleep` directly after `await job.progress` still holds the job."""
 
         async def body(job):
             await job.step("a", job.progress, 0.1)
@@ -291,8 +309,10 @@ class TestBranches:
     """Branches follow the same rules, and are always replayed."""
 
     @pytest.mark.parametrize("method", ["do", "do_async"])
-    async def test_function_without_steps(self, site, method):
-        """It is held before its effect, and a deploy that adds the step finishes the job."""
+    async def test_map_function_without_a_step_holds_the_job(self, site, method):
+        """A `map` whose function has no step holds the job before its effect, and a deploy that
+        adds the step finishes the job.
+        """
         send = getattr(site, method)
 
         async def bare(job):
@@ -307,7 +327,9 @@ class TestBranches:
         assert await site.result() == sorted(site.effects) == ["a", "b"]
 
     async def test_blocking_effect_is_not_repeated_by_deploys(self, site):
-        """Only its return shows that an async function has no checkpoint."""
+        """When an async `map` function has a blocking effect and no checkpoint, the job is held
+        after the first item, and a deploy does not run it again.
+        """
 
         async def blocking(user):
             site.do(user)
@@ -321,7 +343,9 @@ class TestBranches:
 
     @pytest.mark.parametrize("decorator", ["workflow", "task"])
     async def test_skipped_items_are_replayed(self, site, decorator):
-        """Every run has what a branch that called `job.skip` did to shared variables."""
+        """A branch that calls `job.skip` is called again in every run, so its changes to shared
+        variables survive a suspension.
+        """
 
         async def body(job):
             bad = []
@@ -338,7 +362,9 @@ class TestBranches:
         assert await site.result() == [-1, -2]
 
     async def test_branches_get_the_given_items(self, site):
-        """A branch changes the caller's objects in every run, as it would in a loop."""
+        """`map` passes the caller's own objects to its branches in every run, so the caller sees
+        the branches' changes after a suspension.
+        """
 
         async def body(job):
             async def one(line):
@@ -352,7 +378,9 @@ class TestBranches:
         assert (await site.result(), site.effects) == (2, [2])
 
     async def test_branch_may_raise_before_a_checkpoint(self, site):
-        """Rejecting an item is not a missing step."""
+        """A branch that raises before any checkpoint does not hold the job, and `map` returns its
+        exception.
+        """
 
         async def reject(item):
             raise ValueError(item)
@@ -365,8 +393,10 @@ class TestBranches:
         await site.start(body, replay=None)
         assert await site.result() == "[ValueError(7)]"
 
-    async def test_clean_up_in_a_loser(self, site):
-        """Its step cannot run, so the job is held instead of going on without it."""
+    async def test_clean_up_step_in_a_race_loser_holds_the_job(self, site):
+        """When a race's loser calls a step in `finally`, the step does not run, and the job is held
+        with the advice to clean up after the race.
+        """
 
         async def body(job):
             async def loser():
@@ -404,8 +434,10 @@ with SyncStore(MemStore(clock=ManualClock())) as store:
 
 
 @on_memory
-async def test_schedule(store):
-    """The decorator takes the options of a task, such as `every`."""
+async def test_workflow_can_be_periodic(store):
+    """A function declared with `@app.workflow(every="1h")` runs once per hour, each time with its
+    own `scheduled_at`.
+    """
     app, times = App(store), []
 
     @app.workflow(every="1h")
@@ -418,14 +450,16 @@ async def test_schedule(store):
 
 
 async def test_job_can_be_mocked():
-    """The methods of `CurrentJob` are ordinary ones, whose signatures a mock can copy."""
+    """`create_autospec(CurrentJob)` gives a mock whose `step` can be awaited and asserted on."""
     job = create_autospec(CurrentJob, instance=True)
     await job.step("a", int)
     job.step.assert_awaited_once_with("a", int)
 
 
-async def test_direct_call():
-    """`skip` and `changed` need no job, and `changed` takes only names."""
+async def test_skip_and_changed_work_in_a_direct_call():
+    """When a workflow is called as an ordinary function, `job.skip` and `job.changed` work, and
+    `changed` raises `TypeError` for a list.
+    """
 
     @App().workflow
     async def flow(*names: str) -> list[None]:
@@ -440,7 +474,9 @@ async def test_direct_call():
 
 @pytest.mark.slow
 def test_lenient_code_is_not_loaded():
-    """A process that has only `App.workflow` jobs runs none of the inference of `App.task`."""
+    """A process that runs only `@app.workflow` jobs never imports the `lenient` package, which
+    supports checkpoints in `@app.task`.
+    """
     command = [sys.executable, "-c", WITHOUT_LENIENT]
     output = subprocess.check_output(command, text=True)
     assert output == "['1'] []\n"

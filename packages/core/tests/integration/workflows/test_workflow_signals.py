@@ -71,7 +71,9 @@ class TestDelivery(OnEveryEngine):
 
     @pytest.mark.parametrize("early", [True, False])
     async def test_first_signal_wins(self, app, order, early):
-        """A signal may arrive before the wait. A repeated or late one returns false."""
+        """A signal is delivered whether it is sent before or during the wait. `signal` returns
+        false for a repeated name, a finished job or an unknown job.
+        """
         ref = await order.enqueue()
         if not early:
             await drain(app, advance=59)
@@ -82,8 +84,10 @@ class TestDelivery(OnEveryEngine):
         assert not await ref.signal("other", 1)
         assert not await order.ref("no such job").signal("paid", 1)
 
-    async def test_timeout_wins(self, app, order):
-        """Once the wait has timed out, a signal changes nothing."""
+    async def test_signal_after_the_timeout_is_rejected(self, app, order):
+        """Once `wait_for` has timed out, `signal` returns false and the job keeps its timeout
+        result.
+        """
         ref = await order.enqueue()
         await drain(app, advance=60)
         assert not await ref.signal("paid", Charge(Decimal(1)))
@@ -91,7 +95,9 @@ class TestDelivery(OnEveryEngine):
         assert await ref.result() == "timed out"
 
     async def test_signal_commits_with_the_transaction(self, app, store, order):
-        """A signal that is rolled back was never sent, and a worker sees one that commits."""
+        """A signal sent with `tx=` is discarded if the transaction rolls back, and resumes the job
+        if it commits.
+        """
         ref = await order.enqueue()
         await drain(app)
         with contextlib.suppress(KeyError):
@@ -103,8 +109,10 @@ class TestDelivery(OnEveryEngine):
                 assert await ref.signal("paid", {"amount": Decimal(2)}, tx=tx)
             assert await ref.result() == "Charge(amount=Decimal('2'))"
 
-    async def test_signal_while_the_job_parks(self, app, store):
-        """A signal that is sent and noticed after the job has read its checkpoints is not lost."""
+    async def test_signal_sent_while_the_job_suspends_is_not_lost(self, app, store):
+        """A signal that arrives after `wait_for` has ended the run, but before the job is stored as
+        suspended, still resumes the job.
+        """
         parking, proceed = asyncio.Event(), asyncio.Event()
 
         @app.task(keep_result=60)
@@ -127,8 +135,12 @@ class TestDelivery(OnEveryEngine):
             assert await ref.result() == 7
 
     @engine_independent
-    async def test_a_worker_that_reacts_late_takes_over(self, app, store, order, monkeypatch):
-        """A worker that others have beaten to every watch still handles those that they leave."""
+    async def test_worker_that_backs_off_still_delivers_signals(
+        self, app, store, order, monkeypatch
+    ):
+        """A worker that delays its reaction to signals, because other workers have always been
+        faster, still resumes signalled jobs when no other worker does.
+        """
         monkeypatch.setattr(watcher, "DELAYS_S", (0.01, 0.02))
         monkeypatch.setattr(watcher.Watcher, "_score", lambda own, **_: setattr(own, "_losses", 1))
         async with running(app):
@@ -137,7 +149,9 @@ class TestDelivery(OnEveryEngine):
 
     @pytest.mark.parametrize("url", ["mem", "sqlite", "postgres"], indirect=True)
     async def test_every_signal_resumes_the_job(self, app, collect, received):
-        """A worker resumes the job at each of many signals, while the clock stands still."""
+        """A running worker resumes a job after each of twelve signals, without the
+        clock advancing.
+        """
         ref = await collect.enqueue(12)
         await drain(app)
         async with running(app):
@@ -148,8 +162,10 @@ class TestDelivery(OnEveryEngine):
             assert await ref.result() == list(range(12))
 
     @pytest.mark.parametrize("url", ["mem", "sqlite", "postgres"], indirect=True)
-    async def test_early_signals(self, app, collect):
-        """Many signals can come early and in any order, and each name keeps its first value."""
+    async def test_signals_sent_before_their_waits_are_kept(self, app, collect):
+        """Signals that are sent in reverse order before the job starts are all delivered, each with
+        the first value sent under its name.
+        """
         ref = await collect.enqueue(12)
         for n in reversed(range(12)):
             assert [await ref.signal(f"go-{n}", value) for value in (n, -1)] == [True, False]
@@ -157,8 +173,8 @@ class TestDelivery(OnEveryEngine):
         assert await ref.result() == list(range(12))
 
     @on_memory
-    async def test_false_values(self, app, collect):
-        """A signal whose value is false or empty is delivered like any other."""
+    async def test_falsy_values_are_delivered(self, app, collect):
+        """A signal whose value is `None`, false or empty is delivered like any other."""
         values = [None, False, 0, "", [], {}]
         ref = await collect.enqueue(len(values))
         for n, value in enumerate(values):
@@ -169,7 +185,9 @@ class TestDelivery(OnEveryEngine):
 
     @on_memory
     async def test_received_signal_cannot_be_repeated(self, app, collect):
-        """A name stays used after the job has moved on to a later wait."""
+        """After a job has received a signal and moved on to a later wait, sending that name again
+        returns false.
+        """
         ref = await collect.enqueue(3)
         for n in range(3):
             assert not any([await ref.signal(f"go-{used}", -1) for used in range(n)])
@@ -179,7 +197,9 @@ class TestDelivery(OnEveryEngine):
 
     @on_memory
     async def test_signal_reaches_only_its_job(self, app, collect):
-        """Many jobs that wait for one name each get their own value, also all at once."""
+        """When many jobs wait for the same signal name, each gets the value sent to its own ref,
+        and a job without a signal keeps waiting.
+        """
         refs = await app.enqueue_many([collect.bind(1)] * 13)
         await drain(app)
         for n, ref in enumerate(refs[:12]):
@@ -189,8 +209,10 @@ class TestDelivery(OnEveryEngine):
         assert (await refs[12].status()).state == "pending"
 
     @on_memory
-    async def test_waits_side_by_side(self, app):
-        """Each signal resumes its own branch while the other branches still wait."""
+    async def test_each_signal_resumes_its_own_branch(self, app):
+        """When twelve asyncio branches wait for different signals, each signal resumes only its own
+        branch.
+        """
         calls = []
 
         async def branch(job, number):
@@ -212,8 +234,10 @@ class TestDelivery(OnEveryEngine):
 class TestInvalidSignals(OnMemory):
     """Signals that the sender or the job rejects."""
 
-    async def test_uncaught_timeout_or_bad_value_waits_again_after_redrive(self, app, store):
-        """The job resumes at the wait, and takes a new signal."""
+    async def test_redrive_waits_again_after_a_timeout_or_bad_value(self, app, store):
+        """A job that has died of a `wait_for` timeout, or of a signal value of the wrong type,
+        waits again after a redrive and accepts a new signal.
+        """
 
         @app.task(keep_result=60)
         async def order() -> int:
@@ -230,8 +254,10 @@ class TestInvalidSignals(OnMemory):
         await drain(app)
         assert await ref.result() == 3
 
-    async def test_bad_signal(self, app, store):
-        """The sender gets the error, and the job keeps waiting."""
+    async def test_oversized_or_unnamed_signal_raises_for_the_sender(self, app, store):
+        """`signal` raises `InvalidArgument` for an oversized value or an empty name, and the job
+        keeps waiting.
+        """
         ref = await app.task(lambda: current_job().wait_for_sync("a"), name="a").enqueue()
         with pytest.raises(InvalidArgument, match="limit is"):
             await ref.signal("a", "x" * 2**20)
@@ -246,7 +272,9 @@ class TestTimeoutsAndFailures(OnEveryEngine):
 
     @on_memory
     async def test_each_wait_has_its_own_timeout(self, app, clock):
-        """A timeout counts from its own wait, and later runs see the same winner."""
+        """The timeout of each `wait_for` counts from the start of that wait, and a wait that has
+        timed out does so again in every replay.
+        """
         start = clock.now()
 
         @app.task(keep_result=600)
@@ -269,8 +297,12 @@ class TestTimeoutsAndFailures(OnEveryEngine):
 
     @on_memory
     @pytest.mark.parametrize(("limit", "seconds"), [(0, 0), (10, 9), (10, 10), (10, 11)])
-    async def test_signal_or_timeout_wins(self, app, clock, limit, seconds):
-        """Around the deadline, the job gets the value exactly if `signal` returned true."""
+    async def test_value_is_delivered_exactly_if_signal_returns_true(
+        self, app, clock, limit, seconds
+    ):
+        """For a signal sent just before, at or after the deadline of `wait_for`, the job gets the
+        value if and only if `signal` returned true.
+        """
 
         @app.task(keep_result=600)
         async def order() -> bool:
@@ -290,7 +322,7 @@ class TestTimeoutsAndFailures(OnEveryEngine):
 
     @on_memory
     async def test_dead_job_keeps_signals(self, app, store):
-        """Signals sent before and after each death are there after the redrive."""
+        """Signals sent before a job dies, or while it is dead, are delivered after the redrive."""
         errors = [Fail(), Fail()]
 
         @app.task(keep_result=600)
@@ -311,7 +343,9 @@ class TestTimeoutsAndFailures(OnEveryEngine):
 
     @on_memory
     async def test_each_invalid_value_is_dropped(self, app, store, clock):
-        """After every death by `CodecError`, only that signal can be sent again."""
+        """Each time a signal's value makes the job dead with `CodecError`, that signal can be sent
+        again after the redrive. An earlier valid signal cannot.
+        """
 
         @app.task(keep_result=600)
         async def order() -> list[int]:
@@ -330,8 +364,10 @@ class TestTimeoutsAndFailures(OnEveryEngine):
         assert await ref.result() == [1, 2]
 
     @on_memory
-    async def test_caught_invalid_value_stays(self, app):
-        """If the job catches `CodecError`, later runs get it again and the name stays used."""
+    async def test_caught_invalid_value_cannot_be_replaced(self, app):
+        """If the workflow catches the `CodecError` of a signal's value, replays raise the error
+        again, and sending that name again returns false.
+        """
 
         @app.task(keep_result=600)
         async def order() -> int:
@@ -349,8 +385,10 @@ class TestTimeoutsAndFailures(OnEveryEngine):
 
     @on_memory
     @pytest.mark.interpreter
-    async def test_waiting_for_one_signal_again(self, app, store, shop):
-        """A timeout leaves the signal open, and stays a timeout after the signal has come."""
+    async def test_job_can_wait_for_one_signal_again_after_a_timeout(self, app, store, shop):
+        """After a `wait_for` times out, later waits with the same `signal=` receive the signal, and
+        the first wait remains a timeout in replays.
+        """
 
         @app.task(keep_result=60)
         async def order() -> list[object]:
@@ -373,8 +411,10 @@ class TestTimeoutsAndFailures(OnEveryEngine):
 
     @on_memory
     @pytest.mark.interpreter
-    async def test_bad_signals_do_no_harm(self, app):
-        """One that contains itself is refused, and unread ones do not count as saved values."""
+    async def test_circular_or_unread_signals_do_not_fail_the_job(self, app):
+        """`signal` raises `CodecError` for a value that contains itself, and 17 MB of unread
+        signals do not count towards the job's size limit.
+        """
         task = app.task(lambda: current_job().step_sync("a", int), name="a", keep_result=60)
         ref, cycle = await task.enqueue(), []
         cycle.append(cycle)
@@ -386,8 +426,10 @@ class TestTimeoutsAndFailures(OnEveryEngine):
         assert await ref.result() == 0
 
     @engine_independent
-    async def test_a_late_signal_is_refused_until_the_job_is_dead(self, app, store, clock):
-        """No worker has to notice the deadline first."""
+    async def test_late_signal_is_rejected_until_the_job_is_dead(self, app, store, clock):
+        """After the deadline of `wait_for`, `signal` returns false even before a worker notices.
+        Once the timeout has made the job dead, a signal is kept for the redrive.
+        """
         ref = await start(app, lambda job: job.wait_for("answer", timeout=10), advance=False)
         await clock.advance(10)
         assert not await ref.signal("answer", "late")

@@ -17,8 +17,10 @@ from alkstore_mem.testing import drain
 class TestSleeps(OnEveryEngine):
     """The time at which a sleep ends."""
 
-    async def test_lengths(self, app, clock):
-        """Each sleep counts from its own start and is rounded up. One in the past ends at once."""
+    async def test_sleep_lengths_are_rounded_up_to_seconds(self, app, clock):
+        """A sleep for a number, a timedelta or until a datetime ends on time, rounded up to a whole
+        second. A sleep until a past time ends at once.
+        """
         start = clock.now()
         past, future = (datetime.fromtimestamp(start + s, UTC) for s in (-5, 20.2))
         sleeps = [(0.2, 1), (10, 11), (timedelta(seconds=1.2), 13), (0, 13), (past, 13)]
@@ -36,8 +38,10 @@ class TestSleeps(OnEveryEngine):
         await drain(app, advance=True)
         assert await ref.result() == [end for _, end in sleeps]
 
-    async def test_sleeps_side_by_side(self, app, clock):
-        """Each branch wakes at its own time, which the runs for other branches do not move."""
+    async def test_concurrent_sleeps_each_end_on_time(self, app, clock):
+        """When twelve asyncio branches sleep for different times, each wakes on time, although the
+        job is replayed whenever another wakes.
+        """
         start, lengths = clock.now(), [7, 2, 11, 10, 1, 12, 3, 9, 4, 8, 5, 6]
 
         async def branch(job, seconds):
@@ -53,8 +57,10 @@ class TestSleeps(OnEveryEngine):
         assert await ref.result() == lengths
 
 
-async def test_rounding_on_the_system_clock():
-    """A sleep is never shortened, and is at most two seconds longer."""
+async def test_sleep_on_the_system_clock_is_never_shortened():
+    """With the real clock, the stored end of a sleep is never early, and at most two
+    seconds late.
+    """
     async with open_store("mem:") as store:
         app = App(store)
         ref = await app.task(lambda: current_job().sleep_sync("a", 1000), name="order").enqueue()

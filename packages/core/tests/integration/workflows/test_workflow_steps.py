@@ -35,7 +35,9 @@ class TestSavedValues(OnEveryEngine):
     """The values that steps save, and that replays get."""
 
     async def test_a_finished_step_is_not_repeated(self, app, store, clock):
-        """Each run gets the saved value, decoded by the annotation, and nothing stays stored."""
+        """After a sleep, the replay gets a step's saved value, decoded by its return annotation,
+        without calling the step. No records remain once the result has expired.
+        """
         calls, seen = [], []
 
         async def charge(amount) -> Charge:
@@ -60,8 +62,10 @@ class TestSavedValues(OnEveryEngine):
         assert await leftovers(store) == []
 
     @engine_independent
-    async def test_plain_function(self, app, clock):
-        """A plain function uses the `_sync` methods, and can sleep until a datetime."""
+    async def test_plain_function_uses_the_sync_checkpoints(self, app, clock):
+        """A `def` task can use `step_sync`, `wait_for_sync` and `sleep_sync` with a datetime, and
+        its finished step is not repeated.
+        """
         calls, wake = [], datetime.fromtimestamp(clock.now() + 90, UTC)
 
         @app.task(keep_result=600)
@@ -79,8 +83,10 @@ class TestSavedValues(OnEveryEngine):
         assert (await ref.result(), calls) == (42, [1])
 
     @pytest.mark.parametrize("url", ["mem", "sqlite", "postgres"], indirect=True)
-    async def test_long_loop(self, app, store):
-        """Over many runs, each step and transaction takes effect once and keeps its own value."""
+    async def test_each_step_of_a_long_loop_runs_once(self, app, store):
+        """In a loop that is suspended several times, each step and each transaction takes effect
+        once and returns its own value.
+        """
         calls, booked = [], []
         book = app.task(lambda number: booked.append(number), name="book")  # noqa: PLW0108
 
@@ -109,8 +115,10 @@ class TestSavedValues(OnEveryEngine):
 
     @on_memory
     @pytest.mark.parametrize("plain", [False, True])
-    async def test_first_run_gets_the_saved_value(self, app, plain):
-        """A step gets its arguments, and every run gets a decoded copy of what it returned."""
+    async def test_every_run_gets_a_decoded_copy_of_the_value(self, app, plain):
+        """A step is called with its arguments, and both the first run and the replay get a decoded
+        copy of the object that it returned.
+        """
         returned, seen = [], []
 
         def price(amount, *, name) -> dict[str, Decimal]:
@@ -132,7 +140,9 @@ class TestSavedValues(OnEveryEngine):
 
     @on_memory
     async def test_jobs_do_not_share_checkpoints(self, app):
-        """Jobs of one task that use the same names each keep their own values."""
+        """Jobs of one task use the same checkpoint names, but each job gets its own
+        saved values.
+        """
 
         @app.task(keep_result=600)
         async def order(number: int) -> int:
@@ -146,7 +156,9 @@ class TestSavedValues(OnEveryEngine):
 
     @on_memory
     async def test_steps_are_listed_in_order(self, app, store):
-        """`Fleet.workflow` lists more than ten checkpoints in the order that they were reached."""
+        """`Fleet.workflow` lists more than ten checkpoints in the order in which the job reached
+        them.
+        """
 
         @app.task
         async def order() -> None:
@@ -162,8 +174,10 @@ class TestSavedValues(OnEveryEngine):
 
     @on_memory
     @pytest.mark.interpreter
-    async def test_values_without_annotations(self, app):
-        """Each run gets them back with their types, and refs that work."""
+    async def test_values_without_annotations_keep_their_types(self, app):
+        """When steps have no return annotation, every run still gets their UUIDs, dataclasses and
+        containers with the original types, and usable refs.
+        """
 
         @dataclasses.dataclass
         class Local:
@@ -191,8 +205,10 @@ class TestSavedValues(OnEveryEngine):
 class TestInterruptedSteps(OnEveryEngine):
     """Steps during a shutdown, a cancellation, an outage or an expired claim."""
 
-    async def test_overlapping_deliveries_agree(self, app, store, clock):
-        """A delivery that was overtaken continues with the value that was saved first."""
+    async def test_overlapping_runs_use_the_value_saved_first(self, app, store, clock):
+        """When a claim expires and two runs execute the same step, both continue with the value
+        that was saved first.
+        """
         began, proceed, seen = asyncio.Event(), asyncio.Event(), []
 
         async def pick() -> str:
@@ -218,8 +234,12 @@ class TestInterruptedSteps(OnEveryEngine):
     @on_memory
     @pytest.mark.interpreter
     @pytest.mark.parametrize("plain", [False, True])
-    async def test_value_outlasts_an_outage(self, app, store, monkeypatch, caplog, plain):
-        """The write is retried, so the step runs once and uses no attempt. Warnings repeat."""
+    async def test_saving_a_value_is_retried_during_an_outage(
+        self, app, store, monkeypatch, caplog, plain
+    ):
+        """If the database is down when a step returns, the worker logs warnings and retries the
+        write, so the step runs once and uses no further attempt.
+        """
         calls, writer = [], Records.writer
 
         async def unreachable(records):
@@ -245,8 +265,10 @@ class TestInterruptedSteps(OnEveryEngine):
     @pytest.mark.interpreter
     @engine_independent
     @pytest.mark.parametrize("option", ["group", "lock"])
-    async def test_a_thread_keeps_the_turn(self, app, option):
-        """The next job does not start while a plain step of a cancelled async task still runs."""
+    async def test_cancelled_job_keeps_its_lock_until_its_step_ends(self, app, option):
+        """When an async job is cancelled while a `def` step runs in a thread, the next job of its
+        lock or group starts only after that step returns.
+        """
         events, proceed = [], threading.Event()
 
         def work(name):
@@ -275,8 +297,10 @@ class TestInterruptedSteps(OnEveryEngine):
 
     @pytest.mark.interpreter
     @engine_independent
-    async def test_shutdown_in_a_step(self, app):
-        """The step runs again on another worker, and neither it nor its job loses an attempt."""
+    async def test_step_interrupted_by_a_shutdown_runs_again(self, app):
+        """When a worker shuts down during a step, the next worker repeats only that step, and the
+        job succeeds despite `max_attempts=1`.
+        """
         calls = []
 
         async def work():
@@ -297,8 +321,10 @@ class TestInterruptedSteps(OnEveryEngine):
 
     @pytest.mark.interpreter
     @engine_independent
-    async def test_failure_of_an_overtaken_delivery_is_ignored(self, app, store, clock):
-        """A worker that wakes from a freeze with an error does not refund an order that ships."""
+    async def test_failure_after_an_expired_claim_is_ignored(self, app, store, clock):
+        """When a step fails in a run whose claim has expired, the failure is not saved, and the run
+        that took the job over succeeds.
+        """
         gates, calls = [], []
 
         async def ship():
@@ -328,8 +354,10 @@ class TestInterruptedSteps(OnEveryEngine):
 class TestDirectCall(OnMemory):
     """Checkpoints in a task that is called without a job."""
 
-    def test_direct_call(self):
-        """Without a job, a step calls its function, and a wait says what to do."""
+    def test_direct_call_runs_steps_and_rejects_waits(self):
+        """When a task is called as an ordinary function, a step just calls its function, and a
+        sleep raises an error that recommends `drain`.
+        """
 
         @App(MemStore()).task
         def order(wait: bool) -> int:

@@ -16,8 +16,10 @@ from alkstore_mem.testing import drain
 class TestTaskOptions(OnEveryEngine):
     """Locks, unique keys, limits, timeouts and expiry of a job that waits."""
 
-    async def test_waiting_frees_the_lock_and_keeps_the_key(self, app):
-        """Another job can take the lock and the task's only share, but not the unique key."""
+    async def test_suspended_job_frees_its_lock_and_keeps_its_unique_key(self, app):
+        """While a job waits for a signal, another job can take its lock and its
+        `global_concurrency` share, but its unique key still deduplicates enqueues.
+        """
 
         @app.task(global_concurrency=1, keep_result=60)
         async def order(wait: bool) -> None:
@@ -35,7 +37,9 @@ class TestTaskOptions(OnEveryEngine):
     @on_memory
     @pytest.mark.parametrize("limit", ["lock", "global_concurrency"])
     async def test_every_wait_frees_the_limit(self, app, limit):
-        """At each wait another job can run, while the waiting job keeps its unique key."""
+        """At each of its waits, a job frees its lock or `global_concurrency` share for another job,
+        and keeps its unique key.
+        """
         reached = set()
 
         @app.task(global_concurrency=1 if limit == "global_concurrency" else None, keep_result=60)
@@ -57,7 +61,9 @@ class TestTaskOptions(OnEveryEngine):
 
     @on_memory
     async def test_timeout_applies_to_each_run(self, app, clock):
-        """Waiting does not count towards `timeout`, but a later run that hangs times out."""
+        """Time spent suspended does not count towards the task's `timeout`, but a later run that
+        hangs times out.
+        """
         reached = set()
 
         @app.task(timeout=100, max_attempts=1, visibility_timeout=10**6)
@@ -81,7 +87,7 @@ class TestTaskOptions(OnEveryEngine):
 
     @on_memory
     async def test_rate_limit_applies_to_each_run(self, app, clock):
-        """Each resumed run counts as a start."""
+        """Each run after a sleep counts as a start against the task's `rate_limit`."""
         start, times = clock.now(), []
 
         @app.task(rate_limit="1/100s", visibility_timeout=10**6)
@@ -102,7 +108,7 @@ class TestTaskOptions(OnEveryEngine):
 
     @on_memory
     async def test_expiry_applies_to_the_whole_workflow(self, app, clock):
-        """No run starts after `expires`, which the waits do not extend."""
+        """`expires` is not extended by sleeps, so no run of the job starts after that time."""
         start, times = clock.now(), []
 
         @app.task
@@ -119,8 +125,10 @@ class TestTaskOptions(OnEveryEngine):
 class TestPendingCheckpoints(OnMemory):
     """Other checkpoints of a run that a wait is ending."""
 
-    async def test_swallowed_suspension_still_parks(self, app):
-        """No checkpoint runs after one that must wait, not even in `finally`."""
+    async def test_catching_the_suspension_does_not_prevent_it(self, app):
+        """If the function catches the exception with which `sleep` ends the run, the job is still
+        suspended, and a step in `finally` runs only after the sleep.
+        """
         calls = []
 
         @app.task
@@ -137,8 +145,10 @@ class TestPendingCheckpoints(OnMemory):
         await drain(app, advance=True)
         assert calls == [1]
 
-    async def test_concurrent_checkpoints(self, app, clock):
-        """A step that runs beside a wait is finished and saved before the job parks."""
+    async def test_running_step_is_saved_before_the_job_suspends(self, app, clock):
+        """A step that runs concurrently with two sleeps is finished and saved before the job is
+        suspended, so it runs once.
+        """
         calls = []
 
         async def slow():
@@ -161,7 +171,9 @@ class TestRuns(OnEveryEngine):
     """How waits divide a job into runs."""
 
     async def test_every_wait_ends_the_run(self, app):
-        """Each run starts at the top, and each wait runs `finally` but not `except Exception`."""
+        """Each sleep ends the run, which executes `finally` but not `except Exception`, and the
+        next run starts at the top of the function.
+        """
         events = []
 
         @app.task(max_attempts=1)
@@ -181,7 +193,9 @@ class TestRuns(OnEveryEngine):
 
     @pytest.mark.parametrize("wait", ["sleep", "signal", "child"])
     async def test_run_now_does_not_end_a_wait(self, app, store, clock, wait):
-        """The job stays pending and delayed, uses no attempt, and continues at the same time."""
+        """`Fleet.run_now` on a job that waits for a sleep, a signal or a child uses no attempt, and
+        the wait still ends at its original time.
+        """
         start = clock.now()
         child = app.task(lambda: None, name="child").using(delay=100)
 

@@ -24,8 +24,10 @@ class TestSwitchingDecorators:
             (("workflow", True), ("task", True)),
         ],
     )
-    async def test_nothing_is_repeated(self, site, client, first, second):
-        """That includes the branches that `App.task` has saved like steps."""
+    async def test_switching_the_decorator_repeats_no_work(self, site, client, first, second):
+        """When a deploy switches between `@app.task` and `@app.workflow`, a suspended job repeats
+        no branch or child, including branches saved without steps.
+        """
 
         async def blocking(effect):
             return site.do(effect)
@@ -50,7 +52,9 @@ class TestSwitchingDecorators:
         assert await site.result() == sorted(site.effects) == list("abcde")
 
     async def test_held_job_continues_as_a_task(self, site, store):
-        """Going back to `App.task` is a deploy like any other."""
+        """When a deploy changes a held job's decorator to `@app.task`, the hold ends and the job
+        finishes.
+        """
 
         async def body(job):
             await asyncio.sleep(0)

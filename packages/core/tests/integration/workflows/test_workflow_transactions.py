@@ -1,4 +1,4 @@
-"""The `transaction` checkpoint on the application's own connections."""
+"""`job.transaction`, and steps that leave a transaction open on the application's connection."""
 
 import asyncio
 import contextlib
@@ -45,7 +45,7 @@ def url(request):
 
 @pytest.fixture
 def engine(url):
-    """A blocking engine on it, with a ledger."""
+    """A blocking SQLAlchemy engine on the test's database, which has a `ledger` table."""
     engine = create_engine(url.replace("postgresql:", "postgresql+psycopg:"))
     with engine.begin() as connection:
         connection.execute(text("CREATE TABLE ledger (amount INTEGER)"))
@@ -55,7 +55,7 @@ def engine(url):
 
 @pytest.fixture
 async def async_engine(url):
-    """An async engine on it."""
+    """An async SQLAlchemy engine on the test's database."""
     named = url.replace("postgresql:", "postgresql+asyncpg:").replace(
         "sqlite:", "sqlite+aiosqlite:"
     )
@@ -71,7 +71,9 @@ def _booked(engine):
 
 @pytest.mark.parametrize("kind", ["engine", "session", "store", "objects", "returned"])
 async def test_plain_function_in_an_async_transaction(store, engine, async_engine, kind):
-    """The checkpoint is saved only with its write. A dropped statement fails the job."""
+    """A `def` function in an async `job.transaction` fails the job if it leaves a statement
+    unawaited. If it adds objects or returns a coroutine, its write commits.
+    """
     app, session = App(store), async_sessionmaker(async_engine).begin
 
     def drops(tx):
@@ -107,7 +109,9 @@ async def _book_later(connection):
     "kind", ["engine", slow("session"), slow("async engine"), "async session", slow("store")]
 )
 async def test_effect_commits_once(store, engine, async_engine, kind):
-    """A failed attempt leaves nothing, and a replay does not repeat the one that committed."""
+    """With each kind of factory, a failed attempt of `job.transaction` is rolled back, and a replay
+    does not repeat the attempt that committed.
+    """
     app, calls = App(store), []
     factory = {
         "engine": engine.begin,
@@ -144,8 +148,12 @@ async def test_effect_commits_once(store, engine, async_engine, kind):
 
 
 @pytest.mark.parametrize("finished", [False, True])
-async def test_overtaken_delivery_has_no_effect(store, clock, engine, async_engine, finished):
-    """That holds even if the job has finished and its records are pruned meanwhile."""
+async def test_run_with_an_expired_claim_commits_nothing(
+    store, clock, engine, async_engine, finished
+):
+    """A run that reaches `job.transaction` after another worker has taken over the job commits
+    nothing, even if the job's records have been pruned since.
+    """
     app, began, proceed = App(store), asyncio.Event(), asyncio.Event()
 
     @contextlib.asynccontextmanager
@@ -184,8 +192,12 @@ async def test_overtaken_delivery_has_no_effect(store, clock, engine, async_engi
         slow("commits", "remove the commit", 1),
     ],
 )
-async def test_mistake_fails_the_job(store, engine, mistake, message, rows):
-    """A transaction that cannot commit exactly once is neither taken for done nor repeated."""
+async def test_factory_or_function_that_breaks_the_commit_fails(
+    store, engine, mistake, message, rows
+):
+    """If the factory of `job.transaction` never commits or uses autocommit, or the function commits
+    itself, the job fails with the reason and no write is repeated.
+    """
     app = App(store)
     autocommit = engine.execution_options(isolation_level="AUTOCOMMIT")
 
@@ -209,8 +221,12 @@ async def test_mistake_fails_the_job(store, engine, mistake, message, rows):
 @pytest.mark.parametrize(
     "kind", ["core", slow("unflushed"), slow("async"), "driver", slow("store")]
 )
-async def test_step_in_an_open_transaction(store, engine, async_engine, kind):
-    """The job dies with the reason. The step is not saved, so it runs again after a redrive."""
+async def test_step_that_leaves_a_write_uncommitted_fails_the_job(
+    store, engine, async_engine, kind
+):
+    """A step that returns with an uncommitted write makes the job dead. The step is not saved, so
+    it runs again after a redrive.
+    """
     app, held, commits = App(store), {}, []
 
     async def write(*_):
@@ -250,8 +266,10 @@ async def test_step_in_an_open_transaction(store, engine, async_engine, kind):
     assert ((await ref.status()).state, _booked(engine)) == ("succeeded", 1)
 
 
-async def test_steps_that_leave_nothing_to_undo(store, engine):
-    """A step may read, write in autocommit mode, or commit a session that a test rolls back."""
+async def test_step_without_uncommitted_writes_succeeds(store, engine):
+    """A step succeeds if it only reads, writes in autocommit mode, or commits a session inside a
+    test's outer transaction.
+    """
     app, other = App(store), create_engine("sqlite://")
 
     def commit(session):
@@ -280,8 +298,10 @@ async def test_steps_that_leave_nothing_to_undo(store, engine):
     "connect", [psycopg.connect, psycopg.AsyncConnection.connect, psycopg2.connect]
 )
 @pytest.mark.usefixtures("engine")
-async def test_read_on_psycopg(store, url, connect):
-    """A read begins a transaction too, but only a write fails the step."""
+async def test_only_a_write_on_psycopg_fails_the_step(store, url, connect):
+    """On psycopg, a step that leaves a transaction open after a read succeeds, but one that leaves
+    a write uncommitted fails the job.
+    """
     app, connection = App(store), await done(connect(url))
 
     async def execute(given, statement) -> None:
@@ -302,7 +322,9 @@ async def test_read_on_psycopg(store, url, connect):
 
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
 async def test_plain_workflow_with_connections_that_stay_in_a_transaction(store, url):
-    """After a read on psycopg, and after a commit on sqlite3 with `autocommit=False`."""
+    """A `step_sync` succeeds although its connection is still in a transaction, after a read on
+    psycopg or on sqlite3 with `autocommit=False`.
+    """
     app = App(store)
 
     class Manual(sqlite3.Connection):
@@ -321,7 +343,9 @@ async def test_plain_workflow_with_connections_that_stay_in_a_transaction(store,
 
 
 def test_checkpoint_inside_django_atomic(tmp_path):
-    """It fails, because a wait would undo a saved step. A `TestCase`'s own block is allowed."""
+    """A step inside Django's `atomic()` fails the job, because a wait would roll back its writes.
+    The atomic block of a `TestCase` is allowed.
+    """
     script = Path(__file__).parents[1] / "procs" / "workflow_in_atomic.py"
     command = [sys.executable, script, tmp_path / "a.db"]
     outside, inside = subprocess.check_output(command, text=True).splitlines()
@@ -331,8 +355,10 @@ def test_checkpoint_inside_django_atomic(tmp_path):
 
 @pytest.mark.parametrize("url", ["sqlite"], indirect=True)
 @pytest.mark.parametrize("loaded", ["in the step", "before"])
-async def test_step_that_changes_a_loaded_row(store, engine, loaded):
-    """The session has sent nothing to the database yet, but a wait would lose the change."""
+async def test_step_that_leaves_an_unflushed_change_fails_the_job(store, engine, loaded):
+    """A step that changes a loaded ORM object without committing fails the job, although the
+    session has sent nothing to the database yet.
+    """
     app, held = App(store), {}
     with engine.begin() as connection:
         connection.execute(BOOK)
@@ -354,7 +380,9 @@ async def test_step_that_changes_a_loaded_row(store, engine, loaded):
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
 @pytest.mark.parametrize("commits", [False, True])
 async def test_lost_commit_uses_no_attempt(store, commits):
-    """The transaction is repeated only if it has not committed."""
+    """When the connection is lost during the commit of `job.transaction`, the function is repeated
+    only if it had not committed, and no attempt is used.
+    """
     app, calls = App(store), []
 
     @contextlib.asynccontextmanager
@@ -376,7 +404,9 @@ async def test_lost_commit_uses_no_attempt(store, commits):
 
 
 def test_step_runs_in_the_context_of_its_task(tmp_path):
-    """A plain step works under gevent, and sees Django's language and time zone."""
+    """In a worker that gevent has patched, `def` steps run, and see the Django language and time
+    zone that their task has set.
+    """
     script = Path(__file__).parents[1] / "procs" / "step_in_context.py"
     output = subprocess.check_output([sys.executable, script, tmp_path / "a.db"], text=True)
     assert output.splitlines() == ["de Europe/Berlin", "plain"]
@@ -385,7 +415,9 @@ def test_step_runs_in_the_context_of_its_task(tmp_path):
 @pytest.mark.parametrize("url", ["sqlite"], indirect=True)
 @pytest.mark.parametrize("owner", ["sibling", "parent"])
 async def test_step_is_not_blamed_for_another_branch(store, engine, owner):
-    """That branch has a pending change when the step ends, and commits it later."""
+    """A step does not fail because a concurrent branch has an uncommitted change when the step
+    returns, and that change commits later.
+    """
     app, used, added, charged = App(store), asyncio.Event(), asyncio.Event(), asyncio.Event()
 
     async def book(session):

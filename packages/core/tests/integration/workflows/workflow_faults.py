@@ -1,4 +1,4 @@
-"""Disturb a program at one of the places that its undisturbed run has passed.
+"""Inject a fault into a sample workflow, at a point that its run without faults has passed.
 
 * `crash`: before or after a write. The run has no further effect and saves neither its outcome nor
   its deferred records. The job comes back when its lease has expired.

@@ -25,7 +25,7 @@ class Program(NamedTuple):
     retries: bool = False
     """Whether it needs a retry or a redrive, which eager mode does not offer."""
     needs_workers: bool = False
-    """Whether days without a worker rightly change what it does."""
+    """Whether its result depends on a worker running on time, so that outages are skipped."""
     follows_rules: bool = True
     """Whether it can be an `App.workflow`."""
 
@@ -45,7 +45,7 @@ def program(result, effects, **options):
 
 @program([10, 11, 12], "download:a download:bb download:ccc")
 async def import_files(job, world):
-    """Run the guide's batch."""
+    """Run the manual's example of a batch."""
 
     async def import_one(url):
         text = await job.step("download", world.do, "download", url)
@@ -106,7 +106,7 @@ async def rolling_deploy(job, world):
 
 @program("refund:charge", "charge reserve refund:charge")
 async def refund(job, world):
-    """Run the guide's compensation."""
+    """Run the manual's example of a refund."""
     paid, stock = await job.parallel(
         "buy",
         lambda: job.step("charge", world.do, "charge"),
@@ -167,7 +167,7 @@ async def ledger(job, world):
 
 @program(True, "remind:0 remind:1", signals=[(60, "approval", True)], needs_workers=True)
 async def review(job, world):
-    """Run the guide's approval with reminders."""
+    """Run the manual's example of an approval with reminders."""
 
     async def remind():
         for day in range(3):

@@ -17,7 +17,7 @@ _numbers = itertools.count()
 
 
 class World:
-    """One job of a program, and the services that it calls. Several can use one store in turn."""
+    """Runs one job of a sample workflow, and fakes the services that it calls."""
 
     def __init__(self, program, store, clock, decorator="task"):
         self.program, self.clock, self.app = program, clock, App(store)
@@ -27,7 +27,7 @@ class World:
         self.lock = threading.RLock()
         self.is_strict = decorator == "workflow"
         self.replay = None
-        """The option of `drain`."""
+        """The `replay` argument for `drain`."""
         define, number = getattr(self.app, decorator), next(_numbers)
 
         @self.app.task(name=f"alert-{number}")
