@@ -1,17 +1,18 @@
-"""Jobs that run in order, or within limits, for each key."""
+"""The jobs of a `group` run in the order in which they were enqueued."""
 
 import asyncio
+import threading
+import uuid
 
 import pytest
 from flow_rig import leftovers, redrive, settle, stored_job
-from task_rig import OnEveryEngine, counts, reaches, running
+from task_rig import OnEveryEngine, reaches, running
 from waiting import until
 
 from alkstore_core import InvalidArgument, open_store
-from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.rechecks import Progress
-from alkstore_core._store.records import Records
 from alkstore_core.copying import copy_store
+from alkstore_core.fleet import Fleet
 from alkstore_core.worker import App, Fail, current_job
 from alkstore_mem import MemStore
 from alkstore_mem.testing import drain
@@ -118,69 +119,6 @@ class TestGroups(OnEveryEngine):
             await until(lambda: len(calls) == 3)
         assert calls == ["b", "c", "a"]
 
-    async def test_concurrency(self, app, store):
-        """No more jobs than the limit are in progress, and the lowest limit among them counts."""
-        started, gates = [], [asyncio.Event() for _ in range(6)]
-
-        @app.task(name="work")
-        async def work(number: int) -> None:
-            started.append(number)
-            await gates[number].wait()
-
-        limits = [3, 3, 3, 3, 1, 3]
-        calls = [work.using(group="g", group_concurrency=c).bind(n) for n, c in enumerate(limits)]
-        refs = await app.enqueue_many(calls)
-        async with running(app):
-            for finish, total in [([], 3), ([1], 4), ([0, 2], 4), ([3], 5), ([4], 6)]:
-                for number in finish:
-                    gates[number].set()
-                    await reaches(refs[number], finished=True)
-                await until(lambda total=total: len(started) >= total)
-                await counts(store.queue("work"), ready=0, delayed=6 - total)
-                assert sorted(started) == list(range(total))
-
-    async def test_rate_limit(self, app, store, clock):
-        """A group starts no more jobs in a period than its limit, and delays no other group."""
-        times = {"slow": [], "fast": []}
-
-        @app.task(visibility_timeout=10**6)
-        async def work(group: str) -> None:
-            times[group].append(clock.now())
-
-        limited = work.using(group="slow", group_concurrency=5, group_rate_limit="2/100s")
-        await app.enqueue_many([limited.bind("slow")] * 6 + [work.using(group=1).bind("fast")] * 6)
-
-        async def done():
-            # A clock that runs during a slow reservation would expire the limit's record.
-            if not (await store.queue(work.name).stats()).processing:
-                await clock.advance(5)
-            return len(times["slow"]) == 6
-
-        async with running(app):
-            await until(lambda: len(times["fast"]) == 6 and len(times["slow"]) >= 2)
-            assert len(times["slow"]) == 2
-            await until(done)
-        slow = times["slow"]
-        assert all(later - earlier >= 100 for earlier, later in zip(slow, slow[2:], strict=False))
-
-    async def test_rate_limit_beside_a_job_that_no_worker_takes(self, app, store, clock):
-        """That job reserves one start, and the others go on using the rest."""
-        options = {"group": "g", "group_concurrency": 5, "group_rate_limit": "2/100s"}
-        work = app.task(lambda: None, name="work", keep_result="1d").using(**options)
-        await App(store).task(lambda: None, name="remote").using(**options).enqueue()
-        first, second = await work.enqueue(), await work.enqueue()
-
-        async with running(app):
-            await reaches(first, state="succeeded")
-            await until(lambda: Records(store).reader().scan_records(layout.DUE, "", 1))
-            assert (await second.status()).state == "pending"
-
-            async def has_run():
-                await clock.advance(5)
-                return (await second.status()).state != "pending"
-
-            await until(has_run)
-
     async def test_copy_keeps_the_order(self, app, store, clock):
         """In a copy, where ids are lower, new jobs still go to the back and workflows continue."""
         calls = []
@@ -240,3 +178,266 @@ async def test_a_middleware_acknowledges(store):
     async with running(app):
         await until(lambda: len(ran) == 4)
     assert ran == [0, 1, 2, 3]
+
+
+@pytest.mark.parametrize("url", ["mem", "sqlite", "postgres"], indirect=True)
+class TestWithoutPooler(OnEveryEngine):
+    """Behaviour that depends on how an engine sorts."""
+
+    async def test_order_when_a_group_refills(self, app):
+        """A group of more than ten jobs runs in order each time that it fills and empties."""
+        calls = []
+        work = app.task(lambda number: calls.append(number), name="work")  # noqa: PLW0108
+        for end in (12, 15, 18):
+            await app.enqueue_many(
+                work.using(group="g", priority=n).bind(n) for n in range(len(calls), end)
+            )
+            await drain(app)
+            assert calls == list(range(end))
+
+
+@pytest.mark.parametrize("url", ["postgres"], indirect=True)
+class TestOnPostgres(OnEveryEngine):
+    """Behaviour that needs an engine with concurrent writers."""
+
+    async def test_overlapping_transactions(self, app, store, hold, started):
+        """An open transaction blocks no job of its group, and its job later waits for its turn."""
+        async with store.transaction() as tx:
+            await hold.using(group="g", tx=tx).enqueue(0)
+            committed = await hold.using(group="g").enqueue(1)
+            await asyncio.create_task(drain(app))
+            assert started == [1]
+        await drain(app)
+        assert started == [1]
+        await committed.signal("end")
+        await drain(app)
+        assert started == [1, 0]
+
+
+@pytest.mark.parametrize("url", ["mem"], indirect=True)
+class TestInMemory(OnEveryEngine):
+    """Behaviour that does not depend on the engine."""
+
+    async def test_groups_are_independent(self, app, hold, started):
+        """Each of many groups advances on its own, even if their names are similar."""
+        names = [1, 10, 11, 2, "a", "A", "a/", "a/b", "a%", "é", uuid.UUID(int=1), uuid.UUID(int=2)]
+        refs = await app.enqueue_many(
+            hold.using(group=name).bind(n) for n, name in enumerate(names * 3)
+        )
+        await drain(app)
+        assert sorted(started) == list(range(12))
+        for number in [*reversed(range(12)), *range(12, 24)]:
+            started.clear()
+            await refs[number].signal("end")
+            await drain(app)
+            assert started == [number + 12]
+
+    async def test_backlog_is_delayed(self, app, store, hold, started):
+        """Jobs that wait for their turn count as delayed, cannot be claimed and delay no others."""
+        refs = await app.enqueue_many(hold.using(group="busy").bind(n) for n in range(12))
+        await drain(app)
+        queue = store.queue("hold")
+        assert ((await queue.stats()).delayed, await queue.claim_one("other")) == (12, None)
+        await hold.using(group="quiet").enqueue(99)
+        assert (len(await drain(app)), started) == (1, [0, 99])
+        assert {(await ref.status()).attempts for ref in refs} == {0}
+
+    @pytest.mark.parametrize("how", ["retry", "step retry", "sleep", "child", "crash"])
+    async def test_place_is_kept_repeatedly(self, app, store, clock, how):
+        """No job passes one that is interrupted several times, also if that is not the first."""
+        calls = []
+        child = app.task(lambda: None, name="child").using(delay=5)
+
+        def flaky(name):
+            calls.append(name)
+            if how.endswith("retry") and calls.count(name) < 4:
+                raise ConnectionError
+
+        @app.task(name="work", max_attempts=4, visibility_timeout=5)
+        def work(name: str) -> None:
+            job = current_job()
+            if how == "retry":
+                flaky(name)
+            else:
+                job.step_sync("flaky", flaky, name)
+            for n in range(3):
+                if how == "sleep":
+                    job.sleep_sync(f"sleep-{n}", 5)
+                elif how == "child":
+                    job.call_sync(f"call-{n}", child.bind())
+            calls.append(name.upper())
+
+        await app.enqueue_many(work.using(group="g").bind(name) for name in "abc")
+        for _ in range(3 if how == "crash" else 0):
+            await drain(child)
+            assert await store.queue("work").claim_one("killed")
+            assert await drain(app) == []
+            await clock.advance(6)
+        await settle(app)
+        tries = 4 if how.endswith("retry") else 1
+        assert "".join(calls) == "".join(name * tries + name.upper() for name in "abc")
+
+    @pytest.mark.parametrize("how", ["success", "death", "cancellation"])
+    async def test_each_ending_starts_the_next_job(self, app, hold, started, how):
+        """A worker continues the group after every ending, without a periodic check."""
+        refs = await app.enqueue_many(hold.using(group="g").bind(n) for n in range(12))
+        async with running(app):
+            for number, ref in enumerate(refs):
+                await until(lambda number=number: number in started)
+                await reaches(ref, state="pending")
+                assert started == list(range(number + 1))
+                if how == "cancellation":
+                    await ref.cancel()
+                else:
+                    await ref.signal("end", "fail" if how == "death" else None)
+
+    async def test_expiry_during_a_wait(self, app, hold, started):
+        """Each job that expires while it is in progress frees its place."""
+        await app.enqueue_many(
+            hold.using(group="g", expires=100 * (n + 1)).bind(n) for n in range(3)
+        )
+        for seconds, expected in [(99, [0]), (2, [0, 1]), (100, [0, 1, 2])]:
+            await drain(app, advance=seconds)
+            assert started == expected
+
+    async def test_each_redrive_joins_at_the_back(self, app, store, hold, started):
+        """A job that dies and is redriven twice waits behind the group's other jobs both times."""
+
+        @app.task
+        def broken() -> None:
+            started.append("broken")
+            raise Fail
+
+        ref = await broken.using(group="g").enqueue()
+        await drain(app)
+        for first in (0, 2):
+            others = [await hold.using(group="g").enqueue(n) for n in (first, first + 1)]
+            await redrive(store, ref)
+            for other in others:
+                await drain(app)
+                await other.signal("end")
+            await drain(app)
+        assert started == ["broken", 0, 1, "broken", 2, 3, "broken"]
+
+    async def test_run_now_keeps_the_order(self, app, store, hold, started):
+        """Repeating "Run now" neither starts a job before its turn nor loses its place."""
+        refs = await app.enqueue_many(hold.using(group="g").bind(n) for n in range(4))
+        for number in (2, 2, 1):
+            await drain(app)
+            await Fleet(store).run_now("hold", (await stored_job(store, refs[number])).id)
+        for number, ref in enumerate(refs):
+            await drain(app)
+            assert started == list(range(number + 1))
+            await ref.signal("end")
+
+    async def test_timed_out_function_keeps_its_turn(self, app, clock):
+        """The next job waits until a plain function that has timed out returns."""
+        jobs, events, proceed = [], [], threading.Event()
+
+        @app.task(timeout=5, max_attempts=1, visibility_timeout=10**6)
+        def stuck() -> None:
+            jobs.append(current_job())
+            proceed.wait(60)
+            events.append("returned")
+
+        @app.task(keep_result=600)
+        async def note(text: str) -> None:
+            events.append(text)
+
+        await stuck.using(group="g").enqueue()
+        second = await note.using(group="g").enqueue("next")
+        async with running(app):
+            try:
+                await until(lambda: jobs)
+                await clock.advance(6)
+                await until(lambda: jobs[0].cancelled)
+                for _ in range(2):
+                    await (await note.using(group="other").enqueue("other")).result()
+            finally:
+                proceed.set()
+            await second.result()
+        assert events == ["other", "other", "returned", "next"]
+
+    @pytest.mark.parametrize("how", ["deleted", "ended"])
+    async def test_endings_outside_workers(self, app, store, clock, hold, started, how):
+        """A group continues at once after `Queue.cancel`, and at its next audit after `ack`."""
+        remote, queue = App(store).task(lambda: None, name="remote"), store.queue("remote")
+        refs = []
+        for number in range(3):
+            await remote.using(group="g").enqueue()
+            refs.append(await hold.using(group="g").enqueue(number))
+        async with running(app):
+            for number, ref in enumerate(refs):
+                claim = await until(lambda: queue.claim_one("other"))
+                await (queue.cancel(claim.job.id) if how == "deleted" else claim.ack())
+                await clock.advance(0 if how == "deleted" else 60)
+                await until(lambda number=number: number in started)
+                await ref.signal("end")
+
+    async def test_check_reaches_every_group(self, app, store, clock, hold, started):
+        """With more groups than one check covers, later checks reach the rest and start over."""
+        remote = App(store).task(lambda: None, name="remote")
+        heads = await app.enqueue_many(remote.using(group=n).bind() for n in range(600))
+        await app.enqueue_many(hold.using(group=n).bind(n) for n in range(0, 600, 10))
+        await drain(app)
+
+        async def continued(numbers):
+            await clock.advance(5)
+            return set(numbers) <= set(started)
+
+        async with running(app):
+            for numbers in (range(0, 600, 20), range(10, 600, 20)):
+                for number in numbers:
+                    await store.queue("remote").cancel((await stored_job(store, heads[number])).id)
+                await until(lambda numbers=numbers: continued(numbers))
+
+    async def test_copies_keep_order_and_concurrency(self, app, store, clock, hold, started):
+        """In a copy of a copy, a long group continues in order and with its limit."""
+        grouped = hold.using(group="g", group_concurrency=2)
+        refs = await app.enqueue_many(grouped.bind(n) for n in range(12))
+        await drain(app)
+        async with open_store("mem:", clock=clock) as one, open_store("mem:", clock=clock) as two:
+            for source, target in [(store, one), (one, two)]:
+                await copy_store(source, target)
+                with app.use_store(target):
+                    refs.append(await grouped.enqueue(len(refs)))
+            with app.use_store(two):
+                for number, ref in enumerate(refs[:-1]):
+                    await drain(app)
+                    assert sorted(started) == list(range(number + 2))
+                    await app.ref(ref.id).signal("end")
+
+    async def test_redrive_in_a_copy_joins_at_the_back(self, app, store, clock, hold, started):
+        """Jobs that expired in their turn or while waiting do not get their places back."""
+        refs = [await hold.using(group="g", expires=5).enqueue(n) for n in range(2)]
+        await drain(app)
+        refs.append(await hold.using(group="g").enqueue(2))
+        await clock.advance(10)
+        async with open_store("mem:", clock=clock) as target:
+            await copy_store(store, target)
+            await target.queue("hold").sweep_expired()
+            with app.use_store(target):
+                for ref in refs[:2]:
+                    await redrive(target, ref)
+                await refs[0].signal("end")
+                await drain(app)
+                assert (started, (await refs[0].status()).state) == ([0, 2], "pending")
+                await refs[2].signal("end")
+                await drain(app)
+        assert started == [0, 2, 1]
+
+
+async def test_each_shard_has_its_own_groups():
+    """A group's name in one shard does not hold back its jobs in another."""
+    async with open_store("mem:") as main, open_store("mem:") as eu:
+        app, started = App(main, shards={"eu": eu}), []
+
+        @app.task
+        async def hold(label: str) -> None:
+            started.append(label)
+            await current_job().wait_for("end")
+
+        for number, shard in enumerate(["main", "eu"] * 2):
+            await hold.using(group="g", shard=shard).enqueue(f"{shard} {number}")
+        await drain(app)
+        assert sorted(started) == ["eu 1", "main 0"]

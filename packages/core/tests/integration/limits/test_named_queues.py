@@ -225,6 +225,22 @@ class TestNamedQueues(OnEveryEngine):
             await reaches(refs[-1], state="succeeded")
         assert len(calls) < 70
 
+    async def test_named_queue_with_one_slot(self, store):
+        """Its last free slot is used too."""
+        app = App(store, queues={"q": 1})
+        task = app.task(lambda: 7, queue="q", keep_result=60)
+        refs = [await task.enqueue() for _ in range(2)]
+        async with running(app):
+            assert [await ref.result(20) for ref in refs] == [7, 7]
+
+    async def test_long_name_hides_no_queue(self, store):
+        """A queue whose name is too long for a task does not keep it from the later queues."""
+        app = App(store, queues={"q" * 60: None, "short": None})
+        task = app.task(lambda: 7, name="t" * 230, keep_result=60)
+        async with running(app):
+            await (await task.enqueue()).result()
+            assert await (await task.using(queue="short").enqueue()).result(20) == 7
+
 
 def test_names_are_checked():
     """A typo raises before anything is enqueued. Any decorator declares a name."""

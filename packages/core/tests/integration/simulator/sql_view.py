@@ -1,7 +1,7 @@
 """Enqueue as the view `__alkstore_enqueue` does.
 
 The real trigger reads the real time and random numbers, so a run could not be repeated.
-`test_enqueue_view.py` checks that this module stores the same row.
+`test_enqueue_from_sql.py` checks that this module stores the same row.
 """
 
 import json

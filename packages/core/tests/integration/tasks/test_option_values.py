@@ -1,16 +1,14 @@
 """The spellings and sizes that task options accept."""
 
 import pytest
+from task_probes import LONG
 from task_rig import url_for
 
-from alkstore_core import App, InvalidArgument, InvalidName, ManualClock
-from alkstore_core._state.timetable import Timetable
+from alkstore_core import App, InvalidArgument, ManualClock
 from alkstore_core._store.records import Records, record
 from alkstore_core.tasks._definition import signature
 from alkstore_core.tasks._schedules.stored import key_of, read_schedules
 from alkstore_mem.testing import drain
-
-LONG = "start" + "x" * 10**6 + "end"
 
 
 @pytest.fixture
@@ -25,33 +23,8 @@ def clock():
     return ManualClock(1_800_000_000)
 
 
-@pytest.mark.parametrize(
-    ("given", "standard"),
-    [
-        ("@DAILY", "@daily"),
-        ("0 9 ? * monday", "0 9 * * MON"),
-        ("0 9 1 January,sept ?", "0 9 1 JAN,SEP *"),
-        ("0 9 * * SAT-SUN", "0 9 * * 6,0"),
-        ("0 9 * * wed,Friday-Monday", "0 9 * * wed,5,6,0,1"),
-        ("0 9 * NOV-FEB MON-SUN/2", "0 9 * 11,12,1,2 1,3,5,0"),
-        ("0, 30 9 * * mon, wed ,fri", "0,30 9 * * mon,wed,fri"),
-        ("* / 5 9 - 17 * * Monday - Friday", "*/5 9-17 * * MON-FRI"),
-        ("0  9 * jan mon-fri,0L", "0  9 * jan mon-fri,0L"),
-    ],
-)
-def test_cron_spellings(given, standard):
-    """They are stored as release 0.3 can read them, and text that it accepted does not change."""
-    assert Timetable(given, "europe/berlin", 1).spec == f"{standard} (Europe/Berlin)"
-
-
-@pytest.mark.parametrize(
-    "cron", ["? 9 * * *", "0 9 * * mondays", "0 9 * * SAT-SUN/0", "0 5-2 * * *", "0 9 * mon, wed"]
-)
-def test_unclear_cron_is_refused(cron):
-    """The error quotes what the user wrote."""
-    with pytest.raises(ValueError, match="invalid cron expression") as caught:
-        Timetable(cron, "UTC", 1)
-    assert repr(cron) in str(caught.value)
+async def coroutine(_):
+    """Stand in for a hook that would never be awaited."""
 
 
 async def test_options_take_duration_text(store, clock):
@@ -88,38 +61,6 @@ async def test_long_call_options(option):
         await app.send("elsewhere", **{option: LONG})
 
 
-@pytest.mark.parametrize(
-    ("options", "text"),
-    [
-        ({"cron": "0," * 10**6 + "0 * * * *"}, "cron '0,0,.* limit is 1,000"),
-        ({"cron": "@daily", "timezone": LONG}, "time zone 'startx"),
-        ({"every": LONG}, "every .*'startx"),
-        ({"every": 1, "catch_up": 10**12}, "catch_up must be at most 1,000,000"),
-    ],
-    ids=["cron", "timezone", "every", "catch_up"],
-)
-async def test_long_schedule_options(options, text):
-    """A decorator and `schedule` refuse the same values."""
-    with pytest.raises(ValueError, match=text) as declared:
-        App().task(lambda: None, name="t", **options)
-    with pytest.raises(ValueError, match=text) as saved:
-        await App().task(lambda: None, name="t").bind().schedule("n", **options)
-    assert max(len(str(declared.value)), len(str(saved.value))) < 250
-
-
-async def test_schedules_that_cannot_work():
-    """They are refused before the store is opened."""
-    task = App().task(lambda text: text, name="t")
-    with pytest.raises(InvalidArgument, match=r"arguments are 2,000,0.. bytes .* 1,048,576"):
-        await task.bind(LONG * 2).schedule("n", every=1)
-    with pytest.raises(InvalidName, match=r"'startx+\.\.\. is"):
-        await task.bind("").schedule(LONG)
-    with pytest.raises(InvalidArgument, match="overlap=False and unique_until"):
-        await task.using(unique_until="started").bind("").schedule("n", every=1, overlap=False)
-    with pytest.raises(ValueError, match="overlap=False has no effect"):
-        App().task(lambda: None, name="t", overlap=False)
-
-
 async def test_values_at_the_limits_work(store):
     """A lock and a group of the greatest length fit into one job's headers."""
     app = App(store)
@@ -148,3 +89,33 @@ async def test_an_overlong_result_fails_the_job(store, monkeypatch):
     (dead,) = await store.queue("t").dead_jobs()
     assert "limit of keep_result is 100" in dead.last_error
     assert calls == [1]
+
+
+@pytest.mark.parametrize(
+    ("options", "text"),
+    [
+        ({"retry_on": "OSError"}, "'OSError'"),
+        ({"retry_on": (OSError, 5)}, "5"),
+        ({"retry_on": int}, "int"),
+        ({"retry_on": OSError()}, "OSError"),
+        ({"retry_on": coroutine}, "coroutine"),
+        ({"max_backoff": -1}, "-1"),
+        ({"max_backoff": "1M"}, "max_backoff"),
+        ({"around": print}, "print"),
+        ({"around": [7]}, "7"),
+        ({"around": [coroutine]}, "contextlib"),
+        ({"interrupt": "yes"}, "'yes'"),
+    ],
+)
+def test_bad_options(options, text):
+    """They fail at definition and name the value."""
+    with pytest.raises((TypeError, ValueError), match=text):
+        App("mem:").task(lambda: None, name="t", **options)
+
+
+@pytest.mark.parametrize("option", ["around", "on_enqueue"])
+@pytest.mark.parametrize("value", [print, "abc", [7], [coroutine]])
+def test_bad_hooks(option, value):
+    """An App takes lists of plain functions."""
+    with pytest.raises(TypeError, match=option):
+        App("mem:", **{option: value})

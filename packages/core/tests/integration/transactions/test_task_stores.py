@@ -11,7 +11,7 @@ import pytest
 from join_clients import KINDS, connect
 from task_rig import ENGINES, counts, running, url_for
 
-from alkstore_core import DatabaseError, InvalidArgument, open_store
+from alkstore_core import DatabaseError, open_store
 from alkstore_core.sync import SyncStore
 from alkstore_core.worker import App, current_job
 from alkstore_sqlite import SqliteOpts, SqliteStore
@@ -53,24 +53,6 @@ async def test_joined_transactions(kind, url, monkeypatch):
         await counts(job.store.queue(held.name), delayed=1)
     await app.close()
     assert seen == [(False, True), (False, True), (True, False)]
-
-
-async def test_once_needs_a_transaction(tmp_path):
-    """In autocommit mode the marker would commit without the effect."""
-    app = App(f"sqlite:///{tmp_path}/a.db")
-
-    @app.task(keep_result=60, max_attempts=1)
-    def credit() -> bool:
-        with contextlib.closing(sqlite3.connect(tmp_path / "a.db", isolation_level=None)) as db:
-            with pytest.raises(InvalidArgument, match="autocommit"):
-                current_job().once_sync(db)
-            db.execute("BEGIN IMMEDIATE")
-            current_job().progress_sync(1)
-            return current_job().once_sync(db)
-
-    async with running(app):
-        assert await (await credit.enqueue()).result() is True
-    await app.close()
 
 
 @pytest.mark.parametrize("first", ["async", "sync"])

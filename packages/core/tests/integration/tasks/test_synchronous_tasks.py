@@ -1,10 +1,10 @@
-"""A plain task can run an event loop of its own."""
+"""A synchronous task runs in a thread, where it can start an event loop of its own."""
 
 import asyncio
 import threading
 
 from flow_rig import engine_independent
-from task_rig import running
+from task_rig import OnEveryEngine, running
 from waiting import until
 
 from alkstore_core import App, current_job
@@ -40,3 +40,13 @@ async def test_call_outlives_its_loop():
     await until(lambda: not threads.busy)
     assert await threads.run(abs, -1) == 1
     threads.close()
+
+
+class TestThreads(OnEveryEngine):
+    """Where a synchronous task runs."""
+
+    async def test_plain_function_runs_in_a_thread(self, app):
+        """It does not block the worker's event loop."""
+        task = app.task(lambda: threading.get_ident(), keep_result=60)  # noqa: PLW0108
+        async with running(app):
+            assert await (await task.enqueue()).result() != threading.get_ident()

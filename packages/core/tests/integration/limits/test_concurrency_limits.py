@@ -1,17 +1,19 @@
-"""Workers share the record of a task's limits."""
+"""A task's `concurrency` in each process, and its `global_concurrency` across processes."""
 
 import asyncio
 import json
 
 import pytest
+from task_probes import WithProbes, fail_once
+from task_rig import running
+from waiting import until
 
 from alkstore_core import StopToken
 from alkstore_core._state.limits import Limiter, Limits
 from alkstore_core._store.records import Records, ref_of
-from alkstore_core.worker import App
+from alkstore_core.worker import App, current_job
 from alkstore_core.worker._loop.jobs.completer import Committed
 from alkstore_core.worker._tasks.admission.checks import TaskAdmission
-from alkstore_core.worker._tasks.execution import executor
 
 
 async def work() -> None:
@@ -57,6 +59,79 @@ async def compete(store, monkeypatch, limit, workers, prefetched=0):
     return len(admitted), len(listed), len(rounds)
 
 
+class TestConcurrencyLimits(WithProbes):
+    """A second App or worker on the store stands for another process."""
+
+    async def test_concurrency_is_per_process(self, app, store, gates, probe):
+        """Each process runs that many, and keeps its other slots for other tasks."""
+        other = App(store, grace=0)
+        task, _ = (gates.task(each, "t", concurrency=2) for each in (app, other))
+        for label in "abcde":
+            await task.enqueue(label)
+        async with running(app):
+            await gates.have_started(2, probe)
+            async with running(other):
+                await gates.have_started(4, probe)
+
+    async def test_global_concurrency(self, app, store, gates, probe):
+        """All processes together run that many, and each job that ends lets one more start."""
+        other = App(store, grace=0)
+        task, _ = (gates.task(each, "t", global_concurrency=2) for each in (app, other))
+        for label in "abcde":
+            await task.enqueue(label)
+        async with running(app), running(other):
+            await gates.have_started(2, probe)
+            gates.end(gates.started[0])
+            await gates.have_started(3, probe)
+
+    async def test_global_concurrency_in_two_workers(self, app):
+        """The limit is reached and never exceeded, and waiting uses no attempt."""
+        inside, seen = [], []
+
+        @app.task(global_concurrency=3)
+        async def limited():
+            inside.append(1)
+            seen.append((len(inside), current_job().attempt))
+            await asyncio.sleep(0.005)
+            inside.pop()
+
+        await asyncio.gather(*(limited.enqueue() for _ in range(40)))
+        async with running(app), running(app):
+            await until(lambda: len(seen) == 40)
+        assert (max(seen), {attempt for _, attempt in seen}) == ((3, 1), {1})
+
+    async def test_share_passes_on_at_once(self, app, monkeypatch):
+        """A worker need not poll for the share of a job that it has finished itself."""
+        monkeypatch.setattr("alkstore_core._state.limits.RECHECK_S", 3600)
+
+        @app.task(global_concurrency=1, keep_result=60)
+        async def step(number: int) -> int:
+            await asyncio.sleep(0.02)
+            return number
+
+        refs = [await step.enqueue(number) for number in range(3)]
+        async with running(app):
+            assert [await ref.result(20) for ref in refs] == [0, 1, 2]
+
+    async def test_failed_wait_for_a_limit(self, app, session, monkeypatch, caplog):
+        """A worker that has reached a limit keeps looking for a free share after a failure."""
+        gate, started = asyncio.Event(), []
+
+        @app.task(keep_result=60, global_concurrency=1)
+        async def hold():
+            started.append(1)
+            await gate.wait()
+
+        refs = [await hold.enqueue() for _ in range(2)]
+        monkeypatch.setattr("alkstore_core._state.limits.RECHECK_S", 0.01)
+        async with running(app):
+            await until(lambda: started)
+            fail_once(monkeypatch, session, "get_records", "limit/")
+            await until(lambda: "cannot update its limits" in caplog.text)
+            gate.set()
+            await refs[1].result()
+
+
 async def test_one_write_admits_the_jobs_of_all_workers(store, monkeypatch):
     """The first round of writes reveals the competition, and the second ends it."""
     assert await compete(store, monkeypatch, 100, 8) == (8, 8, 2)
@@ -72,31 +147,6 @@ async def test_competing_workers_hold_no_job_in_the_last_half(store, monkeypatch
     admitted, listed, _ = await compete(store, monkeypatch, 8, 12, prefetched=1)
     assert 0 < admitted <= 4
     assert listed <= 6
-
-
-@pytest.mark.parametrize("url", ["mem"], indirect=True)
-async def test_retry_counts_against_a_rate_from_its_real_start(store, monkeypatch):
-    """The time that it takes to read the earlier attempts is not part of the rate's period."""
-    app, stop, events = App(store, keep_finished="1h"), StopToken(), []
-    read, started = executor.read_history, Limiter.started
-
-    async def read_history(*arguments):
-        history = await read(*arguments)
-        events.append("read")
-        return history
-
-    def count(self, ref, *, really):
-        events.append(really)
-        started(self, ref, really=really)
-        stop.stop()
-
-    await app.task(work, name="work", rate_limit="1/h").enqueue()
-    (handle,) = await store.queue("work").claim_batch("worker", 1)
-    await handle.retry("failed", 0)
-    monkeypatch.setattr(executor, "read_history", read_history)
-    monkeypatch.setattr(Limiter, "started", count)
-    await asyncio.wait_for(app.run(stop=stop, signals=False), 30)
-    assert events == ["read", True]
 
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)

@@ -1,4 +1,4 @@
-"""Arguments in their natural Python types, and the error for invalid ones."""
+"""Store and worker calls accept `timedelta` and `datetime`, and reject invalid arguments."""
 
 import asyncio
 from datetime import UTC, datetime, timedelta, timezone

@@ -1,4 +1,4 @@
-"""Task state is read and deleted in bounded sizes, and belongs to the task in any queue."""
+"""The records behind statuses and results: bounded reads and deletions, in any named queue."""
 
 import asyncio
 import contextlib

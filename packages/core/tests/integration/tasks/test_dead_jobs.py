@@ -1,4 +1,4 @@
-"""Each death is logged once at ERROR, and enqueues its `on_dead` task once."""
+"""A dead job is logged once, enqueues its `on_dead` task once, and is kept for `keep_dead`."""
 
 import asyncio
 import contextlib
@@ -9,7 +9,8 @@ import pytest
 import sentry_sdk
 from sentry_sdk.integrations.logging import LoggingIntegration
 from sentry_sdk.transport import Transport
-from task_rig import OnEveryEngine, counts, running
+from task_probes import echo
+from task_rig import OnEveryEngine, counts, reaches, running
 from waiting import until
 
 from alkstore_core import App, EnqueueOpts, Fail, Retry, current_job
@@ -24,6 +25,8 @@ from alkstore_core.worker._loop.jobs.deaths import report_deaths
 from alkstore_core.worker._loop.jobs.loop import Loop
 from alkstore_mem.testing import drain
 from alkstore_sqlite import SqliteStore
+
+HOUR, DAY = 3600, 86_400
 
 
 def logged(caplog):
@@ -332,3 +335,27 @@ async def test_a_bad_on_dead_is_rejected(store):
     app.on_dead = one
     with pytest.raises(TypeError, match="annotated as DeadJob"):
         app.runners(store)
+
+
+class TestKeepDead(OnEveryEngine):
+    """How long dead jobs are kept."""
+
+    async def test_keep_dead(self, app, store, clock):
+        """A worker deletes a dead job after 30 days, or never with `None`."""
+        usual = await app.task(echo, name="usual").enqueue(-1)
+        forever = await app.task(echo, name="forever", keep_dead=None).enqueue(-1)
+        short = await app.task(echo, name="short", keep_dead=DAY).enqueue(-1)
+
+        async def is_deleted(name):
+            await clock.advance(60)
+            return not await store.queue(name).dead_jobs()
+
+        async with running(app):
+            for ref in (usual, forever, short):
+                await reaches(ref, state="failed")
+            await clock.advance(29 * DAY)
+            await until(lambda: is_deleted("short"))
+            assert (await usual.status()).state == "failed"
+            await clock.advance(DAY)
+            await until(lambda: is_deleted("usual"))
+        assert (await forever.status()).state == "failed"

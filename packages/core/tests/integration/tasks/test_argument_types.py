@@ -1,11 +1,13 @@
 """A job's function gets, and its caller gets back, the same values as in a direct call."""
 
 # ruff: noqa: ARG005 - the lambdas are only signatures.
+
 import collections
 import enum
 import functools
+import json
 import sys
-from dataclasses import fields, is_dataclass, make_dataclass
+from dataclasses import dataclass, fields, is_dataclass, make_dataclass
 from datetime import UTC, date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from pathlib import Path
@@ -17,9 +19,15 @@ import pydantic
 import pytest
 from hypothesis import given, seed, settings
 from hypothesis import strategies as st
+from task_probes import echo as _echo
+from task_rig import OnEveryEngine, running
 
 from alkstore_core import App, current_job, encode_payload, open_store
+from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
+from alkstore_core.worker import (
+    ResultUnavailable,
+)
 from alkstore_mem.testing import drain
 
 T = TypeVar("T")
@@ -168,6 +176,12 @@ def run_as_job(function, *args, **kwargs):
         return ref.result_sync(5)
     finally:
         app.close_sync()
+
+
+@dataclass
+class _Receipt:
+    order: UUID
+    total: Decimal
 
 
 @seed(1)
@@ -345,3 +359,30 @@ def test_a_pydantic_dataclass_in_a_plain_queue():
     event = Event(UUID(int=7), {"on": date(2026, 1, 2)})
     stored = {"item": str(event.item), "details": {"on": "2026-01-02"}}
     assert encode_payload(event) == encode_payload(stored)
+
+
+class TestStoredCalls(OnEveryEngine):
+    """Typed arguments and results on every engine."""
+
+    async def test_types_survive(self, app, store, clock):
+        """Arguments are stored by name, and the typed result is kept until it expires."""
+
+        @app.task(keep_result=100)
+        def bill(order: UUID, /, *prices: Decimal, tax: float, **tags: str) -> _Receipt:
+            assert (tax, tags) == (2, {"note": "é\x00"})
+            return _Receipt(order, sum(prices))
+
+        order = UUID(int=1)
+        ref = await bill.enqueue(order, Decimal("0.1"), Decimal("0.2"), tax=2, note="é\x00")
+        job = await Records(store).find_job(ref.id)
+        assert set(json.loads(job.payload)) == {"order", "prices", "tax", "tags"}
+        with pytest.raises(TimeoutError, match=ref.id):
+            await ref.result(0.01)
+        async with running(app):
+            assert await bill.ref(ref.id).result() == _Receipt(order, Decimal("0.3"))
+        for stranger in (app.task(_echo).ref(ref.id), bill.ref("../\x00")):
+            assert (await stranger.status()).state == "unknown"
+            assert not await stranger.cancel()
+        await clock.advance(100)
+        with pytest.raises(ResultUnavailable):
+            await ref.result()

@@ -10,7 +10,7 @@ import pytest
 from task_rig import SHARED_ENGINES, OnEveryEngine, counts, running
 from waiting import until
 
-from alkstore_core import InvalidArgument, InvalidName, ManualClock, copy_store
+from alkstore_core import ManualClock, copy_store
 from alkstore_core._store.records import Records
 from alkstore_core.worker import App, current_job
 from alkstore_core.worker._tasks.scheduling import firing
@@ -246,24 +246,3 @@ async def test_an_open_transaction_delays_only_its_schedules(store, clock):
     assert await runner.fire_due(clock.now()) == START + 120
     payloads = sorted(job.payload for job in await store.queue("t").jobs())
     assert payloads == [b'{"number":%d}' % n for n in (3, 4, 5)]
-
-
-@pytest.mark.parametrize(
-    ("name", "using", "times", "error", "text"),
-    [
-        ("n", {}, {}, ValueError, "'n' has no run times"),
-        ("n", {}, {"cron": "61 * * * *"}, ValueError, r"'n': invalid cron expression '61 \*"),
-        ("n", {}, {"cron": "@daily", "timezone": "Mars"}, ValueError, "time zone 'Mars'"),
-        ("n", {}, {"cron": "@daily", "every": 5}, ValueError, "mutually exclusive"),
-        ("n", {}, {"every": -5}, ValueError, "every .*-5"),
-        ("n", {}, {"every": 5, "catch_up": -1}, ValueError, "catch_up .* -1"),
-        ("n", {"run_at": 5}, {"every": 5}, InvalidArgument, "run_at=5"),
-        ("n", {"priority": "high"}, {"every": 5}, InvalidArgument, "priority"),
-        (" ", {}, {"every": 5}, InvalidName, "' '"),
-    ],
-)
-async def test_bad_values_are_named(name, using, times, error, text):
-    """They fail before the store is opened."""
-    call = App().task(name="t")(lambda: None).using(**using).bind()
-    with pytest.raises(error, match=text):
-        await call.schedule(name, **times)

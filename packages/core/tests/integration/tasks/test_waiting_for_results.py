@@ -1,79 +1,48 @@
-"""Outcomes share commits, without being lost or held up, on every engine."""
+"""Callers and jobs that wait in `TaskRef.result`."""
 
 import asyncio
-import random
-import threading
 
 import pytest
+from task_probes import WithProbes, echo
+from task_probes import echo as _echo
 from task_rig import OnEveryEngine, counts, running
 from waiting import until
 
-from alkstore_core import Closed, DatabaseError
-from alkstore_core._process.timers import Backoff
-from alkstore_core._store.records import Records, ref_of
+from alkstore_core import Closed, DatabaseError, StopToken
+from alkstore_core._app.activity import Activity
+from alkstore_core._store.records import Records
 from alkstore_core.tasks._refs import waiters
-from alkstore_core.worker import TaskCancelled
+from alkstore_core.worker import (
+    App,
+    TaskCancelled,
+    TaskFailed,
+    run,
+)
 
 
-class TestOutcomes(OnEveryEngine):
-    """From the end of a handler to its acknowledgement."""
+class TestCallers(WithProbes):
+    """Callers outside a job, whose waits share database reads."""
 
-    async def test_result_is_committed_before_its_ack(self, app, store, monkeypatch):
-        """This holds while either write is slow or fails, and other jobs keep ending."""
-        rng, session = random.Random(0), Records(store).reader()
-        add_records, ack = session.add_records, session.ack
-        stored, acked_early = set(), []
-
-        async def disturb():
-            await asyncio.sleep(rng.uniform(0, 0.004))
-            if rng.random() < 0.25:
-                raise DatabaseError("injected")
-
-        async def flaky_add(writes):
-            await disturb()
-            count = await add_records(writes)
-            stored.update(write.version for write in writes)
-            return count
-
-        async def flaky_ack(queue, claims):
-            acked_early.extend(claim for claim in claims if ref_ids[claim.id] not in stored)
-            await disturb()
-            return await ack(queue, claims)
-
-        @app.task(name="double", keep_result=60)
-        async def double(number: int) -> int:
-            await asyncio.sleep(rng.uniform(0, 0.01))
-            return 2 * number
-
-        refs = [await double.enqueue(number) for number in range(100)]
-        ref_ids = {job.id: ref_of(job) for job in await store.queue("double").jobs()}
-        monkeypatch.setattr(Backoff, "FIRST", 0.001)
-        monkeypatch.setattr(session, "add_records", flaky_add)
-        monkeypatch.setattr(session, "ack", flaky_ack)
-        # Only a wake can end the wait for a result.
-        monkeypatch.setattr(waiters, "RECHECK_S", 3600)
+    async def test_many_waiters(self, app, monkeypatch):
+        """Every waiter is woken with its own result, also after others have given up."""
+        monkeypatch.setattr("alkstore_core.tasks._refs.waiters.RECHECK_S", 1000)
+        echo = app.task(_echo, keep_result=60)
+        refs = await asyncio.gather(*map(echo.enqueue, range(100)))
+        results = asyncio.gather(*(ref.result() for ref in refs))
+        with pytest.raises(TimeoutError):
+            await refs[0].result(0.01)
         async with running(app):
-            results = await asyncio.gather(*(ref.result() for ref in refs))
-        assert (results, acked_early) == (list(range(0, 200, 2)), [])
+            assert await results == list(range(100))
 
-    async def test_long_thread_does_not_hold_up_short_ones(self, app, store):
-        """Their jobs are acknowledged, and their slots reused, while it still runs."""
-        finish = threading.Event()
-
-        @app.handler("q", concurrency=3)
-        def handle(long: bool):
-            if long:
-                finish.wait(60)
-
-        await store.queue("q").enqueue_many([True] + [False] * 50)
-        async with running(app):
-            await counts(store.queue("q"), ready=0, processing=1)
-            finish.set()
-            await counts(store.queue("q"), processing=0)
-
-
-class TestWaiters(OnEveryEngine):
-    """Callers of `result`."""
+    @pytest.mark.slow
+    async def test_job_expires_while_its_caller_waits(self, app, clock):
+        """Nothing announces an expiry, but the wait still ends."""
+        ref = await app.task(echo, keep_result=60).using(expires=5).enqueue()
+        waiting = asyncio.ensure_future(ref.result(30))
+        assert not (await asyncio.wait([waiting], timeout=0.3))[0]
+        await clock.advance(5)
+        with pytest.raises(TaskFailed, match="expired"):
+            await waiting
 
     async def test_waiters_share_reads(self, app, store, monkeypatch):
         """Hundreds of them cost one query at a time, and each gets its own result."""
@@ -179,3 +148,100 @@ class TestWaiters(OnEveryEngine):
         await store.close()
         with pytest.raises(Closed):
             await waiting
+
+    async def test_abandoned_wait_leaves_no_task(self, probe):
+        """After its timeout, `result` stops watching the job."""
+        ref = await probe.enqueue()
+        with pytest.raises(TimeoutError):
+            await ref.result(0.05)
+        await until(
+            lambda: all("_Watcher" not in repr(task.get_coro()) for task in asyncio.all_tasks())
+        )
+
+
+class TestJobs(OnEveryEngine):
+    """A job that waits for a result lends its slot to the awaited job."""
+
+    @pytest.mark.parametrize("options", [{}, {"queue": "q"}])
+    @pytest.mark.parametrize("style", ["async", "plain"])
+    async def test_jobs_that_wait_for_results(self, store, style, options):
+        """Parents lend their slots to their children, and no more of them start than before."""
+        app, parents = App(store, concurrency=2, queues={"q": 2}), []
+        double = app.task(lambda n: 2 * n, name="double", keep_result=60, **options)
+
+        async def awaits(n: int) -> int:
+            parents.append(n)
+            value = await (await double.enqueue(n)).result()
+            assert len(parents) <= 2
+            parents.remove(n)
+            return value
+
+        def blocks(n: int) -> int:
+            return double.enqueue_sync(n).result_sync()
+
+        parent = app.task(awaits if style == "async" else blocks, keep_result=60, **options)
+        refs = [await parent.enqueue(n) for n in range(6)]
+        async with running(app):
+            assert [await ref.result() for ref in refs] == [0, 2, 4, 6, 8, 10]
+
+    async def test_nested_waits_keep_the_limit(self, app):
+        """A task that is awaited and waits for a third one stays within its concurrency."""
+        inside, most = [], []
+        leaf = app.task(lambda: 1, name="leaf", keep_result=60)
+
+        @app.task(keep_result=60, concurrency=2)
+        async def middle() -> int:
+            inside.append(1)
+            most.append(len(inside))
+            await (await leaf.enqueue()).result()
+            return inside.pop()
+
+        @app.task(keep_result=60)
+        async def top() -> int:
+            return await (await middle.enqueue()).result()
+
+        refs = [await top.enqueue() for _ in range(8)]
+        async with running(app):
+            assert [await ref.result() for ref in refs] == [1] * 8
+        assert max(most) <= 2
+
+    @pytest.mark.parametrize("obstacle", ["job limit", "isolation"])
+    async def test_awaited_job_is_not_delayed(self, app, store, obstacle):
+        """It starts in a process that has reached --max-jobs, and beside an isolated parent."""
+        child = app.task(lambda: 1, name="child", keep_result=60)
+
+        @app.task(name="parent", keep_result=60, max_attempts=2)
+        async def parent() -> int:
+            return await (await child.enqueue()).result()
+
+        ref, runners, stop = await parent.enqueue(), app.runners(store), StopToken()
+        if obstacle == "isolation":
+            await (await store.queue("parent").claim_one("w")).retry("worker process died: ", 0)
+        else:
+            Activity(runners, 1)
+        worker = asyncio.create_task(run(*runners, stop=stop, signals=False))
+        try:
+            assert await ref.result(20) == 1
+        finally:
+            stop.stop()
+            await worker
+
+    async def test_job_that_waits_for_its_own_task(self, app):
+        """Recursion finishes on one slot, and the slot counts again afterwards."""
+        gate, held = asyncio.Event(), []
+
+        @app.task(keep_result=60, concurrency=1)
+        async def factorial(n: int) -> int:
+            return n * await (await factorial.enqueue(n - 1)).result() if n else 1
+
+        @app.task
+        async def hold():
+            held.append(1)
+            await gate.wait()
+
+        async with running(app, concurrency=1):
+            assert await (await factorial.enqueue(4)).result() == 24
+            await asyncio.gather(hold.enqueue(), hold.enqueue())
+            await until(lambda: held)
+            await asyncio.sleep(0.05)
+            assert held == [1]

@@ -6,12 +6,15 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 from join_clients import KINDS, connect
-from task_rig import url_for
+from task_probes import LONG_CLAIM, echo
+from task_rig import OnEveryEngine, running, url_for
 
 from alkstore_core import EnqueueOpts, InvalidArgument, SystemClock, open_store
 from alkstore_core.sync import SyncStore
 from alkstore_core.worker import App
 from alkstore_mem import MemStore
+
+HOUR, DAY = 3600, 86_400
 
 SECOND = 1_800_000_000
 DURATIONS = [(1, 10), (0.01, 10.5), (timedelta(seconds=2.5), timedelta(seconds=10.01))]
@@ -121,3 +124,18 @@ async def test_invalid_time_is_rejected(name, value):
         with pytest.raises(InvalidArgument, match=name):
             await task_on(store).using(**{name: value}).enqueue()
         assert await store.queues() == []
+
+
+class TestInWorkers(OnEveryEngine):
+    """A worker runs a delayed job when it is due."""
+
+    async def test_run_at(self, app, clock):
+        """The job waits until that time, while later ones run."""
+        task = app.task(echo, keep_result=HOUR, **LONG_CLAIM)
+        ref = await task.using(run_at=clock.now() + 100).enqueue(1)
+        async with running(app):
+            await clock.advance(99)
+            await (await task.enqueue()).result()
+            assert (await ref.status()).state == "pending"
+            await clock.advance(1)
+            assert await ref.result() == 1

@@ -1,23 +1,20 @@
-"""`App.send`, `App.ref`, `on_enqueue` and `using(timeout=...)`."""
+"""`App.send` enqueues a task by its name, and `App.ref` finds a job by its id."""
 
 import asyncio
-import contextvars
-from datetime import date, timedelta
+from datetime import date
 from decimal import Decimal
 
 import pytest
 from task_rig import OnEveryEngine, reaches, running
 from waiting import until
 
-from alkstore_core import CodecError, InvalidArgument, InvalidName
+from alkstore_core import InvalidArgument, InvalidName
 from alkstore_core._state.status import cancel, cancelled_refs
 from alkstore_core._store.records import Records
 from alkstore_core.worker import App, ResultUnavailable, TaskCancelled, TaskFailed, current_job
 from alkstore_mem.testing import drain
 
 OPTIONS = {"priority": 7, "max_attempts": 1, "visibility_timeout": 90, "backoff": 11}
-
-tenant = contextvars.ContextVar("tenant")
 
 
 def options_of(job):
@@ -160,63 +157,3 @@ class TestRef(OnEveryEngine):
         with pytest.raises(InvalidArgument, match=r"belongs to task 'charge'.*app\.ref"):
             await other.ref(ref.id).cancel()
         assert (await ref.status()).state == "pending"
-
-
-def add_tenant(task, headers):
-    """Record who enqueued a job."""
-    headers["tenant"] = f"{tenant.get()} {task} {sorted(headers)}"
-
-
-class TestHeaders(OnEveryEngine):
-    """Hooks and options that a job carries in its headers."""
-
-    async def test_hooks_run_in_the_callers_context(self, store):
-        app = App(store, on_enqueue=[add_tenant])
-        task, given = app.task(name="t")(lambda: None), {"a": "b"}
-        with_options = task.using(headers=given, lock="l", timeout=timedelta(seconds=1.5))
-        tenant.set("acme")
-        await task.enqueue()
-        await asyncio.to_thread(task.enqueue_sync)
-        await app.enqueue_many([task.bind()])
-        await asyncio.to_thread(app.enqueue_many_sync, [task.bind()])
-        await App(store, on_enqueue=[add_tenant]).send("t")
-        ref = await with_options.enqueue()
-        *plain, last = await store.queue("t").jobs()
-        assert [job.headers["tenant"] for job in plain] == ["acme t []"] * 5
-        reserved = {"alkstore-ref": ref.id, "alkstore-lock": "l", "alkstore-timeout": "1.5"}
-        assert last.headers == {"a": "b", "tenant": "acme t ['a']", **reserved}
-        assert given == {"a": "b"}
-
-    async def test_a_failing_hook_does_not_stop_a_periodic_task(self, store, clock, caplog):
-        app = App(store, on_enqueue=[lambda *_: 1 / 0])
-        app.task(name="t", every=60)(lambda: None)
-        await clock.advance(60)
-        assert len(await drain(app)) == 1
-        assert "an on_enqueue hook failed" in caplog.text
-
-
-async def async_hook(task, headers):
-    """Would never be awaited."""
-
-
-@pytest.mark.parametrize(
-    ("hook", "error", "text"),
-    [
-        (lambda _, h: h.update({"alkstore-ref": "x"}), InvalidArgument, "'alkstore-ref'"),
-        (lambda _, h: h.update(user=17), CodecError, "'user' to 17"),
-        (lambda task, h: async_hook(task, h), TypeError, "is async"),  # noqa: PLW0108
-    ],
-)
-async def test_a_bad_hook_fails_the_enqueue(hook, error, text):
-    """The error names what the hook did."""
-    app = App("mem:", on_enqueue=[hook])
-    with pytest.raises(error, match=text):
-        await app.task(name="t")(lambda: None).enqueue()
-    await app.close()
-
-
-@pytest.mark.parametrize("timeout", [0, -1.5, float("nan"), True, "5M"])
-def test_a_bad_timeout_is_named(timeout):
-    """It fails in `using`."""
-    with pytest.raises((TypeError, ValueError), match=f"timeout must be .*, not {timeout!r}"):
-        App().task(name="t")(lambda: None).using(timeout=timeout)

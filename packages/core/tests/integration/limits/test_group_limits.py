@@ -1,0 +1,152 @@
+"""`group_concurrency` and `group_rate_limit` limit the jobs of each group."""
+
+import asyncio
+
+import pytest
+from task_rig import OnEveryEngine, counts, reaches, running
+from waiting import until
+
+from alkstore_core import InvalidArgument
+from alkstore_core._state.flows import layout
+from alkstore_core._store.records import Records
+from alkstore_core.worker import App
+from alkstore_mem.testing import drain
+
+
+class TestGroupLimits(OnEveryEngine):
+    """The limits on every engine."""
+
+    async def test_concurrency(self, app, store):
+        """No more jobs than the limit are in progress, and the lowest limit among them counts."""
+        started, gates = [], [asyncio.Event() for _ in range(6)]
+
+        @app.task(name="work")
+        async def work(number: int) -> None:
+            started.append(number)
+            await gates[number].wait()
+
+        limits = [3, 3, 3, 3, 1, 3]
+        calls = [work.using(group="g", group_concurrency=c).bind(n) for n, c in enumerate(limits)]
+        refs = await app.enqueue_many(calls)
+        async with running(app):
+            for finish, total in [([], 3), ([1], 4), ([0, 2], 4), ([3], 5), ([4], 6)]:
+                for number in finish:
+                    gates[number].set()
+                    await reaches(refs[number], finished=True)
+                await until(lambda total=total: len(started) >= total)
+                await counts(store.queue("work"), ready=0, delayed=6 - total)
+                assert sorted(started) == list(range(total))
+
+    async def test_rate_limit(self, app, store, clock):
+        """A group starts no more jobs in a period than its limit, and delays no other group."""
+        times = {"slow": [], "fast": []}
+
+        @app.task(visibility_timeout=10**6)
+        async def work(group: str) -> None:
+            times[group].append(clock.now())
+
+        limited = work.using(group="slow", group_concurrency=5, group_rate_limit="2/100s")
+        await app.enqueue_many([limited.bind("slow")] * 6 + [work.using(group=1).bind("fast")] * 6)
+
+        async def done():
+            # A clock that runs during a slow reservation would expire the limit's record.
+            if not (await store.queue(work.name).stats()).processing:
+                await clock.advance(5)
+            return len(times["slow"]) == 6
+
+        async with running(app):
+            await until(lambda: len(times["fast"]) == 6 and len(times["slow"]) >= 2)
+            assert len(times["slow"]) == 2
+            await until(done)
+        slow = times["slow"]
+        assert all(later - earlier >= 100 for earlier, later in zip(slow, slow[2:], strict=False))
+
+    async def test_rate_limit_beside_a_job_that_no_worker_takes(self, app, store, clock):
+        """That job reserves one start, and the others go on using the rest."""
+        options = {"group": "g", "group_concurrency": 5, "group_rate_limit": "2/100s"}
+        work = app.task(lambda: None, name="work", keep_result="1d").using(**options)
+        await App(store).task(lambda: None, name="remote").using(**options).enqueue()
+        first, second = await work.enqueue(), await work.enqueue()
+
+        async with running(app):
+            await reaches(first, state="succeeded")
+            await until(lambda: Records(store).reader().scan_records(layout.DUE, "", 1))
+            assert (await second.status()).state == "pending"
+
+            async def has_run():
+                await clock.advance(5)
+                return (await second.status()).state != "pending"
+
+            await until(has_run)
+
+
+@pytest.mark.parametrize("url", ["mem", "sqlite", "postgres"], indirect=True)
+class TestWithoutPooler(OnEveryEngine):
+    """Behaviour that depends on how an engine sorts."""
+
+    async def test_concurrency_above_ten(self, app, hold, started):
+        """Exactly `group_concurrency` jobs are in progress, and each ending admits one more."""
+        grouped = hold.using(group="g", group_concurrency=12)
+        refs = await app.enqueue_many(grouped.bind(n) for n in range(16))
+        for ending, total in [([], 12), ([10], 13), ([2, 12], 15)]:
+            for number in ending:
+                await refs[number].signal("end")
+            await drain(app)
+            assert sorted(started) == list(range(total))
+
+
+@pytest.mark.parametrize("url", ["mem"], indirect=True)
+class TestInMemory(OnEveryEngine):
+    """Behaviour that does not depend on the engine."""
+
+    @pytest.mark.parametrize(
+        ("limits", "totals"),
+        [
+            ([1, 5, 5], [1, 3]),
+            ([2, 5, 5, 5, 5], [2, 5]),
+            ([5, 2, 5, 5, 5], [2, 3, 5]),
+            ([5, 3, 5, 5, 5, 5], [3, 4, 6]),
+            ([10, 2, 10, 10, 10], [2, 3, 5]),
+            ([5, 5, 2, 5], [2, 3, 4]),
+            ([None, 5, 5], [1, 3]),
+        ],
+    )
+    async def test_lowest_concurrency_counts(self, app, hold, started, limits, totals):
+        """The lowest limit of the jobs in progress applies, until the job that has it ends."""
+        refs = await app.enqueue_many(
+            hold.using(group="g", group_concurrency=limit).bind(n) for n, limit in enumerate(limits)
+        )
+        for oldest, total in zip(refs, totals, strict=False):
+            await drain(app)
+            assert sorted(started) == list(range(total))
+            await oldest.signal("end")
+
+    async def test_highest_concurrency(self, app, hold, started):
+        """`group_concurrency` can be 1,000 and no more."""
+        await app.enqueue_many([hold.using(group="g", group_concurrency=1000).bind(0)] * 2)
+        with pytest.raises(InvalidArgument, match="1001"):
+            await hold.using(group="g", group_concurrency=1001).enqueue(1)
+        await drain(app)
+        assert started == [0, 0]
+
+    async def test_rate_limit_of_each_group(self, app, store, clock):
+        """Groups with the same rate each get all of it, and no more, in every period."""
+        start, times = clock.now(), {"a": [], "b": []}
+
+        @app.task(name="work", visibility_timeout=10**6)
+        async def work(group: str) -> None:
+            times[group].append(clock.now() - start)
+
+        limited = work.using(group_concurrency=20, group_rate_limit="11/100s")
+        await app.enqueue_many(limited.using(group=group).bind(group) for group in "ab" * 24)
+
+        async def done():
+            if not (await store.queue("work").stats()).processing:
+                await clock.advance(10)
+            return all(len(each) == 24 for each in times.values())
+
+        async with running(app):
+            await until(lambda: all(len(each) >= 11 for each in times.values()))
+            await until(done)
+        for each in times.values():
+            assert all(time >= 100 * (n // 11) for n, time in enumerate(each))

@@ -1,0 +1,92 @@
+"""`current_job().once(tx)` lets a job's database effect commit exactly once."""
+
+import contextlib
+import sqlite3
+
+import pytest
+from task_rig import OnEveryEngine, reaches, running
+
+from alkstore_core import InvalidArgument
+from alkstore_core._store.records import Records
+from alkstore_core.worker import App, ClaimLost, Fail, current_job
+
+
+class TestOnce(OnEveryEngine):
+    """The scope and lifetime of the marker that `once` stores."""
+
+    async def test_once_per_job_and_name(self, app, store):
+        """Each name of each job is true once, and a retry has the same id and no effect."""
+        seen = {}
+
+        @app.task(backoff=0, max_attempts=2)
+        async def transfer():
+            job = current_job()
+            async with store.transaction() as tx:
+                firsts = [await job.once(tx, name) for name in ("debit", "credit", "debit", "")]
+            seen.setdefault(job.id, []).append(firsts)
+            raise KeyError
+
+        refs = [await transfer.enqueue(), await transfer.enqueue()]
+        async with running(app):
+            for ref in refs:
+                await reaches(ref, state="failed")
+        assert seen == {ref.id: [[True, True, False, True], [False] * 4] for ref in refs}
+
+    async def test_direct_call_shares_the_job(self, app, store):
+        """A task that a job calls has that job's id and `once` names, and enqueues nothing."""
+
+        @app.task(name="inner")
+        async def inner() -> tuple[str, bool]:
+            async with store.transaction() as tx:
+                return current_job().id, await current_job().once(tx, "credit")
+
+        @app.task(keep_result=60)
+        async def outer() -> list[tuple[str, bool]]:
+            return [await inner(), await inner()]
+
+        ref = await outer.enqueue()
+        async with running(app):
+            assert await ref.result() == [(ref.id, True), (ref.id, False)]
+
+    async def test_once_outlives_its_ttl(self, app, store, clock):
+        """A dead job keeps its marker. Once both are gone, a late delivery still has no effect."""
+        jobs = []
+
+        async def once():
+            async with store.transaction() as tx:
+                return await jobs[0].once(tx)
+
+        @app.task
+        async def dies():
+            jobs.append(current_job())
+            raise Fail(await once())
+
+        async with running(app):
+            await reaches(await dies.enqueue(), state="failed")
+        await clock.advance(200_000)
+        await Records(store).prune()
+        assert not await once()
+        await store.queue(dies.name).purge_dead()
+        await clock.advance(200_000)
+        await Records(store).prune()
+        with pytest.raises(ClaimLost):
+            await once()
+
+
+@pytest.mark.pooler
+async def test_once_needs_a_transaction(tmp_path):
+    """In autocommit mode the marker would commit without the effect."""
+    app = App(f"sqlite:///{tmp_path}/a.db")
+
+    @app.task(keep_result=60, max_attempts=1)
+    def credit() -> bool:
+        with contextlib.closing(sqlite3.connect(tmp_path / "a.db", isolation_level=None)) as db:
+            with pytest.raises(InvalidArgument, match="autocommit"):
+                current_job().once_sync(db)
+            db.execute("BEGIN IMMEDIATE")
+            current_job().progress_sync(1)
+            return current_job().once_sync(db)
+
+    async with running(app):
+        assert await (await credit.enqueue()).result() is True
+    await app.close()

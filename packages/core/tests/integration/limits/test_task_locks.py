@@ -1,0 +1,207 @@
+"""Jobs that are enqueued with the same `lock` run one at a time."""
+
+import asyncio
+import threading
+
+import pytest
+from task_probes import WithProbes
+from task_rig import counts, running
+from waiting import until
+
+from alkstore_core import DatabaseError
+from alkstore_core._state import keys
+from alkstore_core._state.exclusion import (
+    WAITERS_PER_READ,
+    acquire,
+    lock_of,
+    parked,
+    promote_waiters,
+)
+from alkstore_core._store.records import Records, record
+from alkstore_core.fleet import Fleet
+from alkstore_core.worker import App, current_job
+from alkstore_core.worker._loop.jobs.completer import commit
+from alkstore_core.worker._loop.state import Run
+from alkstore_core.worker._tasks.drain import handler_route
+
+
+class TestLocks(WithProbes):
+    """Holding a lock, waiting for it and passing it on."""
+
+    async def test_lock_is_per_name(self, app, store, gates, probe):
+        """Jobs with other names run meanwhile, and one that waits takes no slot."""
+        other = App(store, grace=0)
+        task, _ = (gates.task(each, "t") for each in (app, other))
+        for name in "aab":
+            await task.using(lock=name).enqueue(name)
+        async with running(app, concurrency=3), running(other):
+            await gates.have_started(2, probe)
+            assert sorted(gates.started) == ["a", "b"]
+            gates.end("a")
+            await gates.have_started(3)
+
+    @pytest.mark.pooler
+    @pytest.mark.interpreter
+    async def test_lock_spans_tasks(self, app):
+        """Jobs of different tasks with one lock never overlap, and waiting uses no attempt."""
+        steps = []
+
+        async def step() -> int:
+            steps.append("in")
+            await asyncio.sleep(0.002)
+            steps.append("out")
+            return current_job().attempt
+
+        tasks = [app.task(step, name=name, keep_result=60).using(lock=7) for name in "ab"]
+        refs = [await task.enqueue() for task in tasks * 4]
+        async with running(app):
+            assert [await ref.result() for ref in refs] == [1] * 8
+        assert steps == ["in", "out"] * 8
+
+    async def test_lock_waiters_keep_their_place(self, app, store, clock, caplog):
+        """When the lock is free, its waiters come before younger jobs."""
+        order, gate = [], asyncio.Event()
+        caplog.set_level("INFO", "alkstore_core")
+
+        @app.task(name="t")
+        async def step(label: str):
+            order.append(label)
+            if label == "holder":
+                await gate.wait()
+
+        probe = app.task(lambda: None, name="probe")
+        for label in ("holder", "waiter"):
+            await step.using(lock="a").enqueue(label)
+        async with running(app):
+            await counts(store.queue("t"), delayed=1, processing=1)
+            await Fleet(store).pause("t")
+            await until(lambda: "paused" in caplog.text)
+            # A claim from before the pause may still be under way, and take the next job.
+            await probe.enqueue()
+            await counts(store.queue("probe"), ready=0, processing=0)
+            await clock.advance(2)
+            await step.enqueue("younger")
+            await clock.advance(2)
+            gate.set()
+            await counts(store.queue("t"), ready=2, processing=0)
+        await Fleet(store).resume("t")
+        async with running(app, concurrency=1):
+            await until(lambda: len(order) == 3)
+        assert order == ["holder", "waiter", "younger"]
+        assert [each async for each in Records(store).scan("waiter/")] == []
+        assert [each async for each in Records(store).scan("lock/")] == []
+
+    async def test_many_locks_with_many_waiters(self, app):
+        """Every lock passes on at once, however many others have waiters, in any two workers."""
+        inside, attempts = set(), []
+
+        @app.task
+        async def step(lock: int):
+            assert lock not in inside
+            inside.add(lock)
+            await asyncio.sleep(0.001)
+            inside.remove(lock)
+            attempts.append(current_job().attempt)
+
+        await asyncio.gather(*(step.using(lock=n % 40).enqueue(n % 40) for n in range(120)))
+        async with running(app, concurrency=120), running(app, concurrency=5):
+            await until(lambda: len(attempts) == 120)
+        assert set(attempts) == {1}
+
+    @pytest.mark.parametrize("named", [False, True])
+    async def test_every_gate_is_found_behind_a_long_line(self, app, store, named):
+        """A check passes over the waiters of a held lock, however many they are."""
+        task, queue, records = app.task(lambda: None, name="t"), store.queue("t"), Records(store)
+        first, second = sorted("ab", key=keys.digest)
+        for lock in [first] * (WAITERS_PER_READ + 2) + [second] * 2:
+            await task.using(lock=lock).enqueue()
+        route = handler_route(queue, "", None)
+        runs = [Run(handle, route, 0) for handle in await queue.claim_batch("killed", 100)]
+        await acquire(records, {keys.digest(first): runs[:1]})
+        await commit(records, {run: parked(run.handle, lock_of(run.job)) for run in runs[1:]})
+        await promote_waiters(records, [keys.digest(second)] if named else None)
+        promoted = await queue.claim_batch("w", 100)
+        assert [lock_of(each.job) for each in promoted] == [keys.digest(second)]
+
+    async def test_waiter_that_is_gone_is_skipped(self, app, store):
+        """A cancelled waiter does not keep the lock from the next one."""
+        gate = asyncio.Event()
+
+        @app.task(name="t", keep_result=60)
+        async def step():
+            await gate.wait()
+
+        refs = [await step.using(lock="a").enqueue() for _ in range(4)]
+        async with running(app):
+            await counts(store.queue("t"), delayed=3)
+            assert await refs[1].cancel()
+            assert await refs[2].cancel()
+            gate.set()
+            await refs[3].result()
+
+    async def test_failed_check_delays_no_other_task(self, app, store, monkeypatch, caplog):
+        """A job whose lock cannot be checked keeps its attempt, and runs once that works."""
+        session = Records(store).reader()
+        add = session.add_records
+
+        async def failing(writes):
+            if writes[0].key.startswith("lock/"):
+                raise DatabaseError("no")
+            return await add(writes)
+
+        attempt = app.task(lambda: current_job().attempt, name="a", keep_result=60)
+        other = app.task(lambda: 1, name="b", keep_result=60)
+        ref = await attempt.using(lock="a").enqueue()
+        monkeypatch.setattr(session, "add_records", failing)
+        async with running(app, concurrency=1):
+            await until(lambda: "cannot check limits" in caplog.text)
+            await (await other.enqueue()).result()
+            monkeypatch.undo()
+            assert await ref.result() == 1
+
+    async def test_waiter_that_release_0_2_is_parking_stays(self, store):
+        """That release lists a waiter before it delays the job."""
+        await App(store).task(lambda: None, name="t").using(lock="a").enqueue()
+        ref = (await store.queue("t").claim_one("0.2")).job.headers["alkstore-ref"]
+        records, key = Records(store), f"waiter/gate/queue/{ref}"
+        await (await records.writer()).put_records([record(key, None, 60, ref)])
+        await promote_waiters(records)
+        assert await records.get(key)
+
+    async def test_long_line_at_one_lock_hides_no_other_waiter(self, app, store):
+        """Each lock passes on at once, although the first 40 waiters may be those of the other."""
+        gates, done = {"a": asyncio.Event(), "b": asyncio.Event()}, []
+
+        @app.task(name="t")
+        async def step(lock: str):
+            await gates[lock].wait()
+            done.append(lock)
+
+        await asyncio.gather(*(step.using(lock=name).enqueue(name) for name in "ab" * 41))
+        async with running(app):
+            await counts(store.queue("t"), delayed=80, processing=2)
+            for name, gate in gates.items():
+                gate.set()
+                await until(lambda name=name: done.count(name) == 41)
+
+    async def test_lock_stays_with_a_job_whose_claim_expired(self, app, clock):
+        """That job may still be running somewhere, so not even an urgent one comes between."""
+        order, gate = [], threading.Event()
+
+        @app.task(keep_result=60)
+        def step(label: str):
+            order.append(label)
+            if len(order) == 1:
+                gate.wait(60)
+
+        await step.using(lock="a").enqueue("holder")
+        try:
+            async with running(app):
+                await until(lambda: order)
+            await clock.advance(120)
+            urgent = await step.using(lock="a", priority=9).enqueue("urgent")
+            async with running(app):
+                await urgent.result()
+        finally:
+            gate.set()
+        assert order == ["holder", "holder", "urgent"]

@@ -1,0 +1,153 @@
+"""A task has at most one pending or running job for each `unique_key`."""
+
+import contextlib
+
+import psycopg
+import pytest
+from task_probes import echo as _echo
+from task_probes import redrive_when_dead as _redrive
+from task_rig import OnEveryEngine, reaches, running
+
+from alkstore_core import open_store
+from alkstore_core._store.records import Records
+from alkstore_core.sync import SyncStore
+from alkstore_core.worker import App, TaskFailed, current_job
+
+
+async def _nothing() -> None:
+    pass
+
+
+class TestUniqueJobs(OnEveryEngine):
+    """When a unique key is taken, held and freed."""
+
+    @pytest.mark.parametrize("until_", ["finished", "started"])
+    async def test_unique_key_belongs_to_one_task(self, app, until_):
+        """Another task with the same key, and another key of the same task, get their own jobs."""
+        a, b = (app.task(_nothing, name=name).using(unique_until=until_) for name in "ab")
+        calls = [task.using(unique_key=key) for task, key in ((a, "k"), (b, "k"), (a, "K"))]
+        first = [await call.enqueue() for call in calls]
+        assert [ref.duplicate for ref in first] == [False] * 3
+        assert [(await call.enqueue()).id for call in calls] == [ref.id for ref in first]
+
+    async def test_duplicate_leaves_the_transaction_usable(self, app, store):
+        """What follows it in the transaction commits."""
+        task = app.task(_nothing, name="t")
+        await task.using(unique_key=1).enqueue()
+        async with store.transaction() as tx:
+            assert (await task.using(tx=tx, unique_key=1).enqueue()).duplicate
+            await task.using(tx=tx).enqueue()
+        assert (await store.queue("t").stats()).ready == 2
+
+    async def test_key_is_held_between_attempts(self, app):
+        """A job that waits for its retry is still the pending one."""
+        task = app.task(lambda: 1 / 0).using(unique_key=1)
+        ref = await task.enqueue()
+        async with running(app):
+            await reaches(ref, state="pending", attempts=1)
+            assert (await task.enqueue()).id == ref.id
+
+    async def test_every_ending_frees_the_key(self, app, store, clock):
+        """Rollback, cancellation, expiry, success and death all allow a new job."""
+        echo = app.task(_echo).using(unique_key="k" * 10_000)
+
+        async def take(value=0, **options):
+            ref, again = await echo.using(**options).enqueue(value), await echo.enqueue()
+            assert (ref.duplicate, again.duplicate, again.id) == (False, True, ref.id)
+            return ref
+
+        tx = await store.begin_tx()
+        await echo.using(tx=tx).enqueue()
+        await tx.rollback()
+        await (await take()).cancel()
+        await take(expires=5)
+        await clock.advance(5)
+        for value in (1, -1):
+            ref = await take(value)
+            async with running(app):
+                await reaches(ref, finished=True)
+        await take()
+
+    async def test_until_started(self, app):
+        """A running job holds its key, unless it is unique only until it starts."""
+
+        @app.task(keep_result=60)
+        async def again(key: str) -> bool:
+            return (await again.using(unique_key=key, delay=99).enqueue(key)).duplicate
+
+        async with running(app):
+            for key in ("finished", "started"):
+                ref = await again.using(unique_key=key, unique_until=key).enqueue(key)
+                assert await ref.result() is (key == "finished")
+
+    async def test_redrive(self, app, store):
+        """A redriven job does not run while another holds its key, and takes a free key back."""
+
+        @app.task(name="t", keep_result=60)
+        async def holder() -> str:
+            return (await unique.using(delay=99).enqueue()).id
+
+        unique, queue = holder.using(unique_key=1), store.queue("t")
+        old = await unique.enqueue()
+        await (await queue.claim_one("other")).fail("broken")
+        new = await unique.using(delay=99).enqueue()
+        async with running(app):
+            await _redrive(queue)
+            with pytest.raises(TaskFailed, match=new.id):
+                await old.result()
+            await new.cancel()
+            await _redrive(queue)
+            assert await old.result() == old.id
+
+    def test_synchronous_enqueue(self, url):
+        """`enqueue_sync` finds the duplicate too, although it has a shorter path to SQLite."""
+        with SyncStore(open_store(url)) as store:
+            task = App(store).task(lambda: None, name="t")
+            task.enqueue_sync()
+            first, second = (task.using(unique_key=1).enqueue_sync() for _ in range(2))
+            assert (first.duplicate, second.duplicate, second.id) == (False, True, first.id)
+            assert store.queue("t").stats().ready == 2
+
+    async def test_key_is_freed_during_an_enqueue(self, app, monkeypatch):
+        """The new job takes the key, even if its first try met the previous holder's record."""
+        task = app.task(lambda: None, name="t").using(unique_key=1)
+        transaction, answers = Records.transaction, [0]
+
+        @contextlib.asynccontextmanager
+        async def taken_once(records):
+            async with transaction(records) as session:
+                add = session.add_records
+
+                async def add_records(writes):
+                    return answers.pop() if answers else await add(writes)
+
+                with monkeypatch.context() as patch:
+                    patch.setattr(session, "add_records", add_records)
+                    yield session
+
+        monkeypatch.setattr(Records, "transaction", taken_once)
+        (first,), second = await app.enqueue_many([task.bind()]), await task.enqueue()
+        assert (answers, first.duplicate, second.id) == ([], False, first.id)
+
+
+@pytest.mark.parametrize("options", [{}, {"rate_limit": "3/h"}])
+async def test_open_transaction_delays_only_its_jobs(postgres_url, options):
+    """Jobs whose keys a transaction has repeated wait for its end, without a slot or any rate."""
+    app, starts = App(postgres_url, concurrency=1), []
+
+    @app.task(name="t", keep_result=60, **options)
+    async def reindex(label: str) -> int:
+        starts.append(label)
+        return current_job().attempt
+
+    debounced = [reindex.using(unique_key=key, unique_until="started") for key in range(2)]
+    refs = [await task.enqueue("held") for task in debounced]
+    async with await psycopg.AsyncConnection.connect(postgres_url) as tx:
+        for task in debounced:
+            assert (await task.using(tx=tx).enqueue("held")).duplicate
+        async with running(app):
+            await (await reindex.enqueue("free")).result()
+            assert starts == ["free"]
+            await tx.commit()
+            assert [await ref.result() for ref in refs] == [1, 1]
+    await app.close()

@@ -1,0 +1,94 @@
+"""Tasks that are declared with `cron` or `every`, in running workers."""
+
+from datetime import UTC, datetime
+
+import pytest
+from task_probes import LONG_CLAIM, WithProbes
+from task_rig import counts, running
+from waiting import until
+
+from alkstore_core._store.records import Records
+from alkstore_core.fleet import Fleet
+from alkstore_core.worker import App, current_job
+
+HOUR = 3600
+
+
+class TestPeriodicTasks(WithProbes):
+    """The clock starts on 14 November 2023 at 22:13:20 UTC."""
+
+    @pytest.mark.parametrize(
+        ("options", "first"),
+        [
+            ({"cron": "0 3 * * *"}, "2023-11-15 03:00"),
+            ({"cron": "0 3 * * *", "timezone": "Europe/Berlin"}, "2023-11-15 02:00"),
+            ({"cron": "@daily"}, "2023-11-15 00:00"),
+            ({"every": 7 * 86_400}, "2023-11-16 00:00"),
+        ],
+    )
+    async def test_first_run(self, app, store, clock, options, first):
+        """Cron uses its time zone or UTC, and an interval counts from the Unix epoch."""
+        runs, expected = [], datetime.fromisoformat(first).replace(tzinfo=UTC)
+        app.task(lambda: runs.append(current_job().scheduled_at), **LONG_CLAIM, **options)
+        async with running(app):
+            await until(Fleet(store).periodic)
+            await clock.advance(int(expected.timestamp()) - clock.now())
+            assert await until(lambda: runs) == [expected]
+
+    @pytest.mark.parametrize(("catch_up", "hours"), [(0, []), (2, [3, 4])])
+    async def test_catch_up(self, app, store, clock, catch_up, hours):
+        """After downtime only the latest runs are enqueued, and none with 0."""
+        runs, base = [], clock.now() // HOUR
+
+        @app.task(name="t", every=HOUR, catch_up=catch_up)
+        async def tick():
+            runs.append(current_job().scheduled_at.timestamp() // HOUR - base)
+
+        async def is_scheduled():
+            return any(task.next_run_at > clock.now() for task in await Fleet(store).periodic())
+
+        for _ in range(2):
+            async with running(app):
+                await until(is_scheduled)
+                await counts(store.queue("t"), ready=0, processing=0)
+            await clock.advance(4 * HOUR)
+        assert sorted(runs) == hours
+
+    @pytest.mark.parametrize(("limit", "overlapping"), [(None, 2), (1, 1)])
+    async def test_overlap(self, app, store, clock, gates, probe, limit, overlapping):
+        """Runs overlap unless `global_concurrency` is 1."""
+        gates.task(app, "t", every=10, global_concurrency=limit)
+
+        async def has_jobs(count):
+            return len(await store.queue("t").jobs()) == count
+
+        async with running(app):
+            await until(Fleet(store).periodic)
+            for count in (1, 2):
+                await clock.advance(10)
+                await until(lambda count=count: has_jobs(count))
+            await gates.have_started(overlapping, probe)
+
+    @pytest.mark.pooler
+    @pytest.mark.interpreter
+    async def test_periodic(self, app, store, clock):
+        """Cron follows the clock, catches up once, and stops when no worker declares it."""
+        hours, base = [], clock.now() // 3600
+
+        @app.task(name="t", cron="@hourly")
+        async def tick():
+            hours.append(current_job().scheduled_at.timestamp() / 3600 - base)
+
+        async with running(app), running(app):
+            await until(lambda: Records(store).get("periodic/t"))
+            await clock.advance(3600)
+            await until(lambda: hours)
+        without = App(store)
+        plain = without.task(lambda: hours.append(None), name="t", keep_result=60)
+        async with running(without):
+            await clock.advance(5 * 3600)
+            await (await plain.enqueue()).result()
+        async with running(app):
+            await until(lambda: len(hours) == 3)
+            await counts(store.queue("t"), ready=0, processing=0)
+        assert hours == [1, None, 6]

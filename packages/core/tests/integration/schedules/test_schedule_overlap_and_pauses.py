@@ -1,0 +1,109 @@
+"""`overlap=False` and `Fleet.pause_schedule`, for periodic tasks and task schedules."""
+
+import pytest
+from schedule_rig import START, Process, both_kinds, real_engines
+from task_rig import url_for
+
+from alkstore_core import App, InvalidArgument, ManualClock
+from alkstore_core.fleet import Fleet
+
+MINUTE, HOUR, DAY = 60, 3600, 86_400
+
+
+@pytest.fixture
+def url(request):
+    """The memory engine, unless a test asks for others."""
+    return url_for(getattr(request, "param", "mem"), request)
+
+
+@pytest.fixture
+def clock():
+    """The store's clock."""
+    return ManualClock(START)
+
+
+@both_kinds
+@real_engines
+async def test_no_overlap(store, clock, kind):
+    """Runs are skipped while one is pending or running, and only the latest missed one follows."""
+    process = await Process.start(store, kind, every="1m", catch_up=5, overlap=False)
+    fleet, queue = Fleet(store), store.queue("t")
+    run_now = fleet.run_periodic if kind == "periodic" else fleet.run_task_schedule
+    assert await process.runs_at(10 * MINUTE) == [10 * MINUTE]
+    extra = await run_now("t")
+    await clock.advance(MINUTE)
+    await process.check()
+    (claimed,) = await queue.claim_batch("test", 9)
+    await clock.advance(MINUTE)
+    await process.check()
+    assert await run_now("t") == extra == claimed.job.id
+    assert all(s.last_run_at == START + 10 * MINUTE for s in await fleet.task_schedules())
+    await claimed.ack()
+    assert await process.runs_at(13 * MINUTE) == [13 * MINUTE]
+
+
+async def test_overlap_is_per_schedule(store, clock):
+    """A pending run makes only its own schedule skip, and not the task's other schedules."""
+    app = App(store)
+
+    @app.task(name="t", every=MINUTE, overlap=False)
+    async def task() -> None: ...
+
+    for name in ("a", "b"):
+        await task.bind().schedule(name, every=MINUTE, overlap=False)
+    await (process := Process(store, app)).check()
+    await clock.advance(MINUTE)
+    await process.check()
+    assert await process.runs_at(2 * MINUTE) == [MINUTE] * 3
+
+
+@both_kinds
+@real_engines
+async def test_a_pause_is_downtime(store, kind):
+    """It outlasts a deploy, and `catch_up` runs follow it in a worker that kept running."""
+    fleet = Fleet(store)
+    assert await fleet.pause_schedule("t") is None
+    first = await Process.start(store, kind, every=MINUTE, catch_up=2)
+    assert [await fleet.pause_schedule("t") for _ in range(2)] == [True, False]
+    assert await first.runs_at(5 * MINUTE) == []
+    second = await Process.start(store, kind, every=MINUTE, catch_up=3)
+    assert await second.runs_at(400 * DAY) == []
+    assert [s.paused for s in [*await fleet.periodic(), *await fleet.task_schedules()]] == [True]
+    assert [await fleet.resume_schedule("t") for _ in range(2)] == [True, False]
+    assert await second.runs_at(400 * DAY) == [400 * DAY - ago * MINUTE for ago in (2, 1, 0)]
+
+
+@both_kinds
+async def test_paused_while_a_worker_prepares(store, kind):
+    """Nothing is enqueued once `pause_schedule` has returned."""
+    process = await Process.start(store, kind, every=MINUTE)
+    transaction = process._runner._transaction
+
+    class Late:
+        def __init__(self, lease):
+            self.inner = transaction(lease)
+
+        async def __aenter__(self):
+            await Fleet(store).pause_schedule("t")
+            return await self.inner.__aenter__()
+
+        async def __aexit__(self, *error):
+            return await self.inner.__aexit__(*error)
+
+    process._runner._transaction = Late
+    assert await process.runs_at(MINUTE) == []
+
+
+async def test_pausing_one_of_two_with_one_name(store):
+    """`kind` chooses between them, and deleting a task schedule ends its pause."""
+    fleet = Fleet(store)
+    for kind in ("periodic", "saved"):
+        process = await Process.start(store, kind, every=MINUTE)
+    await Process.start(store, "periodic", every=MINUTE)
+    assert await fleet.pause_schedule("t", kind="task_schedule")
+    assert [s.paused for s in await fleet.periodic()] == [False]
+    with pytest.raises(InvalidArgument, match="kind must be"):
+        await fleet.pause_schedule("t", kind="queue")
+    await fleet.delete_task_schedule("t")
+    await Process.start(store, "saved", every=MINUTE)
+    assert await process.runs_at(MINUTE) == [MINUTE]

@@ -1,0 +1,89 @@
+"""The cron spellings that schedules accept, and the errors for invalid schedule options."""
+
+import pytest
+from task_probes import LONG
+
+from alkstore_core import App, InvalidArgument, InvalidName
+from alkstore_core._state.timetable import Timetable
+
+
+@pytest.mark.parametrize(
+    ("given", "standard"),
+    [
+        ("@DAILY", "@daily"),
+        ("0 9 ? * monday", "0 9 * * MON"),
+        ("0 9 1 January,sept ?", "0 9 1 JAN,SEP *"),
+        ("0 9 * * SAT-SUN", "0 9 * * 6,0"),
+        ("0 9 * * wed,Friday-Monday", "0 9 * * wed,5,6,0,1"),
+        ("0 9 * NOV-FEB MON-SUN/2", "0 9 * 11,12,1,2 1,3,5,0"),
+        ("0, 30 9 * * mon, wed ,fri", "0,30 9 * * mon,wed,fri"),
+        ("* / 5 9 - 17 * * Monday - Friday", "*/5 9-17 * * MON-FRI"),
+        ("0  9 * jan mon-fri,0L", "0  9 * jan mon-fri,0L"),
+    ],
+)
+def test_cron_spellings(given, standard):
+    """They are stored as release 0.3 can read them, and text that it accepted does not change."""
+    assert Timetable(given, "europe/berlin", 1).spec == f"{standard} (Europe/Berlin)"
+
+
+@pytest.mark.parametrize(
+    "cron", ["? 9 * * *", "0 9 * * mondays", "0 9 * * SAT-SUN/0", "0 5-2 * * *", "0 9 * mon, wed"]
+)
+def test_unclear_cron_is_refused(cron):
+    """The error quotes what the user wrote."""
+    with pytest.raises(ValueError, match="invalid cron expression") as caught:
+        Timetable(cron, "UTC", 1)
+    assert repr(cron) in str(caught.value)
+
+
+@pytest.mark.parametrize(
+    ("options", "text"),
+    [
+        ({"cron": "0," * 10**6 + "0 * * * *"}, "cron '0,0,.* limit is 1,000"),
+        ({"cron": "@daily", "timezone": LONG}, "time zone 'startx"),
+        ({"every": LONG}, "every .*'startx"),
+        ({"every": 1, "catch_up": 10**12}, "catch_up must be at most 1,000,000"),
+    ],
+    ids=["cron", "timezone", "every", "catch_up"],
+)
+async def test_long_schedule_options(options, text):
+    """A decorator and `schedule` refuse the same values."""
+    with pytest.raises(ValueError, match=text) as declared:
+        App().task(lambda: None, name="t", **options)
+    with pytest.raises(ValueError, match=text) as saved:
+        await App().task(lambda: None, name="t").bind().schedule("n", **options)
+    assert max(len(str(declared.value)), len(str(saved.value))) < 250
+
+
+async def test_schedules_that_cannot_work():
+    """They are refused before the store is opened."""
+    task = App().task(lambda text: text, name="t")
+    with pytest.raises(InvalidArgument, match=r"arguments are 2,000,0.. bytes .* 1,048,576"):
+        await task.bind(LONG * 2).schedule("n", every=1)
+    with pytest.raises(InvalidName, match=r"'startx+\.\.\. is"):
+        await task.bind("").schedule(LONG)
+    with pytest.raises(InvalidArgument, match="overlap=False and unique_until"):
+        await task.using(unique_until="started").bind("").schedule("n", every=1, overlap=False)
+    with pytest.raises(ValueError, match="overlap=False has no effect"):
+        App().task(lambda: None, name="t", overlap=False)
+
+
+@pytest.mark.parametrize(
+    ("name", "using", "times", "error", "text"),
+    [
+        ("n", {}, {}, ValueError, "'n' has no run times"),
+        ("n", {}, {"cron": "61 * * * *"}, ValueError, r"'n': invalid cron expression '61 \*"),
+        ("n", {}, {"cron": "@daily", "timezone": "Mars"}, ValueError, "time zone 'Mars'"),
+        ("n", {}, {"cron": "@daily", "every": 5}, ValueError, "mutually exclusive"),
+        ("n", {}, {"every": -5}, ValueError, "every .*-5"),
+        ("n", {}, {"every": 5, "catch_up": -1}, ValueError, "catch_up .* -1"),
+        ("n", {"run_at": 5}, {"every": 5}, InvalidArgument, "run_at=5"),
+        ("n", {"priority": "high"}, {"every": 5}, InvalidArgument, "priority"),
+        (" ", {}, {"every": 5}, InvalidName, "' '"),
+    ],
+)
+async def test_bad_values_are_named(name, using, times, error, text):
+    """They fail before the store is opened."""
+    call = App().task(name="t")(lambda: None).using(**using).bind()
+    with pytest.raises(error, match=text):
+        await call.schedule(name, **times)

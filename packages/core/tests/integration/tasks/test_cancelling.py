@@ -1,0 +1,94 @@
+"""`TaskRef.cancel` for pending and running jobs, and for jobs that another worker holds."""
+
+import asyncio
+import threading
+
+import pytest
+from task_probes import WithProbes
+from task_rig import reaches, running
+from waiting import until
+
+from alkstore_core._store.records import Records
+from alkstore_core.worker import (
+    TaskCancelled,
+    current_job,
+)
+
+
+class TestCancelling(WithProbes):
+    """A cancelled job stops, and does not run again."""
+
+    async def test_cancel(self, app):
+        """Cancel removes a pending job, interrupts an async one and flags a plain one."""
+        started = []
+
+        @app.task(keep_result=60)
+        async def waits():
+            started.append("async")
+            await asyncio.Event().wait()
+
+        @app.task(keep_result=60)
+        def polls():
+            started.append("plain")
+            while not current_job().cancelled:
+                threading.Event().wait(0.005)
+
+        refs = [await task.enqueue() for task in (waits, polls, waits.using(delay=9))]
+        async with running(app):
+            await until(lambda: len(started) == 2)
+            for ref in refs:
+                assert await ref.cancel()
+                with pytest.raises(TaskCancelled):
+                    await ref.result()
+                assert not await ref.cancel()
+
+    async def test_cancel_that_the_worker_missed(self, app, store):
+        """A job that is released or retried just after its cancellation does not run again."""
+        ran = []
+        task = app.task(lambda: ran.append(1), name="t")
+        refs = [await task.enqueue(), await task.enqueue()]
+        released, retried = await store.queue("t").claim_batch("other", 2)
+        assert [await ref.cancel() for ref in refs] == [True, True]
+        await released.release()
+        await retried.retry("failed", 1000)
+        async with running(app):
+            for ref in refs:
+                await reaches(ref, state="cancelled")
+        assert not ran
+
+    async def test_nothing_starts_before_cancellations_are_read(
+        self, app, store, session, monkeypatch
+    ):
+        """A slow read does not let a new worker run a job that was cancelled and released."""
+        ran, scan = [], session.scan_previews
+        ref = await app.task(lambda: ran.append(1), name="t").enqueue()
+        claimed = await store.queue("t").claim_one("other")
+        assert await ref.cancel()
+        await claimed.release()
+
+        async def slow(prefix, *args):
+            if prefix == "cancel/":
+                await asyncio.sleep(0.1)
+            return await scan(prefix, *args)
+
+        monkeypatch.setattr(session, "scan_previews", slow)
+        async with running(app):
+            assert (await reaches(ref, finished=True)).state == "cancelled"
+        assert not ran
+
+    async def test_redrive_runs_a_job_that_died_before_its_cancellation(self, app, store):
+        """The cancellation ends with the job that it was meant for."""
+        ref = await app.task(lambda: 7, name="t", keep_result=60).enqueue()
+        queue = store.queue("t")
+        claimed = await queue.claim_one("other")
+        assert await ref.cancel()
+        await claimed.fail("broken")
+
+        async def is_forgotten():
+            return not [flag async for flag in Records(store).scan("cancel/")]
+
+        async with running(app):
+            await until(is_forgotten)
+        await queue.redrive((await queue.dead_jobs())[0].id)
+        async with running(app):
+            assert await ref.result() == 7

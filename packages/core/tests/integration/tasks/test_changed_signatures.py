@@ -1,0 +1,74 @@
+"""Jobs that were enqueued before a deploy changed their task's parameters or added the task."""
+
+from task_probes import LONG_CLAIM, echo
+from task_rig import OnEveryEngine, counts, reaches, running
+from waiting import until
+
+from alkstore_core.worker import App
+
+HOUR, DAY = 3600, 86_400
+
+
+class TestDeploys(OnEveryEngine):
+    """Workers and jobs of different versions of an application."""
+
+    async def test_unknown_task_is_left_alone(self, app, store):
+        """A worker that does not declare a task claims none of its jobs."""
+        unknown = await App(store).task(echo, name="new").enqueue()
+        known = app.task(echo, name="old", keep_result=60)
+        async with running(app):
+            await (await known.enqueue()).result()
+        status = await unknown.status()
+        assert (status.state, status.attempts) == ("pending", 0)
+
+    async def test_new_parameter_with_a_default(self, app, store):
+        """A job from before the change gets the default."""
+        old = await App(store).task(echo, name="t").enqueue(1)
+
+        @app.task(name="t", keep_result=60)
+        async def add(value: int, more: int = 10) -> int:
+            return value + more
+
+        async with running(app):
+            assert await add.ref(old.id).result() == 11
+
+    async def test_undecodable_arguments(self, app, store, clock):
+        """The job is tried every minute, and keeps its last attempt until it is an hour old."""
+        ref = await App(store).task(echo, name="t", max_attempts=1, **LONG_CLAIM).enqueue(1)
+        app.task(lambda: None, name="t")
+
+        async def is_postponed():
+            jobs = await store.queue("t").jobs()
+            return [job.run_at for job in jobs] == [clock.now() + 60]
+
+        async with running(app):
+            await until(is_postponed)
+            await clock.advance(HOUR - 1)
+            await until(is_postponed)
+            await clock.advance(60)
+            assert "value" in (await reaches(ref, state="failed")).last_error
+
+    async def test_deploy(self, app, store, clock):
+        """A hand-written job that an old worker cannot decode waits for a new worker."""
+        app.task(lambda: None, name="t", max_attempts=1)
+        await store.queue("t").enqueue({"added": 7})
+        async with running(app):
+            await counts(store.queue("t"), delayed=1)
+        newer, got = App(store), []
+        newer.task(lambda added: got.append(added), name="t")  # noqa: PLW0108
+        await clock.advance(60)
+        async with running(newer):
+            assert await until(lambda: got) == [7]
+
+    async def test_default_before_extra_arguments(self, app, store):
+        """A stored job that lacks a newer parameter still passes its other arguments by place."""
+
+        def old(*extra: int) -> list[int]: ...
+
+        @app.task(name="t", keep_result=60)
+        async def new(first: int = 1, /, *extra: int) -> list[int]:
+            return [first, *extra]
+
+        ref = await App(store).task(old, name="t").enqueue(2, 3)
+        async with running(app):
+            assert await new.ref(ref.id).result() == [1, 2, 3]

@@ -1,0 +1,224 @@
+"""A job's status, progress and result, and how the result commits with the acknowledgement."""
+
+import asyncio
+import dataclasses
+import json
+import random
+import time
+
+import pytest
+from task_probes import WithProbes, echo, fail_once
+from task_rig import OnEveryEngine, counts, reaches, running
+from waiting import until
+
+from alkstore_core import DatabaseError
+from alkstore_core._process.timers import Backoff
+from alkstore_core._store.records import Records, record, ref_of
+from alkstore_core.tasks._refs import waiters
+from alkstore_core.worker import (
+    ResultUnavailable,
+    TaskFailed,
+    current_job,
+)
+
+HOUR, DAY = 3600, 86_400
+
+
+class TestStatus(OnEveryEngine):
+    """`TaskRef.status` and progress reports."""
+
+    async def test_unknown_until_committed(self, app, store):
+        """A job of a transaction that rolled back stays unknown."""
+        task, states = app.task(echo), []
+        for ending in ("rollback", "commit"):
+            tx = await store.begin_tx()
+            ref = await task.using(tx=tx).enqueue()
+            states.append((await ref.status()).state)
+            await getattr(tx, ending)()
+            states.append((await ref.status()).state)
+        assert states == ["unknown", "unknown", "unknown", "pending"]
+
+    async def test_how_long_a_status_is_kept(self, app, store, clock):
+        """Without `keep_result`: not at all, or for an hour after a retry or progress."""
+
+        @app.task(name="t", backoff=0)
+        async def work(kind: str):
+            if kind == "progress":
+                await current_job().progress(1)
+            if kind == "retry" and current_job().attempt == 1:
+                raise KeyError
+
+        refs, states = [await work.enqueue(kind) for kind in ("plain", "progress", "retry")], []
+        async with running(app):
+            await counts(store.queue("t"), ready=0, processing=0, delayed=0)
+        for seconds in (0, HOUR - 1, 1):
+            await clock.advance(seconds)
+            states.append([(await ref.status()).state for ref in refs])
+        assert states == [["unknown", "succeeded", "succeeded"]] * 2 + [["unknown"] * 3]
+
+    async def test_last_errors(self, app):
+        """The status has the last 25, oldest first, and can be sent as JSON."""
+        ref = await app.task(lambda: 1 / 0, max_attempts=27, backoff=0).enqueue()
+        async with running(app):
+            status = await reaches(ref, state="failed")
+        errors = json.loads(json.dumps(dataclasses.asdict(status)))["errors"]
+        assert [error["attempt"] for error in errors] == list(range(3, 28))
+
+    async def test_progress_is_throttled(self, app):
+        """However often it is reported, at most ten values a second are stored."""
+
+        @app.task
+        async def count():
+            for step in range(10**6):
+                await current_job().progress(step / 10**6)
+                await asyncio.sleep(0.001)
+
+        ref, seen = await count.enqueue(), set()
+        async with running(app):
+            await reaches(ref, state="running")
+            began = time.monotonic()
+            while len(seen) < 7:
+                seen.add((await ref.status()).progress)
+                await asyncio.sleep(0.002)
+            # The first write may have begun before the timer, and the second may follow at once.
+            assert time.monotonic() - began >= 0.3
+
+    async def test_progress_in_a_transaction(self, app, store):
+        """Progress does not wait for the write lock, and the last value is stored."""
+        seen = asyncio.Event()
+
+        @app.task
+        async def export():
+            async with store.transaction() as tx:
+                await tx.notify_tx("exports")
+                await current_job().progress(0.5, "half")
+            await seen.wait()
+            for step in range(1001):
+                await current_job().progress(step / 1000)
+
+        async with running(app):
+            ref = await export.enqueue()
+            await reaches(ref, state="running", progress=0.5, message="half")
+            seen.set()
+            assert (await reaches(ref, state="succeeded")).progress == 1
+
+
+class TestResults(WithProbes):
+    """What `TaskRef.result` returns or raises, and when a result is stored."""
+
+    async def test_result_needs_keep_result(self, app):
+        """The error comes at once and names the option."""
+        with pytest.raises(ResultUnavailable, match="keep_result"):
+            await (await app.task(echo).enqueue()).result(20)
+
+    async def test_result_of_an_expired_job(self, app, store, clock):
+        """It raises `TaskFailed`, with no worker running, before and after the sweep."""
+        ref = await app.task(echo, name="t", keep_result=60).using(expires=5).enqueue()
+        await clock.advance(5)
+        for _ in range(2):
+            with pytest.raises(TaskFailed, match="expired"):
+                await ref.result(20)
+            assert (await ref.status()).state == "failed"
+            await store.queue("t").sweep_expired()
+
+    async def test_result_of_the_wrong_type(self, app):
+        """The job is dead after one attempt, and the error says that the function has run."""
+
+        @app.task(keep_result=60)
+        async def wrong() -> int:
+            return "seven"
+
+        ref = await wrong.enqueue()
+        async with running(app):
+            with pytest.raises(TaskFailed, match="ran, but its result is invalid"):
+                await ref.result()
+        assert (await ref.status()).attempts == 1
+
+    async def test_result_is_committed_before_its_ack(self, app, store, monkeypatch):
+        """This holds while either write is slow or fails, and other jobs keep ending."""
+        rng, session = random.Random(0), Records(store).reader()
+        add_records, ack = session.add_records, session.ack
+        stored, acked_early = set(), []
+
+        async def disturb():
+            await asyncio.sleep(rng.uniform(0, 0.004))
+            if rng.random() < 0.25:
+                raise DatabaseError("injected")
+
+        async def flaky_add(writes):
+            await disturb()
+            count = await add_records(writes)
+            stored.update(write.version for write in writes)
+            return count
+
+        async def flaky_ack(queue, claims):
+            acked_early.extend(claim for claim in claims if ref_ids[claim.id] not in stored)
+            await disturb()
+            return await ack(queue, claims)
+
+        @app.task(name="double", keep_result=60)
+        async def double(number: int) -> int:
+            await asyncio.sleep(rng.uniform(0, 0.01))
+            return 2 * number
+
+        refs = [await double.enqueue(number) for number in range(100)]
+        ref_ids = {job.id: ref_of(job) for job in await store.queue("double").jobs()}
+        monkeypatch.setattr(Backoff, "FIRST", 0.001)
+        monkeypatch.setattr(session, "add_records", flaky_add)
+        monkeypatch.setattr(session, "ack", flaky_ack)
+        # Only a wake can end the wait for a result.
+        monkeypatch.setattr(waiters, "RECHECK_S", 3600)
+        async with running(app):
+            results = await asyncio.gather(*(ref.result() for ref in refs))
+        assert (results, acked_early) == (list(range(0, 200, 2)), [])
+
+    async def test_lost_ack(self, app, store, clock, monkeypatch):
+        """No result is stored without its acknowledgement; that of the next attempt is."""
+        values = [2, 1]
+        task = app.task(lambda: values.pop(), keep_result=70)  # noqa: PLW0108
+        ref, lost = await task.enqueue(), []
+
+        async def ack(*_, **__):
+            lost.append(True)
+            return 0
+
+        with monkeypatch.context() as patch:
+            patch.setattr(Records(store).reader(), "settle", ack)
+            async with running(app):
+                await until(lambda: lost)
+        assert await Records(store).get(f"job/{ref.id}/outcome") is None
+        await clock.advance(65)
+        async with running(app):
+            await ref.result()
+        await clock.advance(65)
+        assert (await ref.result(), values) == (2, [])
+
+    async def test_engine_without_atomic_settling(self, probe, app, session, monkeypatch):
+        """The worker opens a transaction, so that the result commits with the acknowledgement."""
+        settle, outside = session.settle, []
+
+        async def watched(settlements, **options):
+            outside.extend(settlements)
+            return await settle(settlements, **options)
+
+        monkeypatch.setattr(session, "settles_atomically", False)
+        monkeypatch.setattr(session, "settle", watched)
+        async with running(app):
+            await (await probe.enqueue()).result()
+        assert outside == []
+
+    async def test_result_that_release_0_2_stored_before_a_crash(
+        self, app, store, session, monkeypatch, clock
+    ):
+        """The function does not run again, even if the first read of that result fails."""
+        ref = await app.task(lambda: "again", name="t", keep_result=60).enqueue()
+        key, queue = f"job/{ref.id}/outcome", store.queue("t")
+        outcome = {"task": "t", "state": "succeeded", "attempts": 1, "result": "first"}
+        await (await queue.claim_one("old")).retry("killed", 0)
+        await session.put_records([record(key, outcome, 60)])
+        fail_once(monkeypatch, session, "get_records", key)
+        async with running(app):
+            await counts(queue, delayed=1)
+            await clock.advance(1)
+            assert await ref.result() == "first"
+        assert (await ref.status()).errors == ()

@@ -1,0 +1,175 @@
+"""Timeouts of Apps, tasks and single jobs, and `interrupt=True` for synchronous tasks."""
+
+import asyncio
+import threading
+import time
+
+import pytest
+from task_rig import OnEveryEngine, reaches, running
+from waiting import until
+
+from alkstore_core._store.records import Records
+from alkstore_core._supervisor.process import Report
+from alkstore_core._supervisor.recovery import recover
+from alkstore_core.worker import (
+    App,
+    JobInterrupted,
+    current_job,
+)
+from alkstore_core.worker._tasks.execution.interruption import Interrupter
+
+
+@pytest.fixture
+def spin():
+    """A synchronous function that runs until it is interrupted, and the steps it has taken."""
+    steps = []
+
+    def function() -> None:
+        try:
+            steps.append("started")
+            while True:
+                time.sleep(0.001)
+        except JobInterrupted:
+            steps.append("cleaned up")
+            raise
+
+    return function, steps
+
+
+class TestTimeouts(OnEveryEngine):
+    """Jobs that exceed their timeout or are interrupted."""
+
+    async def test_timeout(self, store, clock):
+        """A task has the App's timeout unless it sets its own."""
+        app, started = App(store, timeout=10, grace=0), []
+
+        async def hang():
+            started.append(1)
+            await asyncio.Event().wait()
+
+        short = await app.task(hang, name="a", max_attempts=1).enqueue()
+        long = await app.task(hang, name="b", max_attempts=1, timeout=20).enqueue()
+        async with running(app):
+            await until(lambda: len(started) == 2)
+            await clock.advance(10)
+            assert "timed out after 10" in (await reaches(short, state="failed")).last_error
+            assert (await long.status()).state == "running"
+            await clock.advance(10)
+            assert "timed out after 20" in (await reaches(long, state="failed")).last_error
+
+    async def test_the_supervisor_keeps_to_max_backoff(self, app, store):
+        """A job that had timed out waits for its backoff, and its neighbour is due at once."""
+
+        @app.task(name="t", backoff=1000)
+        def task() -> None: ...
+
+        refs, queue = [await task.enqueue() for _ in range(2)], store.queue("t")
+        stuck, _ = [await queue.claim_one("child") for _ in refs]
+        report = Report(pid=0, worker_ids=["child"], stuck=[("t", stuck.job.id, 2, 8)])
+        await recover(store, report, "died")
+        slow, other = [await Records(store).find_job(ref.id) for ref in refs]
+        now = await store.now()
+        assert (4 <= slow.run_at - now <= 8, other.run_at) == (True, now)
+
+    async def test_the_timeout_of_one_job(self, app, store, clock):
+        """It replaces the task's, also in what the supervisor is told."""
+        started, release = threading.Event(), threading.Event()
+
+        @app.task(name="t", timeout=1000, max_backoff=7)
+        def task() -> None:
+            started.set()
+            release.wait()
+
+        ref = await task.using(timeout=2).enqueue()
+        worker, _ = app.runners(store)
+        serving = asyncio.create_task(worker.run())
+        try:
+            await until(started.is_set)
+            await clock.advance(3)
+            assert (await until(lambda: worker.snapshot().stuck))[0][2:] == (2, 7)
+            release.set()
+            await reaches(ref, last_error="timed out after 2 s")
+        finally:
+            release.set()
+            serving.cancel()
+            await asyncio.wait([serving])
+
+    async def test_a_timeout_interrupts(self, app, clock, spin):
+        """The function cleans up, and the job is retried whatever `retry_on` says."""
+        function, steps = spin
+        ref = await app.task(function, interrupt=True, timeout=2, retry_on=()).enqueue()
+        async with running(app):
+            await until(lambda: steps)
+            await clock.advance(3)
+            await reaches(ref, state="pending", last_error="timed out after 2 s")
+        assert steps == ["started", "cleaned up"]
+
+    async def test_a_cancellation_interrupts(self, app, spin):
+        """The function cleans up, and the job counts as cancelled."""
+        function, steps = spin
+        ref = await app.task(function, interrupt=True).enqueue()
+        async with running(app):
+            await until(lambda: steps)
+            assert await ref.cancel()
+            await reaches(ref, state="cancelled")
+        assert steps == ["started", "cleaned up"]
+
+    @pytest.mark.pooler
+    @pytest.mark.interpreter
+    @pytest.mark.parametrize("guard", ["lock", "limit"])
+    async def test_timed_out_thread(self, app, store, clock, guard):
+        """A hung thread gives up its slot, but keeps its lock or share until it returns."""
+        gate, jobs = threading.Event(), []
+        limit = 1 if guard == "limit" else None
+
+        @app.task(timeout=5, max_attempts=1, keep_result=999, global_concurrency=limit)
+        def hangs():
+            jobs.append(current_job())
+            gate.wait(60)
+
+        async def renewed():
+            return (await Records(store).find_job(first.id)).claim_expires_at >= clock.now() + 60
+
+        task, other = hangs.using(lock=None if limit else "a"), app.task(lambda: 1, keep_result=60)
+        first, second = await task.enqueue(), await task.enqueue()
+        async with running(app, concurrency=1):
+            await until(lambda: jobs)
+            for _ in range(4):
+                await clock.advance(25)
+                await until(renewed)
+            assert await (await other.enqueue()).result() == 1
+            assert [job.cancelled for job in jobs] == [True]
+            gate.set()
+            await second.result()
+            assert "timed out" in (await reaches(first, state="failed")).errors[0].error
+
+
+def test_an_interruption_never_outlives_its_call():
+    """However the two race, the exception is raised in the call or not at all."""
+    current, escaped, interrupted = [Interrupter()], [], []
+
+    def serve():
+        try:
+            while len(interrupted) < 30:
+                current[0] = Interrupter()
+                try:
+                    current[0].call(lambda: time.sleep(0))
+                except JobInterrupted:
+                    interrupted.append(1)
+                time.sleep(0)
+        except JobInterrupted as error:
+            escaped.append(error)
+
+    thread = threading.Thread(target=serve)
+    thread.start()
+    while thread.is_alive():
+        current[0].interrupt()
+        time.sleep(0)
+    assert not escaped
+
+
+@pytest.mark.parametrize("timeout", [0, -1.5, float("nan"), True, "5M"])
+def test_a_bad_timeout_is_named(timeout):
+    """It fails in `using`."""
+    with pytest.raises((TypeError, ValueError), match=f"timeout must be .*, not {timeout!r}"):
+        App().task(name="t")(lambda: None).using(timeout=timeout)

@@ -1,0 +1,137 @@
+"""A task worker starts, runs and stops while database calls fail or hang."""
+
+import asyncio
+import contextlib
+import functools
+import sqlite3
+
+import pytest
+from task_probes import WithProbes, fail_once
+from task_rig import reaches, running
+from waiting import until
+
+from alkstore_core import DatabaseError, NotSupported, open_store
+from alkstore_core._store.records import Records
+from alkstore_core.spi import Session
+from alkstore_core.worker import App, Snooze, current_job
+
+
+class TestDatabaseErrors(WithProbes):
+    """Errors that are injected into the engine session."""
+
+    @pytest.mark.pooler
+    @pytest.mark.interpreter
+    async def test_engine_without_records(self, app, store, monkeypatch):
+        """The worker fails at startup, names the missing method and claims nothing."""
+        ref = await app.task(lambda: None, name="a").enqueue()
+        app.task(lambda: None, name="b")
+        session = Records(store).reader()
+        with monkeypatch.context() as patch:
+            names = ("get_records", "scan_records", "put_records", "add_records")
+            for name in (*names, "get_previews", "scan_previews"):
+                patch.setattr(session, name, functools.partial(getattr(Session, name), session))
+            with pytest.raises(NotSupported, match="_records"):
+                await app.run(signals=False)
+        status = await ref.status()
+        assert (status.state, status.attempts) == ("pending", 0)
+
+    @pytest.mark.parametrize(
+        ("method", "prefix", "options", "using"),
+        [
+            ("scan_previews", "cancel/", {}, {}),
+            ("get_previews", "periodic/", {}, {}),
+            ("scan_records", "waiter/", {}, {"lock": "a"}),
+            ("get_records", "limit/", {"global_concurrency": 1}, {}),
+        ],
+        ids=["cancellations", "schedules", "locks", "limits"],
+    )
+    async def test_failed_read(self, app, session, monkeypatch, method, prefix, options, using):
+        """The worker tries again, and all jobs run."""
+        gate = asyncio.Event()
+
+        @app.task(keep_result=60, **options)
+        async def attempt() -> int:
+            await gate.wait()
+            return current_job().attempt
+
+        refs = [await attempt.using(**using).enqueue() for _ in range(2)]
+        failed = fail_once(monkeypatch, session, method, prefix)
+        async with running(app):
+            await until(lambda: failed)
+            gate.set()
+            assert [await ref.result() for ref in refs] == [1, 1]
+
+    async def test_failed_claim_is_followed_by_a_pause(self, app, probe, monkeypatch):
+        """An outage does not make the worker spin."""
+        claims = []
+
+        async def failing(*_):
+            claims.append(1)
+            await asyncio.sleep(0)
+            raise DatabaseError("injected")
+
+        monkeypatch.setattr("alkstore_core._process.timers.Backoff.FIRST", 3600)
+        monkeypatch.setattr("alkstore_core.worker._loop.jobs.intake.claim_many", failing)
+        await probe.enqueue()
+        async with running(app):
+            await until(lambda: claims)
+            await asyncio.sleep(0.1)
+        # Each wake ends the pause, and the start of a worker brings a few.
+        assert len(claims) < 10
+
+    @pytest.mark.pooler
+    @pytest.mark.interpreter
+    async def test_shutdown_with_a_stuck_wake(self, app, monkeypatch):
+        """Shutdown does not wait for a lock's hand-over that the database never answers."""
+        stuck = asyncio.Event()
+
+        async def promote(*_):
+            stuck.set()
+            await asyncio.Event().wait()
+
+        monkeypatch.setattr("alkstore_core.worker._tasks.worker.LAST_WAKES_S", 0.01)
+        monkeypatch.setattr("alkstore_core.worker._tasks.admission.checks.has_waiters", promote)
+        ref = await app.task(lambda: 1, keep_result=60).using(lock="a").enqueue()
+        async with running(app):
+            await stuck.wait()
+        assert await ref.result() == 1
+
+
+async def test_wakes_do_not_multiply_failed_claims(monkeypatch):
+    """While claims fail, new jobs do not shorten the pause between them."""
+    async with open_store("mem:") as store:
+        app, failures = App(store), []
+        task = app.task(lambda: None)
+
+        async def fail(*_, **__):
+            failures.append(1)
+            raise DatabaseError("the disk is full")
+
+        monkeypatch.setattr("alkstore_core._process.timers.Backoff.FIRST", 60)
+        monkeypatch.setattr(Records(store).reader(), "claim_many", fail)
+        async with running(app):
+            await until(lambda: failures)
+            for _ in range(5):
+                await task.enqueue()
+        assert failures == [1]
+
+
+async def test_snooze_outlasts_a_busy_write_lock(tmp_path, caplog):
+    """A release that never got SQLite's write lock is sent again, so it costs no attempt."""
+    # Another loop may be the first to fail, and then gives the only warning.
+    caplog.set_level("DEBUG", "alkstore_core.worker._jobs.completer")
+    path = tmp_path / "a.db"
+    async with open_store(f"sqlite:///{path}?timeout=0.1") as store:
+        app = App(store)
+        with contextlib.closing(sqlite3.connect(path, isolation_level=None)) as other:
+
+            @app.task(name="t", max_attempts=1)
+            async def poll():
+                other.execute("BEGIN IMMEDIATE")
+                raise Snooze(600)
+
+            ref = await poll.enqueue()
+            async with running(app):
+                await until(lambda: "cannot save 1 job outcomes" in caplog.text)
+                other.execute("COMMIT")
+                await reaches(ref, state="pending", attempts=0)

@@ -1,0 +1,93 @@
+"""How the tasks of one worker share its slots."""
+
+import asyncio
+import threading
+
+import pytest
+from task_probes import WithProbes
+from task_rig import counts, running
+from waiting import until
+
+from alkstore_core.worker._loop.jobs.intake import Intake
+
+
+class TestFairness(WithProbes):
+    """No task or job keeps the others from running."""
+
+    @pytest.mark.pooler
+    @pytest.mark.interpreter
+    async def test_failing_task_starves_nobody(self, app):
+        """Tasks take turns at a single slot, even if one retries without a pause."""
+        order = []
+
+        @app.task(max_attempts=10**6, backoff=0)
+        async def fails():
+            order.append("f")
+            raise KeyError
+
+        @app.task
+        async def works():
+            order.append("w")
+
+        await asyncio.gather(*(task.enqueue() for task in (fails, works) * 10))
+        async with running(app, concurrency=1):
+            await until(lambda: order.count("w") == 10)
+        assert "f" * 5 not in "".join(order).strip("f")
+
+    @pytest.mark.pooler
+    @pytest.mark.interpreter
+    @pytest.mark.parametrize("limit", ["slots", "bytes"])
+    async def test_capacity_is_shared(self, app, monkeypatch, limit):
+        """One task's slots and payload bytes count against the others."""
+        if limit == "bytes":
+            monkeypatch.setattr("alkstore_core.worker._loop.jobs.slots.CLAIMED_BYTES", 1)
+        gate, started = asyncio.Event(), []
+
+        async def hold():
+            started.append(gate.is_set())
+            await gate.wait()
+
+        first, second = app.task(hold, name="a"), app.task(hold, name="b")
+        async with running(app, concurrency=1 if limit == "slots" else 5):
+            await first.enqueue()
+            await until(lambda: started)
+            await second.enqueue()
+            await asyncio.sleep(0.05)
+            gate.set()
+            await until(lambda: len(started) == 2)
+        assert started == [False, True]
+
+    async def test_free_slot_goes_to_the_task_with_the_fewest(self, app, gates, monkeypatch):
+        """A task with older jobs does not keep all slots."""
+        busy, quiet = gates.task(app, "busy"), gates.task(app, "quiet")
+        routes, add = {}, Intake.add
+
+        def record_route(intake, route):
+            routes[route.queue] = route
+            return add(intake, route)
+
+        monkeypatch.setattr(Intake, "add", record_route)
+        for label in "abcdef":
+            await busy.enqueue(label)
+        async with running(app, concurrency=3):
+            await gates.have_started(3)
+            await quiet.enqueue("quiet")
+            await until(lambda: routes["quiet"] in routes["quiet"].group.ready)
+            gates.end("a")
+            await gates.have_started(4)
+        assert gates.started[-1] == "quiet"
+
+    async def test_long_thread_does_not_hold_up_short_ones(self, app, store):
+        """Their jobs are acknowledged, and their slots reused, while it still runs."""
+        finish = threading.Event()
+
+        @app.handler("q", concurrency=3)
+        def handle(long: bool):
+            if long:
+                finish.wait(60)
+
+        await store.queue("q").enqueue_many([True] + [False] * 50)
+        async with running(app):
+            await counts(store.queue("q"), ready=0, processing=1)
+            finish.set()
+            await counts(store.queue("q"), processing=0)

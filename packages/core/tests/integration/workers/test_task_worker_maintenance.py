@@ -1,0 +1,67 @@
+"""A task worker dead-letters expired jobs and deletes old data in the background."""
+
+import asyncio
+
+from task_probes import WithProbes
+from task_probes import echo as _echo
+from task_rig import counts, reaches, running
+from waiting import until
+
+from alkstore_core import EnqueueOpts
+from alkstore_core._store.records import Records
+from alkstore_core.worker import (
+    current_job,
+)
+
+
+class TestMaintenance(WithProbes):
+    """What the maintenance covers, and how often it runs."""
+
+    async def test_storage_is_bounded(self, app, store, clock):
+        """A running worker deletes every record and dead job in time."""
+
+        @app.task(name="t", keep_result=60, keep_dead=60)
+        async def everything(value: int):
+            await current_job().progress(1)
+            async with store.transaction() as tx:
+                await current_job().once(tx)
+            await _echo(value)
+
+        async def is_clean():
+            await clock.advance(40_000)
+            kinds = {each.key.split("/")[0] async for each in Records(store).scan("")}
+            return not kinds & {"job", "once", "unique", "lock", "waiter", "cancel"}
+
+        await everything.using(delay=50, expires=5, unique_key="late").enqueue(0)
+        refs = [await everything.using(unique_key=n, lock="a").enqueue(n) for n in (-1, 0, 1)]
+        async with running(app):
+            for ref in refs:
+                await reaches(ref, finished=True)
+            assert not await is_clean()
+            await until(is_clean)
+            await counts(store.queue("t"), dead=0)
+
+    async def test_maintenance_waits_for_its_interval(self, app, probe, session, monkeypatch):
+        """While the clock stands still, a worker checks its cleaning once."""
+        get, asked = session.get_records, []
+
+        async def counting(keys):
+            asked.extend(key for key in keys if key.startswith("chore/clean/"))
+            await asyncio.sleep(0)
+            return await get(keys)
+
+        monkeypatch.setattr(session, "get_records", counting)
+        async with running(app):
+            await until(lambda: asked)
+            for _ in range(5):
+                await (await probe.enqueue()).result()
+        assert len(asked) == 1
+
+    async def test_maintenance_leaves_other_queues_alone(self, app, store, clock):
+        """A worker dead-letters the expired jobs of its tasks, and of no other queue."""
+        await store.queue("other").enqueue(None, EnqueueOpts(expires=5))
+        await app.task(lambda: None, name="t").using(expires=5).enqueue()
+        await clock.advance(5)
+        async with running(app):
+            await counts(store.queue("t"), dead=1)
+        assert (await store.queue("other").stats()).dead == 0
