@@ -1,4 +1,4 @@
-"""Fixtures for testing tasks on every engine."""
+"""The engines that task tests run on, and functions that run a worker and wait for its jobs."""
 
 import asyncio
 import contextlib
@@ -14,14 +14,14 @@ ENGINES = ["mem", *SHARED_ENGINES]
 
 
 def url_for(engine, request):
-    """Return the URL of an empty database."""
+    """Return the URL of an empty database on one of the `ENGINES`."""
     if engine in {"postgres", "pgbouncer"}:
         return request.getfixturevalue(f"{engine}_url")
     return "mem:" if engine == "mem" else f"sqlite:///{request.getfixturevalue('tmp_path')}/a.db"
 
 
 class OnEveryEngine:
-    """Gives each test an App on a store with a manual clock."""
+    """A base class whose tests get an `app` on each engine in turn, with a manual clock."""
 
     @pytest.fixture
     def app(self, store):

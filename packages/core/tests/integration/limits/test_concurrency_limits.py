@@ -63,7 +63,9 @@ class TestConcurrencyLimits(WithProbes):
     """A second App or worker on the store stands for another process."""
 
     async def test_concurrency_is_per_process(self, app, store, gates, probe):
-        """Each process runs that many, and keeps its other slots for other tasks."""
+        """With `concurrency=2`, each worker runs two jobs of the task, and its other slots stay
+        available to other tasks.
+        """
         other = App(store, grace=0)
         task, _ = (gates.task(each, "t", concurrency=2) for each in (app, other))
         for label in "abcde":
@@ -73,8 +75,10 @@ class TestConcurrencyLimits(WithProbes):
             async with running(other):
                 await gates.have_started(4, probe)
 
-    async def test_global_concurrency(self, app, store, gates, probe):
-        """All processes together run that many, and each job that ends lets one more start."""
+    async def test_global_concurrency_is_shared_by_all_workers(self, app, store, gates, probe):
+        """With `global_concurrency=2`, two workers together run two jobs, and each job that ends
+        lets one more start.
+        """
         other = App(store, grace=0)
         task, _ = (gates.task(each, "t", global_concurrency=2) for each in (app, other))
         for label in "abcde":
@@ -85,7 +89,9 @@ class TestConcurrencyLimits(WithProbes):
             await gates.have_started(3, probe)
 
     async def test_global_concurrency_in_two_workers(self, app):
-        """The limit is reached and never exceeded, and waiting uses no attempt."""
+        """Two workers with 40 jobs reach but never exceed `global_concurrency=3`, and waiting for
+        the limit uses no attempt.
+        """
         inside, seen = [], []
 
         @app.task(global_concurrency=3)
@@ -100,8 +106,10 @@ class TestConcurrencyLimits(WithProbes):
             await until(lambda: len(seen) == 40)
         assert (max(seen), {attempt for _, attempt in seen}) == ((3, 1), {1})
 
-    async def test_share_passes_on_at_once(self, app, monkeypatch):
-        """A worker need not poll for the share of a job that it has finished itself."""
+    async def test_next_job_starts_without_polling_the_limit(self, app, monkeypatch):
+        """With `global_concurrency=1`, a worker starts the next job as soon as its own job ends,
+        without waiting for its next poll of the limit.
+        """
         monkeypatch.setattr("alkstore_core._state.limits.RECHECK_S", 3600)
 
         @app.task(global_concurrency=1, keep_result=60)
@@ -113,8 +121,12 @@ class TestConcurrencyLimits(WithProbes):
         async with running(app):
             assert [await ref.result(20) for ref in refs] == [0, 1, 2]
 
-    async def test_failed_wait_for_a_limit(self, app, session, monkeypatch, caplog):
-        """A worker that has reached a limit keeps looking for a free share after a failure."""
+    async def test_worker_rechecks_a_full_limit_after_a_failed_read(
+        self, app, session, monkeypatch, caplog
+    ):
+        """If reading a full `global_concurrency` limit fails, the worker logs the error and still
+        runs the waiting job later.
+        """
         gate, started = asyncio.Event(), []
 
         @app.task(keep_result=60, global_concurrency=1)
@@ -133,17 +145,23 @@ class TestConcurrencyLimits(WithProbes):
 
 
 async def test_one_write_admits_the_jobs_of_all_workers(store, monkeypatch):
-    """The first round of writes reveals the competition, and the second ends it."""
+    """When eight workers update a `global_concurrency` limit at once, all eight jobs are admitted
+    within two rounds of writes.
+    """
     assert await compete(store, monkeypatch, 100, 8) == (8, 8, 2)
 
 
 async def test_competing_workers_keep_the_limit(store, monkeypatch):
-    """They use all of it, and no more."""
+    """When twelve workers compete for a `global_concurrency` of 8, exactly
+    eight jobs are admitted.
+    """
     assert (await compete(store, monkeypatch, 8, 12))[:2] == (8, 8)
 
 
-async def test_competing_workers_hold_no_job_in_the_last_half(store, monkeypatch):
-    """That also applies to a job that another worker has listed."""
+async def test_prefetched_jobs_take_at_most_half_of_the_limit(store, monkeypatch):
+    """When twelve workers compete to admit prefetched jobs under a `global_concurrency` of 8, at
+    most four are admitted.
+    """
     admitted, listed, _ = await compete(store, monkeypatch, 8, 12, prefetched=1)
     assert 0 < admitted <= 4
     assert listed <= 6
@@ -151,7 +169,9 @@ async def test_competing_workers_hold_no_job_in_the_last_half(store, monkeypatch
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
 async def test_sent_job_keeps_its_share_when_it_is_replaced(store, monkeypatch):
-    """Its copy has the same ref, and can start before the replacement's answer arrives."""
+    """A job from `App.send` is replaced by a copy with the same ref. A late confirmation of that
+    does not free the running copy's share of the limit.
+    """
     app, stop, runs, admissions = App(store), StopToken(), [], []
     committed = TaskAdmission.committed
 

@@ -1,4 +1,4 @@
-"""`replace=True` gives a job that has not started the latest call, and never loses that call."""
+"""Debouncing: `replace=True` gives a job that has not started the latest call's arguments."""
 
 import asyncio
 import contextlib
@@ -47,8 +47,10 @@ class TestReplacing(OnEveryEngine):
     """The tests take most of the worker's steps themselves, so that each race has one order."""
 
     @pytest.mark.parametrize("headers", [{"a": "1"}, {"b": 'é"'}], ids=["same", "other"])
-    async def test_the_job_takes_the_new_call(self, rig, clock, headers):
-        """It keeps its ref and id. An option that the new call lacks returns to its default."""
+    async def test_pending_job_takes_the_new_arguments_and_options(self, rig, clock, headers):
+        """With `replace=True`, the pending job keeps its id and gets the new call. An option that
+        the new call omits returns to its default.
+        """
         first = await rig.task.using(delay=30, expires=40, headers={"a": "1"}).enqueue(1)
         [old] = await rig.queue.jobs()
         await clock.advance(20)
@@ -65,8 +67,10 @@ class TestReplacing(OnEveryEngine):
         assert await rig.versions() == [3]
 
     @pytest.mark.parametrize("options", [{}, {"queue": "bulk", "lock": "a"}], ids=["same", "other"])
-    async def test_an_earlier_time_wakes_a_worker(self, rig, options):
-        """A caller that waits on the first ref gets the result of the last call."""
+    async def test_replacing_a_delayed_job_with_a_due_one_wakes_a_worker(self, rig, options):
+        """If a call without a delay replaces a delayed job, an idle worker runs it, and a caller
+        that waits on the first ref gets the new result.
+        """
         async with running(rig.app):
             first = await rig.task.using(delay=DAY).enqueue(1)
             result = asyncio.create_task(first.result())
@@ -74,8 +78,10 @@ class TestReplacing(OnEveryEngine):
             await rig.task.using(**options).enqueue(2)
             assert await result == 2
 
-    async def test_a_rollback_restores_the_job(self, rig, store):
-        """Others see the old job until the commit. In memory, their read forces a replay."""
+    async def test_replacement_takes_effect_only_on_commit(self, rig, store):
+        """Other readers see the old arguments until the replacing transaction commits, and a
+        rollback leaves the job unchanged.
+        """
         await rig.task.enqueue(1)
         for commits in (False, True):
             with contextlib.suppress(KeyError):
@@ -88,8 +94,10 @@ class TestReplacing(OnEveryEngine):
             assert await rig.versions() == [3 if commits else 1]
 
     @pytest.mark.parametrize("then", ["claimed", "lost", "dead", "expired", "cancelled"])
-    async def test_a_job_that_may_not_run_the_call(self, rig, clock, then):
-        """The call gets a new job, which later calls replace."""
+    async def test_claimed_or_ended_job_is_not_replaced(self, rig, clock, then):
+        """If the key's job is claimed, lost, dead, expired or cancelled, a replacing call creates a
+        new job, which later calls replace.
+        """
         first = await rig.task.using(expires=2 * DAY).enqueue(1)
         handle = await rig.queue.claim_one("worker")
         if then == "cancelled":
@@ -103,8 +111,10 @@ class TestReplacing(OnEveryEngine):
         assert first.id != second.id == third.id
         assert await rig.versions() == ([3] if then == "dead" else [1, 3])
 
-    async def test_a_job_that_went_back_unstarted(self, rig, store, clock):
-        """It is replaced after a prefetch or behind a lock, which then cannot end its delay."""
+    async def test_released_or_lock_waiting_job_is_replaced(self, rig, store, clock):
+        """A job that was released unstarted or waits for a lock is replaced, and the lock becoming
+        free does not end its new delay.
+        """
         task, records = rig.task.using(lock="a"), Records(store)
         await task.enqueue(1)
         await (await rig.queue.claim_one("worker")).release()
@@ -117,8 +127,12 @@ class TestReplacing(OnEveryEngine):
         assert (await rig.queue.jobs())[0].run_at >= clock.now() + DAY
 
     @pytest.mark.parametrize("step", ["locate_waits", "end_waits", "copied"])
-    async def test_a_lock_that_frees_meanwhile(self, rig, store, monkeypatch, step):
-        """The new delay holds, whichever step of ending the wait comes after the replacement."""
+    async def test_new_delay_survives_a_race_with_a_lock_handover(
+        self, rig, store, monkeypatch, step
+    ):
+        """If a job is replaced with a delay while `promote_waiters` is waking it for its lock, the
+        job stays delayed.
+        """
         task, records = rig.task.using(lock="a"), Records(store)
         await task.enqueue(1)
         handle = await rig.queue.claim_one("worker")
@@ -140,8 +154,10 @@ class TestReplacing(OnEveryEngine):
         assert await rig.queue.claim_one("worker") is None
 
     @pytest.mark.parametrize("way", ["retry", "snooze", "sleep", "redrive"])
-    async def test_a_job_that_has_begun(self, app, store, way):
-        """It keeps its arguments, even if it is pending again with no attempts."""
+    async def test_started_job_is_not_replaced(self, app, store, way):
+        """A job that is pending again after a retry, snooze, sleep or redrive keeps its arguments,
+        and a replacing call creates a new job.
+        """
         started, queue = [], store.queue("flow")
 
         @app.task(name="flow", backoff=100)
@@ -163,8 +179,10 @@ class TestReplacing(OnEveryEngine):
         assert [job.payload_as(dict)["version"] for job in await queue.jobs()] == [1, 2]
 
     @pytest.mark.parametrize("options", [{}, {"unique_until": "started", "group": "g"}], ids=str)
-    async def test_a_holder_that_cannot_be_replaced(self, rig, options):
-        """It runs, and so does one job for all the replacing calls."""
+    async def test_unreplaceable_holder_runs_beside_one_new_job(self, rig, options):
+        """If the job that holds the key cannot be replaced, it runs unchanged, and all replacing
+        calls share one new job with the last arguments.
+        """
         first = await rig.plain.using(unique_key="doc", **options).enqueue(1)
         second = await rig.task.enqueue(2)
         refs = await rig.app.enqueue_many([rig.task.bind(3), rig.task.bind(4)])
@@ -172,8 +190,10 @@ class TestReplacing(OnEveryEngine):
         async with running(rig.app):
             assert [await first.result(), await second.result()] == [1, 4]
 
-    async def test_a_job_behind_such_a_holder_starts(self, rig, store):
-        """It frees the key that the replacing calls share, and the holder keeps its own."""
+    async def test_starting_the_new_job_leaves_an_unreplaceable_holder_its_key(self, rig, store):
+        """When the job that was created beside an unreplaceable holder starts, the next replacing
+        call gets a new job, and the holder keeps its key.
+        """
         keeps = rig.plain.using(unique_key="doc", delay=DAY)
         first, second = await keeps.enqueue(1), await rig.task.enqueue(2)
         handle = await rig.queue.claim_one("worker")
@@ -183,8 +203,10 @@ class TestReplacing(OnEveryEngine):
         assert (await keeps.enqueue(4)).id == first.id
         assert await rig.versions() == [1, 2, 3]
 
-    async def test_a_batch(self, rig):
-        """Each key gets its last replacing call. Calls without `replace` change nothing."""
+    async def test_batch_keeps_the_last_replacing_call_of_each_key(self, rig):
+        """In `enqueue_many`, each key's job gets the last call with `replace=True`, and duplicates
+        without `replace` change nothing.
+        """
         await rig.plain.using(unique_key="doc", unique_until="started").enqueue(0)
         new = rig.task.using(unique_key="new")
         keeps = new.using(replace=False, group="g")
@@ -195,15 +217,19 @@ class TestReplacing(OnEveryEngine):
         assert await rig.versions() == [6, 5, 4]
         await reaches(refs[0], state="pending")
 
-    async def test_concurrent_calls(self, rig):
-        """Batches in opposite orders do not deadlock, and each key has one job."""
+    async def test_concurrent_replacements_leave_one_job_per_key(self, rig):
+        """Concurrent replacing calls, and batches with their keys in opposite orders, do not
+        deadlock and leave one job for each key.
+        """
         calls = [rig.task.using(unique_key=n).bind(n) for n in range(4)]
         batches = [rig.app.enqueue_many(each) for each in (calls, calls[::-1]) * 2]
         await asyncio.gather(*batches, *(call.enqueue() for call in calls * 3))
         assert sorted(await rig.versions()) == [0, 1, 2, 3]
 
-    async def test_tracing(self, rig, store):
-        """The run belongs to the trace of the call whose arguments it gets."""
+    async def test_replacement_updates_the_trace_context(self, rig, store):
+        """A replacing call overwrites the job's `traceparent` header, so that the run belongs to
+        the trace of the latest call.
+        """
         otel.instrument(store, tracer_provider=TracerProvider(shutdown_on_exit=False))
         contexts = set()
         for version in (1, 2):
@@ -212,16 +238,20 @@ class TestReplacing(OnEveryEngine):
             contexts.add(job.headers["traceparent"])
         assert len(contexts) == 2
 
-    async def test_send(self, rig, store):
-        """A process that does not have the task can replace its job."""
+    async def test_send_can_replace_a_job(self, rig, store):
+        """`App.send(..., replace=True)` replaces a pending job from an App that
+        does not declare the task.
+        """
         send, options = App(store).send, {"unique_key": "doc", "replace": True}
         refs = [await send("reindex", {"version": n}, **options) for n in (1, 2)]
         async with running(rig.app):
             assert await rig.plain.ref(refs[0].id).result() == 2
 
 
-async def test_rejected_calls(monkeypatch):
-    """Each raises an error that says what to change, and leaves the pending job as it is."""
+async def test_invalid_use_of_replace_is_rejected(monkeypatch):
+    """`replace=True` raises with incompatible options, in a schedule or on an engine that lacks it,
+    and the pending job stays unchanged.
+    """
     async with MemStore() as store:
         rig = Rig(store)
         await rig.task.enqueue(1)

@@ -16,8 +16,10 @@ from alkstore_mem.testing import drain
 class TestGroupLimits(OnEveryEngine):
     """The limits on every engine."""
 
-    async def test_concurrency(self, app, store):
-        """No more jobs than the limit are in progress, and the lowest limit among them counts."""
+    async def test_group_concurrency_limits_the_jobs_in_progress(self, app, store):
+        """No more of a group's jobs run than `group_concurrency` allows, and the lowest value among
+        them applies.
+        """
         started, gates = [], [asyncio.Event() for _ in range(6)]
 
         @app.task(name="work")
@@ -37,8 +39,10 @@ class TestGroupLimits(OnEveryEngine):
                 await counts(store.queue("work"), ready=0, delayed=6 - total)
                 assert sorted(started) == list(range(total))
 
-    async def test_rate_limit(self, app, store, clock):
-        """A group starts no more jobs in a period than its limit, and delays no other group."""
+    async def test_group_rate_limit_applies_to_its_group_only(self, app, store, clock):
+        """A group starts no more jobs in a period than its `group_rate_limit`, and does not delay
+        another group.
+        """
         times = {"slow": [], "fast": []}
 
         @app.task(visibility_timeout=10**6)
@@ -61,8 +65,10 @@ class TestGroupLimits(OnEveryEngine):
         slow = times["slow"]
         assert all(later - earlier >= 100 for earlier, later in zip(slow, slow[2:], strict=False))
 
-    async def test_rate_limit_beside_a_job_that_no_worker_takes(self, app, store, clock):
-        """That job reserves one start, and the others go on using the rest."""
+    async def test_unserved_job_reserves_only_one_start_of_the_rate(self, app, store, clock):
+        """A job that no worker serves reserves one start of its group's rate limit, and the group's
+        other jobs run on the remainder.
+        """
         options = {"group": "g", "group_concurrency": 5, "group_rate_limit": "2/100s"}
         work = app.task(lambda: None, name="work", keep_result="1d").using(**options)
         await App(store).task(lambda: None, name="remote").using(**options).enqueue()
@@ -85,7 +91,9 @@ class TestWithoutPooler(OnEveryEngine):
     """Behaviour that depends on how an engine sorts."""
 
     async def test_concurrency_above_ten(self, app, hold, started):
-        """Exactly `group_concurrency` jobs are in progress, and each ending admits one more."""
+        """With `group_concurrency=12`, exactly 12 jobs are in progress, and each job that finishes
+        lets the next one start.
+        """
         grouped = hold.using(group="g", group_concurrency=12)
         refs = await app.enqueue_many(grouped.bind(n) for n in range(16))
         for ending, total in [([], 12), ([10], 13), ([2, 12], 15)]:
@@ -112,7 +120,9 @@ class TestInMemory(OnEveryEngine):
         ],
     )
     async def test_lowest_concurrency_counts(self, app, hold, started, limits, totals):
-        """The lowest limit of the jobs in progress applies, until the job that has it ends."""
+        """If a group's jobs have different `group_concurrency` values, the lowest among those in
+        progress applies until its job ends.
+        """
         refs = await app.enqueue_many(
             hold.using(group="g", group_concurrency=limit).bind(n) for n, limit in enumerate(limits)
         )
@@ -121,8 +131,8 @@ class TestInMemory(OnEveryEngine):
             assert sorted(started) == list(range(total))
             await oldest.signal("end")
 
-    async def test_highest_concurrency(self, app, hold, started):
-        """`group_concurrency` can be 1,000 and no more."""
+    async def test_group_concurrency_is_at_most_1000(self, app, hold, started):
+        """`group_concurrency=1000` is accepted, and 1001 raises `InvalidArgument`."""
         await app.enqueue_many([hold.using(group="g", group_concurrency=1000).bind(0)] * 2)
         with pytest.raises(InvalidArgument, match="1001"):
             await hold.using(group="g", group_concurrency=1001).enqueue(1)
@@ -130,7 +140,9 @@ class TestInMemory(OnEveryEngine):
         assert started == [0, 0]
 
     async def test_rate_limit_of_each_group(self, app, store, clock):
-        """Groups with the same rate each get all of it, and no more, in every period."""
+        """Two groups with the same `group_rate_limit` each start that many jobs
+        per period, and no more.
+        """
         start, times = clock.now(), {"a": [], "b": []}
 
         @app.task(name="work", visibility_timeout=10**6)

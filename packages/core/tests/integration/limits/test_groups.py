@@ -22,7 +22,9 @@ class TestGroups(OnEveryEngine):
     """Groups on every engine."""
 
     async def test_order_across_tasks_and_priorities(self, app, store):
-        """Jobs of a group run one at a time in the order of their enqueues."""
+        """The jobs of a group run one at a time in the order in which they were enqueued, whatever
+        their task or priority.
+        """
         events = {"a": [], "b": []}
 
         async def work(group: str, number: int) -> None:
@@ -46,7 +48,9 @@ class TestGroups(OnEveryEngine):
         assert await leftovers(store) == []
 
     async def test_a_job_keeps_its_place(self, app, store, clock):
-        """Neither a crash, a retry nor a workflow's wait lets the next job pass."""
+        """A group's second job does not start while the first is recovered from a crash, is retried
+        or waits for a signal.
+        """
         calls = []
 
         @app.task(name="work", visibility_timeout=5, max_attempts=4)
@@ -69,7 +73,9 @@ class TestGroups(OnEveryEngine):
         assert calls == ["first"] * 3 + ["second"]
 
     async def test_every_ending_frees_the_place(self, app, store, clock):
-        """Death, expiry, cancellation and deletion do, at the front and in the line."""
+        """A group continues past jobs that died, expired, were cancelled or were deleted, whether
+        they were first or waiting.
+        """
         calls = []
 
         @app.task(name="work")
@@ -93,8 +99,10 @@ class TestGroups(OnEveryEngine):
         assert calls == ["dies", "last"]
         assert await leftovers(store) == []
 
-    async def test_an_expired_job_is_checked_after_its_lost_claim(self, app, store, clock):
-        """Its group is checked again when the claim has expired, instead of at the next sweep."""
+    async def test_group_is_rechecked_when_an_expired_jobs_claim_ends(self, app, store, clock):
+        """If a job has expired but is still claimed, its group's next check is set for just after
+        the claim expires.
+        """
         work = app.task(lambda: None, name="work", visibility_timeout=20)
         ref = await work.using(expires=5).enqueue()
         assert await store.queue("work").claim_one("killed")
@@ -103,7 +111,9 @@ class TestGroups(OnEveryEngine):
         assert [check.seconds for check in progress.later] == [11]
 
     async def test_redriven_and_promoted_jobs_wait_their_turn(self, app, store):
-        """A redriven job joins at the back, also before any worker has noticed its death."""
+        """A redriven job goes to the back of its group, even if no worker noticed its death, and a
+        promoted job does not pass earlier ones.
+        """
         calls = []
 
         @app.task(name="work")
@@ -120,7 +130,9 @@ class TestGroups(OnEveryEngine):
         assert calls == ["b", "c", "a"]
 
     async def test_copy_keeps_the_order(self, app, store, clock):
-        """In a copy, where ids are lower, new jobs still go to the back and workflows continue."""
+        """After `copy_store`, where job ids are lower, a group's waiting workflow continues first,
+        and a new job still goes to the back.
+        """
         calls = []
 
         @app.task(name="work")
@@ -154,16 +166,20 @@ class TestGroups(OnEveryEngine):
         ({"group": ["g"]}, r"not \['g'\]"),
     ],
 )
-async def test_invalid_options(options, message):
-    """The error names the value, and nothing is enqueued."""
+async def test_invalid_group_options_are_rejected(options, message):
+    """A bad group name or limit, a limit without `group`, or a delay in a group raises
+    `InvalidArgument`, and nothing is enqueued.
+    """
     async with MemStore() as store:
         with pytest.raises(InvalidArgument, match=message):
             await App(store).task(lambda: None, name="a").using(**options).enqueue()
         assert await store.queues() == []
 
 
-async def test_a_middleware_acknowledges(store):
-    """The group's next job starts although the worker did not save the outcome."""
+async def test_group_continues_if_a_middleware_acknowledges(store):
+    """A group's jobs all run in order if a middleware acknowledges each one, so that the worker
+    saves no outcome.
+    """
     app, ran = App(store, grace=0), []
 
     async def at_most_once(job, call_next):
@@ -185,7 +201,9 @@ class TestWithoutPooler(OnEveryEngine):
     """Behaviour that depends on how an engine sorts."""
 
     async def test_order_when_a_group_refills(self, app):
-        """A group of more than ten jobs runs in order each time that it fills and empties."""
+        """A group's jobs run in the order in which they were enqueued, in a first batch of twelve
+        and each time that the emptied group gets more.
+        """
         calls = []
         work = app.task(lambda number: calls.append(number), name="work")  # noqa: PLW0108
         for end in (12, 15, 18):
@@ -200,8 +218,10 @@ class TestWithoutPooler(OnEveryEngine):
 class TestOnPostgres(OnEveryEngine):
     """Behaviour that needs an engine with concurrent writers."""
 
-    async def test_overlapping_transactions(self, app, store, hold, started):
-        """An open transaction blocks no job of its group, and its job later waits for its turn."""
+    async def test_uncommitted_job_does_not_block_its_group(self, app, store, hold, started):
+        """A group's job starts while an earlier one is still uncommitted. After its commit, the
+        earlier job waits for the started one to finish.
+        """
         async with store.transaction() as tx:
             await hold.using(group="g", tx=tx).enqueue(0)
             committed = await hold.using(group="g").enqueue(1)
@@ -219,7 +239,9 @@ class TestInMemory(OnEveryEngine):
     """Behaviour that does not depend on the engine."""
 
     async def test_groups_are_independent(self, app, hold, started):
-        """Each of many groups advances on its own, even if their names are similar."""
+        """When a job finishes, only its own group's next job starts, even among groups with similar
+        names such as "a", "A" and "a/".
+        """
         names = [1, 10, 11, 2, "a", "A", "a/", "a/b", "a%", "é", uuid.UUID(int=1), uuid.UUID(int=2)]
         refs = await app.enqueue_many(
             hold.using(group=name).bind(n) for n, name in enumerate(names * 3)
@@ -232,8 +254,10 @@ class TestInMemory(OnEveryEngine):
             await drain(app)
             assert started == [number + 12]
 
-    async def test_backlog_is_delayed(self, app, store, hold, started):
-        """Jobs that wait for their turn count as delayed, cannot be claimed and delay no others."""
+    async def test_groups_backlog_counts_as_delayed(self, app, store, hold, started):
+        """Jobs that wait for their turn in a group count as delayed, cannot be claimed, use no
+        attempt and do not delay other groups.
+        """
         refs = await app.enqueue_many(hold.using(group="busy").bind(n) for n in range(12))
         await drain(app)
         queue = store.queue("hold")
@@ -243,8 +267,10 @@ class TestInMemory(OnEveryEngine):
         assert {(await ref.status()).attempts for ref in refs} == {0}
 
     @pytest.mark.parametrize("how", ["retry", "step retry", "sleep", "child", "crash"])
-    async def test_place_is_kept_repeatedly(self, app, store, clock, how):
-        """No job passes one that is interrupted several times, also if that is not the first."""
+    async def test_job_keeps_its_place_through_repeated_interruptions(self, app, store, clock, how):
+        """A group's jobs finish in order although they repeatedly retry, sleep, wait for children
+        or lose their worker.
+        """
         calls = []
         child = app.task(lambda: None, name="child").using(delay=5)
 
@@ -279,7 +305,9 @@ class TestInMemory(OnEveryEngine):
 
     @pytest.mark.parametrize("how", ["success", "death", "cancellation"])
     async def test_each_ending_starts_the_next_job(self, app, hold, started, how):
-        """A worker continues the group after every ending, without a periodic check."""
+        """A worker starts a group's next job as soon as the current one succeeds, dies or is
+        cancelled, without a periodic check.
+        """
         refs = await app.enqueue_many(hold.using(group="g").bind(n) for n in range(12))
         async with running(app):
             for number, ref in enumerate(refs):
@@ -291,8 +319,10 @@ class TestInMemory(OnEveryEngine):
                 else:
                     await ref.signal("end", "fail" if how == "death" else None)
 
-    async def test_expiry_during_a_wait(self, app, hold, started):
-        """Each job that expires while it is in progress frees its place."""
+    async def test_job_that_expires_while_waiting_frees_its_group(self, app, hold, started):
+        """When a group's current job expires while it waits for a signal, the
+        group's next job starts.
+        """
         await app.enqueue_many(
             hold.using(group="g", expires=100 * (n + 1)).bind(n) for n in range(3)
         )
@@ -320,7 +350,9 @@ class TestInMemory(OnEveryEngine):
         assert started == ["broken", 0, 1, "broken", 2, 3, "broken"]
 
     async def test_run_now_keeps_the_order(self, app, store, hold, started):
-        """Repeating "Run now" neither starts a job before its turn nor loses its place."""
+        """`Fleet.run_now`, even if repeated, neither starts a group's job before its turn nor
+        changes its place.
+        """
         refs = await app.enqueue_many(hold.using(group="g").bind(n) for n in range(4))
         for number in (2, 2, 1):
             await drain(app)
@@ -331,7 +363,9 @@ class TestInMemory(OnEveryEngine):
             await ref.signal("end")
 
     async def test_timed_out_function_keeps_its_turn(self, app, clock):
-        """The next job waits until a plain function that has timed out returns."""
+        """If a group's synchronous job times out, the group's next job waits
+        until the function has returned.
+        """
         jobs, events, proceed = [], [], threading.Event()
 
         @app.task(timeout=5, max_attempts=1, visibility_timeout=10**6)
@@ -359,8 +393,12 @@ class TestInMemory(OnEveryEngine):
         assert events == ["other", "other", "returned", "next"]
 
     @pytest.mark.parametrize("how", ["deleted", "ended"])
-    async def test_endings_outside_workers(self, app, store, clock, hold, started, how):
-        """A group continues at once after `Queue.cancel`, and at its next audit after `ack`."""
+    async def test_group_continues_after_a_raw_cancel_or_ack(
+        self, app, store, clock, hold, started, how
+    ):
+        """A group's next job starts at once after `Queue.cancel` of the current job, and at the
+        next periodic check after a raw `ack`.
+        """
         remote, queue = App(store).task(lambda: None, name="remote"), store.queue("remote")
         refs = []
         for number in range(3):
@@ -375,7 +413,9 @@ class TestInMemory(OnEveryEngine):
                 await ref.signal("end")
 
     async def test_check_reaches_every_group(self, app, store, clock, hold, started):
-        """With more groups than one check covers, later checks reach the rest and start over."""
+        """With 600 groups, more than one periodic check covers, every group whose first job is
+        deleted still continues.
+        """
         remote = App(store).task(lambda: None, name="remote")
         heads = await app.enqueue_many(remote.using(group=n).bind() for n in range(600))
         await app.enqueue_many(hold.using(group=n).bind(n) for n in range(0, 600, 10))
@@ -392,7 +432,9 @@ class TestInMemory(OnEveryEngine):
                 await until(lambda numbers=numbers: continued(numbers))
 
     async def test_copies_keep_order_and_concurrency(self, app, store, clock, hold, started):
-        """In a copy of a copy, a long group continues in order and with its limit."""
+        """After `copy_store` twice in a row, a group's jobs continue in order and within their
+        `group_concurrency`.
+        """
         grouped = hold.using(group="g", group_concurrency=2)
         refs = await app.enqueue_many(grouped.bind(n) for n in range(12))
         await drain(app)
@@ -408,7 +450,9 @@ class TestInMemory(OnEveryEngine):
                     await app.ref(ref.id).signal("end")
 
     async def test_redrive_in_a_copy_joins_at_the_back(self, app, store, clock, hold, started):
-        """Jobs that expired in their turn or while waiting do not get their places back."""
+        """In a copied store, expired jobs of a group that are redriven wait
+        behind the group's other jobs.
+        """
         refs = [await hold.using(group="g", expires=5).enqueue(n) for n in range(2)]
         await drain(app)
         refs.append(await hold.using(group="g").enqueue(2))
@@ -428,7 +472,9 @@ class TestInMemory(OnEveryEngine):
 
 
 async def test_each_shard_has_its_own_groups():
-    """A group's name in one shard does not hold back its jobs in another."""
+    """Groups with the same name in two shards each run their first job, without
+    waiting for one another.
+    """
     async with open_store("mem:") as main, open_store("mem:") as eu:
         app, started = App(main, shards={"eu": eu}), []
 

@@ -1,4 +1,4 @@
-"""A worker serves any pair of a task and a named queue, but pays only for the pairs in use."""
+"""A worker subscribes only to the `task@queue` pairs in use, and discovers new ones."""
 
 import asyncio
 import contextlib
@@ -42,10 +42,12 @@ async def serving(worker):
 
 
 class TestPairsInUse(OnEveryEngine):
-    """On each engine."""
+    """A pair is a task in a named queue, stored as the queue `task@queue`."""
 
-    async def test_a_new_pair_is_found_and_remembered(self, store, monkeypatch):
-        """Its first job runs, and a later worker listens to it from the start."""
+    async def test_task_in_a_new_queue_is_found_and_remembered(self, store, monkeypatch):
+        """A worker runs a task's first job in a named queue that is not its default, and a later
+        worker serves that `task@queue` from its start.
+        """
         monkeypatch.setattr(discovery, "NEW_PAIRS_S", 0.02)
         app, tasks = build(store)
         usual = {f"t{n}@q{n % 5}" for n in range(10)}
@@ -59,7 +61,9 @@ class TestPairsInUse(OnEveryEngine):
             assert set(worker.tasks()) == {*usual, "t0@q3"}
 
     async def test_the_worker_that_finds_a_pair_tells_the_others(self, store, monkeypatch):
-        """They would otherwise not help with its backlog while they are on standby."""
+        """When one worker discovers jobs in a new `task@queue`, an idle worker starts serving that
+        queue too, without searching for it.
+        """
         app, tasks = build(store)
         monkeypatch.setattr(discovery, "NEW_PAIRS_S", 3600)
         monkeypatch.setattr(discovery, "FULL_SEARCH_S", 3600)
@@ -69,8 +73,12 @@ class TestPairsInUse(OnEveryEngine):
                 await until(lambda: "t0@q3" in idle.tasks())
 
     @pytest.mark.parametrize("burst", [False, True])
-    async def test_a_queue_that_no_task_uses_by_default(self, store, monkeypatch, burst):
-        """Its worker starts without subscriptions, and a burst does not end before a new job."""
+    async def test_worker_serves_a_queue_that_no_task_uses_by_default(
+        self, store, monkeypatch, burst
+    ):
+        """A worker of a named queue that is no task's default starts without subscriptions, but
+        runs a job sent there, also as a burst worker.
+        """
         monkeypatch.setattr(discovery, "NEW_PAIRS_S", 3600 if burst else 0.02)
         app, tasks = build(store, [*QUEUES, "urgent"])
         runners = app.runners(store, queues=["urgent"])
@@ -86,7 +94,9 @@ class TestPairsInUse(OnEveryEngine):
     async def test_a_worker_without_queues_searches_while_a_handler_stands_by(
         self, store, monkeypatch
     ):
-        """The process that is on duty for the handler may serve no tasks."""
+        """A task worker with no subscriptions finds a new job in its named queue even while a
+        handler on the same store is on standby.
+        """
         monkeypatch.setattr(discovery, "NEW_PAIRS_S", 0.02)
         monkeypatch.setattr(discovery, "FULL_SEARCH_S", 3600)
         app, tasks = build(store, [*QUEUES, "urgent"])

@@ -1,4 +1,4 @@
-"""What a worker takes from more than ten named queues, and in which order."""
+"""Order, limits, selection and pauses in a worker that serves more than ten named queues."""
 
 import asyncio
 import collections
@@ -53,7 +53,9 @@ class Site:
 
 @pytest.mark.parametrize("url", ENGINES, indirect=True)
 async def test_priority_then_age_across_many_tasks(store):
-    """A queue has one order, also for the jobs that `using(queue=)` sends there."""
+    """The jobs of twelve tasks in one named queue start by priority and then by age, including jobs
+    that `using(queue=...)` sent there.
+    """
     site = Site(store, ["mail", "other"])
     homes = ["mail", "other", None] * 4
     priorities = [2, 10, -1, 9] * 3
@@ -75,8 +77,10 @@ async def test_priority_then_age_across_many_tasks(store):
     ],
     ids=["declared", "listed", "tasks last", "tasks first"],
 )
-async def test_in_order(store, queues, expected):
-    """The order is that of `queues`, or else of declaration with the tasks' own queues last."""
+async def test_in_order_follows_the_listed_or_declared_order(store, queues, expected):
+    """With `in_order=True`, a worker serves queues in the order of `queues`, or else in declaration
+    order with the tasks' own queues last.
+    """
     site = Site(store, QUEUES)
     await site.app.enqueue_many([site.task("own", priority=9).bind()] * 2)
     for queue in ["by-decorator", *sorted(QUEUES)]:
@@ -90,7 +94,9 @@ async def test_in_order(store, queues, expected):
 
 @pytest.mark.parametrize("is_listed", [False, True])
 async def test_a_free_slot_goes_to_the_queue_with_the_fewest(store, is_listed):
-    """Without `in_order`, named queues and the tasks' own queues are equal, every time."""
+    """Without `in_order`, each free slot goes to the queue with the fewest running jobs, whether
+    that is a named queue or a task's own.
+    """
     site, labels = Site(store, QUEUES), [*QUEUES, "own1", "own2"]
     for label in labels:
         task = site.task(f"t-{label}", holds=True, queue=label if label in QUEUES else None)
@@ -104,7 +110,9 @@ async def test_a_free_slot_goes_to_the_queue_with_the_fewest(store, is_listed):
 
 
 async def test_the_limit_of_a_queue_is_per_process(store):
-    """Each worker runs that many jobs of the queue, whichever tasks they belong to."""
+    """With a named queue limited to 11, each of two workers runs 11 of its jobs at a time,
+    whichever tasks they belong to.
+    """
     sites = [Site(store, {"mail": 11, "rest": None}) for _ in range(2)]
     for site in sites:
         send, other = (site.task(f"in-{q}", holds=True, queue=q) for q in ("mail", "rest"))
@@ -125,7 +133,9 @@ async def test_the_limit_of_a_queue_is_per_process(store):
     "limit", [{"concurrency": 2}, {"global_concurrency": 2}, {"rate_limit": "2/h"}], ids=str
 )
 async def test_the_limits_of_a_task_span_its_queues(store, limit):
-    """A task at its limit starts no job in any queue, and delays no other task there."""
+    """A task at its concurrency or rate limit starts no job in any named queue, and does not delay
+    other tasks in those queues.
+    """
     site = Site(store, QUEUES)
     limited, other = site.task("limited", holds=True, priority=9, **limit), site.task("other")
     await site.app.enqueue_many(t.using(queue=q).bind() for t in (limited, other) for q in QUEUES)
@@ -142,8 +152,10 @@ async def test_the_limits_of_a_task_span_its_queues(store, limit):
         ({"exclude_queues": QUEUES[:11]}, ["q12"]),
     ],
 )
-async def test_selection(store, options, expected):
-    """Each name selects or excludes one queue, and not those whose names start with it."""
+async def test_queue_selection_matches_exact_names(store, options, expected):
+    """`queues` and `exclude_queues` match whole names, so that "q1" neither
+    selects nor excludes "q10".
+    """
     site = Site(store, QUEUES)
     task = site.task("t", queue="q1")
     await site.app.enqueue_many(task.using(queue=queue).bind(queue) for queue in QUEUES)
@@ -153,7 +165,9 @@ async def test_selection(store, options, expected):
 
 
 async def test_each_pause_is_resumed_by_its_own_name(store):
-    """A job waits while its task, its queue or the pair is paused, also the second time."""
+    """If a task, its named queue and `task@queue` are all paused, a job runs only after all three
+    are resumed, in either order.
+    """
     site, fleet = Site(store, ["mail", "last"]), Fleet(store)
     send = site.task("send", queue="mail")
     markers = [f"marker{number}" for number in range(6)]
@@ -180,7 +194,9 @@ async def test_each_pause_is_resumed_by_its_own_name(store):
 
 
 async def test_a_name_of_a_task_and_a_queue_covers_both(store):
-    """Statistics and a pause cover the task in every queue, and every task in the queue."""
+    """If a task and a named queue share a name, `Fleet.stats` and `Fleet.pause` cover the task in
+    every queue and every task in the queue.
+    """
     site, fleet = Site(store, [*QUEUES, "last"]), Fleet(store)
     both, other = site.task("q1"), site.task("other", queue="q1")
     await site.app.enqueue_many([other.bind(), *(both.using(queue=q).bind() for q in QUEUES)])
@@ -193,8 +209,10 @@ async def test_a_name_of_a_task_and_a_queue_covers_both(store):
         assert sorted(await site.starts(13)) == ["other"] + ["q1"] * 12
 
 
-async def test_jobs_of_a_moved_task(store):
-    """Jobs stay in a queue that is still declared, and otherwise go to the task's new queue."""
+async def test_old_jobs_of_a_moved_task_follow_it_unless_their_queue_remains(store):
+    """After a task moves to another named queue, that queue's workers run its old jobs, except
+    those in a queue that is still declared.
+    """
     before = Site(store, ["kept", *QUEUES]).task("t")
     for queue in ("kept", *QUEUES):
         await before.using(queue=queue).enqueue(queue)
@@ -209,7 +227,9 @@ async def test_jobs_of_a_moved_task(store):
 
 
 async def test_moved_jobs_obey_the_pause_of_the_new_queue(store):
-    """The jobs from before a move wait while the task's new queue is paused."""
+    """After a task moves to another named queue, its older jobs wait while the
+    new queue is paused.
+    """
     before = Site(store).task("t", queue="old")
     site, fleet = Site(store, ["new", "last"]), Fleet(store)
     await before.enqueue("old")
@@ -223,7 +243,9 @@ async def test_moved_jobs_obey_the_pause_of_the_new_queue(store):
 
 
 async def test_a_worker_looks_for_moved_jobs_every_30_seconds(store, clock, monkeypatch):
-    """It finds the jobs that older code enqueues in a removed queue after the worker started."""
+    """Within 30 seconds, a running worker finds jobs that older code enqueues for its task in a
+    named queue that is no longer declared.
+    """
     before, site = Site(store, QUEUES).task("t"), Site(store)
     site.task("t", queue="new")
     # The interval is in the event loop's time, so move that together with the store's clock.
@@ -245,7 +267,9 @@ async def test_a_worker_looks_for_moved_jobs_every_30_seconds(store, clock, monk
 
 
 async def test_the_record_of_a_queue_lasts_about_a_week(store, clock):
-    """Until then, the queue's name also covers a job that was not enqueued through a task."""
+    """`Fleet.stats` of a named queue counts a raw job in `task@queue` six days after a worker last
+    declared the queue, but not after nine.
+    """
     site, fleet = Site(store), Fleet(store)
     site.task("send", queue="mail")
     await store.queue("send@mail").enqueue({}, EnqueueOpts(delay=30 * 86_400))

@@ -41,11 +41,13 @@ class Log(list):
 
 
 class TestNamedQueues(OnEveryEngine):
-    """One process."""
+    """Named queues in one worker process."""
 
     @pytest.mark.parametrize("how", ["worker", "drain"])
     async def test_priority_then_age_across_tasks(self, app, how):
-        """The jobs of a named queue have one order, whichever task they belong to."""
+        """The jobs of a named queue start by priority and then by age,
+        whichever task they belong to.
+        """
         log, draw = Log(app), random.Random(1)
         tasks = [log.task(f"t{n}", queue="q") for n in range(5)]
         priorities = [draw.randrange(3) for _ in range(25)]
@@ -58,8 +60,10 @@ class TestNamedQueues(OnEveryEngine):
                 await log.has(25)
         assert log == [str(n) for n in sorted(range(25), key=lambda n: -priorities[n])]
 
-    async def test_limit_of_a_queue(self, store):
-        """The number limits all tasks of the queue together, and no other queue."""
+    async def test_queue_concurrency_limits_all_of_its_tasks_together(self, store):
+        """With `queues={"mail": 3}`, three jobs of the queue's tasks run at a time in total, and
+        other queues are not limited.
+        """
         log = Log(App(store, queues={"mail": 3}, grace=0))
         a, b, other = (
             log.task(n, holds=True, queue=q)
@@ -74,7 +78,9 @@ class TestNamedQueues(OnEveryEngine):
             await log.has(12)
 
     async def test_limits_and_keys_belong_to_the_task(self, store):
-        """A unique key, a ref and a concurrency limit span the queues of a task."""
+        """A task's unique keys, refs and `concurrency` apply across all named
+        queues that its jobs are in.
+        """
         log = Log(App(store, queues=["x", "y"], grace=0))
         task = log.task("t", holds=True, concurrency=1)
         first = await task.using(queue="x", unique_key=1).enqueue("x")
@@ -93,7 +99,9 @@ class TestNamedQueues(OnEveryEngine):
         assert (await cancelled.status()).state == "cancelled"
 
     async def test_queues_share_slots_fairly(self, app):
-        """A queue gets no more slots for having more tasks or older jobs."""
+        """Two named queues get half of a worker's slots each, although one has
+        more tasks and older jobs.
+        """
         log = Log(app)
         for task in [log.task(f"t{n}", holds=True, queue="many") for n in range(6)] * 2:
             await task.enqueue("many")
@@ -104,8 +112,10 @@ class TestNamedQueues(OnEveryEngine):
         assert log.count("one") == 3
 
     @pytest.mark.parametrize("queues", [None, ["c", "b", "a"]])
-    async def test_in_order(self, store, queues):
-        """A later queue gets only the slots that earlier ones cannot use."""
+    async def test_in_order_fills_earlier_queues_first(self, store, queues):
+        """With `in_order=True`, a later queue gets only the slots that the
+        earlier queues cannot use.
+        """
         declared = {"a": None, "b": None, "c": 2} if queues else {"c": 2, "b": None, "a": None}
         log = Log(App(store, queues=declared, grace=0))
         for task in [log.task(f"t{name}", holds=True, queue=name) for name in "abc"] * 3:
@@ -125,8 +135,10 @@ class TestNamedQueues(OnEveryEngine):
             ({"queues": ["urgent"], "exclude_queues": ["own"]}, "send!"),
         ],
     )
-    async def test_selection(self, store, options, expected):
-        """A worker serves or leaves out named queues and tasks."""
+    async def test_worker_selects_and_excludes_queues_and_tasks(self, store, options, expected):
+        """A worker runs only the jobs that `queues` and `exclude_queues` select, by the name of a
+        queue or of a task.
+        """
         log = Log(App(store, queues=["urgent"]))
         for task in (log.task("send", queue="mail"), log.task("own")):
             await task.enqueue()
@@ -136,8 +148,10 @@ class TestNamedQueues(OnEveryEngine):
         assert sorted(log) == expected.split()
 
     @pytest.mark.parametrize(("name", "left"), [("mail", ["a!"]), ("a", ["b"])])
-    async def test_pause(self, store, name, left):
-        """A pause stops a named queue or a task, and delays nothing else."""
+    async def test_pause_stops_only_the_named_queue_or_task(self, store, name, left):
+        """`Fleet.pause` holds the jobs of a named queue or of a task until
+        `resume`, while other jobs run.
+        """
         log = Log(App(store, queues=["urgent"]))
         a, b = log.task("a", queue="mail", priority=9), log.task("b", queue="mail")
         await Fleet(store).pause(name)
@@ -149,7 +163,9 @@ class TestNamedQueues(OnEveryEngine):
             await log.has(3)
 
     async def test_limited_or_unknown_task_delays_no_other(self, app, store):
-        """Jobs that this worker cannot start are passed over, whatever their priority."""
+        """In a named queue, high-priority jobs of a rate-limited or undeclared task do not hold up
+        the jobs of another task.
+        """
         log, newer = Log(app), Log(App(store))
         limited = log.task("limited", queue="q", rate_limit="1/h", priority=9)
         unknown, plain = newer.task("unknown", queue="q", priority=9), log.task("plain", queue="q")
@@ -162,7 +178,9 @@ class TestNamedQueues(OnEveryEngine):
     @pytest.mark.parametrize("how", ["worker", "drain"])
     @pytest.mark.parametrize(("old", "new"), [(None, "b"), ("a", "b"), ("a", None)])
     async def test_moved_task_leaves_no_job_behind(self, app, store, old, new, how):
-        """The workers of the new queue also run what waits in the old one."""
+        """After a task moves to another queue, a worker of the new queue also runs the task's job
+        that waits in the old one.
+        """
         ref = await Log(App(store)).task("t", queue=old).enqueue()
         await store.queue("t@foreign").enqueue({})
         task = Log(app).task("t", queue=new)
@@ -173,7 +191,9 @@ class TestNamedQueues(OnEveryEngine):
         await counts(store.queue("t@foreign"), ready=1)
 
     async def test_former_queue_is_remembered(self, app, store, clock):
-        """Its jobs run even if they were enqueued by hand, and its dead jobs are cleaned up."""
+        """After a task moves, workers still run raw jobs in its former named queue, and delete the
+        expired dead jobs there.
+        """
         old, log = Log(App(store)), Log(app)
         dies = old.app.task(lambda: 1 / 0, name="u", queue="a", max_attempts=1, keep_dead=30)
         old.task("t", queue="a")
@@ -189,8 +209,10 @@ class TestNamedQueues(OnEveryEngine):
             await counts(store.queue("u@a"), dead=0)
         assert log == ["by hand"]
 
-    async def test_periodic_task(self, app, store, clock):
-        """Only a worker of the task's queue enqueues it, and into that queue."""
+    async def test_periodic_task_is_enqueued_in_its_named_queue(self, app, store, clock):
+        """A worker that serves only a periodic task's named queue enqueues the
+        task there and runs it.
+        """
         queues = []
 
         @app.task(name="t", queue="q", every=60)
@@ -225,8 +247,8 @@ class TestNamedQueues(OnEveryEngine):
             await reaches(refs[-1], state="succeeded")
         assert len(calls) < 70
 
-    async def test_named_queue_with_one_slot(self, store):
-        """Its last free slot is used too."""
+    async def test_queue_with_a_concurrency_of_one_runs_its_jobs(self, store):
+        """A named queue that is limited to one slot runs both of its jobs."""
         app = App(store, queues={"q": 1})
         task = app.task(lambda: 7, queue="q", keep_result=60)
         refs = [await task.enqueue() for _ in range(2)]
@@ -234,7 +256,9 @@ class TestNamedQueues(OnEveryEngine):
             assert [await ref.result(20) for ref in refs] == [7, 7]
 
     async def test_long_name_hides_no_queue(self, store):
-        """A queue whose name is too long for a task does not keep it from the later queues."""
+        """If a task's name is too long to combine with one named queue, the worker still serves the
+        task in the queues declared after that one.
+        """
         app = App(store, queues={"q" * 60: None, "short": None})
         task = app.task(lambda: 7, name="t" * 230, keep_result=60)
         async with running(app):
@@ -242,8 +266,10 @@ class TestNamedQueues(OnEveryEngine):
             assert await (await task.using(queue="short").enqueue()).result(20) == 7
 
 
-def test_names_are_checked():
-    """A typo raises before anything is enqueued. Any decorator declares a name."""
+def test_invalid_or_unknown_queue_names_are_rejected():
+    """`App`, `App.task`, `using` and a starting worker raise for a malformed, undeclared or
+    ambiguous queue name.
+    """
     app = App("mem:", queues={"urgent": None})
     first = app.task(lambda: None, name="first")
     app.task(lambda: None, name="second", queue="mail")
@@ -274,7 +300,9 @@ def test_names_are_checked():
 
 @pytest.mark.parametrize("seed", range(5))
 def test_slots_go_to_the_queue_with_the_fewest(seed):
-    """`divide` equals handing out one slot at a time, by rank and then by running jobs."""
+    """For random queues, `divide` gives the same result as handing each free slot to the
+    best-ranked queue with the fewest running jobs.
+    """
     draw, store = random.Random(seed), open_store("mem:")
     for _ in range(200):
         groups = [

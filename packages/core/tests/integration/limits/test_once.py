@@ -15,7 +15,9 @@ class TestOnce(OnEveryEngine):
     """The scope and lifetime of the marker that `once` stores."""
 
     async def test_once_per_job_and_name(self, app, store):
-        """Each name of each job is true once, and a retry has the same id and no effect."""
+        """`once` returns true the first time for each job and name, and false for a repeated name
+        and in a retry.
+        """
         seen = {}
 
         @app.task(backoff=0, max_attempts=2)
@@ -33,7 +35,9 @@ class TestOnce(OnEveryEngine):
         assert seen == {ref.id: [[True, True, False, True], [False] * 4] for ref in refs}
 
     async def test_direct_call_shares_the_job(self, app, store):
-        """A task that a job calls has that job's id and `once` names, and enqueues nothing."""
+        """A task that a job calls as a plain function sees the calling job's id
+        and shares its `once` names.
+        """
 
         @app.task(name="inner")
         async def inner() -> tuple[str, bool]:
@@ -49,7 +53,9 @@ class TestOnce(OnEveryEngine):
             assert await ref.result() == [(ref.id, True), (ref.id, False)]
 
     async def test_once_outlives_its_ttl(self, app, store, clock):
-        """A dead job keeps its marker. Once both are gone, a late delivery still has no effect."""
+        """`once` stays false for as long as its dead job exists. After the job and the marker are
+        deleted, `once` raises `ClaimLost`.
+        """
         jobs = []
 
         async def once():
@@ -75,7 +81,9 @@ class TestOnce(OnEveryEngine):
 
 @pytest.mark.pooler
 async def test_once_needs_a_transaction(tmp_path):
-    """In autocommit mode the marker would commit without the effect."""
+    """`once_sync` raises on a `sqlite3` connection in autocommit mode, and
+    returns true after BEGIN.
+    """
     app = App(f"sqlite:///{tmp_path}/a.db")
 
     @app.task(keep_result=60, max_attempts=1)

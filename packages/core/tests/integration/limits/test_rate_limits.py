@@ -8,10 +8,7 @@ from task_probes import LONG_CLAIM, WithProbes
 from task_rig import counts, reaches, running
 from waiting import until
 
-from alkstore_core import (
-    ManualClock,
-    StopToken,
-)
+from alkstore_core import ManualClock, StopToken
 from alkstore_core._app.activity import Activity
 from alkstore_core._state.limits import Limiter
 from alkstore_core._store.records import Records
@@ -39,7 +36,9 @@ class TestRateLimits(WithProbes):
     @pytest.mark.pooler
     @pytest.mark.interpreter
     async def test_rate_uses_the_stores_clock(self, app, clock):
-        """Jobs wait for the rate without an attempt or a slot."""
+        """With `rate_limit="2/m"`, two jobs start in each minute of the store's clock, and the
+        waiting jobs use neither an attempt nor a slot.
+        """
         starts, begin = [], clock.now()
 
         @app.task(rate_limit="2/m", max_attempts=1)
@@ -56,7 +55,9 @@ class TestRateLimits(WithProbes):
         assert starts == [(0, 1), (0, 1), (60, 1), (60, 1)]
 
     async def test_rate_holds_in_any_period(self, app, store, clock, gates, probe):
-        """It counts the starts of all processes, in a window that slides."""
+        """`rate_limit` counts the starts of all workers together in a sliding window, and the held
+        jobs start once it has passed.
+        """
         other = App(store, grace=0)
         options = {"rate_limit": "2/10m", **LONG_CLAIM}
         task, _ = (gates.task(each, "t", **options) for each in (app, other))
@@ -81,7 +82,9 @@ class TestRateLimits(WithProbes):
             await until(has_started_all)
 
     async def test_rate_is_exact_with_reservations(self, app, store, clock):
-        """Two workers together start exactly the limit, and the rest in the next period."""
+        """With `rate_limit="300/m"` and 320 jobs, two workers together start exactly 300, and the
+        other 20 in the next period.
+        """
         starts = []
 
         @app.task(name="t", rate_limit="300/m")
@@ -103,7 +106,9 @@ class TestRateLimits(WithProbes):
             await until(has_started_all)
 
     async def test_reserved_starts_are_returned(self, app, store):
-        """Far below its limit a task reserves starts in advance, but only real ones count."""
+        """A worker far below a rate limit reserves starts in advance, and returns the unused ones
+        when it is idle or stops.
+        """
         task = app.task(lambda: None, name="t", rate_limit="10000/h", keep_result=60)
         async with running(app):
             for _ in range(5):
@@ -116,8 +121,10 @@ class TestRateLimits(WithProbes):
             await (await task.enqueue()).result()
         assert await counted_starts(store, task) == 6
 
-    async def test_job_limit_uses_no_rate(self, app, store):
-        """A process that may start one more job counts one start."""
+    async def test_worker_with_max_jobs_reserves_no_extra_starts(self, app, store):
+        """Three workers that may each run only one job together count exactly three starts against
+        the task's rate limit.
+        """
         task = app.task(lambda: None, name="t", rate_limit="3/h", keep_result=60)
         for ref in [await task.enqueue() for _ in range(3)]:
             runners, stop = app.runners(store), StopToken()
@@ -129,7 +136,9 @@ class TestRateLimits(WithProbes):
         assert await counted_starts(store, task) == 3
 
     async def test_generous_rate_keeps_the_concurrency_limit(self, app, probe):
-        """Starts that the rate limit allows still count against `global_concurrency`."""
+        """A task with a high `rate_limit` still runs no more jobs at once than
+        its `global_concurrency`.
+        """
         started = []
 
         @app.task(rate_limit="10000/h", global_concurrency=2)
@@ -160,7 +169,9 @@ class TestClockCorrection:
 
     @pytest.mark.parametrize("is_group", [False, True])
     async def test_rate_limits_resume_after_a_correction(self, store, clock, is_group):
-        """A start that was counted a day ahead delays the next job by one period."""
+        """If a job started while the clock was a day ahead, a task's or group's rate limit delays
+        the next job by its period, and not by a day.
+        """
         app, starts = App(store, grace=0), []
 
         @app.task(name="t", **({} if is_group else {"rate_limit": "1/10s"}))
@@ -189,7 +200,9 @@ class TestClockCorrection:
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
 async def test_retry_counts_against_a_rate_from_its_real_start(store, monkeypatch):
-    """The time that it takes to read the earlier attempts is not part of the rate's period."""
+    """A retry's start is counted against the rate limit only after the worker has read the job's
+    earlier attempts.
+    """
     app, stop, events = App(store, keep_finished="1h"), StopToken(), []
     read, started = executor.read_history, Limiter.started
 

@@ -1,4 +1,4 @@
-"""Jobs store what they wait for, keep their age, and cost nothing while they wait."""
+"""A job that waits for a lock, group or workflow event stores the reason and keeps its age."""
 
 import asyncio
 import json
@@ -83,8 +83,10 @@ async def check_every_wait(store, clock):
 class TestWaits(OnEveryEngine):
     """One process with a manual clock."""
 
-    async def test_reason_and_start_are_stored(self, store, clock):
-        """Locks, groups and workflows wait in one way, which is stored with the job."""
+    async def test_waiting_job_stores_its_reason_and_start_time(self, store, clock):
+        """A job that waits for a lock, its group, a signal, children or a sleep stores why and
+        since when. A plain delay stores no reason.
+        """
         await check_every_wait(store, clock)
         delayed = await store.queue("work").jobs("pending")
         found = (
@@ -95,7 +97,9 @@ class TestWaits(OnEveryEngine):
         assert sorted(wait.reason for _, wait in found if wait) == ["children", "signal", "sleep"]
 
     async def test_group_job_keeps_its_age(self, app, clock):
-        """In its turn, a group's job starts before the younger jobs of its task."""
+        """When a group's job gets its turn, it starts before ungrouped jobs of its task that were
+        enqueued later.
+        """
         work = declare(app, done := [])
         await app.enqueue_many(work.using(group="g").bind(what) for what in "abc")
         await clock.advance(5)
@@ -105,7 +109,9 @@ class TestWaits(OnEveryEngine):
         assert done == ["a", "b", "c", "younger"]
 
     async def test_redriven_job_joins_its_group_at_once(self, app, store):
-        """It starts before the jobs that are enqueued later, whatever their priority."""
+        """A redriven job runs before a job that is enqueued in its group after the redrive, even
+        one of higher priority.
+        """
         done = []
 
         @app.task(name="work")
@@ -124,7 +130,9 @@ class TestWaits(OnEveryEngine):
     @engine_independent
     @pytest.mark.parametrize("delay", [Retry(delay=500), Snooze(500)])
     async def test_signal_ends_no_other_delay(self, app, store, clock, delay):
-        """A signal that ended a wait does not also end the delay that follows it."""
+        """If a workflow receives a signal and then raises `Retry` or `Snooze`, neither that signal
+        nor a later one shortens the delay.
+        """
         runs = []
 
         @app.task(name="work")
@@ -143,8 +151,10 @@ class TestWaits(OnEveryEngine):
         assert (await stored_job(store, ref)).run_at == clock.now() + 500
 
     @engine_independent
-    async def test_later_checks_are_found_by_their_time(self, app, store, clock):
-        """An idle worker reads few of the waiting groups and parents, and resumes them on time."""
+    async def test_idle_sweep_reads_few_waiters_but_resumes_due_groups(self, app, store, clock):
+        """An idle worker's sweep reads only a few of 40 waiting groups and parents, yet resumes all
+        rate-limited groups when their period ends.
+        """
         work = declare(app, done := [])
         limited = [work.using(group=n, group_rate_limit="1/h").bind("rate") for n in range(20)]
         await app.enqueue_many([*limited, *limited, *[work.bind("parent")] * 20])
@@ -165,8 +175,12 @@ class TestWaits(OnEveryEngine):
         assert (await store.queue("work").stats()).ready == 20
 
     @engine_independent
-    async def test_quick_pass_follows_an_older_worker(self, app, store, clock, monkeypatch):
-        """Every group is checked soon after the last worker of 0.3, which stores no later check."""
+    async def test_all_groups_are_checked_after_the_last_0_3_worker_stops(
+        self, app, store, clock, monkeypatch
+    ):
+        """Soon after the last worker of release 0.3 has gone, the audit checks every group once,
+        because that release schedules no rechecks.
+        """
         monkeypatch.setattr(audit, "PAGE", 4)
         work, records = declare(app, []), Records(store)
         watcher = Watcher(records)
@@ -195,8 +209,10 @@ class TestWaits(OnEveryEngine):
 
 
 @pytest.mark.parametrize("engine", ["sqlite", "postgres"])
-async def test_schema_of_the_previous_release(engine, request, tmp_path, clock):
-    """Without the upgrade, each wait is derived from the records and still ends."""
+async def test_waits_work_on_a_schema_that_cannot_store_them(engine, request, tmp_path, clock):
+    """On an older schema without wait columns, a wait's reason and start are derived from the
+    records, and the waits still end.
+    """
     if engine == "sqlite":
         path = await old_sqlite(tmp_path / "app.db", revision=2)
         store = SqliteStore(path, opts=SqliteOpts(migrate=False), clock=clock)
@@ -210,7 +226,9 @@ async def test_schema_of_the_previous_release(engine, request, tmp_path, clock):
 
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
 async def test_open_transaction_delays_only_its_own_jobs(url, store, clock):
-    """Workers pass over the jobs that a transaction has deleted, and return after its rollback."""
+    """Workers skip waiting jobs that an open transaction has deleted, continue with the others, and
+    handle the skipped ones after a rollback.
+    """
     app, records = App(store), Records(store)
     work = declare(app, done := [])
     holder = await hold_lock(app, work, store)
@@ -246,8 +264,10 @@ async def test_open_transaction_delays_only_its_own_jobs(url, store, clock):
     assert await store.queue("work").get_job(children[0].id) is None
 
 
-async def test_views_show_no_placeholder(tmp_path):
-    """The command line, its JSON and the status page give a lock's waiter no due time."""
+async def test_job_waiting_for_a_lock_is_shown_without_a_due_time(tmp_path):
+    """`alkstore jobs` and the status page say that a job waits for its lock, and show no
+    placeholder due time for it.
+    """
     url = f"sqlite:///{tmp_path}/app.db"
     async with open_store(url) as store:
         app = App(store)

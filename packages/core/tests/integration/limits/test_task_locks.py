@@ -29,7 +29,9 @@ class TestLocks(WithProbes):
     """Holding a lock, waiting for it and passing it on."""
 
     async def test_lock_is_per_name(self, app, store, gates, probe):
-        """Jobs with other names run meanwhile, and one that waits takes no slot."""
+        """Across two workers, a job waits only for the holder of its own lock, while jobs with
+        another lock or none run.
+        """
         other = App(store, grace=0)
         task, _ = (gates.task(each, "t") for each in (app, other))
         for name in "aab":
@@ -59,7 +61,9 @@ class TestLocks(WithProbes):
         assert steps == ["in", "out"] * 8
 
     async def test_lock_waiters_keep_their_place(self, app, store, clock, caplog):
-        """When the lock is free, its waiters come before younger jobs."""
+        """When a lock becomes free, the job that waited for it runs before a job without a lock
+        that was enqueued later.
+        """
         order, gate = [], asyncio.Event()
         caplog.set_level("INFO", "alkstore_core")
 
@@ -92,7 +96,9 @@ class TestLocks(WithProbes):
         assert [each async for each in Records(store).scan("lock/")] == []
 
     async def test_many_locks_with_many_waiters(self, app):
-        """Every lock passes on at once, however many others have waiters, in any two workers."""
+        """Two workers run 120 jobs on 40 locks without overlap within a lock, and every job runs at
+        its first attempt.
+        """
         inside, attempts = set(), []
 
         @app.task
@@ -109,8 +115,10 @@ class TestLocks(WithProbes):
         assert set(attempts) == {1}
 
     @pytest.mark.parametrize("named", [False, True])
-    async def test_every_gate_is_found_behind_a_long_line(self, app, store, named):
-        """A check passes over the waiters of a held lock, however many they are."""
+    async def test_free_locks_waiter_is_found_behind_a_held_locks_backlog(self, app, store, named):
+        """`promote_waiters` wakes the first waiter of a free lock, even if a held lock has more
+        waiters than one read returns.
+        """
         task, queue, records = app.task(lambda: None, name="t"), store.queue("t"), Records(store)
         first, second = sorted("ab", key=keys.digest)
         for lock in [first] * (WAITERS_PER_READ + 2) + [second] * 2:
@@ -123,8 +131,10 @@ class TestLocks(WithProbes):
         promoted = await queue.claim_batch("w", 100)
         assert [lock_of(each.job) for each in promoted] == [keys.digest(second)]
 
-    async def test_waiter_that_is_gone_is_skipped(self, app, store):
-        """A cancelled waiter does not keep the lock from the next one."""
+    async def test_cancelled_waiters_are_skipped(self, app, store):
+        """If jobs that wait for a lock are cancelled, the next waiting job gets the lock when the
+        holder finishes.
+        """
         gate = asyncio.Event()
 
         @app.task(name="t", keep_result=60)
@@ -139,8 +149,12 @@ class TestLocks(WithProbes):
             gate.set()
             await refs[3].result()
 
-    async def test_failed_check_delays_no_other_task(self, app, store, monkeypatch, caplog):
-        """A job whose lock cannot be checked keeps its attempt, and runs once that works."""
+    async def test_failed_lock_write_costs_no_attempt_and_delays_no_other_task(
+        self, app, store, monkeypatch, caplog
+    ):
+        """While taking a job's lock fails with a database error, other tasks run. Afterwards the
+        job runs at its first attempt.
+        """
         session = Records(store).reader()
         add = session.add_records
 
@@ -159,8 +173,10 @@ class TestLocks(WithProbes):
             monkeypatch.undo()
             assert await ref.result() == 1
 
-    async def test_waiter_that_release_0_2_is_parking_stays(self, store):
-        """That release lists a waiter before it delays the job."""
+    async def test_waiter_record_of_a_job_claimed_by_release_0_2_is_kept(self, store):
+        """`promote_waiters` keeps the waiter record of a job that is still claimed, since release
+        0.2 writes the record before it delays the job.
+        """
         await App(store).task(lambda: None, name="t").using(lock="a").enqueue()
         ref = (await store.queue("t").claim_one("0.2")).job.headers["alkstore-ref"]
         records, key = Records(store), f"waiter/gate/queue/{ref}"
@@ -168,8 +184,10 @@ class TestLocks(WithProbes):
         await promote_waiters(records)
         assert await records.get(key)
 
-    async def test_long_line_at_one_lock_hides_no_other_waiter(self, app, store):
-        """Each lock passes on at once, although the first 40 waiters may be those of the other."""
+    async def test_long_backlog_at_one_lock_does_not_stall_another(self, app, store):
+        """With 40 jobs waiting for each of two locks, all jobs of one lock finish while the other
+        lock is still held.
+        """
         gates, done = {"a": asyncio.Event(), "b": asyncio.Event()}, []
 
         @app.task(name="t")
@@ -185,7 +203,9 @@ class TestLocks(WithProbes):
                 await until(lambda name=name: done.count(name) == 41)
 
     async def test_lock_stays_with_a_job_whose_claim_expired(self, app, clock):
-        """That job may still be running somewhere, so not even an urgent one comes between."""
+        """If a lock holder's claim expires, the holder runs again before a higher-priority job gets
+        the lock, since it may still be running.
+        """
         order, gate = [], threading.Event()
 
         @app.task(keep_result=60)

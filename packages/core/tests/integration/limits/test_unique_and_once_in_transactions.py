@@ -31,7 +31,7 @@ DAY = 86_400
 
 @pytest.fixture(scope="module")
 def url(databases):
-    """One database for all tests. Only Postgres has concurrent writers."""
+    """One database for all tests. It is on Postgres, since only that has concurrent writers."""
     with databases.empty() as url:
         yield url
 
@@ -88,7 +88,7 @@ class Steps:
         return await self.queue.claim_one("worker")
 
     async def bury(self, key=7):
-        """Return the ref of a new dead job."""
+        """Enqueue a job, dead-letter it and return its ref."""
         ref = await self.enqueue(key)
         await (await self.claim()).fail("failed")
         return ref
@@ -145,8 +145,12 @@ def serialization_failure():
 @pytest.mark.parametrize("level", SNAPSHOT_LEVELS)
 @pytest.mark.parametrize("until", ["finished", "started"])
 @pytest.mark.parametrize("ending", ["success", "death", "cancellation"])
-async def test_a_job_that_ended_after_the_snapshot(steps, begin, level, until, ending):
-    """It is not returned as the duplicate, and the retry makes a new job."""
+async def test_enqueue_fails_if_the_keys_job_ended_after_the_snapshot(
+    steps, begin, level, until, ending
+):
+    """If the key's job ends after a transaction's snapshot, the enqueue raises a serialization
+    failure, and a new transaction creates a job.
+    """
     first = await steps.enqueue(unique_until=until)
     tx = await begin(level)
     if ending == "cancellation":
@@ -160,8 +164,10 @@ async def test_a_job_that_ended_after_the_snapshot(steps, begin, level, until, e
 
 
 @pytest.mark.parametrize("level", LEVELS)
-async def test_a_key_that_was_freed_after_the_snapshot(steps, begin, level):
-    """The transaction takes it, and then finds its own job."""
+async def test_transaction_takes_a_key_freed_after_its_snapshot(steps, begin, level):
+    """A transaction takes a unique key that a worker freed after its snapshot, and its second
+    enqueue is a duplicate of its own job.
+    """
     await steps.enqueue(unique_until="started")
     tx = await begin(level)
     await steps.free(await steps.claim())
@@ -172,7 +178,9 @@ async def test_a_key_that_was_freed_after_the_snapshot(steps, begin, level):
 @pytest.mark.parametrize("level", LEVELS)
 @pytest.mark.parametrize("until", ["finished", "started"])
 async def test_a_duplicate_leaves_the_job_unlocked(steps, begin, level, until):
-    """A worker claims, extends and acknowledges it. An old lock on its row is not a change."""
+    """While a transaction that enqueued a duplicate is open, a worker can claim, extend and
+    acknowledge the existing job.
+    """
     await steps.enqueue(unique_until=until)
     async with await begin() as other:
         await other.execute("SELECT FROM alkstore.__alkstore_jobs FOR UPDATE")
@@ -189,7 +197,9 @@ async def test_a_duplicate_leaves_the_job_unlocked(steps, begin, level, until):
 
 @pytest.mark.parametrize("level", LEVELS)
 async def test_only_the_job_with_a_locked_key_waits(steps, begin, level):
-    """The other keys of the batch are freed."""
+    """If an open transaction has locked one of three keys, `free_keys` frees the other two and
+    reports the third as waiting until the commit.
+    """
     refs = [await steps.enqueue(key, unique_until="started") for key in range(3)]
     tx = await begin(level)
     assert (await steps.enqueue(1, tx=tx, unique_until="started")).duplicate
@@ -209,8 +219,12 @@ async def test_only_the_job_with_a_locked_key_waits(steps, begin, level):
 @pytest.mark.parametrize("level", LEVELS)
 @pytest.mark.parametrize("commits", [True, False])
 @pytest.mark.parametrize("record", ["its own", "another job's", "pruned"])
-async def test_a_redriven_job_waits_for_the_outcome(steps, clock, begin, level, commits, record):
-    """It is a duplicate if the transaction that took its key commits, and otherwise it runs."""
+async def test_redriven_job_waits_for_the_transaction_that_took_its_key(
+    steps, clock, begin, level, commits, record
+):
+    """A redriven job waits while an open transaction has its unique key. It is a duplicate after a
+    commit, and runs after a rollback.
+    """
     dead = await steps.bury()
     if record != "its own":
         await steps.enqueue()
@@ -233,7 +247,9 @@ async def test_a_redriven_job_waits_for_the_outcome(steps, clock, begin, level, 
 
 @pytest.mark.parametrize("pruned", [True, False])
 async def test_taking_a_key_back_does_not_wait(steps, clock, begin, monkeypatch, pruned):
-    """A transaction may take the key just after the worker has found it free."""
+    """If a transaction takes a redriven job's key just after the worker found it free,
+    `confirm_keys` reports it as busy instead of blocking.
+    """
     dead = await steps.bury()
     await steps.enqueue()
     await (await steps.claim()).ack()
@@ -252,8 +268,12 @@ async def test_taking_a_key_back_does_not_wait(steps, clock, begin, monkeypatch,
 
 
 @pytest.mark.parametrize("level", LEVELS)
-async def test_a_job_is_redriven_and_starts_after_it_was_read(steps, begin, monkeypatch, level):
-    """The transaction saw it dead, but does not get its key."""
+async def test_enqueue_does_not_take_the_key_of_a_job_redriven_meanwhile(
+    steps, begin, monkeypatch, level
+):
+    """If a dead job is redriven and starts during an enqueue with its key, the enqueue returns that
+    job or fails to serialize, and adds no job.
+    """
     dead, lock = await steps.bury(), JoinedSession.add_or_lock_records
 
     async def start_and_lock(*arguments):
@@ -271,8 +291,10 @@ async def test_a_job_is_redriven_and_starts_after_it_was_read(steps, begin, monk
 
 
 @pytest.mark.parametrize("level", SNAPSHOT_LEVELS)
-async def test_a_job_that_started_just_before_its_expiry(steps, clock, begin, level):
-    """The snapshot shows it as expired, but it runs and holds its key."""
+async def test_enqueue_fails_if_a_seemingly_expired_job_has_started(steps, clock, begin, level):
+    """If a transaction's snapshot shows the key's job as expired but the job has started since, the
+    enqueue raises a serialization failure.
+    """
     await steps.enqueue(expires=5)
     tx = await begin(level)
     assert await steps.confirm(await steps.claim()) == ({}, {})
@@ -282,7 +304,9 @@ async def test_a_job_that_started_just_before_its_expiry(steps, clock, begin, le
 
 
 async def test_a_key_that_is_always_locked_does_not_starve_its_job(store, begin):
-    """The worker waits in line, between transactions that each lock the key as the last ends."""
+    """A job with `unique_until="started"` starts even if transactions keep locking its key, each
+    right after the previous one commits.
+    """
     app, started = App(store), asyncio.Event()
 
     @app.task
@@ -307,7 +331,9 @@ async def test_a_key_that_is_always_locked_does_not_starve_its_job(store, begin)
 @pytest.mark.parametrize("until", ["finished", "started"])
 @pytest.mark.parametrize("joined", [True, False])
 async def test_a_batch_takes_its_keys_in_order(steps, begin, until, joined):
-    """While it waits for a key it has no later one, so another batch cannot deadlock with it."""
+    """While `enqueue_many` waits for one unique key it holds no later key, so that another batch
+    cannot deadlock with it.
+    """
     rival, monitor, tx = await begin(), await begin(), await begin()
     await monitor.commit()
     await monitor.set_autocommit(True)
@@ -330,7 +356,9 @@ async def test_a_batch_takes_its_keys_in_order(steps, begin, until, joined):
 @pytest.mark.parametrize("level", LEVELS)
 @pytest.mark.parametrize("until", ["finished", "started"])
 async def test_a_batch_costs_the_same_at_any_size(steps, begin, sent, level, until):
-    """This holds with keys in every state, also if their jobs must be checked for changes."""
+    """`enqueue_many` sends no more statements for 16 unique keys than for 4, with new, held, stale
+    and dead keys mixed.
+    """
     costs = []
     for size in (1, 4):
         keys = {state: [f"{state}{size}{n}" for n in range(size)] for state in STATES}
@@ -352,7 +380,9 @@ async def test_a_batch_costs_the_same_at_any_size(steps, begin, sent, level, unt
 @pytest.mark.parametrize("level", LEVELS)
 @pytest.mark.parametrize("until", ["finished", "started"])
 async def test_one_enqueue_is_one_statement(steps, begin, sent, level, until):
-    """This holds for a new, held or stale key, and for a group."""
+    """In a joined transaction, an enqueue with a new, held or stale unique key, or with a group,
+    sends one statement.
+    """
     for state in STATES[:3]:
         await steps.prepare([state], state, unique_until=until)
     await steps.task.using(tx=(tx := await begin(level))).enqueue()
@@ -364,8 +394,10 @@ async def test_one_enqueue_is_one_statement(steps, begin, sent, level, until):
 
 @pytest.mark.parametrize("commits", [True, False])
 @pytest.mark.parametrize("state", ["absent", "stale", "dead"])
-async def test_an_enqueue_waits_for_its_rival(steps, begin, state, commits):
-    """The key has one job afterwards, however the transaction that took it ends."""
+async def test_enqueue_waits_for_the_transaction_that_took_its_key(steps, begin, state, commits):
+    """An enqueue blocks while an open transaction has its unique key. After a commit or a rollback,
+    the key has exactly one job.
+    """
     await steps.prepare([7], state)
     rival, monitor = await begin(), await begin()
     first = await steps.enqueue(tx=rival)
@@ -379,7 +411,9 @@ async def test_an_enqueue_waits_for_its_rival(steps, begin, state, commits):
 
 @pytest.mark.parametrize("level", LEVELS)
 async def test_duplicates_in_a_batch_stay_unlocked(steps, begin, level):
-    """Their jobs start while the transaction is open."""
+    """If `enqueue_many` in an open transaction finds a duplicate, the existing job can still be
+    claimed and started.
+    """
     await steps.enqueue()
     refs = await steps.enqueue_many([7, 8], tx=await begin(level))
     assert [ref.duplicate for ref in refs] == [True, False]
@@ -387,7 +421,7 @@ async def test_duplicates_in_a_batch_stay_unlocked(steps, begin, level):
 
 
 async def test_new_keys_do_not_conflict(steps, begin):
-    """SERIALIZABLE transactions that overlap and take different keys all commit."""
+    """Overlapping SERIALIZABLE transactions that enqueue with different unique keys all commit."""
     transactions = [await begin("SERIALIZABLE") for _ in range(3)]
     for key, tx in enumerate(transactions * 2):
         await steps.enqueue(key, tx=tx)
@@ -427,8 +461,10 @@ async def test_unrelated_effects_do_not_conflict(store, url, begin, plain):
 
 
 @pytest.mark.parametrize("level", LEVELS)
-async def test_once_after_the_marker_was_pruned(store, clock, begin, level):
-    """A frozen worker does not repeat the effect, whether its snapshot is old or new."""
+async def test_once_raises_after_its_marker_was_pruned(store, clock, begin, level):
+    """If a frozen worker calls `once` after its job finished and the marker was pruned, the call
+    raises, with an old or a new snapshot.
+    """
     app, jobs = App(store), []
 
     @app.task(keep_result=60)
@@ -453,8 +489,10 @@ async def test_once_after_the_marker_was_pruned(store, clock, begin, level):
 @pytest.mark.parametrize("level", LEVELS)
 @pytest.mark.parametrize("lock", [None, "a"], ids=["at once", "in steps"])
 @pytest.mark.parametrize("rival", ["replace", "claim", "start"])
-async def test_replacing_a_job_that_changed(steps, begin, level, lock, rival):
-    """The call is stored in a job that has yet to start, or it fails and can be retried."""
+async def test_replace_races_with_another_replace_or_a_claim(steps, begin, level, lock, rival):
+    """If the job is replaced, claimed or started concurrently, a replacing call ends up in an
+    unstarted job, at worst after a serialization failure.
+    """
     first = await steps.enqueue(replace=True)
     tx, other = await begin(level), await begin()
     if rival == "replace":
@@ -478,8 +516,10 @@ async def test_replacing_a_job_that_changed(steps, begin, level, lock, rival):
     assert [job.priority for job in await steps.queue.jobs()] == [2]
 
 
-async def test_a_rollback_after_replacing_a_ready_job(steps, begin, clock):
-    """Nothing is notified, so the poll for due jobs must report the job that a claim skipped."""
+async def test_ready_job_is_found_again_after_a_replacement_rolls_back(steps, begin, clock):
+    """While an open replacement locks a ready job, claims skip the job but `next_due` reports it,
+    so that a worker finds it after the rollback.
+    """
     session, tx = steps.records.reader(), await begin()
     await steps.enqueue(replace=True)
     assert await session.next_due(["reindex"]) == {}
@@ -493,8 +533,10 @@ async def test_a_rollback_after_replacing_a_ready_job(steps, begin, clock):
     assert await session.next_due(["reindex"]) == {}
 
 
-async def test_replacing_the_first_jobs_behind_a_lock(steps, begin):
-    """The next job gets the free lock while the transaction is open. A rollback loses no job."""
+async def test_lock_passes_over_waiters_that_are_being_replaced(steps, begin):
+    """While a transaction replaces a lock's first two waiters, the third gets the lock. After the
+    rollback, the first waiter gets it next.
+    """
     tx, gate, options = await begin(), digest("a"), {"replace": True, "lock": "a"}
     refs = await steps.enqueue_many(range(4), **options)
     order = sorted(range(4), key=lambda key: refs[key].id)
@@ -508,8 +550,10 @@ async def test_replacing_the_first_jobs_behind_a_lock(steps, begin):
         await tx.rollback()
 
 
-async def test_a_claim_while_a_replacement_waits_for_the_key(steps, begin):
-    """The call leaves the claimed job unlocked, so that the worker can still save outcomes."""
+async def test_job_claimed_during_a_replacement_stays_unlocked(steps, begin):
+    """If a job is claimed while a replacing call waits for its key, the call creates a new job and
+    leaves the claimed row unlocked.
+    """
     await steps.enqueue(replace=True)
     tx, other = await begin(), await begin()
     await steps.enqueue(unique_until="started", tx=other)

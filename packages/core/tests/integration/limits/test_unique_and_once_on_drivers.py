@@ -58,7 +58,7 @@ async def site(store, address):
 
 @pytest_asyncio.fixture(scope="module", loop_scope="module")
 async def sites(databases, tmp_path_factory):
-    """A site for each engine."""
+    """The result of `site` for Postgres and for SQLite."""
     path, clock = str(tmp_path_factory.mktemp("keys") / "app.db"), ManualClock()
     sqlite = SqliteStore(path, opts=SqliteOpts(synchronous="NORMAL"), clock=clock)
     with databases.empty() as url:
@@ -127,7 +127,9 @@ class Caller:
 
 @pytest.mark.parametrize("kind", KINDS)
 async def test_only_the_first_commit_counts(sites, kind):
-    """This holds at each level that the database has."""
+    """With each driver and isolation level, `once` and unique keys are used up by the first
+    transaction that commits, and not by a rollback.
+    """
     async with Caller(sites, kind).connect() as client:
         for level in LEVELS if kind in POSTGRES else [None]:
 
@@ -142,8 +144,10 @@ async def test_only_the_first_commit_counts(sites, kind):
 
 
 @pytest.mark.parametrize("kind", KINDS)
-async def test_a_batch_of_used_keys(sites, kind):
-    """Only the held keys give duplicates, at each level that the database has."""
+async def test_batch_reports_only_held_keys_as_duplicates(sites, kind):
+    """With each driver and isolation level, `enqueue_many` returns duplicates for the keys of
+    pending jobs, but not of cancelled ones.
+    """
     caller = Caller(sites, kind)
     task, app = caller.site.task, caller.site.task._app
     async with caller.connect() as client:
@@ -165,7 +169,9 @@ async def test_a_batch_of_used_keys(sites, kind):
 
 @pytest.mark.parametrize("kind", KINDS)
 async def test_batches_and_schedules_commit_with_the_caller(sites, kind):
-    """A rollback leaves neither jobs, keys nor schedules."""
+    """With each driver, `enqueue_many`, `schedule` and `unschedule` take effect when the caller
+    commits, and leave nothing after a rollback.
+    """
     caller = Caller(sites, kind)
     task, name = caller.site.task, caller.name
     app = task._app
@@ -196,8 +202,10 @@ async def test_batches_and_schedules_commit_with_the_caller(sites, kind):
 
 
 @pytest.mark.parametrize("kind", PSYCOPG)
-async def test_a_pipeline_gives_the_same_answers(sites, kind):
-    """A pipeline reports row counts only when it is synchronized."""
+async def test_once_and_unique_keys_work_in_a_psycopg_pipeline(sites, kind):
+    """`once` and unique keys detect repeats in a psycopg pipeline, although it reports row counts
+    only when it is synchronized.
+    """
     caller = Caller(sites, kind)
     async with caller.connect() as client:
 
@@ -210,8 +218,10 @@ async def test_a_pipeline_gives_the_same_answers(sites, kind):
 
 
 @pytest.mark.parametrize("kind", ["raw-psycopg", "raw-psycopg_async"])
-async def test_a_pipeline_in_autocommit_mode(sites, kind):
-    """A pending statement is not a transaction, and a hand-written BEGIN is one."""
+async def test_autocommit_pipeline_is_a_transaction_only_after_begin(sites, kind):
+    """In a psycopg pipeline in autocommit mode, `once` raises although a statement is pending, and
+    works after an explicit BEGIN.
+    """
     caller = Caller(sites, kind)
     async with caller.connect(autocommit=True) as client, entered(client.subject.pipeline()):
         await caller.enqueue(client.subject, "started")
@@ -227,8 +237,10 @@ async def test_a_pipeline_in_autocommit_mode(sites, kind):
 
 
 @pytest.mark.parametrize("kind", [kind for kind in KINDS if "prepared" not in kind])
-async def test_autocommit_mode(sites, kind):
-    """`once` raises, and a unique enqueue is atomic."""
+async def test_autocommit_mode_rejects_once_but_allows_unique_keys(sites, kind):
+    """On a connection in autocommit mode, `once` raises `InvalidArgument`, and two enqueues with
+    one unique key commit one job.
+    """
     caller = Caller(sites, kind)
     async with caller.connect(autocommit=True) as client:
         await caller.check_autocommit(client.subject)
@@ -237,8 +249,10 @@ async def test_autocommit_mode(sites, kind):
 @pytest.mark.parametrize("layer", ["connection", "session"])
 @pytest.mark.parametrize("way", ["engine option", "engine copy", "connection option", "driver"])
 @pytest.mark.parametrize("driver", DRIVERS)
-async def test_other_ways_into_autocommit_mode(sites, driver, way, layer):
-    """SQLAlchemy has several, and does not know of one that is set on the driver."""
+async def test_once_raises_however_sqlalchemy_entered_autocommit_mode(sites, driver, way, layer):
+    """`once` raises whether autocommit was set on the SQLAlchemy engine, on the connection or
+    directly on the driver.
+    """
     caller, options = Caller(sites, driver), {"isolation_level": "AUTOCOMMIT"}
     is_async = driver in {"aiosqlite", "asyncpg", "psycopg_async"}
     if "sqlite" in driver:
@@ -275,7 +289,9 @@ async def test_other_ways_into_autocommit_mode(sites, driver, way, layer):
 
 
 async def test_autocommit_mode_behind_djangos_back(sites):
-    """The driver's mode counts, not the one that Django remembers."""
+    """`once` raises if the driver is in autocommit mode, even though Django
+    believes that autocommit is off.
+    """
     caller = Caller(sites, "django-psycopg")
     async with caller.connect() as client:
         client.subject.set_autocommit(False)
@@ -291,8 +307,12 @@ if sys.version_info >= (3, 12):
 @pytest.mark.parametrize("options", SQLITE_MODES, ids=str)
 @pytest.mark.parametrize("count_changes", [0, 1])
 @pytest.mark.parametrize("driver", [sqlite3, aiosqlite])
-async def test_modes_of_the_sqlite3_module(sites, driver, count_changes, options):
-    """With `count_changes`, a write returns a row and reports its count only after that is read."""
+async def test_once_and_unique_keys_in_each_sqlite3_transaction_mode(
+    sites, driver, count_changes, options
+):
+    """With or without `PRAGMA count_changes`, `once` and unique keys work in each mode of
+    `sqlite3`, except that `once` raises in autocommit.
+    """
     caller = Caller(sites, "sqlite")
     client = Raw(await done(driver.connect(caller.site.address, **options)))
     try:
@@ -305,8 +325,10 @@ async def test_modes_of_the_sqlite3_module(sites, driver, count_changes, options
         await done(client.subject.close())
 
 
-async def test_a_driver_without_an_adapter(sites, monkeypatch):
-    """It works in a transaction. In autocommit mode a key and its job could not commit together."""
+async def test_driver_without_an_adapter_needs_a_transaction(sites, monkeypatch):
+    """On a SQLAlchemy driver for which alkstore has no adapter, `once` and unique keys work in a
+    transaction, and raise in autocommit mode.
+    """
     caller = Caller(sites, "connection-psycopg2")
     monkeypatch.setattr(PostgresEngine, "adapt_connection", lambda *_: None)
     async with caller.connect() as client:
@@ -327,7 +349,9 @@ FROM pg_class WHERE relname = '__alkstore_records'"""
 @pytest.mark.parametrize("level", LEVELS[1:])
 @pytest.mark.parametrize("committed", [False, True])
 async def test_repeated_calls_leave_nothing_behind(sites, level, committed):
-    """A long transaction gains no row versions or locks, even with a savepoint around each call."""
+    """Repeating `once` and unique enqueues in one Postgres transaction adds no row versions or
+    locks, even with a savepoint around each call.
+    """
     caller = Caller(sites, "raw-psycopg")
     async with caller.connect() as client:
         if committed:
@@ -344,8 +368,10 @@ async def test_repeated_calls_leave_nothing_behind(sites, level, committed):
 
 
 @pytest.mark.parametrize("kind", KINDS)
-async def test_replacing(sites, kind):
-    """The last call that commits decides, at each level and after a rollback to a savepoint."""
+async def test_last_committed_replacement_wins(sites, kind):
+    """With each driver and isolation level, the job gets the last `replace=True` call that commits,
+    and not one that a savepoint rolled back.
+    """
     caller, refs = Caller(sites, kind), set()
 
     async def replace(tx, priority):

@@ -23,7 +23,9 @@ class TestUniqueJobs(OnEveryEngine):
 
     @pytest.mark.parametrize("until_", ["finished", "started"])
     async def test_unique_key_belongs_to_one_task(self, app, until_):
-        """Another task with the same key, and another key of the same task, get their own jobs."""
+        """Another task with the same unique key, and the same task with another
+        key, each get their own job.
+        """
         a, b = (app.task(_nothing, name=name).using(unique_until=until_) for name in "ab")
         calls = [task.using(unique_key=key) for task, key in ((a, "k"), (b, "k"), (a, "K"))]
         first = [await call.enqueue() for call in calls]
@@ -31,7 +33,9 @@ class TestUniqueJobs(OnEveryEngine):
         assert [(await call.enqueue()).id for call in calls] == [ref.id for ref in first]
 
     async def test_duplicate_leaves_the_transaction_usable(self, app, store):
-        """What follows it in the transaction commits."""
+        """After a duplicate enqueue in a transaction, a later enqueue in that
+        transaction still commits.
+        """
         task = app.task(_nothing, name="t")
         await task.using(unique_key=1).enqueue()
         async with store.transaction() as tx:
@@ -40,15 +44,19 @@ class TestUniqueJobs(OnEveryEngine):
         assert (await store.queue("t").stats()).ready == 2
 
     async def test_key_is_held_between_attempts(self, app):
-        """A job that waits for its retry is still the pending one."""
+        """While a failed job waits for its retry, an enqueue with its unique
+        key returns that job.
+        """
         task = app.task(lambda: 1 / 0).using(unique_key=1)
         ref = await task.enqueue()
         async with running(app):
             await reaches(ref, state="pending", attempts=1)
             assert (await task.enqueue()).id == ref.id
 
-    async def test_every_ending_frees_the_key(self, app, store, clock):
-        """Rollback, cancellation, expiry, success and death all allow a new job."""
+    async def test_key_is_free_after_any_outcome(self, app, store, clock):
+        """A unique key can be used again after its job was rolled back, was cancelled, expired,
+        succeeded or died.
+        """
         echo = app.task(_echo).using(unique_key="k" * 10_000)
 
         async def take(value=0, **options):
@@ -68,8 +76,10 @@ class TestUniqueJobs(OnEveryEngine):
                 await reaches(ref, finished=True)
         await take()
 
-    async def test_until_started(self, app):
-        """A running job holds its key, unless it is unique only until it starts."""
+    async def test_unique_until_started_frees_the_key_at_the_start(self, app):
+        """A running job still holds its key with `unique_until="finished"`, but not with
+        `unique_until="started"`.
+        """
 
         @app.task(keep_result=60)
         async def again(key: str) -> bool:
@@ -80,8 +90,10 @@ class TestUniqueJobs(OnEveryEngine):
                 ref = await again.using(unique_key=key, unique_until=key).enqueue(key)
                 assert await ref.result() is (key == "finished")
 
-    async def test_redrive(self, app, store):
-        """A redriven job does not run while another holds its key, and takes a free key back."""
+    async def test_redriven_job_runs_only_if_its_key_is_free(self, app, store):
+        """A redriven job fails again if another job holds its unique key. If the key is free, the
+        job takes it back and runs.
+        """
 
         @app.task(name="t", keep_result=60)
         async def holder() -> str:
@@ -99,8 +111,10 @@ class TestUniqueJobs(OnEveryEngine):
             await _redrive(queue)
             assert await old.result() == old.id
 
-    def test_synchronous_enqueue(self, url):
-        """`enqueue_sync` finds the duplicate too, although it has a shorter path to SQLite."""
+    def test_enqueue_sync_detects_a_duplicate(self, url):
+        """A second `enqueue_sync` with the same unique key returns the first job as a duplicate,
+        also on SQLite's fast path.
+        """
         with SyncStore(open_store(url)) as store:
             task = App(store).task(lambda: None, name="t")
             task.enqueue_sync()
@@ -108,8 +122,10 @@ class TestUniqueJobs(OnEveryEngine):
             assert (first.duplicate, second.duplicate, second.id) == (False, True, first.id)
             assert store.queue("t").stats().ready == 2
 
-    async def test_key_is_freed_during_an_enqueue(self, app, monkeypatch):
-        """The new job takes the key, even if its first try met the previous holder's record."""
+    async def test_enqueue_takes_a_key_that_is_freed_meanwhile(self, app, monkeypatch):
+        """If a unique key is taken at the first write but free when it is read, `enqueue_many`
+        tries again and its job takes the key.
+        """
         task = app.task(lambda: None, name="t").using(unique_key=1)
         transaction, answers = Records.transaction, [0]
 
@@ -132,7 +148,9 @@ class TestUniqueJobs(OnEveryEngine):
 
 @pytest.mark.parametrize("options", [{}, {"rate_limit": "3/h"}])
 async def test_open_transaction_delays_only_its_jobs(postgres_url, options):
-    """Jobs whose keys a transaction has repeated wait for its end, without a slot or any rate."""
+    """Jobs whose unique keys an open transaction has enqueued again wait for its commit, without
+    using a slot, an attempt or the rate limit.
+    """
     app, starts = App(postgres_url, concurrency=1), []
 
     @app.task(name="t", keep_result=60, **options)

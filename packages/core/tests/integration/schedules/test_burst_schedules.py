@@ -56,7 +56,9 @@ async def save(store, **timing):
 
 @all_engines
 async def test_overlapping_bursts_run_each_occurrence_once(store, clock):
-    """That holds for all three kinds of schedule, whoever holds the scheduler's leadership."""
+    """Three concurrent burst workers run each due time of a periodic task, task schedule and queue
+    schedule once, although another holds the scheduler lock.
+    """
     timing = {"every": 120, "catch_up": 9}
     await save(store, every=150, catch_up=9)
     await store.schedule("r", "@every 100s", "raw", None)
@@ -80,8 +82,12 @@ async def test_overlapping_bursts_run_each_occurrence_once(store, clock):
         ({"cron": "0 3 * * *", "timezone": "Europe/Berlin"}, 80_000, [7200]),
     ],
 )
-async def test_catch_up(store, clock, caplog, timing, seconds, expected):
-    """It applies as after downtime, and a burst warns if a due schedule gets no job."""
+async def test_burst_applies_catch_up_to_missed_runs(
+    store, clock, caplog, timing, seconds, expected
+):
+    """A burst worker enqueues missed runs according to `catch_up`, as after downtime, and warns if
+    a due schedule gets no job.
+    """
     await save(store, **timing)
     await burst(store, timing)
     await clock.advance(seconds)
@@ -90,8 +96,10 @@ async def test_catch_up(store, clock, caplog, timing, seconds, expected):
     assert caplog.text.count("skipped a run") == (0 if expected else 1)
 
 
-async def test_paused_excluded_changed_and_removed(store, clock):
-    """A run that one burst may not fire is left to the next, unless the schedule has changed."""
+async def test_due_run_is_left_to_the_next_burst_unless_the_schedule_changed(store, clock):
+    """A due run that a burst may not fire, because it is paused or not selected, runs in a later
+    burst. A changed or removed schedule drops its due run.
+    """
     fleet, timing = Fleet(store), {"every": 60}
     await burst(store, timing)
     await clock.advance(70)
@@ -107,8 +115,10 @@ async def test_paused_excluded_changed_and_removed(store, clock):
     assert await fleet.periodic() == []
 
 
-async def test_a_job_that_outlasts_its_interval(store, clock):
-    """The burst still ends, because it leaves later runs to the next one."""
+async def test_burst_ends_although_a_job_outlasts_its_interval(store, clock):
+    """If a periodic task is due again when its job finishes, the burst worker
+    still exits after that one run.
+    """
     app, ran = App(store), []
 
     @app.task(every=5)
@@ -122,8 +132,12 @@ async def test_a_job_that_outlasts_its_interval(store, clock):
 
 
 @pytest.mark.parametrize(("is_renewed", "expected"), [(False, [600]), (True, [])])
-async def test_a_held_lease(store, clock, monkeypatch, is_renewed, expected):
-    """A burst waits for the lease of one that was killed, but does not wait forever."""
+async def test_burst_waits_for_a_scheduling_lease_only_until_it_would_expire(
+    store, clock, monkeypatch, is_renewed, expected
+):
+    """A burst fires a due run once a killed worker's scheduling lease expires, but exits without
+    firing if the holder keeps renewing the lease.
+    """
     await burst(store, {"every": 600})
     await clock.advance(600)
     session, fire_due = await Records(store).writer(), firing.ScheduleRunner.fire_due
@@ -140,7 +154,9 @@ async def test_a_held_lease(store, clock, monkeypatch, is_renewed, expected):
 
 
 async def test_a_held_lease_is_soon_tried_only_once_a_second(store, clock, monkeypatch):
-    """A killed worker's lease blocks every worker, and they must not flood the database."""
+    """While a killed worker holds the scheduling lease, a burst tries to take it five times
+    quickly, and then once a second.
+    """
     await burst(store, {"every": 600})
     await clock.advance(600)
     await (await Records(store).writer()).acquire(firing._PERIODIC_LEASE, "other", firing.LEASE_S)
@@ -157,7 +173,9 @@ async def test_a_held_lease_is_soon_tried_only_once_a_second(store, clock, monke
 
 
 async def test_a_database_error_fails_the_burst(store, monkeypatch):
-    """The platform then reports a failed run."""
+    """If firing schedules raises `DatabaseError`, `App.run(burst=True)` raises it, so that the
+    platform reports a failed run.
+    """
 
     async def fail(*_):
         raise DatabaseError("the disk is full")
@@ -168,7 +186,7 @@ async def test_a_database_error_fails_the_burst(store, monkeypatch):
 
 
 async def test_a_burst_finishes_its_clean_up(store, monkeypatch):
-    """On a slow database, old data would otherwise never be deleted."""
+    """A burst worker with no jobs waits for a slow pruning of old records before it exits."""
     done = []
 
     async def prune(_):
@@ -180,14 +198,14 @@ async def test_a_burst_finishes_its_clean_up(store, monkeypatch):
 
 
 async def test_a_long_clean_up_is_left_to_the_next_burst(store, monkeypatch):
-    """A large backlog of old data does not keep a burst from ending."""
+    """A burst worker runs its job and exits even if the pruning of old records never finishes."""
     monkeypatch.setattr(activity, "CHORES_S", 0.05)
     monkeypatch.setattr(Records, "prune", lambda _: asyncio.Event().wait())
     await store.queue("raw").enqueue(None)
     assert await burst(store, {}) == [0]
 
 
-async def test_waiting_for_a_locked_job(monkeypatch):
+async def test_burst_polls_less_often_for_an_unclaimable_job(monkeypatch):
     """A burst checks less and less often while a job is ready but cannot be claimed."""
     watched, sleep = activity.Activity([], None), AsyncMock()
     monkeypatch.setattr(watched, "_backlog", AsyncMock(side_effect=[True] * 20 + [False]))
@@ -197,8 +215,10 @@ async def test_waiting_for_a_locked_job(monkeypatch):
     assert (first, last) == (activity.POLL_S, 10 * activity.POLL_S)
 
 
-async def test_shards(store, clock):
-    """A periodic task runs on the main store, and each shard's own schedules fire."""
+async def test_burst_fires_the_schedules_of_every_shard(store, clock):
+    """A burst worker runs a periodic task once, and also fires the task schedule and the queue
+    schedule that a shard stores.
+    """
     async with open_store("mem:", clock=clock) as eu:
         app, ran = App(store, shards={"eu": eu}), []
         app.task(lambda: ran.append("periodic"), name="periodic", every=60)

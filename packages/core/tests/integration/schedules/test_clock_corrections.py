@@ -6,13 +6,7 @@ import pytest
 from schedule_rig import START, Process, both_kinds, real_engines
 from task_rig import url_for
 
-from alkstore_core import (
-    App,
-    ManualClock,
-    copy_store,
-    current_job,
-    open_store,
-)
+from alkstore_core import App, ManualClock, copy_store, current_job, open_store
 from alkstore_core.worker._tasks.scheduling import firing
 from alkstore_mem.testing import drain
 
@@ -43,8 +37,12 @@ def clock():
     ],
     ids=["large", "small", "one run ahead", "months"],
 )
-async def test_clock_set_back(store, kind, restart, times, ahead, expected):
-    """A schedule resumes after a large correction, and repeats nothing after a small one."""
+async def test_schedule_continues_after_the_clock_is_set_back(
+    store, kind, restart, times, ahead, expected
+):
+    """When the clock is set back far, a schedule resumes from the corrected time. After a small
+    correction it repeats no run.
+    """
     process = await Process.start(store, kind, **times)
     assert len(await process.runs_at(ahead)) == 1
     if restart:
@@ -56,16 +54,20 @@ async def test_clock_set_back(store, kind, restart, times, ahead, expected):
 
 
 @real_engines
-async def test_saved_while_the_clock_was_ahead(store, clock):
-    """A worker that never saw the wrong time corrects the schedule."""
+async def test_schedule_saved_while_the_clock_was_ahead_runs_on_time(store, clock):
+    """A schedule that was saved while the clock was a day ahead fires by the corrected clock, in a
+    worker that never saw the wrong time.
+    """
     clock._now += DAY
     await App(store).task(lambda: None, name="t").bind().schedule("t", every=HOUR)
     process = Process(store, App(store))
     assert [await process.runs_at(moment) for moment in (0, HOUR)] == [[], [HOUR]]
 
 
-async def test_lease_of_a_worker_killed_while_the_clock_was_ahead(store, clock):
-    """Schedules do not wait until the corrected clock reaches the end of that lease."""
+async def test_lease_from_a_clock_that_ran_ahead_does_not_block_schedules(store, clock):
+    """If a killed worker's scheduling lease ends a day in the future, another worker removes it and
+    fires the schedule within two minutes.
+    """
     process = await Process.start(store, "saved", every=MINUTE)
     await store._runtime.session().acquire(firing._LEASE, "killed", DAY)
     for _ in range(2):
@@ -77,15 +79,19 @@ async def test_lease_of_a_worker_killed_while_the_clock_was_ahead(store, clock):
 
 @both_kinds
 async def test_a_frozen_worker_does_not_rewind(store, kind):
-    """The time that it read before the freeze is not mistaken for a correction."""
+    """A worker that resumes with a time that it read a day ago does not take it for a clock
+    correction, and repeats no run.
+    """
     frozen, other = [await Process.start(store, kind, every=MINUTE) for _ in range(2)]
     assert await other.runs_at(DAY) == [DAY]
     await frozen._runner.fire_due(START + MINUTE)
     assert await frozen.runs_at(DAY) == []
 
 
-async def test_wait_in_a_copy_after_a_correction(store, clock):
-    """A signal ends a wait that began just as the clock was set back."""
+async def test_signal_ends_a_copied_wait_after_a_clock_correction(store, clock):
+    """A workflow that began to wait just after the clock was set back still receives its signal in
+    a copy of the store.
+    """
     app = App(store)
 
     @app.task(keep_result=HOUR)
@@ -104,7 +110,9 @@ async def test_wait_in_a_copy_after_a_correction(store, clock):
 
 
 async def test_a_sleep_ends_although_the_clock_was_set_back(store, clock):
-    """Background work waits for a duration, not for a time on an injected clock."""
+    """`store.sleep_until` ends after its five seconds, even if the store's clock is set back by a
+    day meanwhile.
+    """
     sleep = asyncio.create_task(store.sleep_until(store.mark() + 5))
     await asyncio.sleep(0)
     clock._now -= DAY

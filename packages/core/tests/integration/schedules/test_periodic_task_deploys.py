@@ -54,7 +54,9 @@ class Process:
     ids=["expression", "time zone", "interval", "removed"],
 )
 async def test_restored_schedule_starts_from_now(store, clock, between):
-    """It enqueues nothing for the past, also after a restart, and then runs on time."""
+    """A periodic task whose schedule is changed and later restored enqueues nothing for the time
+    between, and then runs on time.
+    """
     await Process(store, **NIGHTLY).check()
     await Process(store, **between).check()
     await clock.advance(10 * DAY)
@@ -64,16 +66,20 @@ async def test_restored_schedule_starts_from_now(store, clock, between):
     assert await Process(store, **NIGHTLY, catch_up=5).check() == [10 * DAY + 15 * HOUR]
 
 
-async def test_quick_rollback(store, clock):
-    """Even runs of the last few seconds belong to the time of the other schedule."""
+async def test_quick_rollback_does_not_catch_up(store, clock):
+    """If a schedule is replaced and restored 35 seconds later, its runs in
+    those seconds are not enqueued.
+    """
     await Process(store, every=10).check()
     await Process(store, **MONTHLY).check()
     await clock.advance(35)
     assert await Process(store, every=10, catch_up=5).check() == []
 
 
-async def test_downtime_after_a_change(store, clock):
-    """A changed schedule catches up on what it missed since the change, and no further."""
+async def test_changed_schedule_catches_up_only_since_the_change(store, clock):
+    """After downtime, a changed schedule enqueues the runs that it missed since the change, and
+    none from before.
+    """
     await Process(store, **MONTHLY).check()
     await clock.advance(3 * DAY)
     await Process(store, **NIGHTLY).check()
@@ -87,7 +93,9 @@ async def test_downtime_after_a_change(store, clock):
     ("new", "minutes"), [({"every": 180}, [2, 3, 4, 6, 8, 9, 10]), ({}, [2, 4, 6, 8, 10])]
 )
 async def test_two_versions_side_by_side(store, clock, new, minutes, order):
-    """During a deploy each schedule keeps its runs, and a time that both have runs once."""
+    """While two versions of a periodic task run during a deploy, each schedule keeps its runs, and
+    a time that both have runs once.
+    """
     processes, runs = [Process(store, every=120), Process(store, **new)][::order], []
     await clock.advance(5)
     for _ in range(11):
@@ -98,7 +106,9 @@ async def test_two_versions_side_by_side(store, clock, new, minutes, order):
 
 
 async def test_running_worker_outlasts_an_outage_during_a_deploy(store, clock):
-    """It catches up although the other version declared its schedule last."""
+    """After an outage during a deploy, a worker with the old schedule enqueues its missed run,
+    although the new schedule was declared last.
+    """
     old, new = Process(store, **NIGHTLY), Process(store, **MONTHLY)
     await old.check()
     await new.check()
@@ -106,8 +116,10 @@ async def test_running_worker_outlasts_an_outage_during_a_deploy(store, clock):
     assert (await new.check(), await old.check()) == ([], [15 * HOUR])
 
 
-async def test_worker_that_was_frozen_through_a_deploy(store, clock):
-    """It does not catch up on the schedule that was replaced meanwhile."""
+async def test_frozen_worker_does_not_catch_up_on_a_replaced_schedule(store, clock):
+    """A worker that resumes after newer workers ran another schedule for three days enqueues no
+    missed run of its old schedule.
+    """
     old, new = Process(store, **NIGHTLY), Process(store, **MONTHLY)
     await old.check()
     for _ in range(3):
@@ -116,8 +128,10 @@ async def test_worker_that_was_frozen_through_a_deploy(store, clock):
     assert await old.check() == []
 
 
-async def test_position_as_release_0_2_reads_it(store, clock):
-    """That release catches up on any schedule in `since`, and skips a run of any other."""
+async def test_replaced_schedule_stays_in_the_record_for_a_few_minutes(store, clock):
+    """The record's `since` field lists a replaced schedule for seven minutes and then drops it,
+    because release 0.2 catches up on any schedule listed there.
+    """
 
     async def known():
         return len(json.loads((await Records(store).get("periodic/bill")).value)["since"])
@@ -132,8 +146,10 @@ async def test_position_as_release_0_2_reads_it(store, clock):
 
 
 @pytest.mark.parametrize(("latest", "runs"), [(NIGHTLY, [15 * HOUR]), (MONTHLY, [])])
-async def test_position_that_release_0_2_wrote(store, clock, latest, runs):
-    """After an upgrade, only the schedule that was declared last catches up."""
+async def test_only_the_latest_schedule_in_a_0_2_record_catches_up(store, clock, latest, runs):
+    """If a record from release 0.2 lists two schedules, a periodic task catches up only if its
+    schedule is the one that was declared last.
+    """
     since = {f"{each['cron']} (UTC)": START for each in (NIGHTLY, MONTHLY)}
     state = {"last": START, "since": since, "spec": f"{latest['cron']} (UTC)", "listed": True}
     await Records(store).replace(None, record("periodic/bill", state))
@@ -142,7 +158,9 @@ async def test_position_that_release_0_2_wrote(store, clock, latest, runs):
 
 
 async def test_task_without_its_schedule_is_unlisted(store):
-    """Operators do not see it as late, and see it again when it is restored."""
+    """`Fleet.periodic` stops listing a task when a deploy removes its schedule, and lists it again
+    when the schedule is restored.
+    """
     listed = []
     for options in (NIGHTLY, {}, NIGHTLY):
         await Process(store, **options).check()
@@ -151,7 +169,7 @@ async def test_task_without_its_schedule_is_unlisted(store):
 
 
 async def test_extra_run_uses_the_named_queue(store):
-    """It follows the task from one queue to the next."""
+    """`Fleet.run_periodic` enqueues into the named queue that the task's latest deploy declared."""
     for queue, name in (("mail", "bill@mail"), ("urgent", "bill@urgent"), (None, "bill")):
         await Process(store, **NIGHTLY, queue=queue).check()
         job_id = await Fleet(store).run_periodic("bill")

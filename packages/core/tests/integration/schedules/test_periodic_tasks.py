@@ -26,8 +26,12 @@ class TestPeriodicTasks(WithProbes):
             ({"every": 7 * 86_400}, "2023-11-16 00:00"),
         ],
     )
-    async def test_first_run(self, app, store, clock, options, first):
-        """Cron uses its time zone or UTC, and an interval counts from the Unix epoch."""
+    async def test_first_run_follows_the_time_zone_or_the_epoch(
+        self, app, store, clock, options, first
+    ):
+        """A `cron` task first runs at its time in `timezone` or UTC, and an `every` task at the
+        next multiple of its interval since the Unix epoch.
+        """
         runs, expected = [], datetime.fromisoformat(first).replace(tzinfo=UTC)
         app.task(lambda: runs.append(current_job().scheduled_at), **LONG_CLAIM, **options)
         async with running(app):
@@ -36,8 +40,10 @@ class TestPeriodicTasks(WithProbes):
             assert await until(lambda: runs) == [expected]
 
     @pytest.mark.parametrize(("catch_up", "hours"), [(0, []), (2, [3, 4])])
-    async def test_catch_up(self, app, store, clock, catch_up, hours):
-        """After downtime only the latest runs are enqueued, and none with 0."""
+    async def test_catch_up_limits_the_missed_runs(self, app, store, clock, catch_up, hours):
+        """After downtime, a worker enqueues only the latest `catch_up` missed runs of a periodic
+        task, and none with 0.
+        """
         runs, base = [], clock.now() // HOUR
 
         @app.task(name="t", every=HOUR, catch_up=catch_up)
@@ -55,8 +61,12 @@ class TestPeriodicTasks(WithProbes):
         assert sorted(runs) == hours
 
     @pytest.mark.parametrize(("limit", "overlapping"), [(None, 2), (1, 1)])
-    async def test_overlap(self, app, store, clock, gates, probe, limit, overlapping):
-        """Runs overlap unless `global_concurrency` is 1."""
+    async def test_runs_overlap_unless_global_concurrency_is_one(
+        self, app, store, clock, gates, probe, limit, overlapping
+    ):
+        """A periodic task's second run starts while its first is still running, unless the task has
+        `global_concurrency=1`.
+        """
         gates.task(app, "t", every=10, global_concurrency=limit)
 
         async def has_jobs(count):
@@ -71,8 +81,10 @@ class TestPeriodicTasks(WithProbes):
 
     @pytest.mark.pooler
     @pytest.mark.interpreter
-    async def test_periodic(self, app, store, clock):
-        """Cron follows the clock, catches up once, and stops when no worker declares it."""
+    async def test_cron_task_runs_only_while_a_worker_declares_it(self, app, store, clock):
+        """An hourly task runs once for two workers, does not run while no worker declares its
+        schedule, and then catches up once.
+        """
         hours, base = [], clock.now() // 3600
 
         @app.task(name="t", cron="@hourly")

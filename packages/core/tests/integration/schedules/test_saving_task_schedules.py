@@ -61,7 +61,7 @@ async def next_run_is(app, seconds):
 
 
 async def test_each_save_replaces_the_call(app, report):
-    """The name keeps one schedule, with the latest task, arguments and options."""
+    """Saving a schedule under an existing name replaces its task, arguments and options."""
     other = app.task(_report, name="other")
     calls = [report.using(priority=5, queue="slow").bind(1), other.bind(2), report.bind(3)]
     handled = []
@@ -76,7 +76,9 @@ async def test_each_save_replaces_the_call(app, report):
 
 
 async def test_last_run_is_the_latest_that_was_enqueued(app, report, clock):
-    """Neither saving the schedule again nor a dropped run changes `last_run_at`."""
+    """`last_run_at` is the time of the latest enqueued run. Neither saving the schedule again nor a
+    skipped run changes it.
+    """
     assert (await report.bind(1).schedule("n", every=HOUR, catch_up=3)).last_run_at is None
     await clock.advance(5 * HOUR)
     last = START + max(time for _, time in await results(app, 0))
@@ -97,7 +99,9 @@ async def test_last_run_is_the_latest_that_was_enqueued(app, report, clock):
     ids="+".join,
 )
 async def test_each_job_gets_the_options_of_the_call(app, options):
-    """The first and second scheduled jobs look like a job that the same call enqueues."""
+    """Each job of a schedule has the same queue, priority, delay, expiry and headers as a job that
+    the same call enqueues directly.
+    """
 
     def described(job):
         lifetime = job.expires_at and job.expires_at - job.created_at
@@ -113,13 +117,17 @@ async def test_each_job_gets_the_options_of_the_call(app, options):
 
 
 async def test_a_unique_key_skips_runs_while_one_is_pending(app, report):
-    """The schedule continues each time that the pending job has finished."""
+    """A schedule with a `unique_key` skips its runs while its delayed job is pending, and continues
+    after that job has finished.
+    """
     await report.using(unique_key="k", delay=90).bind(1).schedule("n", every=MINUTE)
     assert await results(app, 7 * MINUTE) == [(1, 60), (1, 180), (1, 300)]
 
 
 async def test_a_unique_key_skips_runs_while_one_is_running(app, store, clock):
-    """The schedule continues each time that the running job has finished."""
+    """A schedule with a `unique_key` skips its runs while its job is running, and continues after
+    that job has finished.
+    """
     started, permits = [], asyncio.Semaphore(0)
 
     @app.task(name="t", visibility_timeout=HOUR)
@@ -140,7 +148,9 @@ async def test_a_unique_key_skips_runs_while_one_is_running(app, store, clock):
 
 
 async def test_on_enqueue_is_called_once_for_each_save(store):
-    """Each job gets the headers from the latest save."""
+    """`on_enqueue` runs when a schedule is saved and not when it fires, and each job gets the
+    headers from the latest save.
+    """
     calls, seen = [], []
 
     def number(task, headers):
@@ -156,7 +166,9 @@ async def test_on_enqueue_is_called_once_for_each_save(store):
 
 
 async def test_unschedule_keeps_earlier_jobs(app, report):
-    """It stops only its own schedule, and saving that name again starts from now."""
+    """`unschedule` stops only the named schedule and leaves its enqueued jobs. Saving the name
+    again starts from now.
+    """
     await report.bind(10).schedule("n10", every=10 * MINUTE)
     for start in (0, 600):
         await report.using(delay=150).bind(1).schedule("n1", every=MINUTE, catch_up=9)
@@ -177,7 +189,9 @@ async def test_schedules_with_different_times(app, report):
 
 @pytest.mark.usefixtures("report")
 async def test_a_worker_follows_the_options_of_a_task_that_it_lacks(app, store, clock):
-    """It enqueues each job with the options that the task's own workers declared last."""
+    """A worker fires the schedule of a task that it does not declare with the queue and priority
+    that the task's own workers declared last.
+    """
     await App(store).task(_report, name="invoice").bind(1).schedule("n", every=MINUTE)
     await Fleet(store).pause("invoice")
     async with running(app):
@@ -200,7 +214,9 @@ async def test_a_worker_follows_the_options_of_a_task_that_it_lacks(app, store, 
 
 
 async def test_broken_schedules_are_logged_and_stay_overdue(app, report, store, caplog):
-    """However many there are, they stop no other, and they run once their queue is back."""
+    """55 schedules with an unknown named queue are each logged, stop no other schedule, and run
+    once the queue is declared again.
+    """
     restored = App(store, queues=["gone"])
     former = restored.task(_report, name="report").using(queue="gone")
     names = sorted(f"broken{number}" for number in range(55))
@@ -215,7 +231,7 @@ async def test_broken_schedules_are_logged_and_stay_overdue(app, report, store, 
 
 
 async def test_listing_many_schedules(app, report):
-    """The list is complete and sorted by name, with or without pages."""
+    """`App.schedules` returns all of 510 schedules sorted by name, in one call or in pages."""
     names = sorted(f"n{number}" for number in range(510))
     for name in ("m", *reversed(names), "o"):
         await report.bind(1).schedule(name, every=MINUTE)

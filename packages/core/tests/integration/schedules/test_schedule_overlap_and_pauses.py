@@ -24,8 +24,10 @@ def clock():
 
 @both_kinds
 @real_engines
-async def test_no_overlap(store, clock, kind):
-    """Runs are skipped while one is pending or running, and only the latest missed one follows."""
+async def test_overlap_false_skips_runs_while_one_is_unfinished(store, clock, kind):
+    """With `overlap=False`, a schedule enqueues nothing while its job is pending or running, and
+    only the latest of several missed runs.
+    """
     process = await Process.start(store, kind, every="1m", catch_up=5, overlap=False)
     fleet, queue = Fleet(store), store.queue("t")
     run_now = fleet.run_periodic if kind == "periodic" else fleet.run_task_schedule
@@ -43,7 +45,9 @@ async def test_no_overlap(store, clock, kind):
 
 
 async def test_overlap_is_per_schedule(store, clock):
-    """A pending run makes only its own schedule skip, and not the task's other schedules."""
+    """With `overlap=False`, a pending job makes only its own schedule skip, and not the other
+    schedules of its task.
+    """
     app = App(store)
 
     @app.task(name="t", every=MINUTE, overlap=False)
@@ -59,8 +63,10 @@ async def test_overlap_is_per_schedule(store, clock):
 
 @both_kinds
 @real_engines
-async def test_a_pause_is_downtime(store, kind):
-    """It outlasts a deploy, and `catch_up` runs follow it in a worker that kept running."""
+async def test_paused_schedule_stays_paused_and_catches_up_on_resume(store, kind):
+    """A paused schedule enqueues nothing, even after a deploy. After `resume_schedule`, it enqueues
+    its latest `catch_up` missed runs.
+    """
     fleet = Fleet(store)
     assert await fleet.pause_schedule("t") is None
     first = await Process.start(store, kind, every=MINUTE, catch_up=2)
@@ -74,8 +80,10 @@ async def test_a_pause_is_downtime(store, kind):
 
 
 @both_kinds
-async def test_paused_while_a_worker_prepares(store, kind):
-    """Nothing is enqueued once `pause_schedule` has returned."""
+async def test_schedule_paused_while_being_fired_enqueues_nothing(store, kind):
+    """If `pause_schedule` returns after a worker has read the schedule as due but before it
+    commits, no job is enqueued.
+    """
     process = await Process.start(store, kind, every=MINUTE)
     transaction = process._runner._transaction
 
@@ -94,8 +102,10 @@ async def test_paused_while_a_worker_prepares(store, kind):
     assert await process.runs_at(MINUTE) == []
 
 
-async def test_pausing_one_of_two_with_one_name(store):
-    """`kind` chooses between them, and deleting a task schedule ends its pause."""
+async def test_kind_selects_which_schedule_of_a_name_is_paused(store):
+    """If a periodic task and a task schedule share a name, `pause_schedule(kind=...)` pauses only
+    one. Deleting the task schedule ends its pause.
+    """
     fleet = Fleet(store)
     for kind in ("periodic", "saved"):
         process = await Process.start(store, kind, every=MINUTE)

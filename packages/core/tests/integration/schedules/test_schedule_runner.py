@@ -6,12 +6,7 @@ import pytest
 from schedule_rig import START, Process, both_kinds
 from task_rig import url_for
 
-from alkstore_core import (
-    App,
-    EnqueueOpts,
-    ManualClock,
-    current_job,
-)
+from alkstore_core import App, EnqueueOpts, ManualClock, current_job
 from alkstore_core._state import timetable
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
@@ -39,7 +34,9 @@ def clock():
     "other", [{"cron": "0 0 * * *"}, {"cron": "0 0 ? * *", "timezone": "etc/utc"}, {"every": "1d"}]
 )
 async def test_respelling_keeps_due_runs(store, clock, kind, other):
-    """Another way to write the same times is not a new schedule."""
+    """Declaring the same run times in another spelling, such as "0 0 * * *" for "@daily", keeps the
+    runs that are already due.
+    """
     await Process.start(store, kind, cron="@daily", catch_up=2)
     await clock.advance(2 * DAY + 5)
     process = await Process.start(store, kind, **other, catch_up=2)
@@ -48,7 +45,9 @@ async def test_respelling_keeps_due_runs(store, clock, kind, other):
 
 @both_kinds
 async def test_a_long_catch_up_takes_several_transactions(store, monkeypatch, kind):
-    """Every missed run is still enqueued once."""
+    """If more runs were missed than one transaction enqueues, each of the latest `catch_up` runs is
+    still enqueued once.
+    """
     monkeypatch.setattr(timetable, "RUNS_AT_ONCE", 3)
     process = await Process.start(store, kind, every=7, catch_up=10)
     runs = await process.runs_at(HOUR)
@@ -56,7 +55,9 @@ async def test_a_long_catch_up_takes_several_transactions(store, monkeypatch, ki
 
 
 async def test_idle_cost_does_not_depend_on_schedules(store, clock, monkeypatch):
-    """Neither a check nor a save makes a worker read periodic tasks or broken schedules."""
+    """With 60 schedules that are not due or are broken, each check of a worker reads at most four
+    records, also after a new one is saved.
+    """
     app, former = App(store), App(store, queues=["gone"]).task(lambda: None, name="t")
     task = app.task(lambda: None, name="t")
     for number in range(20):
@@ -83,7 +84,9 @@ async def test_idle_cost_does_not_depend_on_schedules(store, clock, monkeypatch)
 
 
 async def test_a_running_worker_takes_over_a_broken_schedule(store, clock):
-    """During a deploy, the worker that lacks the queue does not hide it from one that has it."""
+    """If one worker cannot fire a schedule because it lacks the named queue, a worker that has the
+    queue still fires every run.
+    """
     able, unable = App(store, queues=["new"]), App(store)
     unable.task(lambda: None, name="t")
     await able.task(lambda: None, name="t").using(queue="new").bind().schedule("t", every=MINUTE)
@@ -96,7 +99,9 @@ async def test_a_running_worker_takes_over_a_broken_schedule(store, clock):
 
 
 async def test_a_running_worker_lists_its_task_again(store):
-    """Neither an operator nor a stopped worker with other code leaves the list wrong."""
+    """If `forget_periodic` or a worker with other code unlists a periodic task, a running worker
+    that declares it lists it again.
+    """
     process, fleet = await Process.start(store, "periodic", cron="@yearly"), Fleet(store)
     for change in (fleet.forget_periodic("t"), Process.start(store, "periodic")):
         await change
@@ -106,7 +111,9 @@ async def test_a_running_worker_lists_its_task_again(store):
 
 
 async def test_every_job_passes_the_hooks_once(store):
-    """So do an extra run and a job that was enqueued without an App, which keeps its headers."""
+    """`on_enqueue` runs once for a periodic run, for `Fleet.run_periodic` and for a raw job, whose
+    own headers take precedence.
+    """
     numbers = itertools.count(1)
     app = App(
         store, on_enqueue=[lambda _, headers: headers.update(n=str(next(numbers)), who="app")]
@@ -125,7 +132,9 @@ async def test_every_job_passes_the_hooks_once(store):
 
 
 async def test_workers_of_different_tasks_share_a_lease(store, monkeypatch):
-    """Taking over the lease is what ends the transaction of a worker that froze while firing."""
+    """Workers with different periodic tasks use the same scheduling lease, so that one can end the
+    transaction of another that froze.
+    """
     leases, leased = [], firing.leased
     monkeypatch.setattr(firing, "leased", lambda r, name: leases.append(name) or leased(r, name))
     for names in (["tick"], ["tick", "bill"]):

@@ -102,8 +102,10 @@ def site(store):
     ],
     ids=lambda value: " ".join(map(str, value.values())) if isinstance(value, dict) else "",
 )
-async def test_run_times(site, kind, times, expected):
-    """`cron` follows its time zone, by default UTC, and `every` counts from the epoch."""
+async def test_cron_and_every_fire_at_the_expected_times(site, kind, times, expected):
+    """`cron` follows its time zone (UTC by default), also across daylight saving changes, and
+    `every` counts from the Unix epoch.
+    """
     moments = [datetime.fromisoformat(f"{each}T00:00"[:16] + "Z") for each in expected.split()]
     seconds = [int(moment.timestamp()) - START for moment in moments]
     await drain(await site.deploy(kind, **times), advance=seconds[-1])
@@ -123,7 +125,9 @@ async def test_run_times(site, kind, times, expected):
     ids=str,
 )
 async def test_catch_up_after_each_downtime(site, clock, kind, options, late, count):
-    """Of 15 missed runs the latest `catch_up` follow. With 0, only one within a minute does."""
+    """After 15 missed runs, a worker enqueues the latest `catch_up`. With 0, it enqueues the last
+    run only if that is under a minute late.
+    """
     app = await site.deploy(kind, every=HOUR, **options)
     async with running(app):
         await site.settled(HOUR)
@@ -140,7 +144,7 @@ async def test_catch_up_after_each_downtime(site, clock, kind, options, late, co
     [({**NIGHTLY, "timezone": "Asia/Tokyo"}, 18), ({"cron": "0 5 * * *"}, 5), ({"every": DAY}, 24)],
     ids=["time zone", "expression", "interval"],
 )
-async def test_other_times_start_from_now(site, clock, kind, other, hour):
+async def test_new_or_changed_schedule_starts_from_now(site, clock, kind, other, hour):
     """A schedule that is new, changed or changed back enqueues nothing for the past."""
     for times, first in [(NIGHTLY, 3 * HOUR), (other, hour * HOUR)] * 2:
         midnight = ((clock.now() - START) // DAY + 3) * DAY
@@ -166,8 +170,10 @@ async def test_the_same_times_keep_the_next_run(site, clock, kind):
 
 @pytest.mark.parametrize("url", ENGINES, indirect=True)
 @pytest.mark.parametrize(("kind", "count"), [("periodic", 12), ("saved", 55)])
-async def test_many_schedules_and_workers(site, clock, kind, count):
-    """Each occurrence of each schedule is enqueued once."""
+async def test_two_workers_enqueue_each_run_of_many_schedules_once(site, clock, kind, count):
+    """With two workers and 12 periodic tasks or 55 task schedules, each run of each schedule is
+    enqueued exactly once.
+    """
     names = sorted(f"t{number}" for number in range(count))
     first, second = [await site.deploy(kind, names, every=MINUTE) for _ in range(2)]
     async with running(first), running(second):
@@ -179,8 +185,12 @@ async def test_many_schedules_and_workers(site, clock, kind, count):
 
 
 @pytest.mark.parametrize(("is_deleted", "missed"), [(False, []), (True, [2, 1])])
-async def test_restored_periodic_tasks(site, clock, is_deleted, missed):
-    """A removed schedule starts from now, but a deleted task catches up, each time."""
+async def test_restored_task_catches_up_only_if_it_was_deleted_entirely(
+    site, clock, is_deleted, missed
+):
+    """A restored periodic task starts from now if a deploy had declared it without its schedule,
+    but catches up if no worker declared it at all.
+    """
     names = sorted(f"t{number}" for number in range(12))
     for day in (0, 5, 10):
         async with running(await site.deploy("periodic", names, **NIGHTLY, catch_up=2)):
@@ -194,7 +204,9 @@ async def test_restored_periodic_tasks(site, clock, is_deleted, missed):
 
 
 async def test_a_deleted_periodic_task_is_listed_for_a_year(site, clock):
-    """It keeps its overdue run until then."""
+    """`Fleet.periodic` lists a task that no worker declares any more as overdue after 360 days, but
+    not after 370.
+    """
     await drain(await site.deploy("periodic", every=HOUR))
     for days, listed in ((360, [HOUR]), (10, [])):
         await clock.advance(days * DAY)
@@ -203,7 +215,9 @@ async def test_a_deleted_periodic_task_is_listed_for_a_year(site, clock):
 
 @both_kinds
 async def test_an_extra_run_does_not_move_the_next(site, clock, kind):
-    """Each request enqueues one more job."""
+    """Each `Fleet.run_periodic` or `run_task_schedule` enqueues one extra job, and the next regular
+    run keeps its time.
+    """
     app = await site.deploy(kind, every=HOUR)
     run_now = site.fleet.run_periodic if kind == "periodic" else site.fleet.run_task_schedule
     await drain(app)
@@ -216,7 +230,9 @@ async def test_an_extra_run_does_not_move_the_next(site, clock, kind):
 
 @both_kinds
 async def test_a_paused_task_is_still_scheduled(site, store, clock, kind):
-    """Its jobs wait in the queue."""
+    """While `Fleet.pause` holds a task's queue, its schedule keeps enqueuing
+    jobs, which wait in the queue.
+    """
     await site.fleet.pause("t")
     async with running(await site.deploy(kind, every=MINUTE)):
         await site.settled(MINUTE)
@@ -235,7 +251,9 @@ async def test_a_paused_task_is_still_scheduled(site, store, clock, kind):
     ],
 )
 async def test_which_workers_fire(site, store, clock, options, fired):
-    """Every worker with schedules on does, but only those of its queue fire a periodic task."""
+    """Unless it has `schedules=False`, any worker fires task and queue schedules, but a periodic
+    task only if it serves that task's queue.
+    """
     app = await site.deploy("saved", ["saved"], every=MINUTE)
     app.task(lambda: None, name="periodic", queue="mail", every=MINUTE)
     marker = app.task(lambda: None, name="marker", queue="other", keep_result=HOUR)
@@ -253,7 +271,9 @@ async def test_which_workers_fire(site, store, clock, options, fired):
 
 
 async def test_queue_schedules_after_each_downtime(store, clock):
-    """`App.run` enqueues 64 missed runs of each, which expire counting from the enqueue."""
+    """After 100 missed runs, `App.run` enqueues 64 for each queue schedule, and their `expires`
+    counts from the enqueue.
+    """
     names = [f"q{number}" for number in range(12)]
     app = App(store)
     app.task(lambda: None, name="idle")

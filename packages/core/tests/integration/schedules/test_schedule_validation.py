@@ -21,16 +21,18 @@ from alkstore_core._state.timetable import Timetable
         ("0  9 * jan mon-fri,0L", "0  9 * jan mon-fri,0L"),
     ],
 )
-def test_cron_spellings(given, standard):
-    """They are stored as release 0.3 can read them, and text that it accepted does not change."""
+def test_cron_spellings_are_normalized(given, standard):
+    """Long names, `?`, wrapping ranges and extra spaces are rewritten to a cron form that release
+    0.3 reads. Text that it accepted is unchanged.
+    """
     assert Timetable(given, "europe/berlin", 1).spec == f"{standard} (Europe/Berlin)"
 
 
 @pytest.mark.parametrize(
     "cron", ["? 9 * * *", "0 9 * * mondays", "0 9 * * SAT-SUN/0", "0 5-2 * * *", "0 9 * mon, wed"]
 )
-def test_unclear_cron_is_refused(cron):
-    """The error quotes what the user wrote."""
+def test_invalid_cron_expression_is_rejected(cron):
+    """An invalid or ambiguous cron expression raises a `ValueError` that quotes it."""
     with pytest.raises(ValueError, match="invalid cron expression") as caught:
         Timetable(cron, "UTC", 1)
     assert repr(cron) in str(caught.value)
@@ -46,8 +48,10 @@ def test_unclear_cron_is_refused(cron):
     ],
     ids=["cron", "timezone", "every", "catch_up"],
 )
-async def test_long_schedule_options(options, text):
-    """A decorator and `schedule` refuse the same values."""
+async def test_oversized_schedule_option_is_rejected(options, text):
+    """`App.task` and `schedule` reject an oversized `cron`, `timezone`, `every` or `catch_up` with
+    a short error.
+    """
     with pytest.raises(ValueError, match=text) as declared:
         App().task(lambda: None, name="t", **options)
     with pytest.raises(ValueError, match=text) as saved:
@@ -55,8 +59,10 @@ async def test_long_schedule_options(options, text):
     assert max(len(str(declared.value)), len(str(saved.value))) < 250
 
 
-async def test_schedules_that_cannot_work():
-    """They are refused before the store is opened."""
+async def test_unusable_schedule_is_rejected():
+    """Oversized arguments, an overlong name, or a contradictory or pointless `overlap=False` raise
+    before the store is opened.
+    """
     task = App().task(lambda text: text, name="t")
     with pytest.raises(InvalidArgument, match=r"arguments are 2,000,0.. bytes .* 1,048,576"):
         await task.bind(LONG * 2).schedule("n", every=1)
@@ -82,8 +88,8 @@ async def test_schedules_that_cannot_work():
         (" ", {}, {"every": 5}, InvalidName, "' '"),
     ],
 )
-async def test_bad_values_are_named(name, using, times, error, text):
-    """They fail before the store is opened."""
+async def test_schedule_rejects_invalid_names_times_and_options(name, using, times, error, text):
+    """`schedule` raises an error that names the invalid value, before the store is opened."""
     call = App().task(name="t")(lambda: None).using(**using).bind()
     with pytest.raises(error, match=text):
         await call.schedule(name, **times)

@@ -53,9 +53,12 @@ async def keys_in(store):
 
 
 class TestSavedSchedules(OnEveryEngine):
-    """They follow the rules of periodic tasks."""
+    """Task schedules follow the same rules as periodic tasks."""
 
-    async def test_cron_in_a_zone_with_arguments(self, app, report, runs):
+    async def test_cron_schedule_runs_in_its_time_zone_with_its_arguments(self, app, report, runs):
+        """A saved weekly schedule runs at 09:00 in Tokyo with its bound argument, and
+        `App.schedules` lists its next and last run.
+        """
         zone = ZoneInfo("Asia/Tokyo")
         saved = await report.bind(17).schedule("é/17", cron="0 9 * * 1", timezone=zone)
         monday = 5 * DAY + 12 * HOUR
@@ -67,13 +70,17 @@ class TestSavedSchedules(OnEveryEngine):
         (after,) = await app.schedules()
         assert (after.last_run_at, after.every) == (START + monday + 7 * DAY, None)
 
-    async def test_clock_changes_neither_skip_nor_repeat(self, app, report, runs):
+    async def test_daylight_saving_neither_skips_nor_repeats_a_run(self, app, report, runs):
+        """A schedule for 02:30 runs exactly once on the night when that time is skipped, and once
+        on the night when it occurs twice.
+        """
         await report.bind(1).schedule("n", cron="30 2 * 3,10 0L", timezone="Europe/Berlin")
         await drain(app, advance=365 * DAY)
         times = [datetime(2027, 3, 28, 1, tzinfo=UTC), datetime(2027, 10, 31, 0, 30, tzinfo=UTC)]
         assert runs == [(1, time.timestamp() - START) for time in times]
 
-    async def test_catch_up(self, app, report, runs, clock):
+    async def test_catch_up_limits_the_missed_runs(self, app, report, runs, clock):
+        """After five missed runs, a task schedule enqueues only the latest `catch_up` of them."""
         for count in (0, 1, 2):
             await report.bind(count).schedule(str(count), every=timedelta(hours=1), catch_up=count)
         await clock.advance(5 * HOUR + 10 * MINUTE)
@@ -81,6 +88,9 @@ class TestSavedSchedules(OnEveryEngine):
         assert sorted(runs) == [(1, 5 * HOUR), (2, 4 * HOUR), (2, 5 * HOUR)]
 
     async def test_saving_again_keeps_a_due_run(self, app, report, runs, clock, store):
+        """Saving a schedule again with the same times keeps a run that is already due, with the new
+        arguments. New times start from now.
+        """
         for name in ("same", "arguments", "times"):
             await report.bind(1).schedule(name, every=HOUR, catch_up=9)
         await clock.advance(HOUR + 1)
@@ -91,7 +101,8 @@ class TestSavedSchedules(OnEveryEngine):
         assert sorted(runs) == [(1, HOUR), (2, HOUR), (3, HOUR + MINUTE)]
         assert len(await keys_in(store)) == 6
 
-    async def test_they_commit_with_the_transaction(self, app, report, store):
+    async def test_rollback_undoes_schedule_and_unschedule(self, app, report, store):
+        """`schedule` and `unschedule` with `tx` have no effect if the transaction rolls back."""
         await report.bind(1).schedule("kept", every=60)
         with pytest.raises(ZeroDivisionError):  # noqa: PT012
             async with store.transaction() as tx:
@@ -101,7 +112,12 @@ class TestSavedSchedules(OnEveryEngine):
                 raise ZeroDivisionError
         assert [each.name for each in await app.schedules()] == ["kept"]
 
-    async def test_unscheduled_while_a_worker_prepares(self, app, report, clock, store):
+    async def test_schedule_deleted_while_being_fired_enqueues_nothing(
+        self, app, report, clock, store
+    ):
+        """If a schedule is deleted after a worker has read it as due, no job is
+        enqueued and no record remains.
+        """
         await report.bind(1).schedule("n", every=60)
         await clock.advance(60)
         runner = ScheduleRunner(Records(store))
@@ -116,7 +132,12 @@ class TestSavedSchedules(OnEveryEngine):
         assert not await app.unschedule("n")
         assert await app.schedules() == await store.queues() == await keys_in(store) == []
 
-    async def test_changed_while_a_worker_prepares(self, app, report, runs, clock, store):
+    async def test_schedule_changed_while_being_fired_runs_the_new_call(
+        self, app, report, runs, clock, store
+    ):
+        """If a schedule is saved with new arguments after a worker has read it as due, it runs
+        once, with the new arguments.
+        """
         await report.bind(1).schedule("n", every=60)
         await clock.advance(60)
         runner = ScheduleRunner(Records(store))
@@ -134,6 +155,7 @@ class TestSavedSchedules(OnEveryEngine):
         assert len(await keys_in(store)) == 2
 
     async def test_many_workers_fire_each_occurrence_once(self, report, clock, store, monkeypatch):
+        """Three concurrent workers enqueue exactly one job for each of ten due schedules."""
         monkeypatch.setattr(firing, "BATCH", 3)
         for number in range(10):
             await report.bind(number).schedule(str(number), every=60)
@@ -148,6 +170,9 @@ class TestSavedSchedules(OnEveryEngine):
         assert sorted(job.payload for job in jobs) == [b'{"customer":%d}' % n for n in range(10)]
 
     async def test_a_sleeping_worker_sees_a_new_schedule(self, app, report, runs, clock, store):
+        """A worker whose next run is far away fires a newly saved schedule that
+        is due in five seconds.
+        """
         await report.bind(1).schedule("late", every=365 * DAY)
         async with running(app):
             await until(lambda: Records(store).get("options/report"))
@@ -156,7 +181,10 @@ class TestSavedSchedules(OnEveryEngine):
             await until(lambda: runs)
         assert runs == [(2, 5)]
 
-    async def test_a_worker_that_serves_no_default_queue(self, store, clock):
+    async def test_worker_of_only_a_named_queue_fires_schedules(self, store, clock):
+        """A worker that serves only a named queue, which is no task's default, fires and runs a
+        schedule for that queue.
+        """
         app, ran = App(store, queues=["urgent"], grace=0), asyncio.Event()
 
         @app.task(name="t")
@@ -168,12 +196,16 @@ class TestSavedSchedules(OnEveryEngine):
         async with running(app, queues=["urgent"]):
             await ran.wait()
 
-    async def test_a_uuid_as_the_group(self, app, report, runs):
+    async def test_schedule_accepts_a_uuid_as_its_group(self, app, report, runs):
+        """A call whose `group` is a UUID can be saved as a schedule, and runs."""
         await report.using(group=UUID(int=7)).bind(1).schedule("n", every=60)
         await drain(app, advance=60)
         assert runs == [(1, 60)]
 
-    async def test_options_and_the_authors_headers(self, store, clock):
+    async def test_job_gets_the_options_and_headers_from_the_save(self, store, clock):
+        """A scheduled job has the saved queue, priority, expiry and unique key, and the headers
+        that `on_enqueue` set when the schedule was saved.
+        """
         tenant = contextvars.ContextVar("tenant", default="nobody")
         app = App(store, queues=["slow"], on_enqueue=[lambda _, h: h.update(who=tenant.get())])
         task = app.task(name="t")(lambda: None)
@@ -188,6 +220,9 @@ class TestSavedSchedules(OnEveryEngine):
         assert (job.priority, job.expires_at, job.headers["who"]) == (3, START + 60 + HOUR, "acme")
 
     async def test_a_broken_schedule_stops_no_other(self, app, report, runs, store, caplog):
+        """A schedule whose named queue no longer exists is logged, and another
+        schedule still fires.
+        """
         former = App(store, queues=["gone"]).task(name="report")(lambda customer: customer)
         await former.using(queue="gone").bind(1).schedule("broken", every=60)
         await report.bind(2).schedule("fine", every=60)
@@ -195,7 +230,10 @@ class TestSavedSchedules(OnEveryEngine):
         assert runs == [(2, 60)]
         assert "cannot fire schedule 'broken': task 'report': unknown queue 'gone'" in caplog.text
 
-    async def test_paging(self, app, report):
+    async def test_schedules_are_filtered_by_prefix_after_and_limit(self, app, report):
+        """`App.schedules` applies `prefix`, `after` and `limit`, and returns nothing for a prefix
+        that no name can have.
+        """
         for name in ("a-1", "a-2", "a-3", "b"):
             await report.bind(1).schedule(name, every=60)
 
@@ -206,7 +244,8 @@ class TestSavedSchedules(OnEveryEngine):
         assert await names(limit=2) == ["a-1", "a-2"]
         assert await names(prefix="\ud800\0") == []
 
-    async def test_copy(self, app, report, runs, store, clock):
+    async def test_schedule_fires_in_a_copied_store(self, app, report, runs, store, clock):
+        """After `copy_store`, a task schedule fires on time in the target."""
         await report.bind(1).schedule("n", every=60)
         async with MemStore(clock=clock) as target:
             await copy_store(store, target)
@@ -215,9 +254,12 @@ class TestSavedSchedules(OnEveryEngine):
         assert runs == [(1, 60), (1, 120)]
 
     @pytest.mark.parametrize("saves_another", [False, True])
-    async def test_copy_from_a_clock_that_ran_ahead(
+    async def test_schedule_copied_from_a_clock_that_ran_ahead_fires(
         self, saves_another, app, report, runs, store, clock
     ):
+        """A schedule from a store whose clock was ten days ahead fires by the target's clock, also
+        if another schedule is saved there first.
+        """
         await clock.advance(10 * DAY)
         await report.bind(1).schedule("n", every=60)
         async with MemStore(clock=ManualClock(START)) as target:
@@ -231,7 +273,9 @@ class TestSavedSchedules(OnEveryEngine):
 
 @pytest.mark.parametrize("url", SHARED_ENGINES[1:], indirect=True)
 async def test_an_open_transaction_delays_only_its_schedules(store, clock):
-    """Neither a changed schedule nor a held unique key makes the worker wait."""
+    """While a transaction changes one schedule and holds another's unique key, a worker fires a
+    third without blocking, and the rest after the commit.
+    """
     task = App(store).task(name="t")(lambda number: number)
     await task.bind(1).schedule("changing", every=60)
     await task.using(unique_key=1).bind(2).schedule("keyed", every=60)

@@ -25,9 +25,7 @@ from task_rig import OnEveryEngine, running
 from alkstore_core import App, current_job, encode_payload, open_store
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
-from alkstore_core.worker import (
-    ResultUnavailable,
-)
+from alkstore_core.worker import ResultUnavailable
 from alkstore_mem.testing import drain
 
 T = TypeVar("T")
@@ -187,8 +185,10 @@ class _Receipt:
 @seed(1)
 @settings(max_examples=200, deadline=None, database=None)
 @given(TYPED, st.data())
-def test_every_supported_type(typed, data):
-    """An argument and a result are equal to those of a direct call, and behave like them."""
+def test_supported_types_survive_a_round_trip(typed, data):
+    """For generated annotations, a job's argument and its stored result equal the original value,
+    with the same types and set fields.
+    """
     value, received = data.draw(typed[1]), []
 
     def echo(value):
@@ -223,12 +223,16 @@ def spy(function):
     ],
 )
 def test_an_omitted_argument_stays_omitted(function, args, kwargs):
-    """The worker does not fill in defaults, whatever kinds of parameter the function has."""
+    """A decorator's wrapper receives only the arguments that the caller passed; the worker does not
+    fill in the function's defaults.
+    """
     assert run_as_job(spy(function), *args, **kwargs) == [args, kwargs]
 
 
 def test_a_gap_before_a_positional_argument_gets_its_default():
-    """Arguments that are sent by name can leave out one that precedes `*args`."""
+    """If `App.send` omits a parameter that precedes a given positional one or `*args`, the job gets
+    that parameter's default.
+    """
     app = App("mem:")
     app.task(lambda first=1, second=2, /, third=3, *more: [first, second, third, *more], name="t")
     app.send_sync("t", {"second": 20})
@@ -279,7 +283,9 @@ class Open:
     ],
 )
 def test_a_value_that_would_change_is_rejected(annotation, value, message):
-    """The error is ours and names the argument, whichever library found the problem."""
+    """`bind` raises a `TypeError` that names the argument if a value would not
+    be decoded as it was given.
+    """
 
     def take(value): ...
 
@@ -289,7 +295,9 @@ def test_a_value_that_would_change_is_rejected(annotation, value, message):
 
 
 def test_a_generic_model_needs_no_parameters():
-    """`Page(item=...)` is accepted where `Page[Change]` is declared."""
+    """An instance of the unparameterized generic model `Page` is accepted for a parameter that is
+    annotated as `Page[Change]`.
+    """
 
     def first(page: Page[Change] | None) -> list:
         return sorted(page.item.model_fields_set)
@@ -298,7 +306,9 @@ def test_a_generic_model_needs_no_parameters():
 
 
 def test_a_validator_does_not_see_an_unset_default():
-    """A validator that expects a string does not prevent leaving out its optional field."""
+    """A pydantic model can leave out an optional field whose validator would
+    fail on the default `None`.
+    """
 
     class Contact(pydantic.BaseModel):
         name: str | None = None
@@ -310,8 +320,8 @@ def test_a_validator_does_not_see_an_unset_default():
     assert run_as_job(update, Contact(name=None)) == {"name": None}
 
 
-def test_a_signal_with_integer_keys():
-    """The type that the job waits for restores the keys of any kind of dictionary."""
+def test_signal_keeps_its_integer_keys():
+    """`wait_for` with the type `Counter[int]` restores the integer keys of the signal's value."""
     app = App("mem:")
 
     @app.task(name="t")
@@ -327,7 +337,9 @@ def test_a_signal_with_integer_keys():
     ("kind", "key"), [(int, 7), (bool, True), (tuple[int, int], (1, 2)), (int | None, None)]
 )
 async def test_a_search_finds_typed_keys(kind, key):
-    """A filter writes a dictionary's keys in the same way as the job."""
+    """`Fleet.search` finds a job by a dictionary argument whose keys are
+    integers, booleans, tuples or `None`.
+    """
 
     def take(counts: dict[kind, int]): ...
 
@@ -338,7 +350,9 @@ async def test_a_search_finds_typed_keys(kind, key):
 
 
 def test_an_old_pydantic_does_not_affect_other_types(monkeypatch):
-    """Other types keep working in a process whose pydantic lacks the current functions."""
+    """A standard dataclass still works as an argument if the installed pydantic lacks the functions
+    that alkstore uses.
+    """
     monkeypatch.setitem(sys.modules, "pydantic.dataclasses", object())
     kind = make_dataclass("Data", [("x", UUID)])
 
@@ -348,8 +362,10 @@ def test_an_old_pydantic_does_not_affect_other_types(monkeypatch):
     assert run_as_job(read, kind(UUID(int=7))) == UUID(int=7)
 
 
-def test_a_pydantic_dataclass_in_a_plain_queue():
-    """Like any dataclass there, it may be generic and have untyped values."""
+def test_encode_payload_accepts_a_generic_pydantic_dataclass():
+    """`encode_payload` encodes a generic pydantic dataclass with untyped values
+    as a plain JSON object.
+    """
 
     @pydantic.dataclasses.dataclass
     class Event(Generic[T]):
@@ -364,8 +380,10 @@ def test_a_pydantic_dataclass_in_a_plain_queue():
 class TestStoredCalls(OnEveryEngine):
     """Typed arguments and results on every engine."""
 
-    async def test_types_survive(self, app, store, clock):
-        """Arguments are stored by name, and the typed result is kept until it expires."""
+    async def test_typed_arguments_and_result_round_trip(self, app, store, clock):
+        """A task's typed arguments are stored by name, and its typed result is available through
+        its own task's ref until `keep_result` ends.
+        """
 
         @app.task(keep_result=100)
         def bill(order: UUID, /, *prices: Decimal, tax: float, **tags: str) -> _Receipt:

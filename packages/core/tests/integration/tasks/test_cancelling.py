@@ -9,17 +9,16 @@ from task_rig import reaches, running
 from waiting import until
 
 from alkstore_core._store.records import Records
-from alkstore_core.worker import (
-    TaskCancelled,
-    current_job,
-)
+from alkstore_core.worker import TaskCancelled, current_job
 
 
 class TestCancelling(WithProbes):
     """A cancelled job stops, and does not run again."""
 
-    async def test_cancel(self, app):
-        """Cancel removes a pending job, interrupts an async one and flags a plain one."""
+    async def test_cancel_ends_pending_and_running_jobs(self, app):
+        """`cancel` removes a pending job, interrupts a running async job, and sets
+        `current_job().cancelled` in a running synchronous job.
+        """
         started = []
 
         @app.task(keep_result=60)
@@ -42,8 +41,10 @@ class TestCancelling(WithProbes):
                     await ref.result()
                 assert not await ref.cancel()
 
-    async def test_cancel_that_the_worker_missed(self, app, store):
-        """A job that is released or retried just after its cancellation does not run again."""
+    async def test_cancelled_job_does_not_run_after_a_release_or_retry(self, app, store):
+        """If a worker releases or retries a job without noticing its cancellation, the next worker
+        cancels the job instead of running it.
+        """
         ran = []
         task = app.task(lambda: ran.append(1), name="t")
         refs = [await task.enqueue(), await task.enqueue()]
@@ -59,7 +60,9 @@ class TestCancelling(WithProbes):
     async def test_nothing_starts_before_cancellations_are_read(
         self, app, store, session, monkeypatch
     ):
-        """A slow read does not let a new worker run a job that was cancelled and released."""
+        """A new worker does not run a job that was cancelled and then released, even if its first
+        read of the cancellations is slow.
+        """
         ran, scan = [], session.scan_previews
         ref = await app.task(lambda: ran.append(1), name="t").enqueue()
         claimed = await store.queue("t").claim_one("other")
@@ -77,7 +80,9 @@ class TestCancelling(WithProbes):
         assert not ran
 
     async def test_redrive_runs_a_job_that_died_before_its_cancellation(self, app, store):
-        """The cancellation ends with the job that it was meant for."""
+        """If a job dies before its worker notices a cancellation, the cancellation is discarded,
+        and the job runs when it is redriven.
+        """
         ref = await app.task(lambda: 7, name="t", keep_result=60).enqueue()
         queue = store.queue("t")
         claimed = await queue.claim_one("other")

@@ -22,7 +22,9 @@ class TestDeploys(OnEveryEngine):
         assert (status.state, status.attempts) == ("pending", 0)
 
     async def test_new_parameter_with_a_default(self, app, store):
-        """A job from before the change gets the default."""
+        """If a deploy adds a parameter with a default to a task, a job from before the deploy gets
+        that default.
+        """
         old = await App(store).task(echo, name="t").enqueue(1)
 
         @app.task(name="t", keep_result=60)
@@ -32,8 +34,10 @@ class TestDeploys(OnEveryEngine):
         async with running(app):
             assert await add.ref(old.id).result() == 11
 
-    async def test_undecodable_arguments(self, app, store, clock):
-        """The job is tried every minute, and keeps its last attempt until it is an hour old."""
+    async def test_job_with_undecodable_arguments_fails_after_an_hour(self, app, store, clock):
+        """A job whose arguments do not fit the worker's task is postponed a minute at a time, and
+        fails only when it is an hour old.
+        """
         ref = await App(store).task(echo, name="t", max_attempts=1, **LONG_CLAIM).enqueue(1)
         app.task(lambda: None, name="t")
 
@@ -48,8 +52,10 @@ class TestDeploys(OnEveryEngine):
             await clock.advance(60)
             assert "value" in (await reaches(ref, state="failed")).last_error
 
-    async def test_deploy(self, app, store, clock):
-        """A hand-written job that an old worker cannot decode waits for a new worker."""
+    async def test_job_with_an_unknown_argument_waits_for_a_newer_worker(self, app, store, clock):
+        """A job with an argument that the worker's task lacks is postponed, and runs on a newer
+        worker whose task has the parameter.
+        """
         app.task(lambda: None, name="t", max_attempts=1)
         await store.queue("t").enqueue({"added": 7})
         async with running(app):
@@ -60,8 +66,10 @@ class TestDeploys(OnEveryEngine):
         async with running(newer):
             assert await until(lambda: got) == [7]
 
-    async def test_default_before_extra_arguments(self, app, store):
-        """A stored job that lacks a newer parameter still passes its other arguments by place."""
+    async def test_new_parameter_before_varargs_gets_its_default(self, app, store):
+        """If a deploy adds a parameter before `*args`, an older job gets its default, and its
+        stored values still go to `*args`.
+        """
 
         def old(*extra: int) -> list[int]: ...
 

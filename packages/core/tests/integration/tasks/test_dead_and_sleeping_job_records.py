@@ -1,4 +1,4 @@
-"""Dead and sleeping jobs cost a worker nothing, and their records go when they go."""
+"""The records of dead and sleeping jobs are not reread or rewritten, and are deleted with them."""
 
 import pytest
 from flow_rig import redrive, stored_job
@@ -31,7 +31,7 @@ def declare(store, alerts):
 
 
 async def owned(store):
-    """Prune the records, and return the rest that jobs own or that deletions have left."""
+    """Prune the records, and return those that jobs still own or that mark deleted jobs."""
     await Records(store).prune()
     return [r[:5] async for r in Records(store).scan("") if r.owner or r.key.startswith("gone/")]
 
@@ -40,8 +40,10 @@ class TestRecords(OnEveryEngine):
     """The records that a job owns."""
 
     @pytest.mark.parametrize("end", ["finish", "cancel", "purge", "redrive"])
-    async def test_kept_untouched_until_the_job_goes(self, store, clock, end):
-        """They are rewritten once, not every hour, and go however the job is deleted."""
+    async def test_records_are_unchanged_until_their_job_is_deleted(self, store, clock, end):
+        """Pruning does not keep rewriting the records of a dead or sleeping job, and deletes them
+        once the job is finished, cancelled or purged.
+        """
         app, order = declare(store, [])
         ref = await order.enqueue(end in {"purge", "redrive"})
         await drain(app)
@@ -62,8 +64,10 @@ class TestRecords(OnEveryEngine):
         await clock.advance(3601 if end == "finish" else 1)
         assert await owned(store) == []
 
-    async def test_in_a_copy(self, store, clock, tmp_path):
-        """They are kept in the target too, and go with their job there."""
+    async def test_copied_records_are_deleted_with_their_job(self, store, clock, tmp_path):
+        """After `copy_store`, a sleeping job's records survive pruning in the target until the job
+        is cancelled there.
+        """
         app, order = declare(store, [])
         ref = await order.enqueue(False)
         await drain(app)
@@ -78,18 +82,22 @@ class TestRecords(OnEveryEngine):
 
 
 class TestDeaths(OnEveryEngine):
-    """Whether a death has been reported."""
+    """How a store remembers that a dead job has been reported."""
 
     async def test_a_reported_death_is_not_read_again(self, store):
-        """The dead job itself says so."""
+        """After a dead job's `on_dead` alert has run, `list_unreported` no
+        longer returns the job.
+        """
         app, order = declare(store, alerts := [])
         await order.enqueue(True)
         await drain(app)
         assert len(alerts) == 1
         assert await Records(store).reader().list_unreported(["order"], 0, 9) == []
 
-    async def test_once_across_a_copy(self, store, clock, tmp_path):
-        """The target reports the deaths that the source had not, however old, and no others."""
+    async def test_dead_job_is_reported_once_across_a_copy(self, store, clock, tmp_path):
+        """After `copy_store`, the target runs `on_dead` only for the dead jobs that the source had
+        not reported, however old they are.
+        """
         app, order = declare(store, alerts := [])
         await order.enqueue(False)
         reported = await order.enqueue(True)
@@ -102,8 +110,10 @@ class TestDeaths(OnEveryEngine):
             await drain(declare(target, alerts)[0])
         assert alerts == [reported.id, unreported.id]
 
-    async def test_after_the_clock_is_corrected(self, url, tmp_path):
-        """A check made while the clock was ahead does not hide later deaths."""
+    async def test_dead_job_is_reported_after_the_clock_is_set_back(self, url, tmp_path):
+        """A check for dead jobs that ran while the clock was ahead does not hide jobs that die
+        after the correction.
+        """
         url, alerts = url.replace("mem:", f"sqlite:///{tmp_path}/a.db"), []
         async with open_store(url, clock=ManualClock(2_000_000_000)) as store:
             await drain(declare(store, alerts)[0])
@@ -114,8 +124,10 @@ class TestDeaths(OnEveryEngine):
             await drain(app)
         assert alerts == [ref.id]
 
-    async def test_engine_that_cannot_mark_them(self, store, clock, monkeypatch):
-        """Its checks read only recent deaths, however often its workers restart."""
+    async def test_older_schema_reads_only_recent_dead_jobs(self, store, clock, monkeypatch):
+        """On a schema that cannot mark dead jobs as reported, each gets one alert, and a restarted
+        worker does not read the old ones again.
+        """
         session, read = Records(store).reader(), []
         monkeypatch.setattr(session, "schema_revision", 2)
         list_unreported = session.list_unreported

@@ -35,7 +35,7 @@ def logged(caplog):
 
 
 async def check(app, store):
-    """Look for unreported deaths as a new worker of the App would, and return their number."""
+    """Report unreported dead jobs as a new worker of the App would, and return their number."""
     loops = [runner for runner in app.runners(store) if isinstance(runner, Loop)]
     return sum([await loop.report_deaths() for loop in loops])
 
@@ -54,10 +54,14 @@ def alerts(app):
 
 
 class TestLog(OnEveryEngine):
-    """The ERROR for a death."""
+    """The ERROR that is logged when a job is dead-lettered."""
 
-    async def test_failing_log_handler(self, app, store, caplog, monkeypatch):
-        """A handler that raises is reported once, and is not taken for a failed commit."""
+    async def test_failing_log_handler_is_not_taken_for_a_failed_commit(
+        self, app, store, caplog, monkeypatch
+    ):
+        """If a log handler raises while a dead job is logged, the worker logs `dead_unreported`
+        once and no failure to save the outcome.
+        """
         handler = logging.Handler(logging.ERROR)  # Its `emit` is not implemented.
         monkeypatch.setattr(logging.getLogger("alkstore_core"), "handlers", [handler])
 
@@ -72,8 +76,10 @@ class TestLog(OnEveryEngine):
         assert events.count("alkstore.job.dead_unreported") == 1
         assert "cannot save" not in caplog.text
 
-    async def test_sentry_gets_one_event(self, app, store):
-        """It has the exception and names the job. A failure that is retried sends nothing."""
+    async def test_sentry_gets_one_event_for_a_dead_job(self, app, store):
+        """A job that fails twice and dies sends one Sentry event, with the exception, the task and
+        the job's id. The retried failure sends none.
+        """
         events = []
 
         class Collect(Transport):
@@ -100,8 +106,10 @@ class TestLog(OnEveryEngine):
         assert (event["extra"]["task"], event["extra"]["task_id"]) == ("charge", ref.id)
 
     @pytest.mark.parametrize("kind", ["queue", "outbox"])
-    async def test_handlers(self, app, store, clock, caplog, kind):
-        """A handler's deaths are logged once each, whether its worker causes or finds them."""
+    async def test_dead_handler_jobs_are_logged_once(self, app, store, clock, caplog, kind):
+        """A dead job of a queue or outbox handler is logged once, whether its handler failed or its
+        last claim expired.
+        """
 
         def handler(_):
             raise Retry
@@ -124,8 +132,12 @@ class TestLog(OnEveryEngine):
         found = sorted((r.job_id, getattr(r, kind), bool(r.exc_info)) for r in logged(caplog))
         assert found == [(crashed, "q", False), (failed, "q", True)]
 
-    async def test_a_death_that_does_not_commit(self, app, store, alerts, caplog):
-        """The job was deleted during its last attempt, so nothing has died."""
+    async def test_job_deleted_during_its_last_attempt_is_not_reported(
+        self, app, store, alerts, caplog
+    ):
+        """If a job is deleted while its last attempt fails, no ERROR is logged
+        and no `on_dead` task runs.
+        """
 
         @app.task(name="t")
         async def fails() -> None:
@@ -138,8 +150,12 @@ class TestLog(OnEveryEngine):
         await drain(app)
         assert (logged(caplog), alerts) == ([], [])
 
-    async def test_a_commit_without_an_answer(self, app, alerts, caplog, monkeypatch):
-        """The worker sends the outcome again, and still reports the death once."""
+    async def test_dead_job_is_reported_once_after_a_lost_commit_reply(
+        self, app, alerts, caplog, monkeypatch
+    ):
+        """If the connection is lost after a failure was committed, the worker resends the outcome
+        but logs and alerts only once.
+        """
         commit = completer.commit
 
         async def unanswered(*args):
@@ -162,8 +178,10 @@ class TestLog(OnEveryEngine):
 class TestOnDead(OnEveryEngine):
     """The `on_dead` task."""
 
-    async def test_each_death_of_a_job(self, app, store, alerts):
-        """The alert describes the job, and comes again after a redrive."""
+    async def test_on_dead_runs_again_when_a_redriven_job_dies(self, app, store, alerts):
+        """The `on_dead` task receives the job's task, id, arguments and error
+        each time that the job dies.
+        """
 
         @app.task(name="t", max_attempts=2, backoff=0)
         async def charge(order: int) -> None:
@@ -179,8 +197,12 @@ class TestOnDead(OnEveryEngine):
         dead = DeadJob(task="t", id=ref.id, arguments={"order": 17}, error="KeyError: 'card'")
         assert alerts == [dead, dead]
 
-    async def test_deaths_without_a_worker(self, app, store, clock, alerts, caplog):
-        """Workers that look at the same time report each of these deaths once."""
+    async def test_jobs_that_die_outside_a_worker_are_reported_once(
+        self, app, store, clock, alerts, caplog
+    ):
+        """Jobs that die from a crash, a lost claim, expiry or an older worker get one ERROR and one
+        alert each, even if three workers check at once.
+        """
 
         @app.task(name="t", max_attempts=1)
         async def task(cause: str) -> None: ...
@@ -209,8 +231,10 @@ class TestOnDead(OnEveryEngine):
         ]
         assert [record.task for record in logged(caplog)] == ["t"] * 4
 
-    async def test_each_death_without_a_worker(self, app, store, clock, alerts):
-        """A redriven job that loses its last claim again gets another alert."""
+    async def test_each_expired_last_claim_gets_an_alert(self, app, store, clock, alerts):
+        """A job that dies when its last claim expires, is redriven and dies that way again gets two
+        `on_dead` alerts.
+        """
         ref = await app.task(lambda: None, name="t", max_attempts=1).enqueue()
         queue = store.queue("t")
         for deaths in (1, 2):
@@ -222,8 +246,10 @@ class TestOnDead(OnEveryEngine):
             await queue.redrive(claimed.job.id)
 
     @pytest.mark.parametrize("in_worker", [True, False])
-    async def test_an_expiry_is_noticed(self, app, clock, alerts, in_worker):
-        """A running worker needs seconds for it, and `drain` does it at once."""
+    async def test_expired_job_triggers_on_dead(self, app, clock, alerts, in_worker):
+        """A running worker and `drain` both run the `on_dead` task for a job
+        that expired before it started.
+        """
 
         @app.task
         async def task() -> None: ...
@@ -237,8 +263,12 @@ class TestOnDead(OnEveryEngine):
             await drain(app)
         assert [dead.error for dead in alerts] == ["expired"]
 
-    async def test_a_failed_report_leaves_nothing(self, app, store, alerts, monkeypatch):
-        """The marker commits with the alert, so the next check finds the death again."""
+    async def test_failed_report_is_repeated_by_the_next_check(
+        self, app, store, alerts, monkeypatch
+    ):
+        """If enqueuing the `on_dead` job fails, the dead job is not marked as reported, and the
+        next check delivers the alert.
+        """
 
         @app.task(name="t", keep_result=60)
         async def task() -> None: ...
@@ -253,7 +283,9 @@ class TestOnDead(OnEveryEngine):
         assert len(alerts) == 1
 
     async def test_alerts_do_not_loop(self, app, alerts):
-        """A task's `on_dead` replaces the App's, and the death of an alert enqueues nothing."""
+        """A task's `on_dead` overrides the App's, and an `on_dead` job that
+        dies enqueues no further alert.
+        """
         headers = []
 
         @app.task(name="own", on_dead="t2")
@@ -270,8 +302,10 @@ class TestOnDead(OnEveryEngine):
         assert [each.job.queue for each in await drain(app)] == ["t2", "own@ops"]
         assert (alerts, headers) == ([], [{"tenant": "7"}])
 
-    async def test_unusual_arguments(self, app, store, alerts):
-        """Large arguments arrive whole. A payload that is no object of arguments gives none."""
+    async def test_on_dead_receives_large_or_malformed_arguments(self, app, store, alerts):
+        """`DeadJob.arguments` holds a 1 MiB argument in full, and is empty if
+        the payload is not a JSON object.
+        """
 
         @app.task(name="t")
         async def task(text: str) -> None:
@@ -285,8 +319,10 @@ class TestOnDead(OnEveryEngine):
         assert [dead.arguments for dead in alerts] == [{"text": "x" * 2**20}, {}]
 
 
-def test_drain_in_a_transaction(tmp_path):
-    """Caused and found deaths enqueue their alerts inside the test's own transaction."""
+def test_drain_runs_on_dead_inside_a_joined_transaction(tmp_path):
+    """In the test's own transaction, `drain` runs `on_dead` for a job that it fails and for a job
+    that was already dead.
+    """
     received, path = [], tmp_path / "a.db"
     app = App(f"sqlite:///{path}", on_dead="alert")
 
@@ -316,7 +352,9 @@ def test_drain_in_a_transaction(tmp_path):
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
 async def test_a_bad_on_dead_is_rejected(store):
-    """What is wrong in any case fails at definition, and the rest when a worker starts."""
+    """An `on_dead` of the wrong type or signature raises at definition. An unknown name or a wrong
+    annotation raises when a worker starts.
+    """
     app = App(store, on_dead="missing")
 
     @app.task(name="two")
@@ -340,8 +378,10 @@ async def test_a_bad_on_dead_is_rejected(store):
 class TestKeepDead(OnEveryEngine):
     """How long dead jobs are kept."""
 
-    async def test_keep_dead(self, app, store, clock):
-        """A worker deletes a dead job after 30 days, or never with `None`."""
+    async def test_dead_jobs_are_deleted_after_keep_dead(self, app, store, clock):
+        """A worker deletes a dead job after its task's `keep_dead`: 30 days by
+        default, and never with `None`.
+        """
         usual = await app.task(echo, name="usual").enqueue(-1)
         forever = await app.task(echo, name="forever", keep_dead=None).enqueue(-1)
         short = await app.task(echo, name="short", keep_dead=DAY).enqueue(-1)

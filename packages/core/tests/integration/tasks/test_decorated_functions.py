@@ -29,7 +29,7 @@ def transaction():
 
 
 def logged(function):
-    """Pass everything on."""
+    """Pass all arguments on unchanged."""
 
     @functools.wraps(function)
     def wrapper(*args, **kwargs):
@@ -117,12 +117,12 @@ def reads_by_name(function):
 
 
 def without_wraps(function):
-    """Hide the function."""
+    """Wrap the function without `functools.wraps`."""
     return lambda *args, **kwargs: function(*args, **kwargs)  # noqa: PLW0108
 
 
 def sometimes(function):
-    """Return a coroutine in a way that the source does not show."""
+    """Wrap an async function in a synchronous one that returns its coroutine."""
     return functools.wraps(function)(lambda *a, **k: function(*a, **k) if a or k else None)
 
 
@@ -142,7 +142,7 @@ def threaded(function):
 
 
 def declares(function):
-    """Supply a session and say so."""
+    """Supply a session, and declare a signature without it."""
     wrapper = adds_keyword(function)
     wrapper.__signature__ = inspect.signature(plain)
     return wrapper
@@ -263,10 +263,12 @@ def shapes():
 
 
 class TestShapes(OnEveryEngine):
-    """Calls are stored and made again."""
+    """Decorated functions and other callables in a worker."""
 
     async def test_every_callable_runs(self, app):
-        """The worker makes the call that was enqueued, with the annotated types."""
+        """For each kind of decorator, partial and callable object, the worker makes the call that
+        was enqueued, with the annotated types.
+        """
         refs, wanted = {}, {}
         for name, (function, args, kwargs, result) in shapes().items():
             task = app.task(function, name=name, keep_result=60, max_attempts=1)
@@ -276,7 +278,9 @@ class TestShapes(OnEveryEngine):
 
     @pytest.mark.parametrize("timeout", [None, 5])
     async def test_a_returned_coroutine_can_be_stopped(self, app, clock, timeout):  # noqa: ASYNC109
-        """A timeout or a cancellation reaches it."""
+        """If a task's synchronous wrapper returns a coroutine, a timeout or a cancellation still
+        stops that coroutine.
+        """
         started = asyncio.Event()
 
         @app.task(timeout=timeout, max_attempts=1)
@@ -295,7 +299,9 @@ class TestShapes(OnEveryEngine):
             await reaches(ref, state="failed" if timeout else "cancelled")
 
     async def test_a_payload_written_by_hand_runs(self, app, store):
-        """`alkstore enqueue` needs only the arguments that a caller would pass."""
+        """A decorated task runs from a raw payload that has only the caller's arguments, and not
+        those that the decorator supplies.
+        """
         days = asyncio.Queue()
 
         @app.task(name="booking")
@@ -328,13 +334,17 @@ async def stored(function, *args, **kwargs):
         (edits_args(first), {"day": "2026-04-03", "*": {"args": ["day"]}}),
     ],
 )
-async def test_the_stored_format(function, payload):
-    """Only a call that release 0.2 could not run has the extra key."""
+async def test_payload_records_positions_only_if_needed(function, payload):
+    """A decorated task's payload has its arguments by name. The key `*` is added only if the
+    decorator supplies arguments itself.
+    """
     assert await stored(function, DAY) == payload
 
 
 async def test_a_wrapper_without_wraps_keeps_its_format():
-    """Release 0.2 stored the wrapper's own parameters."""
+    """A wrapper without `functools.wraps` has its call stored as `args` and
+    `kwargs`, as in release 0.2.
+    """
     assert await stored(without_wraps(counted), 1, number=2) == {
         "args": [1],
         "kwargs": {"number": 2},
@@ -344,8 +354,10 @@ async def test_a_wrapper_without_wraps_keeps_its_format():
 @pytest.mark.parametrize(
     "function", [logged(plain), transaction()(plain), adds_keyword(last), adds_first(first)]
 )
-async def test_a_wrong_call_is_still_rejected(function):
-    """A decorator that only passes arguments on does not hide mistakes until the job runs."""
+async def test_wrong_call_of_a_decorated_task_fails_at_enqueue(function):
+    """Too many arguments, an unknown keyword or a wrong type raise `TypeError` at enqueue, although
+    the function is decorated.
+    """
     with pytest.raises(TypeError, match=r"too many|multiple values"):
         await stored(function, DAY, 1, 2)
     with pytest.raises(TypeError, match="unexpected keyword argument 'tenant'"):
@@ -354,8 +366,10 @@ async def test_a_wrong_call_is_still_rejected(function):
         await stored(function, "03/04/2026")
 
 
-async def test_a_closure_that_only_resembles_a_wrapper_takes_its_own_calls():
-    """It need not call the other function."""
+async def test_closure_is_checked_against_its_own_signature():
+    """A `*args` closure that refers to another function can be enqueued without that function's
+    required argument.
+    """
     helper = plain
 
     def run(*days):
@@ -365,7 +379,9 @@ async def test_a_closure_that_only_resembles_a_wrapper_takes_its_own_calls():
 
 
 def test_a_periodic_task_may_get_its_arguments_from_a_decorator():
-    """Only an argument that nothing supplies is an error."""
+    """A periodic task is accepted if its decorator supplies every required argument, and rejected
+    if one is left over.
+    """
     app = App("mem:")
     assert app.task(adds_first(first), every=60).name.endswith(".first")
     with pytest.raises(TypeError, match=r"'day'.*without arguments"):
@@ -373,7 +389,9 @@ def test_a_periodic_task_may_get_its_arguments_from_a_decorator():
 
 
 def test_callables_are_named_after_their_function_or_class():
-    """A partial or an object has no name of its own."""
+    """A partial or wrapper gets its function's name and a callable object its class's. A string or
+    a class is rejected as a task.
+    """
     app = App("mem:")
     assert app.task(functools.partial(first, Session())).name == f"{__name__}.first"
     assert app.task(Service()).name == f"{__name__}.Service"

@@ -37,8 +37,10 @@ def check(job, before, delay, expires):
 
 
 @pytest.mark.parametrize("clock", [None, SystemClock()], ids=["own clock", "SystemClock"])
-async def test_times_are_kept_in_real_time(store):
-    """With and without a transaction, no rounding makes a delay shorter or an expiry longer."""
+async def test_rounding_never_shortens_a_delay_or_extends_an_expiry(store):
+    """With the real clock, `enqueue` stores a `run_at` no earlier and an expiry no later than
+    requested, with or without a transaction.
+    """
     task = task_on(store)
     for block in (contextlib.nullcontext, store.transaction):
         for delay, expires in DURATIONS:
@@ -48,8 +50,10 @@ async def test_times_are_kept_in_real_time(store):
             check((await store.queue("t").jobs())[-1], before, delay, expires)
 
 
-def test_times_are_kept_for_synchronous_callers(url):
-    """`enqueue_sync` rounds like `enqueue`, and a queue keeps the specification's rounding."""
+def test_enqueue_sync_rounds_times_like_enqueue(url):
+    """`enqueue_sync` never shortens a delay or extends an expiry, while a plain queue counts both
+    from the whole second of `created_at`.
+    """
     with SyncStore(open_store(url)) as store:
         task, queue = task_on(store), store.queue("t")
         for block in (contextlib.nullcontext, store.transaction):
@@ -63,8 +67,10 @@ def test_times_are_kept_for_synchronous_callers(url):
 
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.slow_on("asyncpg|psycopg|postgres")
-async def test_times_are_kept_in_joined_transactions(kind, request, monkeypatch):
-    """The application's connection makes no difference."""
+async def test_joined_transactions_round_times_like_enqueue(kind, request, monkeypatch):
+    """On each kind of application connection, `enqueue` never shortens a delay
+    or extends an expiry.
+    """
     monkeypatch.setenv("DJANGO_ALLOW_ASYNC_UNSAFE", "1")
     url = url_for(next((name for name in ("mem", "sqlite") if name in kind), "postgres"), request)
     async with open_store(url) as store, connect(kind, url.removeprefix("sqlite:///")) as client:
@@ -75,7 +81,9 @@ async def test_times_are_kept_in_joined_transactions(kind, request, monkeypatch)
 
 
 async def test_manual_clock_needs_exactly_the_delay(store, clock):
-    """A test that advances by the delay finds the job due."""
+    """With a `ManualClock`, a job with `delay=5` can be claimed after exactly
+    five seconds, and not after four.
+    """
     await task_on(store).using(delay=5, expires=6).enqueue()
     await clock.advance(4)
     assert await store.queue("t").claim_one("w") is None
@@ -106,8 +114,12 @@ async def test_manual_clock_needs_exactly_the_delay(store, clock):
         (0.5, {"delay": 2**63 - 1, "expires": 2**63 - 1}, 2**63 - 1 - SECOND, 2**63 - 1 - SECOND),
     ],
 )
-async def test_rounding(monkeypatch, fraction, options, run_at, expires_at):
-    """The expiry is postponed only if the job could not run otherwise."""
+async def test_run_at_rounds_up_and_expiry_rounds_down(
+    monkeypatch, fraction, options, run_at, expires_at
+):
+    """Within a second, `run_at` rounds up and the expiry down, unless rounding alone would leave
+    the job no time to start.
+    """
     monkeypatch.setattr(time, "time", lambda: SECOND + fraction)
     async with MemStore() as store:
         await task_on(store).using(**options).enqueue()
@@ -119,7 +131,9 @@ async def test_rounding(monkeypatch, fraction, options, run_at, expires_at):
 @pytest.mark.parametrize("name", ["delay", "run_at", "expires"])
 @pytest.mark.parametrize("value", [float("nan"), float("inf"), "1M", True, 2**63])
 async def test_invalid_time_is_rejected(name, value):
-    """The error names the option, and nothing is stored."""
+    """An invalid `delay`, `run_at` or `expires` raises an `InvalidArgument` that names the option,
+    and no job is stored.
+    """
     async with MemStore() as store:
         with pytest.raises(InvalidArgument, match=name):
             await task_on(store).using(**{name: value}).enqueue()
@@ -129,8 +143,10 @@ async def test_invalid_time_is_rejected(name, value):
 class TestInWorkers(OnEveryEngine):
     """A worker runs a delayed job when it is due."""
 
-    async def test_run_at(self, app, clock):
-        """The job waits until that time, while later ones run."""
+    async def test_job_waits_until_its_run_at(self, app, clock):
+        """A job with `run_at` stays pending until that second, while a job that
+        was enqueued later runs.
+        """
         task = app.task(echo, keep_result=HOUR, **LONG_CLAIM)
         ref = await task.using(run_at=clock.now() + 100).enqueue(1)
         async with running(app):

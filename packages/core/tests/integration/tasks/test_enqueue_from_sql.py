@@ -80,7 +80,9 @@ def comparable(job, **cleared):
 
 
 async def test_invalid_rows_fail_the_statement(client, store):
-    """The message names the column and the rule, and nothing is stored."""
+    """An invalid row fails the INSERT with a message that names the column and
+    the rule, and no job is stored.
+    """
     for columns, message in REJECTED:
         with pytest.raises((sqlite3.IntegrityError, psycopg.DataError), match=message):
             insert(client, **columns)
@@ -90,7 +92,9 @@ async def test_invalid_rows_fail_the_statement(client, store):
 
 
 async def test_values_at_the_limits_run(client, store):
-    """The worker can add its own headers to the largest that the view accepts."""
+    """A row with the longest task name and the largest arguments and headers that the view accepts
+    runs with its values intact.
+    """
     app, name, ran = App(store), "é" * 127 + "x", []
 
     @app.task(name=name)
@@ -104,7 +108,9 @@ async def test_values_at_the_limits_run(client, store):
 
 
 async def test_the_simulator_stores_the_same_rows(client, store):
-    """NULL is the same as an omitted column, and headers keep every character."""
+    """The view and the simulator's model of it store identical jobs, for omitted or NULL columns
+    and for headers with unusual characters.
+    """
     insert(client)
     insert(client, arguments=None, queue=None, priority=None, run_at=None, headers=None)
     insert(client, arguments="{}", headers="{ }")
@@ -118,8 +124,10 @@ async def test_the_simulator_stores_the_same_rows(client, store):
         assert [jobs[-1]] * count == jobs
 
 
-async def test_many_rows_in_a_transaction(client, store):
-    """Each row has its own values and ref, ids follow the order, and a rollback stores nothing."""
+async def test_multi_row_insert_creates_one_job_per_row(client, store):
+    """Each row gets its own headers and ref, job ids follow the order of the rows, and a rollback
+    stores nothing.
+    """
     for end in "ROLLBACK", "COMMIT":
         client.execute("BEGIN")
         client.execute("""
@@ -136,8 +144,10 @@ async def test_many_rows_in_a_transaction(client, store):
     assert [] == client.execute("SELECT * FROM __alkstore_enqueue").fetchall()
 
 
-async def test_jobs_wait_at_their_tasks_priority(client, store):
-    """A large insert would otherwise hold up urgent jobs until workers had copied all its rows."""
+async def test_row_without_a_priority_gets_its_tasks_priority(client, store):
+    """Once a worker has declared a task, an inserted row is stored with that task's priority unless
+    the row gives one.
+    """
     app, priorities = App(store), {"shop.t_1-~": None, "a:b/c d%\t": -(2**63), "é😀Z": 7}
     for name, priority in priorities.items():
         app.task(lambda: None, name=name, **({"priority": priority} if priority else {}))
@@ -151,15 +161,19 @@ async def test_jobs_wait_at_their_tasks_priority(client, store):
 
 
 async def test_run_at_is_never_early(client):
-    """A future time is rounded up, and a job whose time has come is ready at once."""
+    """A future `run_at` is rounded up to a whole second, and a job with a past
+    `run_at` is ready at once.
+    """
     for text in "2100-01-01T01:00:00+01:00", "2100-01-01 00:00:00.25Z", "2001-09-09 01:46:40.5Z":
         insert(client, run_at=text)
     rows = client.execute("SELECT state, run_at FROM __alkstore_jobs ORDER BY id").fetchall()
     assert [("delayed", 4102444800), ("delayed", 4102444801), ("ready", 10**9)] == rows
 
 
-async def test_run_at_spellings(client):
-    """Both databases read the same dates as the command line, and reject impossible ones."""
+async def test_run_at_accepts_the_command_lines_date_formats(client):
+    """The view reads the same date formats as the command line on both
+    databases, and rejects impossible dates.
+    """
     is_sqlite = isinstance(client, sqlite3.Connection)
     # Postgres does not read Unix seconds, and guesses where SQLite rejects an ambiguous time.
     accepted = {t: at for t, at in SQL_TIMES.items() if is_sqlite or not t.startswith(str(at))}
@@ -179,8 +193,10 @@ async def test_run_at_spellings(client):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("clock", [None])
-async def test_same_job_as_from_the_command(client, store, url):
-    """Both jobs get the task's options and hooks, and run as a workflow with a retry."""
+async def test_inserted_job_equals_one_from_alkstore_enqueue(client, store, url):
+    """A job from the view and one from `alkstore enqueue` get the same task options and hook
+    headers, and both run their steps and retry.
+    """
     seen = []
     app = App(store, on_enqueue=[lambda _, headers: headers.update(hook="yes", own="hook's")])
     options = {"max_attempts": 2, "backoff": 0, "visibility_timeout": 90, "keep_dead": 77}
@@ -212,7 +228,9 @@ async def test_same_job_as_from_the_command(client, store, url):
 
 
 async def test_unusual_json_blocks_nothing(client, store, clock):
-    """Arguments that do not fit make their job dead, and the other jobs run and are kept."""
+    """Jobs whose JSON does not fit the task's signature end up dead, while the other inserted jobs
+    run and are kept as finished.
+    """
     app, ran = App(store, keep_finished="1d"), []
 
     @app.task(name="t", max_attempts=1)
@@ -238,7 +256,9 @@ async def test_unusual_json_blocks_nothing(client, store, clock):
 
 @pytest.mark.parametrize("clock", [None])
 async def test_search_finds_indented_json(client, store):
-    """Whitespace between tokens does not hide a job."""
+    """`Fleet.search` finds an inserted job by an argument even if its JSON has
+    whitespace between the tokens.
+    """
     insert(client, arguments='{"n" :\t1\r\n}')
     assert 1 == len(await Fleet(store).search(arguments={"n": 1}))
 
@@ -246,7 +266,9 @@ async def test_search_finds_indented_json(client, store):
 @pytest.mark.slow
 @pytest.mark.parametrize("clock", [None])
 async def test_an_idle_worker_finds_the_job(client, store):
-    """No notification is needed, even for a job that is not due yet."""
+    """An idle worker runs an inserted job without a notification, also if the
+    job is due only a second later.
+    """
     app, ran = App(store), asyncio.Queue()
 
     @app.task(name="t", queue="q")
@@ -264,7 +286,9 @@ async def test_an_idle_worker_finds_the_job(client, store):
 
 
 async def test_assert_enqueued_in_the_tasks_queue(store, client):
-    """A row without a queue is found in the queue in which it will run."""
+    """`assert_enqueued` finds a row that names no queue in its task's default
+    queue, and in no other.
+    """
     task = App(store, queues=["other"]).task(lambda: None, name="t", queue="urgent")
     insert(client)
     for queue, count in (None, 1), ("urgent", 1), ("other", 0):

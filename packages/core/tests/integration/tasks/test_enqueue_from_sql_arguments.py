@@ -170,7 +170,9 @@ async def error_of(app, store):
 
 
 async def test_column_types_arrive_exactly(url, store):
-    """Each value has its annotated type and all of its digits, also when it is run again."""
+    """Each SQL value reaches the task with its annotated type and all of its
+    digits, also after `Fleet.rerun`.
+    """
     cases, app = ACCEPTED[url.partition(":")[0].removesuffix("ql")], App(store)
     for index, (expression, annotation, _) in enumerate(cases):
         echo(app, f"t{index:02}", annotation)
@@ -182,8 +184,10 @@ async def test_column_types_arrive_exactly(url, store):
     assert sorted(each.result for each in await drain(app)) == expected
 
 
-async def test_other_values_are_not_converted(url, store):
-    """A value without one exact meaning fails with the argument's name."""
+async def test_inexact_sql_values_fail_the_job(url, store):
+    """An SQL value with no exact equivalent in the annotated type fails the attempt with an error
+    that names the argument.
+    """
     app = App(store)
     for index, (expression, annotation) in enumerate(
         REJECTED[url.partition(":")[0].removesuffix("ql")]
@@ -194,7 +198,9 @@ async def test_other_values_are_not_converted(url, store):
 
 
 async def test_jobs_from_python_stay_strict(store):
-    """A float that another service sends does not become an amount of money."""
+    """The conversions for SQL do not apply to `App.send`: a float that is sent for a `Decimal`
+    parameter fails the attempt.
+    """
     echo(app := App(store), "charge", Decimal)
     await App(store).send("charge", {"value": 0.1 + 0.2})
     assert "expected a Decimal as text" in await error_of(app, store)
@@ -217,7 +223,9 @@ class Either:
 
 
 def test_a_recursive_union_is_not_converted_once_for_each_path():
-    """A tree of 30 levels has over a billion paths through its unions, and is still read."""
+    """`from_sql` converts a recursive union of 30 levels without trying each of
+    its billion paths.
+    """
     tree = {"paid": 1, "price": 5}
     for _ in range(30):
         tree = {"kind": "either", "first": tree}

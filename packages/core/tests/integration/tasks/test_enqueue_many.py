@@ -29,9 +29,12 @@ def note(app, seen):
 
 
 class TestEnqueueMany(OnEveryEngine):
-    """A batch is the same as its calls, but atomic."""
+    """`enqueue_many` stores the same jobs as separate calls would, but atomically."""
 
-    async def test_a_call_is_a_snapshot_that_can_be_enqueued_again(self, app, note, seen):
+    async def test_bound_call_copies_its_arguments_and_is_reusable(self, app, note, seen):
+        """Changing an argument after `bind` has no effect, and each enqueue of the bound call
+        creates a new job.
+        """
         value = [1]
         call = note.bind(value)
         value.append(2)
@@ -41,6 +44,7 @@ class TestEnqueueMany(OnEveryEngine):
         assert len({ref.id for ref in refs}) == 3
 
     async def test_refs_and_jobs_are_in_the_order_of_the_calls(self, app, note, store):
+        """`enqueue_many` stores its jobs and returns their refs in the order of the calls."""
         values = ['é"\\\0', None, *range(20)]
         refs = await app.enqueue_many(note.bind(value) for value in values)
         jobs = await store.queue("note").jobs(limit=99)
@@ -50,6 +54,8 @@ class TestEnqueueMany(OnEveryEngine):
         assert await app.enqueue_many([]) == []
 
     async def test_each_call_keeps_its_task_and_options(self, app, note, store, clock):
+        """In a batch of different tasks, each job gets the queue and options of its own call."""
+
         @app.task(name="mail", queue="bulk", priority=4, max_attempts=9)
         def mail():
             pass
@@ -66,6 +72,10 @@ class TestEnqueueMany(OnEveryEngine):
         assert first.id < other.id < second.id
 
     async def test_unique_keys_hold_inside_and_across_batches(self, app, note, seen):
+        """A call is a duplicate if a pending job or an earlier call of the batch has its unique
+        key, but not if that job has finished.
+        """
+
         def keyed(key, value):
             return note.using(unique_key=key).bind(value)
 
@@ -80,12 +90,18 @@ class TestEnqueueMany(OnEveryEngine):
         assert set(seen) == {"before", "holder", 1, 3, 5}
 
     async def test_concurrent_batches_share_their_keys(self, app, note, store):
+        """Two concurrent batches with the same unique keys in opposite orders create one job per
+        key and return the same refs.
+        """
         calls = [note.using(unique_key=key).bind(key) for key in range(30)]
         first, second = await asyncio.gather(app.enqueue_many(calls), app.enqueue_many(calls[::-1]))
         assert first == second[::-1]
         assert len(await store.queue("note").jobs(limit=99)) == 30
 
-    async def test_it_commits_with_the_transaction(self, app, note, store, seen):
+    async def test_batch_commits_with_the_transaction(self, app, note, store, seen):
+        """A batch that is enqueued with `tx` is stored if the transaction
+        commits, and not if it rolls back.
+        """
         with pytest.raises(ZeroDivisionError):  # noqa: PT012
             async with store.transaction() as tx:
                 await app.enqueue_many([note.bind(1), note.bind(2)], tx=tx)
@@ -97,6 +113,9 @@ class TestEnqueueMany(OnEveryEngine):
         assert seen == [5]
 
     async def test_a_bad_call_enqueues_nothing(self, app, note, store):
+        """If one call is unbound, has a bad option, or belongs to another store or transaction,
+        `enqueue_many` raises and stores no job.
+        """
         foreign = App("mem:").task(name="foreign")(lambda: None)
         with pytest.raises(TypeError, match=r"calls\[1\] is <Task note>.*bind"):
             await app.enqueue_many([note.bind(1), note])
@@ -108,7 +127,10 @@ class TestEnqueueMany(OnEveryEngine):
             await app.enqueue_many([note.using(tx=object()).bind(1)], tx=object())
         assert await store.queue("note").jobs() == []
 
-    async def test_a_batch_larger_than_one_statement(self, app, note, store):
+    async def test_batch_larger_than_one_statement_keeps_its_order(self, app, note, store):
+        """Five calls with 1.5 MB of arguments each are all stored, in the order
+        of the returned refs.
+        """
         calls = [note.using(priority=n // 2).bind(str(n) * 1_500_000) for n in range(5)]
         refs = await asyncio.to_thread(app.enqueue_many_sync, calls)
         jobs = await store.queue("note").jobs()

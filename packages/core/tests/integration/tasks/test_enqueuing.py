@@ -17,14 +17,18 @@ async def echo(value: int = 0) -> int:
 class TestEnqueuing(OnEveryEngine):
     """The options that an enqueued job gets."""
 
-    async def test_defaults(self, app, store, clock):
-        """The queue is `module.function`; a job has 3 attempts, priority 0 and a claim of 60 s."""
+    async def test_default_options(self, app, store, clock):
+        """By default a job's queue is `module.function`, and it has 3 attempts, priority 0 and a
+        visibility timeout of 60 seconds.
+        """
         await app.task(echo).enqueue()
         job = (await store.queue(f"{__name__}.echo").claim_one("other")).job
         assert (job.max_attempts, job.priority, job.claim_expires_at) == (3, 0, clock.now() + 60)
 
     async def test_using_overrides_one_call(self, app, store):
-        """The task's own options still apply to the next call."""
+        """Options from `using` apply to that call only; the next call gets the
+        task's own options.
+        """
         task = app.task(echo, name="t", priority=1, max_attempts=2)
         await task.using(priority=-4, max_attempts=9, headers={"tenant": "é"}).enqueue()
         await task.enqueue()
@@ -32,8 +36,10 @@ class TestEnqueuing(OnEveryEngine):
         stored = [(job.priority, job.max_attempts, job.headers.get("tenant")) for job in jobs]
         assert stored == [(-4, 9, "é"), (1, 2, None)]
 
-    async def test_priority(self, app):
-        """Higher runs first, and equal ones in the order of their enqueue."""
+    async def test_higher_priority_runs_first(self, app):
+        """Jobs run in descending priority, and those of equal priority in the order in which they
+        were enqueued.
+        """
         order = []
 
         @app.task
@@ -47,8 +53,10 @@ class TestEnqueuing(OnEveryEngine):
         assert order == list("abcd")
 
     @pytest.mark.parametrize("url", ["mem", "sqlite"], indirect=True)
-    async def test_forgotten_transaction(self, app, store):
-        """An enqueue that would wait for the caller's own write lock fails with advice."""
+    async def test_enqueue_without_tx_inside_a_transaction_raises(self, app, store):
+        """An enqueue that would wait for the write lock of the caller's own transaction raises an
+        error that advises `using(tx=...)`.
+        """
         echo = app.task(_echo)
         async with store.transaction():
             for task in (echo, echo.using(unique_key=1)):
@@ -56,8 +64,10 @@ class TestEnqueuing(OnEveryEngine):
                     await task.enqueue()
 
 
-async def test_default_url(url, monkeypatch):
-    """An App without a store uses `ALKSTORE_URL`."""
+async def test_app_without_a_store_uses_alkstore_url(url, monkeypatch):
+    """An App that is given no store enqueues into the database in the
+    environment variable `ALKSTORE_URL`.
+    """
     monkeypatch.setenv("ALKSTORE_URL", url)
     app = App()
     ref = await app.task(echo).enqueue()

@@ -1,4 +1,4 @@
-"""A job that succeeds or is cancelled is kept once, in the commit that removes it."""
+"""`keep_finished` stores a job that succeeds or is cancelled, in the commit that removes it."""
 
 import asyncio
 import contextlib
@@ -57,8 +57,10 @@ async def job_of(store, ref):
 class TestWorkers:
     """Jobs that run."""
 
-    async def test_columns(self, app, store, clock):
-        """The row describes the call and its last attempt, and is returned only for its time."""
+    async def test_finished_row_describes_the_call_and_its_last_attempt(self, app, store, clock):
+        """A kept job has its arguments, headers, attempts, last error and times but no result. Its
+        status is unknown after `keep_finished`.
+        """
 
         @app.task(name="invoice", queue="mail", backoff=0, priority=4)
         async def invoice(order: int) -> str:
@@ -92,8 +94,10 @@ class TestWorkers:
         await clock.advance(1)
         assert (await ref.status()).state == "unknown"
 
-    async def test_every_way_to_succeed(self, app, store):
-        """Middlewares that acknowledge, jobs sent by name and redriven jobs are kept once."""
+    async def test_every_successful_job_is_kept_once(self, app, store):
+        """A job is kept as succeeded also if a middleware acknowledged it, if it was sent by name
+        or if it was redriven.
+        """
         fail = [True]
 
         async def acks(handle, call_next):
@@ -123,8 +127,10 @@ class TestWorkers:
         await drain(app)
         assert await states(store) == {ref.id: "succeeded" for ref in (*refs, dead)}
 
-    async def test_lost_claim(self, app, store, clock):
-        """An acknowledgement that comes too late keeps nothing."""
+    async def test_attempt_with_an_expired_claim_is_not_kept(self, app, store, clock):
+        """An attempt that finishes after its claim expired stores no finished
+        job; the next attempt does.
+        """
 
         @app.task(name="slow")
         async def slow() -> None:
@@ -137,8 +143,10 @@ class TestWorkers:
         await drain(app)
         assert [job.attempts for job in (await kept(store)).values()] == [2]
 
-    async def test_real_clock(self, url):
-        """Run times have milliseconds."""
+    async def test_start_and_finish_times_have_millisecond_precision(self, url):
+        """With the real clock, a job that runs for 10 ms is kept with a `finished_at` later than
+        its `started_at`.
+        """
         async with open_store(url) as store:
             app = App(store, keep_finished="1d")
 
@@ -152,8 +160,10 @@ class TestWorkers:
             (row,) = (await kept(store)).values()
             assert start - 0.001 <= row.started_at < row.finished_at <= time.time() + 0.001
 
-    async def test_pruning(self, app, store, clock, monkeypatch):
-        """A worker deletes old jobs in batches, even after `keep_finished` was turned off."""
+    async def test_worker_prunes_old_finished_jobs_in_batches(self, app, store, clock, monkeypatch):
+        """A worker deletes expired finished jobs in several batches, even if its App no longer sets
+        `keep_finished`.
+        """
         monkeypatch.setattr("alkstore_core.worker._tasks.coordinator.CHUNK", 16)
         monkeypatch.setattr("alkstore_core.sql.finished_session.BATCH_BYTES", 50)
 
@@ -185,8 +195,10 @@ class TestWorkers:
 class TestCancelling:
     """Jobs that are cancelled."""
 
-    async def test_every_way(self, app, store, clock):
-        """They are kept before any worker has run, and by callers that have no App."""
+    async def test_cancelled_pending_job_is_kept(self, app, store, clock):
+        """A pending job is kept as cancelled after `TaskRef.cancel`, `Fleet.cancel` or
+        `Queue.cancel`, although no worker has run.
+        """
 
         @app.task(name="wait", queue="slow", keep_result=60)
         async def wait(n: int) -> None: ...
@@ -205,8 +217,10 @@ class TestCancelling:
         with pytest.raises(TaskCancelled):
             await refs[2].result(timeout=5)
 
-    async def test_running_job_and_children(self, app, store):
-        """A cancelled workflow is kept with its waiting and its running children."""
+    async def test_cancelled_workflow_is_kept_with_its_children(self, app, store):
+        """When a workflow is cancelled, it and its running and delayed children
+        are all kept as cancelled.
+        """
         started = asyncio.Event()
 
         @app.task(name="child")
@@ -226,8 +240,10 @@ class TestCancelling:
         assert set((await states(store)).values()) == {"cancelled"}
 
     @pytest.mark.parametrize("secret_in", ["producer", "worker"])
-    async def test_secret_wins(self, store, secret_in):
-        """`keep_finished=None` holds while either the producer or the worker has older code."""
+    async def test_keep_finished_none_on_either_side_keeps_nothing(self, store, secret_in):
+        """If either the producer or the worker declares a task with `keep_finished=None`, neither
+        its successful nor its cancelled jobs are kept.
+        """
 
         async def reset(token: str) -> None: ...
 
@@ -260,8 +276,10 @@ ODD_PAYLOADS = [
 ]
 
 
-async def test_any_payload(app, store):
-    """Any payload and header is stored so that SQL can read it, and comes back unchanged."""
+async def test_unusual_payloads_are_kept_as_valid_json(app, store):
+    """A finished job with NUL characters, NaN or non-JSON bytes is stored as JSON that SQL can
+    read, and is restored unchanged.
+    """
 
     @app.task(name="any")
     async def anything() -> None: ...
@@ -282,8 +300,10 @@ async def test_any_payload(app, store):
             assert "\\u0000" not in text.replace("\\\\", "")
 
 
-async def test_copying(app, store, clock):
-    """A copy has every kept job, resumes after an interruption, and works in both directions."""
+async def test_copy_store_copies_finished_jobs(app, store, clock):
+    """`copy_store` copies every finished job in either direction, resumes after an interruption,
+    and refuses a target with extra ones.
+    """
 
     async def nothing(n: int) -> None: ...
 
@@ -311,8 +331,10 @@ async def test_copying(app, store, clock):
 
 
 @pytest.mark.parametrize("driver", DRIVERS)
-async def test_in_the_callers_transaction(driver, request, tmp_path):
-    """What is cancelled or drained in the application's transaction is kept only if it commits."""
+async def test_finished_jobs_commit_with_the_callers_transaction(driver, request, tmp_path):
+    """Jobs that are cancelled or drained in the application's transaction are kept only if that
+    transaction commits.
+    """
     is_sqlite = "sqlite" in driver
     address = str(tmp_path / "a.db") if is_sqlite else request.getfixturevalue("postgres_url")
     async with (
@@ -340,8 +362,10 @@ async def test_in_the_callers_transaction(driver, request, tmp_path):
 
 
 @pytest.mark.parametrize("driver", ["sqlite3", "psycopg"])
-async def test_plain_sql(driver, request, tmp_path):
-    """The guide's queries work, whatever the other jobs' arguments are."""
+async def test_finished_jobs_can_be_queried_by_argument_in_sql(driver, request, tmp_path):
+    """The manual's SQL queries find a finished job by an argument, even if other jobs have NUL
+    characters or huge values.
+    """
     is_sqlite = "sqlite" in driver
     address = str(tmp_path / "a.db") if is_sqlite else request.getfixturevalue("postgres_url")
     async with (
@@ -367,8 +391,10 @@ async def test_plain_sql(driver, request, tmp_path):
         assert client.subject.execute(f"SELECT state {query}").fetchall() == [("succeeded",)]
 
 
-async def test_schema_of_the_last_release(tmp_path):
-    """Without the table, a worker starts only if it has no finished jobs to keep."""
+async def test_keep_finished_needs_the_upgraded_schema(tmp_path):
+    """On a schema without the finished-jobs table, a worker with `keep_finished` raises
+    `NotSupported`, and a worker without the option runs.
+    """
     path = await old_sqlite(tmp_path / "a.db", 2)
 
     async def nothing() -> None: ...
@@ -383,7 +409,7 @@ async def test_schema_of_the_last_release(tmp_path):
             await reaches(ref, state="unknown")
 
 
-async def test_restarted_child(app, store):
+async def test_restarted_child_is_no_longer_kept_as_cancelled(app, store):
     """A cancelled child is no longer kept once its redriven parent has started it again."""
     seen = []
 
@@ -405,8 +431,10 @@ async def test_restarted_child(app, store):
     assert (seen, list((await states(store)).values())) == ([{}], ["succeeded"] * 2)
 
 
-async def test_alert_of_a_secret_job():
-    """An `on_dead` job is not kept if it carries secret arguments."""
+async def test_on_dead_job_of_an_unkept_task_is_not_kept():
+    """If a task has `keep_finished=None`, the `on_dead` job that carries its
+    arguments is not kept either.
+    """
     async with open_store("mem:") as store:
         app = App(store, keep_finished=DAY, on_dead="alert")
 
@@ -423,8 +451,8 @@ async def test_alert_of_a_secret_job():
         assert "shown" in row.arguments
 
 
-async def test_shards():
-    """Each shard keeps its own jobs."""
+async def test_finished_job_is_kept_in_its_own_shard():
+    """A job that ran in a shard is kept in that shard, and not in the main store."""
     async with open_store("mem:") as main, open_store("mem:") as east:
         app = App(main, shards={"east": east}, keep_finished=DAY)
 
@@ -437,8 +465,10 @@ async def test_shards():
         assert (len(await kept(main)), len(await kept(east))) == (0, 1)
 
 
-async def test_plain_finish_with_options(app, store):
-    """The cheaper description gives the same row, and declines the application's headers."""
+async def test_plain_finish_matches_finished_job(app, store):
+    """The fast path `plain_finish` builds the same row as `finished_job`, and returns `None` for a
+    job with custom headers.
+    """
 
     @app.task(name="t")
     async def task(number: int) -> None: ...

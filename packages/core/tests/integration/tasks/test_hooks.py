@@ -11,9 +11,7 @@ from task_probes import echo
 from task_rig import OnEveryEngine, reaches, running
 
 from alkstore_core import CodecError, InvalidArgument
-from alkstore_core.worker import (
-    App,
-)
+from alkstore_core.worker import App
 from alkstore_mem.testing import drain
 
 tenant = contextvars.ContextVar("tenant", default=None)
@@ -31,7 +29,10 @@ async def async_hook(task, headers):
 class TestHooks(OnEveryEngine):
     """Hooks that run when a job is enqueued, and around each attempt."""
 
-    async def test_hooks_run_in_the_callers_context(self, store):
+    async def test_on_enqueue_runs_in_the_callers_context(self, store):
+        """For every way to enqueue, an `on_enqueue` hook sees the caller's context variables and
+        headers, and can add a header to the job.
+        """
         app = App(store, on_enqueue=[add_tenant])
         task, given = app.task(name="t")(lambda: None), {"a": "b"}
         with_options = task.using(headers=given, lock="l", timeout=timedelta(seconds=1.5))
@@ -49,6 +50,9 @@ class TestHooks(OnEveryEngine):
         assert given == {"a": "b"}
 
     async def test_a_failing_hook_does_not_stop_a_periodic_task(self, store, clock, caplog):
+        """If an `on_enqueue` hook raises for a periodic task, the error is
+        logged and the job still runs.
+        """
         app = App(store, on_enqueue=[lambda *_: 1 / 0])
         app.task(name="t", every=60)(lambda: None)
         await clock.advance(60)
@@ -57,8 +61,10 @@ class TestHooks(OnEveryEngine):
 
     @pytest.mark.parametrize("is_async", [True, False])
     @pytest.mark.parametrize("in_worker", [True, False])
-    async def test_order_and_context(self, store, is_async, in_worker):
-        """The App's come first. Both kinds see the error and pass on context variables."""
+    async def test_around_hooks_nest_in_order_and_share_context(self, store, is_async, in_worker):
+        """The App's `around` hooks wrap the task's. Sync and async hooks both see the task's
+        exception and pass on context variables.
+        """
         steps, threads = [], set()
 
         @contextlib.contextmanager
@@ -102,8 +108,10 @@ class TestHooks(OnEveryEngine):
         assert steps == [*entered, "plain saw it", "async saw it", "plain saw it"]
         assert len(threads) == 1
 
-    async def test_failures_fail_the_attempt(self, app):
-        """A context manager that cannot be entered or exited is not a success."""
+    async def test_failing_around_hook_fails_the_attempt(self, app):
+        """The attempt fails if an `around` hook raises on exit or does not
+        return a context manager.
+        """
 
         @contextlib.asynccontextmanager
         async def commit_fails(job):
@@ -116,7 +124,7 @@ class TestHooks(OnEveryEngine):
         assert first == "commit"
         assert "returned 17, not a context manager" in second
 
-    async def test_middlewares(self, app):
+    async def test_middlewares_wrap_each_attempt_of_their_task(self, app):
         """A task's middlewares wrap each of its attempts, and no other task."""
         seen = []
 
@@ -141,7 +149,9 @@ class TestHooks(OnEveryEngine):
     ],
 )
 async def test_a_bad_hook_fails_the_enqueue(hook, error, text):
-    """The error names what the hook did."""
+    """`enqueue` raises if an `on_enqueue` hook sets a reserved header, sets a value that is not
+    text, or returns a coroutine.
+    """
     app = App("mem:", on_enqueue=[hook])
     with pytest.raises(error, match=text):
         await app.task(name="t")(lambda: None).enqueue()

@@ -28,7 +28,9 @@ async def coroutine(_):
 
 
 async def test_options_take_duration_text(store, clock):
-    """A name that looks like a duration stays a name."""
+    """Task, call and schedule options accept durations such as "90s", while a
+    queue called "5m" keeps its name.
+    """
     app = App(store, queues=["5m"], timeout="1h")
     task = app.task(lambda: None, name="t", backoff="1m", visibility_timeout="2m", keep_dead="1w")
     call = task.using(queue="5m", delay="90s", expires="1h", timeout="1.5s").bind()
@@ -41,7 +43,7 @@ async def test_options_take_duration_text(store, clock):
 
 
 async def test_run_at_in_milliseconds_is_logged(store, clock, caplog):
-    """The job is still enqueued."""
+    """A `run_at` that looks like Unix milliseconds logs a warning instead of raising."""
     task = App(store).task(lambda: None, name="takes milliseconds")
     await task.using(run_at=clock.now()).enqueue()
     assert not caplog.records
@@ -50,8 +52,10 @@ async def test_run_at_in_milliseconds_is_logged(store, clock, caplog):
 
 
 @pytest.mark.parametrize("option", ["unique_key", "lock", "group", "delay", "timeout"])
-async def test_long_call_options(option):
-    """The error names the option and quotes only the start, before the store is opened."""
+async def test_overlong_call_option_is_rejected(option):
+    """`using` and `send` reject a 1 MB option value with a short error that names the option,
+    without opening the store.
+    """
     app = App()
     task = app.task(lambda: None, name="t")
     with pytest.raises((InvalidArgument, TypeError), match=f"^{option} .*'startx") as caught:
@@ -61,8 +65,10 @@ async def test_long_call_options(option):
         await app.send("elsewhere", **{option: LONG})
 
 
-async def test_values_at_the_limits_work(store):
-    """A lock and a group of the greatest length fit into one job's headers."""
+async def test_longest_lock_group_and_unique_key_work(store):
+    """A job runs with a lock and a group of the maximum length together, and with a unique key of
+    the maximum length.
+    """
     app = App(store)
     task = app.task(lambda: 1, name="t")
     await task.using(lock="l" * 2000, group="é" * 1000).enqueue()
@@ -71,7 +77,9 @@ async def test_values_at_the_limits_work(store):
 
 
 async def test_a_stored_schedule_is_not_held_to_the_limits(store):
-    """Release 0.3 could save one that exceeds them."""
+    """A schedule that release 0.3 saved with a `catch_up` and a unique key
+    above today's limits still fires.
+    """
     app, records = App(store), Records(store)
     await app.task(lambda: 1, name="t").bind().schedule("n", every=60)
     (old,) = await read_schedules(records, [key_of("n")])
@@ -81,7 +89,9 @@ async def test_a_stored_schedule_is_not_held_to_the_limits(store):
 
 
 async def test_an_overlong_result_fails_the_job(store, monkeypatch):
-    """The limit counts bytes, and the function does not run again."""
+    """A result above the byte limit of `keep_result` makes the job dead, and
+    the function does not run again.
+    """
     monkeypatch.setattr(signature, "MAX_RESULT_BYTES", 100)
     app, calls = App(store), []
     await app.task(lambda: calls.append(1) or "é" * 60, name="t", keep_result=60).enqueue()
@@ -107,15 +117,19 @@ async def test_an_overlong_result_fails_the_job(store, monkeypatch):
         ({"interrupt": "yes"}, "'yes'"),
     ],
 )
-def test_bad_options(options, text):
-    """They fail at definition and name the value."""
+def test_invalid_attempt_option_is_rejected(options, text):
+    """`App.task` raises for an invalid `retry_on`, `max_backoff`, `around` or `interrupt`, and the
+    error identifies the mistake.
+    """
     with pytest.raises((TypeError, ValueError), match=text):
         App("mem:").task(lambda: None, name="t", **options)
 
 
 @pytest.mark.parametrize("option", ["around", "on_enqueue"])
 @pytest.mark.parametrize("value", [print, "abc", [7], [coroutine]])
-def test_bad_hooks(option, value):
-    """An App takes lists of plain functions."""
+def test_app_rejects_invalid_hooks(option, value):
+    """`App` raises `TypeError` unless `around` and `on_enqueue` are lists of
+    synchronous functions.
+    """
     with pytest.raises(TypeError, match=option):
         App("mem:", **{option: value})

@@ -52,7 +52,9 @@ async def enqueued(store, queue="t", payload=None):
 
 
 async def test_status_loads_neither_result_nor_payload(store, records):
-    """Long errors are still complete."""
+    """`status` does not load a job's large result or payload into memory, but
+    returns a long traceback in full.
+    """
     task = App(store).task(name="t", keep_result=60)(lambda: None)
     done, waiting = await finished(records, "x" * 3 * MB), await enqueued(store, "t", "x" * MB)
     error = {"attempt": 1, "at": 1.0, "error": "e", "traceback": "é" * PREVIEW_LENGTH}
@@ -69,8 +71,10 @@ async def test_status_loads_neither_result_nor_payload(store, records):
 
 @pytest.mark.parametrize("task", ["t", 'a,"result":'])
 @pytest.mark.parametrize("order", [1, -1])
-async def test_status_of_a_large_outcome_in_any_layout(records, task, order):
-    """Neither the task's name nor the order of the fields confuses it."""
+async def test_status_of_a_large_outcome_is_read_in_any_field_order(records, task, order):
+    """`read_status` gets the state and attempts from a long outcome record, whatever its field
+    order, even if the task's name looks like JSON.
+    """
     fields = {"task": task, "state": "succeeded", "attempts": 3, "result": {"a": 1, "result": 0}}
     fields["result"]["text"] = "x" * PREVIEW_LENGTH
     ref, outcome = new_id(), dict(list(fields.items())[::order])
@@ -80,7 +84,7 @@ async def test_status_of_a_large_outcome_in_any_layout(records, task, order):
 
 
 async def test_cancelling_a_running_job_loads_no_payload(store, records):
-    """The job gets its cancellation flag."""
+    """Cancelling a claimed job stores its cancellation flag without loading its 1 MB payload."""
     ref = await enqueued(store, "t", "x" * MB)
     await records.reader().claim("t", "w", 1)
     assert await cancel(records, await records.locate_job(ref))
@@ -93,7 +97,7 @@ async def test_cancelling_a_running_job_loads_no_payload(store, records):
 @pytest.mark.slow
 @pytest.mark.parametrize("reader", ["scan", "waiters", "copy"])
 async def test_large_results_are_read_in_batches(store, records, reader, tmp_path, clock):
-    """Memory depends on the batch size, not on the 40 MB of results."""
+    """Scanning, awaiting or copying 40 MB of results allocates less than 32 MB at a time."""
     refs = [await finished(records, "x" * MB) for _ in range(40)]
 
     async def length(ref):
@@ -110,7 +114,9 @@ async def test_large_results_are_read_in_batches(store, records, reader, tmp_pat
 
 
 async def test_scan_returns_whole_values_in_order(records):
-    """Values near the length of a preview are measured in bytes and truncated in characters."""
+    """`scan` and `get_many` return complete values in order, also for multi-byte text near the
+    length of a preview.
+    """
     lengths = [0, *range(PREVIEW_LENGTH - 3, PREVIEW_LENGTH + 1), PREVIEW_LENGTH // 2]
     values = [f'"{letter * length}"' for length in lengths for letter in "aé\U0001f375"]
     writes = [RecordWrite(f"k{number:02}", value, "v") for number, value in enumerate(values)]
@@ -120,7 +126,9 @@ async def test_scan_returns_whole_values_in_order(records):
 
 
 async def test_pruning_deletes_a_bounded_size_per_transaction(records, clock, monkeypatch):
-    """It still deletes everything."""
+    """`Records.prune` deletes all expired records, but at most four results of
+    1 MB in each batch.
+    """
     for _ in range(9):
         await finished(records, "x" * MB)
     await records.reader().put_records([record(f"small/{n}", 0, 61) for n in range(600)])
@@ -142,7 +150,9 @@ async def test_pruning_deletes_a_bounded_size_per_transaction(records, clock, mo
     ("task", "queue"), [("t", "t"), ("t", "t@mail"), ("a@b", "a@b"), ("a@b", "a@b@mail")]
 )
 async def test_refs_belong_to_the_task_in_any_queue(store, records, task, queue, monkeypatch):
-    """Cancelling wakes the task's waiters, and another task does not see the job."""
+    """In any named queue, a job's status and cancellation reach callers that ask under its task's
+    name, and not those of another task.
+    """
     monkeypatch.setattr(waiters, "RECHECK_S", 600)
     ref = await enqueued(store, queue)
     assert (await read_status(records, ref, task))[0].state == "pending"
@@ -159,7 +169,9 @@ async def test_refs_belong_to_the_task_in_any_queue(store, records, task, queue,
 
 
 async def test_waiters_of_one_job_get_their_own_results(records):
-    """Changing one result does not change the other."""
+    """Two callers that wait for one job get separate copies of its result, so that changing one
+    does not affect the other.
+    """
     ref = await finished(records, [1])
     first, second = await asyncio.gather(
         *(waiters.wait_for_outcome(records, "t", ref, 20) for _ in range(2))

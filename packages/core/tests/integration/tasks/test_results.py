@@ -15,11 +15,7 @@ from alkstore_core import DatabaseError
 from alkstore_core._process.timers import Backoff
 from alkstore_core._store.records import Records, record, ref_of
 from alkstore_core.tasks._refs import waiters
-from alkstore_core.worker import (
-    ResultUnavailable,
-    TaskFailed,
-    current_job,
-)
+from alkstore_core.worker import ResultUnavailable, TaskFailed, current_job
 
 HOUR, DAY = 3600, 86_400
 
@@ -27,8 +23,10 @@ HOUR, DAY = 3600, 86_400
 class TestStatus(OnEveryEngine):
     """`TaskRef.status` and progress reports."""
 
-    async def test_unknown_until_committed(self, app, store):
-        """A job of a transaction that rolled back stays unknown."""
+    async def test_status_is_unknown_until_the_enqueue_commits(self, app, store):
+        """A job that is enqueued in a transaction is pending only after the commit, and stays
+        unknown after a rollback.
+        """
         task, states = app.task(echo), []
         for ending in ("rollback", "commit"):
             tx = await store.begin_tx()
@@ -39,7 +37,9 @@ class TestStatus(OnEveryEngine):
         assert states == ["unknown", "unknown", "unknown", "pending"]
 
     async def test_how_long_a_status_is_kept(self, app, store, clock):
-        """Without `keep_result`: not at all, or for an hour after a retry or progress."""
+        """Without `keep_result`, a succeeded job's status is unknown at once, or after an hour if
+        the job was retried or reported progress.
+        """
 
         @app.task(name="t", backoff=0)
         async def work(kind: str):
@@ -56,8 +56,10 @@ class TestStatus(OnEveryEngine):
             states.append([(await ref.status()).state for ref in refs])
         assert states == [["unknown", "succeeded", "succeeded"]] * 2 + [["unknown"] * 3]
 
-    async def test_last_errors(self, app):
-        """The status has the last 25, oldest first, and can be sent as JSON."""
+    async def test_status_has_the_last_25_errors(self, app):
+        """After 27 failed attempts, the status lists the last 25 errors, oldest first, and can be
+        serialized as JSON.
+        """
         ref = await app.task(lambda: 1 / 0, max_attempts=27, backoff=0).enqueue()
         async with running(app):
             status = await reaches(ref, state="failed")
@@ -65,7 +67,7 @@ class TestStatus(OnEveryEngine):
         assert [error["attempt"] for error in errors] == list(range(3, 28))
 
     async def test_progress_is_throttled(self, app):
-        """However often it is reported, at most ten values a second are stored."""
+        """However often a job reports progress, at most ten values a second are stored."""
 
         @app.task
         async def count():
@@ -84,7 +86,9 @@ class TestStatus(OnEveryEngine):
             assert time.monotonic() - began >= 0.3
 
     async def test_progress_in_a_transaction(self, app, store):
-        """Progress does not wait for the write lock, and the last value is stored."""
+        """A job can report progress while its own transaction holds the write lock, and the last
+        value that it reports is stored.
+        """
         seen = asyncio.Event()
 
         @app.task
@@ -107,12 +111,16 @@ class TestResults(WithProbes):
     """What `TaskRef.result` returns or raises, and when a result is stored."""
 
     async def test_result_needs_keep_result(self, app):
-        """The error comes at once and names the option."""
+        """For a task without `keep_result`, `result` raises a `ResultUnavailable` that names the
+        option instead of waiting.
+        """
         with pytest.raises(ResultUnavailable, match="keep_result"):
             await (await app.task(echo).enqueue()).result(20)
 
-    async def test_result_of_an_expired_job(self, app, store, clock):
-        """It raises `TaskFailed`, with no worker running, before and after the sweep."""
+    async def test_result_of_an_expired_job_raises_task_failed(self, app, store, clock):
+        """With no worker running, `result` raises `TaskFailed` for an expired job, both before and
+        after `sweep_expired`.
+        """
         ref = await app.task(echo, name="t", keep_result=60).using(expires=5).enqueue()
         await clock.advance(5)
         for _ in range(2):
@@ -121,8 +129,10 @@ class TestResults(WithProbes):
             assert (await ref.status()).state == "failed"
             await store.queue("t").sweep_expired()
 
-    async def test_result_of_the_wrong_type(self, app):
-        """The job is dead after one attempt, and the error says that the function has run."""
+    async def test_result_of_the_wrong_type_fails_the_job(self, app):
+        """A result that does not fit the return annotation makes the job dead after one attempt,
+        with an error that says the function ran.
+        """
 
         @app.task(keep_result=60)
         async def wrong() -> int:
@@ -135,7 +145,9 @@ class TestResults(WithProbes):
         assert (await ref.status()).attempts == 1
 
     async def test_result_is_committed_before_its_ack(self, app, store, monkeypatch):
-        """This holds while either write is slow or fails, and other jobs keep ending."""
+        """No job is acknowledged before its result is stored, even while both writes are randomly
+        slow or fail and other jobs keep finishing.
+        """
         rng, session = random.Random(0), Records(store).reader()
         add_records, ack = session.add_records, session.ack
         stored, acked_early = set(), []
@@ -172,8 +184,12 @@ class TestResults(WithProbes):
             results = await asyncio.gather(*(ref.result() for ref in refs))
         assert (results, acked_early) == (list(range(0, 200, 2)), [])
 
-    async def test_lost_ack(self, app, store, clock, monkeypatch):
-        """No result is stored without its acknowledgement; that of the next attempt is."""
+    async def test_result_is_not_stored_without_its_acknowledgement(
+        self, app, store, clock, monkeypatch
+    ):
+        """If an attempt's acknowledgement does not apply, its result is not stored, and `result`
+        returns that of the next attempt.
+        """
         values = [2, 1]
         task = app.task(lambda: values.pop(), keep_result=70)  # noqa: PLW0108
         ref, lost = await task.enqueue(), []
@@ -193,8 +209,12 @@ class TestResults(WithProbes):
         await clock.advance(65)
         assert (await ref.result(), values) == (2, [])
 
-    async def test_engine_without_atomic_settling(self, probe, app, session, monkeypatch):
-        """The worker opens a transaction, so that the result commits with the acknowledgement."""
+    async def test_result_is_saved_in_a_transaction_if_settle_is_not_atomic(
+        self, probe, app, session, monkeypatch
+    ):
+        """If the engine's `settle` is not atomic, the worker calls it only in a transaction, so
+        that the result commits with the acknowledgement.
+        """
         settle, outside = session.settle, []
 
         async def watched(settlements, **options):
@@ -207,10 +227,12 @@ class TestResults(WithProbes):
             await (await probe.enqueue()).result()
         assert outside == []
 
-    async def test_result_that_release_0_2_stored_before_a_crash(
+    async def test_result_stored_by_release_0_2_before_a_crash_is_reused(
         self, app, store, session, monkeypatch, clock
     ):
-        """The function does not run again, even if the first read of that result fails."""
+        """If a 0.2 worker stored a result but did not acknowledge the job, the function does not
+        run again, even if the first read of the result fails.
+        """
         ref = await app.task(lambda: "again", name="t", keep_result=60).enqueue()
         key, queue = f"job/{ref.id}/outcome", store.queue("t")
         outcome = {"task": "t", "state": "succeeded", "attempts": 1, "result": "first"}

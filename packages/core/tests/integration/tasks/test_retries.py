@@ -13,8 +13,10 @@ class TestRetries(OnEveryEngine):
     """Which attempts are retried, and when."""
 
     @pytest.mark.parametrize(("options", "base"), [({}, 5), ({"backoff": 1000}, 1000)])
-    async def test_backoff(self, app, store, clock, options, base):
-        """The delay doubles with each attempt, and the job is dead after the last."""
+    async def test_retry_delay_doubles_with_each_attempt(self, app, store, clock, options, base):
+        """A failing job waits up to `backoff` seconds and then up to twice as long, and is dead
+        after its third attempt.
+        """
         ref = await app.task(lambda: 1 / 0, name="t", **LONG_CLAIM, **options).enqueue()
         async with running(app):
             for attempt, longest in ((1, base), (2, 2 * base)):
@@ -25,7 +27,9 @@ class TestRetries(OnEveryEngine):
             await reaches(ref, state="failed", attempts=3)
 
     async def test_retry_chooses_the_delay(self, app, store, clock):
-        """It uses an attempt, unlike `Snooze`."""
+        """`raise Retry(delay=...)` makes the job due after exactly that delay,
+        and uses an attempt.
+        """
 
         @app.task(name="t")
         async def busy():
@@ -38,8 +42,10 @@ class TestRetries(OnEveryEngine):
     @pytest.mark.parametrize(
         "retry_on", [OSError, (KeyError, OSError), lambda error: isinstance(error, OSError)]
     )
-    async def test_retry_on(self, app, retry_on):
-        """Only the chosen exceptions and `Retry` are retried."""
+    async def test_retry_on_selects_the_exceptions_to_retry(self, app, retry_on):
+        """With `retry_on`, only matching exceptions and `Retry` are retried; any other exception
+        makes the job dead.
+        """
 
         @app.task(retry_on=retry_on, max_attempts=9, backoff=0)
         async def task() -> None:
@@ -49,8 +55,10 @@ class TestRetries(OnEveryEngine):
         outcomes = [each.outcome for each in await drain(app, collect_errors=True)]
         assert outcomes == [Outcome.RETRIED, Outcome.RETRIED, Outcome.DEAD]
 
-    async def test_a_broken_predicate_retries(self, app, caplog):
-        """The job keeps its attempts and its own error."""
+    async def test_job_is_retried_if_retry_on_raises(self, app, caplog):
+        """If the `retry_on` predicate itself raises, that is logged, and the job is retried with
+        its own error as `last_error`.
+        """
 
         @app.task(retry_on=lambda error: error.status == 503)
         async def task() -> None:
@@ -62,8 +70,10 @@ class TestRetries(OnEveryEngine):
         assert "retry_on raised AttributeError" in caplog.text
 
     @pytest.mark.parametrize("cap", [10, 40_000])
-    async def test_max_backoff(self, app, store, clock, cap):
-        """It replaces the limit of one hour, in either direction."""
+    async def test_max_backoff_caps_the_retry_delay(self, app, store, clock, cap):
+        """`max_backoff` caps the delay before a retry, whether it is below or above the default cap
+        of one hour.
+        """
 
         @app.task(name="t", backoff=100_000, max_backoff=cap)
         async def task() -> None:
@@ -75,8 +85,10 @@ class TestRetries(OnEveryEngine):
         assert cap // 2 <= job.run_at - clock.now() <= cap
 
     @pytest.mark.parametrize(("error", "attempt"), [(Retry(delay=0), 2), (Snooze(0), 1)])
-    async def test_no_delay_means_now(self, app, error, attempt):
-        """The job runs again although the clock stands still."""
+    async def test_retry_or_snooze_without_a_delay_runs_again_at_once(self, app, error, attempt):
+        """After `Retry(delay=0)` or `Snooze(0)` the job runs again without the clock advancing.
+        Only `Retry` uses an attempt.
+        """
         errors = [error]
 
         @app.task(keep_result=60)
@@ -88,8 +100,10 @@ class TestRetries(OnEveryEngine):
         async with running(app):
             assert await (await again.enqueue()).result() == attempt
 
-    async def test_snooze(self, app, store, clock):
-        """Snooze delays a task or a plain handler without using an attempt."""
+    async def test_snooze_delays_a_job_without_using_an_attempt(self, app, store, clock):
+        """`raise Snooze(30)` in a task or a queue handler delays the job by 30
+        seconds and uses no attempt.
+        """
         start = clock.now()
 
         def later():
@@ -109,8 +123,10 @@ class TestRetries(OnEveryEngine):
             await reaches(ref, state="succeeded", attempts=1, errors=())
             await counts(raw, ready=0, processing=0, delayed=0, dead=0)
 
-    async def test_retries_and_redrive(self, app, store):
-        """Errors keep their tracebacks; the ref and a committed `once` survive a redrive."""
+    async def test_redriven_job_keeps_its_ref_and_once_marker(self, app, store):
+        """Each failed attempt is listed with its traceback. After a redrive, the same ref gives the
+        result, and a committed `once` stays false.
+        """
         firsts = []
 
         @app.task(keep_result=60, backoff=0)

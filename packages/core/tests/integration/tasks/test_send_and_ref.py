@@ -30,7 +30,7 @@ def ran():
 
 @pytest.fixture
 def charge(app, ran):
-    """A task with no default option."""
+    """A task whose options all differ from the defaults."""
 
     @app.task(name="charge", queue="money", keep_result=60, keep_dead=77, **OPTIONS)
     async def charge(amount: Decimal, day: date = date.min) -> tuple[Decimal, date]:
@@ -57,7 +57,10 @@ async def declare(app, store):
 class TestSend(OnEveryEngine):
     """A sent job behaves as if its task had enqueued it."""
 
-    async def test_after_a_worker_has_declared_the_task(self, app, charge, sender, store):
+    async def test_send_uses_the_options_that_a_worker_declared(self, app, charge, sender, store):
+        """Once a worker has declared a task, `send` from an App without it stores the same job as
+        `enqueue`, and rejects an unknown queue.
+        """
         await declare(app, store)
         sent = await sender.send("charge", {"amount": Decimal("1.10"), "day": date(2027, 1, 5)})
         await charge.enqueue(Decimal("1.10"), date(2027, 1, 5))
@@ -70,7 +73,12 @@ class TestSend(OnEveryEngine):
         with pytest.raises(ValueError, match="unknown queue 'mony'"):
             await sender.send("charge", {"amount": "1"}, queue="mony")
 
-    async def test_before_any_worker_has_run(self, app, charge, sender, ran):
+    async def test_job_sent_before_any_worker_gets_the_tasks_options(
+        self, app, charge, sender, ran
+    ):
+        """The first worker applies its task's options to a job that was sent earlier, except those
+        that the sender gave, and uses no extra attempt.
+        """
         given = {"priority": -1, "max_attempts": 4, "queue": "money", "unique_key": 1}
         plain = await sender.send("charge", {"amount": "1"}, headers={"a": "b"})
         own = await asyncio.to_thread(sender.send_sync, "charge", {"amount": "2"}, **given)
@@ -85,17 +93,24 @@ class TestSend(OnEveryEngine):
         assert [job.attempts for job in ran] == [1, 1]
 
     @pytest.mark.usefixtures("charge")
-    async def test_drain_applies_the_options_too(self, app, sender, ran):
+    async def test_drain_applies_the_tasks_options_to_a_sent_job(self, app, sender, ran):
+        """`drain` runs a job that was sent by name with the priority, attempts, visibility timeout
+        and backoff of its task.
+        """
         await sender.send("charge", {"amount": "1"})
         await drain(app)
         assert [options_of(job) for job in ran] == [list(OPTIONS.values())]
 
     async def test_an_unknown_name_is_logged(self, sender, url, caplog):
+        """`send` with a name that no worker has declared enqueues the job and logs a warning."""
         name = f"typo in {url}"[:200]
         assert (await (await sender.send(name)).status()).state == "pending"
         assert f"no worker has declared a task {name!r}" in caplog.text
 
-    async def test_cancel_meets_a_job_that_got_its_options(self, charge, sender, store):
+    async def test_cancel_follows_a_sent_job_that_was_replaced(self, charge, sender, store):
+        """If a sent job is replaced by a copy with its task's options after the canceller read it,
+        the cancellation is still recorded for its ref.
+        """
         ref = await sender.send("charge", {"amount": "1"})
         (before,) = await store.queue("charge").jobs()
         await store.queue("charge").cancel(before.id)
@@ -104,7 +119,10 @@ class TestSend(OnEveryEngine):
         assert await cancel(Records(store), before)
         assert await cancelled_refs(Records(store)) == {ref.id}
 
-    async def test_it_commits_with_the_transaction(self, sender, store):
+    async def test_send_commits_with_the_transaction(self, sender, store):
+        """A job that is sent with `tx` is unknown until the transaction
+        commits, and pending afterwards.
+        """
         async with store.transaction() as tx:
             ref = await sender.send("charge", tx=tx)
             assert (await ref.status()).state == "unknown"
@@ -112,6 +130,9 @@ class TestSend(OnEveryEngine):
 
     @pytest.mark.usefixtures("charge")
     async def test_bad_values_are_named(self, app, sender, store):
+        """`send` rejects bad arguments, an unknown option or an empty name with an error that names
+        the mistake, and stores nothing.
+        """
         with pytest.raises(TypeError, match=r"must be a dict .* not \[1\]"):
             await sender.send("charge", [1])
         with pytest.raises(TypeError, match="argument 'amount'"):
@@ -126,9 +147,12 @@ class TestSend(OnEveryEngine):
 
 
 class TestRef(OnEveryEngine):
-    """An id alone is enough."""
+    """`App.ref` needs only a job's id, and not its task."""
 
-    async def test_status_result_and_cancel(self, app, charge, sender):
+    async def test_app_ref_gives_status_result_and_cancel(self, app, charge, sender):
+        """`App.ref(id)` reads and cancels a job. Its result is typed in an App that has the task,
+        and plain JSON in another.
+        """
         good, bad, unwanted = [await charge.enqueue(Decimal(n)) for n in (1, -1, 2)]
         assert app.ref(good.id) == good
         assert (await sender.ref(good.id).status()).state == "pending"
@@ -145,13 +169,19 @@ class TestRef(OnEveryEngine):
             await app.ref(unwanted.id).result()
 
     @pytest.mark.parametrize("text", ["0" * 32, "../\0"])
-    async def test_unknown_id(self, app, text):
+    async def test_ref_of_an_unknown_id_has_no_job(self, app, text):
+        """For an id that no job has, the status is unknown, `cancel` returns false and `result`
+        raises `ResultUnavailable`.
+        """
         ref = app.ref(text)
         assert ((await ref.status()).state, await ref.cancel()) == ("unknown", False)
         with pytest.raises(ResultUnavailable, match="no committed job"):
             await ref.result()
 
     async def test_another_tasks_ref_does_not_cancel(self, app, charge):
+        """`Task.ref(id).cancel()` raises if the job belongs to another task,
+        and the job stays pending.
+        """
         other = app.task(name="other")(lambda: None)
         ref = await charge.enqueue(Decimal(1))
         with pytest.raises(InvalidArgument, match=r"belongs to task 'charge'.*app\.ref"):

@@ -51,7 +51,9 @@ class Page(TypedDict):
     ],
 )
 def test_sets_of_text_are_sorted(annotation, wrap, unwrap):
-    """They equal the set that was sent, and can be sent again."""
+    """A decoded set of strings, at any depth, iterates in sorted order, equals the original and can
+    be encoded again.
+    """
     codec = codec_of(annotation)
     value = codec.decode(codec.to_json(wrap(WORDS)))
     assert value == wrap(WORDS)
@@ -63,14 +65,18 @@ def test_sets_of_text_are_sorted(annotation, wrap, unwrap):
     ("annotation", "value"),
     [(set[int], {8, 1}), (set[tuple[int, float]], {(1, 2.0)}), (set[UUID], {UUID(int=1)})],
 )
-def test_sets_of_numbers_keep_their_order(annotation, value):
-    """It never depended on the process, so a waiting job may rely on it."""
+def test_sets_of_numbers_are_decoded_as_plain_sets(annotation, value):
+    """Sets of numbers or UUIDs are decoded as a plain `set`, because their order is already the
+    same in every process.
+    """
     codec = codec_of(annotation)
     assert type(codec.decode(codec.to_json(value))) is set
 
 
-def test_order_does_not_depend_on_earlier_loops():
-    """A replay skips the steps that have read the set."""
+def test_stable_set_order_does_not_depend_on_earlier_iteration():
+    """After an item is added, a `StableSet` has the same order whether or not
+    it was iterated before.
+    """
     read, unread = StableSet("bd"), StableSet("bd")
     assert list(read) == ["b", "d"]
     for each in (read, unread):
@@ -78,8 +84,10 @@ def test_order_does_not_depend_on_earlier_loops():
     assert list(read) == list(unread)
 
 
-def test_behaves_like_a_set():
-    """After any changes, it has the items that a plain set has, each of them once."""
+def test_stable_set_behaves_like_a_set():
+    """After random changes a `StableSet` has the same items as a plain set, and copying or pickling
+    it gives a plain set.
+    """
     random = Random(69)
     stable, plain = StableSet(WORDS[:8]), set(WORDS[:8])
     for _ in range(500):
@@ -122,8 +130,10 @@ with SyncStore(MemStore()) as store:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", ["1", "2"])
-def test_arguments_and_checkpoints(seed):
-    """A workflow's argument, step, child and signal each give the same order."""
+def test_sets_in_a_workflow_are_sorted_under_any_hash_seed(seed):
+    """A set from a workflow's argument, step, child or signal iterates in sorted order, whatever
+    `PYTHONHASHSEED` is.
+    """
     env = os.environ | {"PYTHONHASHSEED": seed}
     output = subprocess.check_output([sys.executable, "-c", PROGRAM], env=env, text=True)
     assert output.split() == ["abcdefgh"] * 4

@@ -23,8 +23,10 @@ pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
 MINUTE = timedelta(minutes=1)
 
 
-def test_options_convert_to_seconds():
-    """Stored durations and `run_at` round up; local timeouts keep their fraction."""
+def test_timedelta_and_datetime_options_convert_to_seconds():
+    """Stored durations and `run_at` round up to whole seconds; local timeouts
+    keep their fraction.
+    """
     assert EnqueueOpts(delay=timedelta.resolution, expires=MINUTE) == EnqueueOpts(
         delay=1, expires=60
     )
@@ -35,8 +37,10 @@ def test_options_convert_to_seconds():
     assert SqliteOpts(busy_timeout=MINUTE / 120).busy_timeout == 0.5
 
 
-def test_calls_take_timedelta_and_datetime(path, clock):
-    """The sync API passes them on to the async one."""
+def test_sync_store_calls_accept_timedelta_and_datetime(path, clock):
+    """Heartbeats, retries, purges, locks and `recv` of the synchronous API accept `timedelta` or
+    `datetime` in place of seconds.
+    """
     now = clock.now()
     with SyncStore(SqliteStore(path, clock=clock)) as store:
         queue = store.queue("q")
@@ -90,14 +94,18 @@ async def test_workers_take_timedelta(sqlite_store):
         lambda sqlite_store: sqlite_store.join(object()),
     ],
 )
-async def test_invalid_arguments_have_their_own_error(sqlite_store, call):
-    """A caller can tell them from an outage."""
+async def test_invalid_arguments_raise_invalid_argument(sqlite_store, call):
+    """A store call with a bad value raises `InvalidArgument`, so that a caller can tell the mistake
+    from an outage.
+    """
     with pytest.raises(InvalidArgument):
         await call(sqlite_store)
 
 
 async def test_an_oversized_payload_is_rejected_before_sending(sqlite_store, monkeypatch):
-    """The limit counts bytes, applies to every stored payload, and spares the transaction."""
+    """Every call that stores a payload rejects one over the byte limit, and the surrounding
+    transaction stays usable.
+    """
     monkeypatch.setattr(payload, "MAX_PAYLOAD_BYTES", 10)
     big = "ééééx"
     async with sqlite_store.transaction() as tx:
@@ -119,8 +127,10 @@ async def test_an_oversized_payload_is_rejected_before_sending(sqlite_store, mon
     assert [job.payload_as(str) for job in await sqlite_store.queue("q").jobs()] == ["éééé"]
 
 
-def test_a_transaction_takes_a_queue_handle_and_no_key(path):
-    """A handle of another store is rejected, as in `enqueue_tx`."""
+def test_transaction_accepts_a_queue_object_and_a_none_key(path):
+    """`get_job_tx` accepts a `Queue` of its own store but not of another, and `publish_with_key_tx`
+    accepts `None` as the key.
+    """
     with SyncStore(SqliteStore(path)) as store, store.transaction() as tx:
         queue = store.queue("q")
         assert tx.get_job_tx(queue, tx.enqueue_tx(queue, 7)).payload == b"7"

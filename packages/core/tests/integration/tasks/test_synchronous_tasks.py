@@ -12,8 +12,10 @@ from alkstore_core.worker._loop.threads import Threads
 
 
 @engine_independent
-async def test_plain_steps(store):
-    """The thread that ran a step for one job's loop serves later jobs too."""
+async def test_sync_task_runs_steps_in_its_own_event_loop(store):
+    """A synchronous task can await `step` inside `asyncio.run`, in several jobs
+    one after another.
+    """
     app = App(store)
 
     @app.task(name="outer", keep_result=60)
@@ -27,8 +29,10 @@ async def test_plain_steps(store):
         assert [await (await outer.enqueue(n)).result() for n in range(4)] == [0, 1, 2, 3]
 
 
-async def test_call_outlives_its_loop():
-    """Its thread becomes free, and answers other loops."""
+async def test_pool_thread_is_reusable_after_its_callers_loop_closed():
+    """If an event loop closes while its call runs in the worker's thread pool, the thread becomes
+    free afterwards and serves other loops.
+    """
     threads, ended = Threads("test"), threading.Event()
 
     async def abandon():
@@ -45,8 +49,8 @@ async def test_call_outlives_its_loop():
 class TestThreads(OnEveryEngine):
     """Where a synchronous task runs."""
 
-    async def test_plain_function_runs_in_a_thread(self, app):
-        """It does not block the worker's event loop."""
+    async def test_sync_task_runs_in_a_thread(self, app):
+        """A synchronous task runs in another thread than the worker's event loop."""
         task = app.task(lambda: threading.get_ident(), keep_result=60)  # noqa: PLW0108
         async with running(app):
             assert await (await task.enqueue()).result() != threading.get_ident()

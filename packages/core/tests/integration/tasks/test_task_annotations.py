@@ -63,7 +63,9 @@ class TestInWorkers(OnEveryEngine):
     """What a worker does with annotations."""
 
     async def test_an_unusable_annotation_means_plain_json(self, app, caplog):
-        """The other parameters keep their types, and only annotations in use are reported, once."""
+        """A parameter whose annotation cannot be resolved is passed as plain JSON, with one
+        warning. The other parameters keep their types.
+        """
         refs = []
         for index, annotation in enumerate(UNUSABLE):
 
@@ -80,7 +82,9 @@ class TestInWorkers(OnEveryEngine):
 
     @pytest.mark.parametrize("keep_result", [None, 60])
     async def test_a_return_annotation_matters_only_if_kept(self, app, caplog, keep_result):
-        """It may be imported only for type checkers."""
+        """An unresolvable return annotation logs a warning only if the task has `keep_result`, and
+        the job runs either way.
+        """
         done = asyncio.Event()
 
         async def pages():
@@ -95,7 +99,9 @@ class TestInWorkers(OnEveryEngine):
         assert len(warnings(caplog)) == bool(keep_result)
 
     async def test_a_stored_mistake_is_named_in_the_error(self, app, store):
-        """Operators see the parameter, the value and the form."""
+        """If a stored argument does not fit its annotation, the job's `last_error` names the
+        parameter, the value and the expected format.
+        """
 
         @app.task(name="report")
         def report(day: date):
@@ -113,7 +119,9 @@ class TestInWorkers(OnEveryEngine):
 
 
 async def test_a_class_defined_later_is_picked_up():
-    """A module may enqueue before it has defined what an annotation names."""
+    """An annotation that names an undefined class at the first enqueue takes effect once the module
+    defines that class.
+    """
     namespace = {"__name__": "shop"}
     exec("def book(day: 'Day'): pass", namespace)
     app = App("mem:")
@@ -144,7 +152,9 @@ async def test_a_class_defined_later_is_picked_up():
     ids=lambda each: str(each)[:20],
 )
 def test_a_decoding_error_names_the_failing_part(annotation, data, message):
-    """No other value is quoted, and no secret."""
+    """A `CodecError` from decoding describes the invalid part, and quotes
+    neither other fields nor secrets.
+    """
     with pytest.raises(CodecError) as caught:
         codec_of(annotation).decode(data)
     assert message in str(caught.value)
@@ -163,14 +173,16 @@ def test_a_decoding_error_names_the_failing_part(annotation, data, message):
     ],
 )
 def test_an_encoding_error_names_the_failing_part(annotation, value, message):
-    """The path leads from the parameter to the value."""
+    """A `CodecError` from encoding gives the path to the invalid value and the expected type."""
     with pytest.raises(CodecError) as caught:
         codec_of(annotation).to_json(value)
     assert message in str(caught.value)
 
 
 def test_return_codecs_are_shared_and_keep_no_closure_alive():
-    """A function that is defined for each call costs one codec."""
+    """Closures of one function definition share a cached return codec, and the cache does not keep
+    them from being garbage-collected.
+    """
 
     def make():
         def step() -> "date":

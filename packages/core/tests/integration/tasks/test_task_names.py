@@ -65,7 +65,9 @@ def imported(name, path):
     ],
 )
 def test_a_script_is_named_as_if_imported(tmp_path, monkeypatch, file, packages, on_path, module):
-    """Packages are found by `__init__.py`, and namespace packages by `sys.path`."""
+    """A task in a file that runs as `__main__` is named after the file's import path, found from
+    `__init__.py` files or `sys.path`.
+    """
     if on_path:
         monkeypatch.syspath_prepend(tmp_path)
     path = write(tmp_path, file, JOBS, packages)
@@ -74,8 +76,10 @@ def test_a_script_is_named_as_if_imported(tmp_path, monkeypatch, file, packages,
 
 @pytest.mark.slow
 @pytest.mark.parametrize("arguments", [["shop/jobs.py"], ["-m", "shop.jobs"]])
-def test_a_spawned_child_agrees(tmp_path, arguments):
-    """It imports the script as `__mp_main__`."""
+def test_spawned_child_gives_a_task_the_same_name(tmp_path, arguments):
+    """A script's task has the same name in a `multiprocessing` child, which imports the script as
+    `__mp_main__`.
+    """
     write(tmp_path, "shop/jobs.py", JOBS + MAIN, ["shop"])
     output = subprocess.check_output([sys.executable, *arguments], cwd=tmp_path, text=True)
     assert output.split() == ["shop.jobs.mail"] * 2
@@ -86,8 +90,12 @@ class TestFormerNames(OnEveryEngine):
 
     @pytest.mark.parametrize("queue", [None, "bulk"])
     @pytest.mark.parametrize(("module", "old"), [("shop.jobs", "jobs"), ("jobs", "shop.jobs")])
-    async def test_they_run(self, app, store, tmp_path, queue, module, old):
-        """The worker may import the module with or without its package."""
+    async def test_jobs_under_a_scripts_former_name_run(
+        self, app, store, tmp_path, queue, module, old
+    ):
+        """A worker runs jobs that a script stored as `jobs.mail` for its task `shop.jobs.mail`, and
+        the other way round.
+        """
         function = imported(module, write(tmp_path, "shop/jobs.py", JOBS + MAIN, ["shop"]))
         script = App(store).task(function, name=f"{old}.mail", queue=queue, keep_result=60)
         ref = await script.enqueue("path")
@@ -97,8 +105,12 @@ class TestFormerNames(OnEveryEngine):
         assert await ref.result() == "path"
 
     @pytest.mark.parametrize("why", ["no script", "ambiguous", "declared", "plain", "module"])
-    async def test_other_jobs_are_left_alone(self, app, store, tmp_path, monkeypatch, why):
-        """A queue that may be another program's is not served."""
+    async def test_jobs_that_may_be_another_programs_are_not_claimed(
+        self, app, store, tmp_path, monkeypatch, why
+    ):
+        """A worker of `shop.jobs.mail` does not claim jobs of `jobs.mail` if that name could belong
+        to another task, module or plain queue.
+        """
         text = JOBS if why == "no script" else JOBS + MAIN
         function = imported("shop.jobs", write(tmp_path, "shop/jobs.py", text, ["shop"]))
         task = app.task(function, keep_result=60)

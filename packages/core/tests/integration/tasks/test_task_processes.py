@@ -107,8 +107,10 @@ async def _concurrency_limit(fleet):
 
 @pytest.mark.repeat_on("pgbouncer")
 @pytest.mark.realtime
-async def test_keys_and_limits(fleet):
-    """Four workers respect unique keys and limits, and a killed worker's share comes back."""
+async def test_unique_keys_and_limits_hold_across_processes(fleet):
+    """Four worker processes respect unique keys, rate limits and `global_concurrency`, and a killed
+    worker's share of the limit is freed.
+    """
     await fleet.grow(4)
     for check in (_unique_key, _rate_limit, _concurrency_limit):
         await check(fleet)
@@ -121,8 +123,10 @@ async def test_keys_and_limits(fleet):
     assert _peak(await fleet.steps("heir", 1)) == 1
 
 
-async def test_lock_backlog(fleet):
-    """Jobs that wait for a lock are not claimed again, let others pass, and then run one by one."""
+async def test_lock_backlog_waits_idle_and_then_runs_serially(fleet):
+    """Jobs that wait for a lock are not claimed again, do not delay other jobs, and run one at a
+    time once the lock is free.
+    """
     jobs, task = 10_000 if FULL else 40, fleet.task("span")
     await fleet.grow(4 if FULL else 2)
     holder = await task.using(lock="a").enqueue("holder", 9999)
@@ -148,8 +152,10 @@ async def test_lock_backlog(fleet):
 
 @pytest.mark.repeat_on("postgres")
 @pytest.mark.pooler
-async def test_transfers(fleet):
-    """Transfers guarded by `once` leave exact balances under kills and freezes."""
+async def test_once_keeps_balances_exact_under_kills_and_freezes(fleet):
+    """Transfers that are guarded by `once` each apply exactly once, although worker processes are
+    killed and frozen.
+    """
     jobs, faults, lease = (10_000, 6, 3) if FULL else (150, 1, 1)
     random = Random(17)
     async with fleet.store.transaction() as tx:
@@ -178,8 +184,10 @@ async def test_transfers(fleet):
     assert fleet.notes("delivered").count(["1"]) > 1
 
 
-async def test_cron_year(fleet):
-    """Three workers, restarted at random, enqueue each night once across daylight saving."""
+async def test_nightly_cron_runs_once_despite_kills_and_dst(fleet):
+    """Three worker processes, killed at random, enqueue a nightly task once per night, also across
+    daylight saving changes.
+    """
     random, first = Random(17), datetime(2025, 1, 1, 2, 30, tzinfo=ZoneInfo("Europe/Berlin"))
     nights = [int((first + timedelta(day)).timestamp()) for day in range(365)]
     nights[88] = int(datetime(2025, 3, 30, 1, tzinfo=UTC).timestamp())

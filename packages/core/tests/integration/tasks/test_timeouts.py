@@ -11,11 +11,7 @@ from waiting import until
 from alkstore_core._store.records import Records
 from alkstore_core._supervisor.process import Report
 from alkstore_core._supervisor.recovery import recover
-from alkstore_core.worker import (
-    App,
-    JobInterrupted,
-    current_job,
-)
+from alkstore_core.worker import App, JobInterrupted, current_job
 from alkstore_core.worker._tasks.execution.interruption import Interrupter
 
 
@@ -39,8 +35,8 @@ def spin():
 class TestTimeouts(OnEveryEngine):
     """Jobs that exceed their timeout or are interrupted."""
 
-    async def test_timeout(self, store, clock):
-        """A task has the App's timeout unless it sets its own."""
+    async def test_task_timeout_overrides_the_apps(self, store, clock):
+        """A hanging job fails after the App's timeout, or after its task's if the task sets one."""
         app, started = App(store, timeout=10, grace=0), []
 
         async def hang():
@@ -58,7 +54,9 @@ class TestTimeouts(OnEveryEngine):
             assert "timed out after 20" in (await reaches(long, state="failed")).last_error
 
     async def test_the_supervisor_keeps_to_max_backoff(self, app, store):
-        """A job that had timed out waits for its backoff, and its neighbour is due at once."""
+        """When the supervisor recovers a dead process, its timed-out job waits at most
+        `max_backoff`, and its other job is due at once.
+        """
 
         @app.task(name="t", backoff=1000)
         def task() -> None: ...
@@ -71,8 +69,10 @@ class TestTimeouts(OnEveryEngine):
         now = await store.now()
         assert (4 <= slow.run_at - now <= 8, other.run_at) == (True, now)
 
-    async def test_the_timeout_of_one_job(self, app, store, clock):
-        """It replaces the task's, also in what the supervisor is told."""
+    async def test_timeout_of_a_call_overrides_the_tasks(self, app, store, clock):
+        """A job with `using(timeout=2)` times out after 2 seconds instead of its task's 1,000, and
+        is reported to the supervisor with that timeout.
+        """
         started, release = threading.Event(), threading.Event()
 
         @app.task(name="t", timeout=1000, max_backoff=7)
@@ -94,8 +94,10 @@ class TestTimeouts(OnEveryEngine):
             serving.cancel()
             await asyncio.wait([serving])
 
-    async def test_a_timeout_interrupts(self, app, clock, spin):
-        """The function cleans up, and the job is retried whatever `retry_on` says."""
+    async def test_timeout_interrupts_a_sync_task(self, app, clock, spin):
+        """With `interrupt=True`, a timeout raises `JobInterrupted` in the function, and the job is
+        retried regardless of `retry_on`.
+        """
         function, steps = spin
         ref = await app.task(function, interrupt=True, timeout=2, retry_on=()).enqueue()
         async with running(app):
@@ -104,8 +106,10 @@ class TestTimeouts(OnEveryEngine):
             await reaches(ref, state="pending", last_error="timed out after 2 s")
         assert steps == ["started", "cleaned up"]
 
-    async def test_a_cancellation_interrupts(self, app, spin):
-        """The function cleans up, and the job counts as cancelled."""
+    async def test_cancellation_interrupts_a_sync_task(self, app, spin):
+        """With `interrupt=True`, `cancel` raises `JobInterrupted` in the function, and the job ends
+        as cancelled.
+        """
         function, steps = spin
         ref = await app.task(function, interrupt=True).enqueue()
         async with running(app):
@@ -117,8 +121,12 @@ class TestTimeouts(OnEveryEngine):
     @pytest.mark.pooler
     @pytest.mark.interpreter
     @pytest.mark.parametrize("guard", ["lock", "limit"])
-    async def test_timed_out_thread(self, app, store, clock, guard):
-        """A hung thread gives up its slot, but keeps its lock or share until it returns."""
+    async def test_timed_out_thread_frees_its_slot_but_keeps_its_lock(
+        self, app, store, clock, guard
+    ):
+        """A synchronous job that hangs past its timeout frees its worker slot, but keeps its lock
+        or `global_concurrency` share until it returns.
+        """
         gate, jobs = threading.Event(), []
         limit = 1 if guard == "limit" else None
 
@@ -145,7 +153,9 @@ class TestTimeouts(OnEveryEngine):
 
 
 def test_an_interruption_never_outlives_its_call():
-    """However the two race, the exception is raised in the call or not at all."""
+    """When an interruption races with the end of a call, `JobInterrupted` is raised inside that
+    call or not at all.
+    """
     current, escaped, interrupted = [Interrupter()], [], []
 
     def serve():
@@ -169,7 +179,9 @@ def test_an_interruption_never_outlives_its_call():
 
 
 @pytest.mark.parametrize("timeout", [0, -1.5, float("nan"), True, "5M"])
-def test_a_bad_timeout_is_named(timeout):
-    """It fails in `using`."""
+def test_using_rejects_an_invalid_timeout(timeout):
+    """`using(timeout=...)` raises an error that quotes the value if it is not a
+    positive duration.
+    """
     with pytest.raises((TypeError, ValueError), match=f"timeout must be .*, not {timeout!r}"):
         App().task(name="t")(lambda: None).using(timeout=timeout)

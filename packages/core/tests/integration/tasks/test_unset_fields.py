@@ -1,4 +1,4 @@
-"""A pydantic model keeps its values and its unset fields wherever it travels."""
+"""A pydantic model keeps its values and unset fields in arguments, results and payloads."""
 
 import functools
 import random
@@ -75,8 +75,10 @@ class TestTasks(OnEveryEngine):
 
         return update
 
-    async def test_each_way_to_enqueue(self, app, update, seen, store, clock):
-        """Calls, batches, names, replacements and schedules all deliver the same model."""
+    async def test_unset_fields_survive_each_way_to_enqueue(self, app, update, seen, store, clock):
+        """A pydantic argument keeps its unset fields through `enqueue`, `enqueue_many`, `send`,
+        `replace=True` and a schedule, and as a result.
+        """
         change = Change(email=None)
         ref = await update.enqueue(change)
         await app.enqueue_many([update.bind(change)])
@@ -90,8 +92,10 @@ class TestTasks(OnEveryEngine):
         assert seen == [facts(change)] * 6
         assert facts(await ref.result(5)) == facts(change)
 
-    async def test_search_and_rerun(self, app, update, seen, store):
-        """A search finds set and unset values, and a rerun repeats the original call."""
+    async def test_search_and_rerun_handle_unset_fields(self, app, update, seen, store):
+        """`Fleet.search` matches both set and unset fields of a pydantic argument, and
+        `Fleet.rerun` keeps the unset fields unset.
+        """
         ref = await update.enqueue(change := Change(name="Grace"))
         await assert_enqueued(update, {"change": change}, headers=None)
         await drain(app)
@@ -102,8 +106,10 @@ class TestTasks(OnEveryEngine):
         await drain(app)
         assert seen == [facts(change)] * 2
 
-    async def test_copied_headers_describe_nothing(self, app, update, seen):
-        """A job that passes on its own headers does not pass on its unset fields."""
+    async def test_forwarded_headers_do_not_unset_another_jobs_fields(self, app, update, seen):
+        """If a job passes its own headers to a new job, the fields that were unset in its argument
+        stay set in the new job's.
+        """
         complete = Change(name="a", email="b", active=False, token=uuid4())
 
         @app.task
@@ -115,7 +121,9 @@ class TestTasks(OnEveryEngine):
         assert seen == [facts(complete)]
 
     async def test_many_models_leave_room_for_headers(self, app, store):
-        """A long description is compressed, and the limit of headers applies only to the others."""
+        """The header that lists the unset fields of 500 models is compressed, and does not count
+        towards the size limit of the caller's headers.
+        """
         names = random.Random(1).choices(["name", "email"], k=500)
         changes = [Change(**{name: "a"}) for name in names]
 
@@ -131,7 +139,9 @@ class TestTasks(OnEveryEngine):
             await bulk.using(headers={"tenant": "x" * 4096}).enqueue(*changes)
 
     async def test_a_renamed_field_stays_unset(self, app, store):
-        """A job from before a deploy is read through the aliases of the new class."""
+        """If a deploy renames a model's field and keeps the old name as an alias, the field stays
+        unset in an older job.
+        """
 
         class Renamed(pydantic.BaseModel):
             name: str | None = None
@@ -144,8 +154,10 @@ class TestTasks(OnEveryEngine):
         await App(store).send("update", {"change": Change(name="a")})
         assert [each.result for each in await drain(app)] == [{"name": "a"}]
 
-    async def test_a_set_field_that_is_not_serialized(self, app):
-        """An explicit `None` stays set even if the model's JSON leaves it out."""
+    async def test_explicit_none_stays_set_although_it_is_not_serialized(self, app):
+        """A field that is set to `None` is still set in the job, even if `exclude_if` leaves it out
+        of the model's JSON.
+        """
 
         class Sparse(pydantic.BaseModel):
             email: str | None = pydantic.Field(None, exclude_if=lambda value: value is None)
@@ -157,8 +169,10 @@ class TestTasks(OnEveryEngine):
         await update.enqueue(Sparse(email=None))
         assert [each.result for each in await drain(app)] == [["email"]]
 
-    async def test_tools_show_a_long_signal(self, app, store):
-        """The description does not push the value out of the part of a record that tools read."""
+    async def test_preview_of_a_long_signal_starts_with_its_value(self, app, store):
+        """`Fleet.workflow` previews a signal of 200 models with the start of the value, and not
+        with the list of their unset fields.
+        """
 
         @app.task
         async def flow() -> None:
@@ -171,8 +185,10 @@ class TestTasks(OnEveryEngine):
         step = (await Fleet(store).workflow(ref.id)).steps[0]
         assert (step.state, step.preview[:12]) == ("received", '[{"name":"a"')
 
-    async def test_a_decorated_task(self, app):
-        """The fields are restored when the payload also records how the call was made."""
+    async def test_decorated_task_keeps_unset_fields(self, app):
+        """Models in a dataclass argument keep their unset fields if the task's decorator takes a
+        keyword argument of its own.
+        """
 
         @app.task
         @with_tenant
@@ -182,8 +198,10 @@ class TestTasks(OnEveryEngine):
         await update.enqueue(Request({7: (change := Change(name="a"))}), tenant="north")
         assert [each.result for each in await drain(app)] == [[facts(change)]]
 
-    async def test_every_saved_value_of_a_workflow(self, app, update):
-        """Steps, branches, children and signals give the same model in each replay."""
+    async def test_workflow_values_keep_unset_fields_in_a_replay(self, app, update):
+        """A model from a step, branch, child or signal has the same values and unset fields in the
+        first run and in a replay.
+        """
         change, runs = Change(name="Grace"), []
         page = Page[list[Change] | None](items=[[change]])
 
@@ -217,8 +235,10 @@ class TestTasks(OnEveryEngine):
         assert runs == [[facts(change)] * 8] * 2
 
 
-async def test_plain_queues(store):
-    """Single jobs, batches of like and unlike models, and outboxes keep the fields."""
+async def test_queue_payloads_keep_unset_fields(store):
+    """A model that is enqueued on a plain queue, alone, in a batch or in a transaction, is read
+    back with the same unset fields.
+    """
     changes = [Change(name="a"), Change(email=None), Change(name="b")]
     queue, opts = store.queue("q"), EnqueueOpts(headers={"tenant": "north"})
     await queue.enqueue(changes[0], opts)
@@ -242,8 +262,10 @@ async def test_plain_queues(store):
     assert seen == list(map(facts, expected))
 
 
-async def test_streams(store):
-    """Events keep the fields, and plain JSON with an event's headers gets none."""
+async def test_stream_events_keep_unset_fields(store):
+    """A published model is read back with the same unset fields. Plain JSON that is published with
+    its headers does not inherit them.
+    """
     changes = [Change(name="a"), Change(email=None)]
     stream = store.stream("s")
     await stream.publish(changes[0])

@@ -12,19 +12,16 @@ from alkstore_core import Closed, DatabaseError, StopToken
 from alkstore_core._app.activity import Activity
 from alkstore_core._store.records import Records
 from alkstore_core.tasks._refs import waiters
-from alkstore_core.worker import (
-    App,
-    TaskCancelled,
-    TaskFailed,
-    run,
-)
+from alkstore_core.worker import App, TaskCancelled, TaskFailed, run
 
 
 class TestCallers(WithProbes):
     """Callers outside a job, whose waits share database reads."""
 
-    async def test_many_waiters(self, app, monkeypatch):
-        """Every waiter is woken with its own result, also after others have given up."""
+    async def test_each_of_many_callers_is_woken_with_its_result(self, app, monkeypatch):
+        """100 concurrent `result` calls return without polling, although another call for one of
+        the jobs has timed out.
+        """
         monkeypatch.setattr("alkstore_core.tasks._refs.waiters.RECHECK_S", 1000)
         echo = app.task(_echo, keep_result=60)
         refs = await asyncio.gather(*map(echo.enqueue, range(100)))
@@ -36,7 +33,9 @@ class TestCallers(WithProbes):
 
     @pytest.mark.slow
     async def test_job_expires_while_its_caller_waits(self, app, clock):
-        """Nothing announces an expiry, but the wait still ends."""
+        """A caller that is waiting in `result` gets `TaskFailed` when the job expires, although no
+        notification is sent.
+        """
         ref = await app.task(echo, keep_result=60).using(expires=5).enqueue()
         waiting = asyncio.ensure_future(ref.result(30))
         assert not (await asyncio.wait([waiting], timeout=0.3))[0]
@@ -45,7 +44,9 @@ class TestCallers(WithProbes):
             await waiting
 
     async def test_waiters_share_reads(self, app, store, monkeypatch):
-        """Hundreds of them cost one query at a time, and each gets its own result."""
+        """400 concurrent `result` calls cost one query, and each caller gets
+        its own copy of its result.
+        """
         task = app.task(lambda number: [number], keep_result=60)
         refs = await asyncio.gather(*map(task.enqueue, range(200)))
         async with running(app):
@@ -61,8 +62,10 @@ class TestCallers(WithProbes):
         assert (len(reads), len(set(map(id, results)))) == (1, 400)
 
     @pytest.mark.parametrize("recent", [0, 3600])
-    async def test_reads_follow_ended_jobs(self, app, monkeypatch, recent):
-        """Jobs that still wait are not read again, and no notification between sweeps is lost."""
+    async def test_only_finished_jobs_are_read_again(self, app, monkeypatch, recent):
+        """When 3 of 20 awaited jobs are cancelled, their callers are woken without polling, and the
+        other 17 jobs are not read again.
+        """
         for name, value in (("RECENT_S", recent), ("RECHECK_S", 3600)):
             monkeypatch.setattr(waiters, name, value)
         task = app.task(lambda: 1, keep_result=60)
@@ -82,7 +85,9 @@ class TestCallers(WithProbes):
         await asyncio.wait([result for result in results if result.cancel()])
 
     async def test_old_waiters_do_not_delay_new_ones(self, app, monkeypatch):
-        """Between sweeps, a notification checks only the jobs of recent callers."""
+        """Between sweeps, a notification rereads the job of a recent `result` caller, and not the
+        job of one that has waited for long.
+        """
         for name, value in (("RECENT_S", 0), ("SWEEP_S", 10**6), ("RECHECK_S", 3600)):
             monkeypatch.setattr(waiters, name, value)
         task, reads = app.task(lambda: 1, keep_result=60), []
@@ -104,7 +109,9 @@ class TestCallers(WithProbes):
         await asyncio.wait([waiting])
 
     async def test_all_tasks_share_the_sweep_rate(self, app, monkeypatch):
-        """Callers are not checked more often because they wait for different tasks."""
+        """The interval at which `result` callers are rechecked grows with their total number, even
+        if they wait for different tasks.
+        """
         monkeypatch.setattr(waiters, "RECENT_S", 0)
         monkeypatch.setattr(waiters, "SWEEP_WAITERS", 2)
         refs = [await app.task(lambda: 1, name=name, keep_result=60).enqueue() for name in "ab"]
@@ -113,16 +120,20 @@ class TestCallers(WithProbes):
         await until(lambda: [each._sweep_interval() for each in watchers].count(1) == 2)
         await asyncio.wait([result for result in results if result.cancel()])
 
-    async def test_timeout_covers_a_silent_database(self, app, store, monkeypatch):
-        """Even the first read cannot hold a caller indefinitely."""
+    async def test_result_times_out_if_the_database_does_not_answer(self, app, store, monkeypatch):
+        """`result(timeout)` raises `TimeoutError` even if its first read of the job hangs."""
         ref = await app.task(lambda: 1, keep_result=60).enqueue()
         monkeypatch.setattr(waiters, "FIRST_READ_S", 0.01)
         monkeypatch.setattr(Records(store).reader(), "locate_jobs", lambda _: asyncio.sleep(60))
         with pytest.raises(TimeoutError, match=ref.id):
             await ref.result(0.02)
 
-    async def test_only_the_first_failure_is_raised(self, app, store, monkeypatch):
-        """A caller that is already waiting outlasts an outage."""
+    async def test_result_raises_a_database_error_only_on_its_first_read(
+        self, app, store, monkeypatch
+    ):
+        """`result` raises if its first read fails. A caller that is already waiting survives a
+        failed read and gets the result.
+        """
         ref = await app.task(lambda: 1, keep_result=60).enqueue()
         session, fails = Records(store).reader(), [True, False, True]
         locate_jobs = session.locate_jobs
@@ -141,7 +152,7 @@ class TestCallers(WithProbes):
             assert await waiting == 1
 
     async def test_closing_the_store_ends_the_wait(self, app, store):
-        """The caller gets `Closed`."""
+        """A caller that waits in `result` gets `Closed` when the store is closed."""
         ref = await app.task(lambda: 1, keep_result=60).enqueue()
         waiting = asyncio.ensure_future(ref.result(30))
         await until(lambda: store._runtime.engine.signals.topics)
@@ -149,8 +160,8 @@ class TestCallers(WithProbes):
         with pytest.raises(Closed):
             await waiting
 
-    async def test_abandoned_wait_leaves_no_task(self, probe):
-        """After its timeout, `result` stops watching the job."""
+    async def test_timed_out_wait_leaves_no_asyncio_task(self, probe):
+        """After `result` times out, the asyncio task that watched the job ends."""
         ref = await probe.enqueue()
         with pytest.raises(TimeoutError):
             await ref.result(0.05)
@@ -164,8 +175,10 @@ class TestJobs(OnEveryEngine):
 
     @pytest.mark.parametrize("options", [{}, {"queue": "q"}])
     @pytest.mark.parametrize("style", ["async", "plain"])
-    async def test_jobs_that_wait_for_results(self, store, style, options):
-        """Parents lend their slots to their children, and no more of them start than before."""
+    async def test_waiting_parents_lend_their_slots_to_children(self, store, style, options):
+        """Jobs that fill all slots and wait for their children's results do not deadlock, and the
+        lent slots start no further parents.
+        """
         app, parents = App(store, concurrency=2, queues={"q": 2}), []
         double = app.task(lambda n: 2 * n, name="double", keep_result=60, **options)
 
@@ -185,7 +198,9 @@ class TestJobs(OnEveryEngine):
             assert [await ref.result() for ref in refs] == [0, 2, 4, 6, 8, 10]
 
     async def test_nested_waits_keep_the_limit(self, app):
-        """A task that is awaited and waits for a third one stays within its concurrency."""
+        """A task whose jobs are awaited by others, and which itself waits for a third task, stays
+        within its `concurrency`.
+        """
         inside, most = [], []
         leaf = app.task(lambda: 1, name="leaf", keep_result=60)
 
@@ -207,7 +222,9 @@ class TestJobs(OnEveryEngine):
 
     @pytest.mark.parametrize("obstacle", ["job limit", "isolation"])
     async def test_awaited_job_is_not_delayed(self, app, store, obstacle):
-        """It starts in a process that has reached --max-jobs, and beside an isolated parent."""
+        """A job whose result a running parent awaits starts even if the worker has reached
+        `--max-jobs` or runs the parent in isolation.
+        """
         child = app.task(lambda: 1, name="child", keep_result=60)
 
         @app.task(name="parent", keep_result=60, max_attempts=2)
@@ -226,8 +243,10 @@ class TestJobs(OnEveryEngine):
             stop.stop()
             await worker
 
-    async def test_job_that_waits_for_its_own_task(self, app):
-        """Recursion finishes on one slot, and the slot counts again afterwards."""
+    async def test_recursive_task_finishes_on_one_slot(self, app):
+        """A task that waits for the results of its own jobs finishes with `concurrency=1`, and the
+        worker runs one job at a time again afterwards.
+        """
         gate, held = asyncio.Event(), []
 
         @app.task(keep_result=60, concurrency=1)

@@ -32,7 +32,9 @@ def echo(n: int) -> int:
 @on_files_and_servers
 @pytest.mark.parametrize("passed", [False, True])
 async def test_callers_beside_a_worker_do_not_depend_on_it(url, passed):
-    """A blocking call works on the worker's loop, and a waiter outlives the worker's store."""
+    """`enqueue_sync` works on the event loop of a running worker, and a `result` call keeps waiting
+    after that worker and its store have closed.
+    """
     app = App(url)
     task, later = app.task(echo, keep_result=60), app.task(echo, name="later", keep_result=60)
     async with contextlib.AsyncExitStack() as stack:
@@ -49,7 +51,9 @@ async def test_callers_beside_a_worker_do_not_depend_on_it(url, passed):
 
 @on_files_and_servers
 async def test_a_job_enqueues_from_any_thread_and_loop(url):
-    """The worker's database is used, even if the App was configured with another."""
+    """A job's enqueues from any thread or event loop go to the worker's database, even if the App
+    was configured with another.
+    """
     app = App("sqlite:///unused/a.db")
     task = app.task(echo, name="echo")
 
@@ -74,7 +78,9 @@ async def test_a_job_enqueues_from_any_thread_and_loop(url):
 
 @on_files_and_servers
 async def test_jobs_share_the_workers_store(url):
-    """A worker opens no second store for ordinary calls."""
+    """Jobs that enqueue or publish through `app.store` or `app.async_store` use the worker's store,
+    and the App opens no second one.
+    """
     app, done = App(url), asyncio.Event()
 
     @app.task
@@ -127,7 +133,9 @@ def use_sync_store(app):
 
 @pytest.mark.parametrize("replaced", [False, True])
 async def test_the_application_uses_the_apps_store(url, replaced):
-    """It does so from this loop, another loop and a thread, also under `use_store`."""
+    """`app.async_store` works on two event loops and `app.store` in a thread, also when `use_store`
+    has replaced the App's store.
+    """
     app = App("sqlite:///unused/a.db" if replaced else url)
     async with contextlib.AsyncExitStack() as stack:
         if replaced:
@@ -139,7 +147,9 @@ async def test_the_application_uses_the_apps_store(url, replaced):
 
 
 def test_the_apps_store_takes_part_in_a_joined_transaction(tmp_path):
-    """What is published with `tx`, or under `use_store(joined)`, rolls back with it."""
+    """Writes through the App's store with `tx`, or under `use_store(joined)`, roll back with the
+    application's transaction.
+    """
     app = App(f"sqlite:///{tmp_path}/a.db")
     app.open_sync()
     with contextlib.closing(sqlite3.connect(tmp_path / "a.db")) as db:
@@ -154,7 +164,9 @@ def test_the_apps_store_takes_part_in_a_joined_transaction(tmp_path):
 
 
 async def test_a_blocking_call_that_cannot_work_names_the_async_one(store):
-    """The App was given a store of this loop, or the transaction is asynchronous."""
+    """A synchronous call on the event loop of the App's store, or with an async transaction, raises
+    an error that names the async method.
+    """
     app = App(store)
     task = app.task(echo, keep_result=60)
     ref = await task.enqueue(1)
@@ -177,7 +189,9 @@ async def test_a_blocking_call_that_cannot_work_names_the_async_one(store):
 @on_files_and_servers
 @pytest.mark.filterwarnings("ignore:Using `httpx`", "ignore:The anyio.abc.BlockingPortal alias")
 def test_drain_runs_async_tasks_on_the_web_servers_loop(url):
-    """A route and a task share a pool. asyncpg can crash if two threads use one connection."""
+    """Under Starlette's `TestClient`, `drain` runs async tasks on the server's event loop, so that
+    they can share its connection pool.
+    """
     # FastAPI's test client is this class.
     from starlette.testclient import TestClient  # noqa: PLC0415 - its import may warn.
 

@@ -1,4 +1,4 @@
-"""A failed write is either not written or unknown, and a worker keeps its outcomes through both."""
+"""`DatabaseError.not_written`, and how a worker saves job outcomes after a failed write."""
 
 import asyncio
 import contextlib
@@ -49,7 +49,7 @@ EXECUTE FUNCTION fault()
 
 
 class LosesAnswers(Proxy):
-    """Closes a connection instead of reporting a commit that has asked for it."""
+    """Closes the connection instead of passing on the reply to a commit that the trigger marked."""
 
     async def _pump(self, reader, writer):
         while data := await reader.read(65536):
@@ -126,8 +126,12 @@ async def check_every_outcome(store, clock, faulty, monkeypatch):
 @pytest.mark.slow
 @pytest.mark.parametrize("url", ["postgres", "pgbouncer"], indirect=True)
 @pytest.mark.parametrize("fault", FAULTS)
-async def test_postgres(store, url, clock, sql, fault, monkeypatch):
-    """Only a connection that is lost in the commit leaves the outcome unknown."""
+async def test_failed_postgres_write_is_classified_and_outcomes_survive(
+    store, url, clock, sql, fault, monkeypatch
+):
+    """A failed write has `not_written` unless the connection was lost during the commit. A worker
+    loses no job outcome to any of these faults.
+    """
     await sql.execute(TRIGGER.format(FAULTS[fault]))
     named = f"{url}{'&' if '?' in url else '?'}application_name=faulty"
     async with LosesAnswers(named) as proxy, open_store(proxy.url, clock=clock) as faulty:
@@ -144,8 +148,10 @@ async def test_postgres(store, url, clock, sql, fault, monkeypatch):
 
 
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
-async def test_a_later_statement_is_rejected(store):
-    """An operation whose statements commit separately has written, although its last has not."""
+async def test_partly_committed_operation_does_not_claim_not_written(store):
+    """If an operation's second statement fails, the error has `not_written` only if the first
+    statement did not commit separately.
+    """
 
     def two_steps():
         yield text("CREATE TABLE t ()"), {}
@@ -160,8 +166,12 @@ async def test_a_later_statement_is_rejected(store):
 @pytest.mark.slow
 @pytest.mark.parametrize("url", ["sqlite"], indirect=True)
 @pytest.mark.parametrize("pragma", ["query_only = 1", "max_page_count = 1"])
-async def test_sqlite(store, url, clock, pragma, monkeypatch):
-    """A read-only or full database has written nothing."""
+async def test_failed_sqlite_write_is_not_written_and_outcomes_survive(
+    store, url, clock, pragma, monkeypatch
+):
+    """A write to a read-only or full SQLite database fails with `not_written`, and a worker loses
+    no job outcome to that failure.
+    """
     with contextlib.closing(sqlite3.connect(store._runtime.engine.path)) as plain:
         plain.execute("CREATE TABLE ballast (x)")
     async with open_store(url, clock=clock) as faulty:
@@ -217,7 +227,9 @@ async def rig(store, monkeypatch):
 @pytest.mark.parametrize("url", ["mem", "postgres"], indirect=True)
 @pytest.mark.parametrize("worker", ["w", "other"])
 async def test_a_repeated_release_spares_the_next_claim(rig, clock, worker):
-    """The next claim has the same attempt and time, and may even be the same worker's."""
+    """If a release commits but its reply is lost, repeating it does not end the job's next claim,
+    even one with the same attempt, time and worker.
+    """
 
     async def unanswered(batch):
         rig.fault = None
@@ -234,8 +246,10 @@ async def test_a_repeated_release_spares_the_next_claim(rig, clock, worker):
 
 
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
-async def test_a_release_commits_after_the_check(rig, clock):
-    """The first try overtakes the second, which must not end the claim that follows."""
+async def test_late_commit_of_a_timed_out_release_spares_the_next_claim(rig, clock):
+    """If a timed-out release commits just before the worker repeats it, the repeat does not end the
+    claim that another worker made in between.
+    """
     handles = []
 
     async def delayed(_):
@@ -257,10 +271,12 @@ async def test_a_release_commits_after_the_check(rig, clock):
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
 class TestRetries:
-    """What is repeated after an error that is `not_written`."""
+    """How a worker repeats a write after an error with `not_written`."""
 
-    async def test_one_unsavable_outcome(self, rig, clock):
-        """It counts as refused even in flight, blocks no other, and ends with its claim."""
+    async def test_one_unsavable_outcome_does_not_block_the_others(self, rig, clock):
+        """If the database always rejects one of five outcomes, the other four are saved. The fifth
+        counts as refused until its claim expires.
+        """
         bad, *others = await rig.start(5)
         seen = []
 
@@ -282,8 +298,10 @@ class TestRetries:
             assert (rig.completer.refused, bad.beat_at) == (refused, float("inf"))
 
     @pytest.mark.parametrize("kind", ["refund", "release_now"])
-    async def test_the_attempt_is_given_back(self, rig, kind):
-        """A refund is retried, like the release of a prefetched or limited job."""
+    async def test_failed_release_is_repeated_and_refunds_the_attempt(self, rig, kind):
+        """If a refund or a release fails with `not_written`, the worker repeats it, and the job's
+        attempts return to 0.
+        """
 
         async def reject(_):
             rig.fault = None
@@ -294,8 +312,12 @@ class TestRetries:
         await rig.flush()
         assert (await rig.queue.get_job(runs[0].job.id)).attempts == 0
 
-    async def test_the_second_chunk_fails(self, rig, monkeypatch):
-        """The call has written, and the handles that it has not released stay usable."""
+    async def test_release_batch_that_fails_midway_does_not_claim_not_written(
+        self, rig, monkeypatch
+    ):
+        """If the second chunk of `release_batch` fails, the error lacks `not_written`, and the
+        unreleased handle can still be released.
+        """
         handles = [run.handle for run in await rig.start(2)]
         session = Records(rig.store).reader()
         release, fails = session.release, iter([False, True, True, False])

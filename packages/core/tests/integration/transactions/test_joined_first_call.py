@@ -114,8 +114,12 @@ def publish_options(make_app, url):
 
 
 @pytest.mark.parametrize("kind", POSTGRES_KINDS)
-async def test_every_driver(kind, pooled, postgres_url, make_app):
-    """Each way to enqueue works as the first call of a new App."""
+async def test_first_call_needs_one_connection_with_every_driver(
+    kind, pooled, postgres_url, make_app
+):
+    """With each Postgres driver, `enqueue`, `send` and `enqueue_tx` work as a new App's first call,
+    in a transaction that holds the pooler's only connection.
+    """
     async with connect(kind, pooled) as client, client.transaction():
         await client.execute("SELECT 1")
         tx = client.subject
@@ -128,8 +132,12 @@ async def test_every_driver(kind, pooled, postgres_url, make_app):
 
 
 @pytest.mark.parametrize("level", ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"])
-def test_every_call(level, pooled, postgres_url, make_app):
-    """Synchronous calls work at each isolation level, and `send` applies the task's options."""
+def test_each_sync_call_needs_one_connection_at_any_isolation_level(
+    level, pooled, postgres_url, make_app
+):
+    """As a new App's first call, `send`, `signal`, `schedule` and `enqueue_many` need only the
+    caller's transaction, and `send` applies the task's options.
+    """
     publish_options(make_app, postgres_url)
     sender = App(pooled)
     with contextlib.closing(psycopg.connect(pooled, prepare_threshold=None)) as db:
@@ -145,8 +153,10 @@ def test_every_call(level, pooled, postgres_url, make_app):
     assert query(postgres_url, "SELECT priority FROM alkstore.__alkstore_jobs") == [7, 7]
 
 
-def test_no_connection_of_its_own(postgres_url, make_app):
-    """A process that enqueues only in its transactions connects when it first needs to."""
+def test_app_does_not_connect_for_calls_in_a_transaction(postgres_url, make_app):
+    """An App that only enqueues in the caller's transactions opens no connection, until a call
+    without a transaction needs one.
+    """
     app, mail = make_app(postgres_url)
     own = "SELECT pid FROM pg_stat_activity WHERE application_name = 'alkstore'"
     own += " AND datname = current_database()"
@@ -158,8 +168,10 @@ def test_no_connection_of_its_own(postgres_url, make_app):
     assert len(query(postgres_url, own)) == 1
 
 
-def test_beside_an_open_that_waits(pooled, postgres_url, make_app):
-    """A call without a transaction waits for the pooler, and does not hold up a joined one."""
+def test_call_that_waits_for_the_pooler_does_not_block_one_with_tx(pooled, postgres_url, make_app):
+    """While an enqueue without `tx` waits for the pooler's only connection, an enqueue in the
+    transaction that holds it succeeds.
+    """
     _, mail = make_app(pooled)
     with ThreadPoolExecutor(1) as threads:
         with transaction(pooled) as db:
@@ -171,8 +183,10 @@ def test_beside_an_open_that_waits(pooled, postgres_url, make_app):
     assert queues(postgres_url) == ["mail", "mail"]
 
 
-async def test_on_the_applications_engine(postgres_url):
-    """A store that shares a pool of one opens through the transaction that has its connection."""
+async def test_store_on_a_pool_of_one_opens_through_the_transaction(postgres_url):
+    """A store that shares the application's SQLAlchemy pool of one can make its first call in the
+    transaction that holds that connection.
+    """
     engine = create_async_engine(sqlalchemy_url(postgres_url), pool_size=1, max_overflow=0)
     app = App(PostgresStore(engine))
     async with engine.begin() as tx:
@@ -187,8 +201,12 @@ async def test_on_the_applications_engine(postgres_url):
     [("localhost", "127.0.0.1"), ("127.0.0.1", "localhost"), ("LOCALHOST", "localhost")],
 )
 @pytest.mark.parametrize("kind", ["raw-psycopg", "raw-psycopg2", "connection-asyncpg"])
-async def test_two_spellings_of_one_address(kind, store_host, own_host, pooled, make_app):
-    """A host name and its address are the same server."""
+async def test_localhost_and_its_ip_address_are_one_server(
+    kind, store_host, own_host, pooled, make_app
+):
+    """A first call needs no second connection if the store's URL says `localhost` and the
+    transaction's says `127.0.0.1`, or the reverse.
+    """
     _, mail = make_app(pooled.replace("127.0.0.1", store_host))
     async with connect(kind, pooled.replace("127.0.0.1", own_host)) as client, client.transaction():
         await client.execute("SELECT 1")
@@ -197,8 +215,12 @@ async def test_two_spellings_of_one_address(kind, store_host, own_host, pooled, 
 
 
 @pytest.mark.parametrize("kind", ["raw-psycopg", "raw-psycopg2", "raw-asyncpg"])
-async def test_a_schema_name_that_needs_quoting(kind, pooled, empty_url, pooler):
-    """The schema's name stays text in the statements that read its revision."""
+async def test_first_call_works_with_a_schema_name_that_needs_quoting(
+    kind, pooled, empty_url, pooler
+):
+    """A first `send` in a transaction stores its job in a schema whose name
+    contains quotes and `%s`.
+    """
     opts, url = PostgresOpts(schema="a\"%s'b"), through(pooler, empty_url)
     async with PostgresStore(empty_url, opts=opts) as reader:
         app = App(PostgresStore(url, opts=opts))
@@ -209,16 +231,20 @@ async def test_a_schema_name_that_needs_quoting(kind, pooled, empty_url, pooler)
         assert await reader.queues() == ["remote"]
 
 
-def test_a_compatible_newer_schema(pooled, postgres_url, make_app):
-    """During a deploy, a process of the older release starts without a second connection."""
+def test_compatible_newer_schema_needs_no_second_connection(pooled, postgres_url, make_app):
+    """If the schema has a newer but compatible revision, as during a deploy, a first enqueue works
+    on the transaction's connection alone.
+    """
     query(postgres_url, f"UPDATE alkstore.{REVISION_TABLE} SET version_num = '0099'")
     with transaction(pooled) as db:
         make_app(pooled)[1].using(tx=db).enqueue_sync()
     assert queues(postgres_url) == ["mail"]
 
 
-def test_an_incompatible_newer_schema(postgres_url, make_app):
-    """A schema that needs a newer release is still rejected, and the transaction stays usable."""
+def test_incompatible_newer_schema_is_rejected(postgres_url, make_app):
+    """If the schema needs a newer release, a first enqueue raises `DatabaseError`, and the caller's
+    transaction stays usable.
+    """
     for table in (REVISION_TABLE, VERSION_TABLE):
         query(postgres_url, f"UPDATE alkstore.{table} SET version_num = '0099'")
     with transaction(postgres_url) as db:
@@ -229,8 +255,10 @@ def test_an_incompatible_newer_schema(postgres_url, make_app):
 
 
 @pytest.mark.parametrize(("migrate", "revision"), [(True, "0004"), (False, "0003")])
-def test_an_older_schema(migrate, revision, pooler, empty_url, make_app):
-    """The first call upgrades the schema if it may. Otherwise it needs no second connection."""
+def test_older_schema_is_upgraded_or_used_as_it_is(migrate, revision, pooler, empty_url, make_app):
+    """With `migrate=True`, a first enqueue upgrades an older schema. With `migrate=False`, it uses
+    that schema without a second connection.
+    """
     asyncio.run(old_postgres(empty_url, to="0003"))
     url = empty_url if migrate else through(pooler, empty_url)
     with transaction(url) as db:
@@ -242,8 +270,12 @@ def test_an_older_schema(migrate, revision, pooler, empty_url, make_app):
 
 @pytest.mark.usefixtures("short_wait")
 @pytest.mark.parametrize("sharded", [False, True])
-def test_a_missing_schema(sharded, pooler, empty_url, pooled, make_app):
-    """Callers fail with the remedy, and succeed once the store has had its turn at the pooler."""
+def test_missing_schema_fails_with_advice_until_it_is_created(
+    sharded, pooler, empty_url, pooled, make_app
+):
+    """If the tables are missing and transactions occupy the pooler, enqueues fail with the upgrade
+    command, and succeed once the store has created them.
+    """
     url = through(pooler, empty_url)
     _, mail = make_app(pooled, shards={"eu": url}) if sharded else make_app(url)
 
@@ -267,7 +299,9 @@ def test_a_missing_schema(sharded, pooler, empty_url, pooled, make_app):
 
 @pytest.mark.usefixtures("short_wait")
 async def test_a_missing_schema_does_not_block_the_event_loop(pooler, empty_url, make_app):
-    """An async caller waits for the store without stopping other tasks."""
+    """While an async call waits for a second connection to create the tables, the event loop keeps
+    running. The call then fails with `not_written`.
+    """
     url = through(pooler, empty_url)
     async with connect("connection-asyncpg", url) as client, client.transaction():
         await client.execute("SELECT 1")
@@ -284,8 +318,10 @@ async def test_a_missing_schema_does_not_block_the_event_loop(pooler, empty_url,
 
 @pytest.mark.parametrize("kind", ["raw-psycopg", "raw-psycopg2", "raw-asyncpg", "scoped-asyncpg"])
 @pytest.mark.parametrize("url", ["empty_url", "pooled"])
-async def test_as_the_first_query_of_a_snapshot(kind, url, request, make_app):
-    """The transaction's snapshot includes the tables, even if the call has to create them."""
+async def test_first_call_works_as_the_first_query_of_repeatable_read(kind, url, request, make_app):
+    """An enqueue that is the first query of a REPEATABLE READ transaction succeeds, even if it must
+    first create alkstore's tables.
+    """
     url = request.getfixturevalue(url)
     async with connect(kind, url) as client, client.transaction():
         await client.execute("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ")
@@ -293,8 +329,10 @@ async def test_as_the_first_query_of_a_snapshot(kind, url, request, make_app):
     assert queues(url) == ["mail"]
 
 
-def test_a_blocking_call_on_the_background_loop(postgres_url, make_app):
-    """The store cannot open on an event loop that its caller blocks, and says so."""
+def test_blocking_first_call_on_the_background_loop_raises(postgres_url, make_app):
+    """A synchronous first call on alkstore's background event loop raises
+    "would deadlock" instead of hanging.
+    """
     app, mail = make_app(postgres_url)
 
     async def blocking(call):
@@ -316,7 +354,9 @@ def test_use_store_with_an_unopened_store(pooled, postgres_url, make_app):
 
 
 def test_another_database_is_rejected(postgres_url, databases, migrated, make_app):
-    """A first call on another database writes nothing, and does not mislead the store."""
+    """A first enqueue in a transaction on another database raises and writes nothing, and a later
+    one on the right database works.
+    """
     _, mail = make_app(postgres_url)
     with databases.empty(migrated) as other:
         with transaction(other) as db, pytest.raises(InvalidArgument, match="another database"):
@@ -328,7 +368,9 @@ def test_another_database_is_rejected(postgres_url, databases, migrated, make_ap
 
 
 def test_another_server_is_rejected(own_server, postgres_url, make_app):
-    """A database of the same name and user on another port is another database."""
+    """A first enqueue raises if its transaction is on another server, even if the database and the
+    user have the same names.
+    """
     name = urlsplit(postgres_url).path
     with psycopg.connect(own_server.url, autocommit=True) as admin:
         admin.execute(f"CREATE DATABASE {name[1:]}")
@@ -337,8 +379,10 @@ def test_another_server_is_rejected(own_server, postgres_url, make_app):
         make_app(postgres_url)[1].using(tx=db).enqueue_sync()
 
 
-def test_shards_before_and_after_a_restart(own_server, make_app):
-    """A transaction finds its shard without the other shards, and after its identity changed."""
+def test_transaction_finds_its_shard_across_server_restarts(own_server, make_app):
+    """An enqueue goes to the shard of its transaction while the main database is unreachable, also
+    after the shard's server restarts.
+    """
     with psycopg.connect(own_server.url, autocommit=True) as admin:
         admin.execute("CREATE DATABASE eu")
     direct = urlsplit(own_server.url)._replace(path="/eu").geturl()
@@ -361,8 +405,10 @@ def test_shards_before_and_after_a_restart(own_server, make_app):
     assert queues(direct) == ["mail"] * 3
 
 
-def test_shards_after_a_failover(own_server, pooled, make_app):
-    """A promoted standby is the same shard, even if it has been running for longer."""
+def test_promoted_standby_is_recognized_as_the_same_shard(own_server, pooled, make_app):
+    """After a failover, a transaction on the promoted standby enqueues into the same shard, even if
+    the standby started before the primary.
+    """
     make_app(own_server.url)[0].open_sync()
     standby = own_server.standby()
     try:
@@ -379,8 +425,10 @@ def test_shards_after_a_failover(own_server, pooled, make_app):
         standby.stop()
 
 
-def test_after_a_restore_and_a_restart(own_server, make_app):
-    """A database with new tables on a restarted server is still the store's."""
+def test_restored_database_is_still_recognized(own_server, make_app):
+    """After alkstore's tables are recreated and the server restarts, an open App still accepts a
+    transaction on that database.
+    """
     make_app(own_server.url)[0].open_sync()
     with PgBouncer(own_server.url, ONE_CONNECTION) as pooler:
         app, mail = make_app(pooler.url)
@@ -415,8 +463,10 @@ sys.exit(os.wait()[1] != 0)
 """
 
 
-def test_after_a_fork(pooled, postgres_url):
-    """A store that was open before the fork needs no second connection in the child."""
+def test_forked_child_needs_no_second_connection(pooled, postgres_url):
+    """A store or App that was open before a fork enqueues in the child's transaction without a
+    second connection.
+    """
     environment = os.environ | {"PYTHONWARNINGS": "ignore"}
     subprocess.run([sys.executable, "-c", FORKING, pooled], env=environment, check=True, timeout=50)
     assert queues(postgres_url) == ["raw"] + ["remote"] * 3
@@ -471,15 +521,19 @@ with transaction.atomic("audit"):
 
 
 def test_django_with_a_second_alias_of_the_database(pooled):
-    """A transaction on another alias of the store's database needs no connection of the first."""
+    """In Django, a first enqueue in a transaction on a second alias of the store's database opens
+    no connection for the default alias.
+    """
     script = DJANGO.partition("for name in")[0].replace('["eu"]', "[]").replace('"eu"', '"audit"')
     command = [sys.executable, "-c", script + SECOND_ALIAS, pooled, pooled]
     subprocess.run(command, check=True, timeout=50)
     assert queues(pooled) == ["mail"]
 
 
-def test_django(pooler, pooled, databases, migrated):
-    """Django needs no request hook, and a server imports the engine when it starts."""
+def test_django_first_calls_need_no_second_connection(pooler, pooled, databases, migrated):
+    """In Django, each way to enqueue works as a first call inside `atomic` on either shard, and the
+    engine is imported when the server starts.
+    """
     with databases.empty(migrated) as shard:
         command = [sys.executable, "-c", DJANGO, pooled, through(pooler, shard)]
         subprocess.run(command, check=True, timeout=50)
@@ -501,7 +555,9 @@ def inserting_role(postgres_url):
 
 
 def test_send_with_a_role_that_cannot_read_records(inserting_role, postgres_url, make_app):
-    """The store's own connection reads the task's options for such a role."""
+    """If the transaction's role cannot read the records, `send` reads the task's options on the
+    store's own connection and still applies them.
+    """
     publish_options(make_app, postgres_url)
     sender = App(postgres_url)
     with transaction(postgres_url, f"SET ROLE {inserting_role}") as db:
@@ -511,7 +567,9 @@ def test_send_with_a_role_that_cannot_read_records(inserting_role, postgres_url,
 
 
 def test_serializable_sends_do_not_conflict(postgres_url, make_app):
-    """Reading a task's options does not make two transactions with different keys conflict."""
+    """Two overlapping SERIALIZABLE transactions that `send` with different unique keys both commit,
+    although `send` reads the task's options.
+    """
     app, _ = make_app(postgres_url)
     app.open_sync()
     level = "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE"
@@ -521,8 +579,10 @@ def test_serializable_sends_do_not_conflict(postgres_url, make_app):
     assert queues(postgres_url) == ["remote"] * 4
 
 
-def test_a_signal_for_a_job_outside_the_snapshot(pooled, make_app):
-    """If no second connection can look for the job, the signal counts as stored."""
+def test_signal_counts_as_stored_if_its_job_cannot_be_looked_up(pooled, make_app):
+    """If a job is not in the transaction's snapshot and no second connection is available to look
+    for it, `signal` returns true.
+    """
     app, mail = make_app(pooled)
     (ref := mail.enqueue_sync()).cancel_sync()
     with transaction(pooled, "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ") as db:

@@ -28,7 +28,7 @@ def url(request, kind):
 
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.slow_on("asyncpg|psycopg|postgres")
-async def test_joined_transactions(kind, url, monkeypatch):
+async def test_unique_keys_and_once_follow_a_joined_transaction(kind, url, monkeypatch):
     """Unique enqueues and `once` commit and roll back with the application's transaction."""
     monkeypatch.setenv("DJANGO_ALLOW_ASYNC_UNSAFE", "1")
     app, jobs, seen = App(url, grace=0), asyncio.Queue(), []
@@ -58,8 +58,10 @@ async def test_joined_transactions(kind, url, monkeypatch):
 @pytest.mark.parametrize("first", ["async", "sync"])
 @pytest.mark.parametrize("given", [str, open_store])
 @pytest.mark.parametrize("kind", ENGINES)
-async def test_first_use_from_everywhere(url, given, first):
-    """Threads and event loops that race to open the store all use the same one."""
+async def test_concurrent_first_calls_open_one_store(url, given, first):
+    """Threads and event loops that race to make an App's first enqueue all use the same store, and
+    every job runs.
+    """
     app = App(given(url))
     echo = app.task(lambda n: n, keep_result=60)
     if first == "sync":
@@ -75,8 +77,10 @@ async def test_first_use_from_everywhere(url, given, first):
     await app.close()
 
 
-def test_first_use_under_the_write_lock(tmp_path):
-    """If the caller's lock keeps the tables from being created, the error says what to do."""
+def test_first_enqueue_under_the_callers_write_lock_advises_open(tmp_path):
+    """If the caller's SQLite write lock keeps the first enqueue from creating the tables, the error
+    advises `app.open()`.
+    """
     app = App(SqliteStore(tmp_path / "a.db", opts=SqliteOpts(busy_timeout=0.1)))
     task = app.task(lambda: None)
     with contextlib.closing(sqlite3.connect(tmp_path / "a.db")) as db:
@@ -90,15 +94,17 @@ def test_first_use_under_the_write_lock(tmp_path):
 @pytest.mark.slow
 @pytest.mark.parametrize("mode", ["threads", "gevent"])
 @pytest.mark.parametrize("kind", ["sqlite", "postgres"])
-def test_after_fork(url, mode):
-    """A preloaded App works in a forked child, also if gevent patches it afterwards."""
+def test_preloaded_app_works_after_a_fork(url, mode):
+    """A preloaded App enqueues in a forked child, also if gevent patches the child afterwards."""
     command = [sys.executable, Path(__file__).parents[1] / "procs/task_forking.py", url, mode]
     assert subprocess.check_output(command, text=True, timeout=90).split() == ["pending"] * 15
 
 
 @pytest.mark.parametrize("joined", [False, True])
 def test_tx_is_advised_only_where_it_can_help(tmp_path, joined):
-    """An App on the application's connection, as in Django, is in its transaction already."""
+    """An enqueue on a locked SQLite database advises `tx=`, unless the App already uses the
+    application's connection, as in Django.
+    """
     path = tmp_path / "a.db"
     with (
         SyncStore(SqliteStore(path, opts=SqliteOpts(busy_timeout=0.1))) as store,

@@ -1,4 +1,4 @@
-"""`tx.connection` behaves like a plain SQLAlchemy connection, and migrations harm neither side."""
+"""`tx.connection` behaves like a plain SQLAlchemy connection, also across schema changes."""
 
 import contextlib
 import datetime as dt
@@ -98,14 +98,18 @@ async def db(route, urls):
 
 @pytest.mark.parametrize("program", PROGRAMS)
 async def test_same_results_as_a_plain_connection(db, program):
-    """A program sees and commits the same on both."""
+    """Each SQLAlchemy program reads and commits the same data on `tx.connection` as on a plain
+    SQLAlchemy connection.
+    """
     actual = await db.observe(program)
     await db.engine.dispose()
     assert await Database(db.engine, db.other).observe(program) == actual
 
 
 async def test_an_unfinished_stream_does_not_block_later_transactions(db):
-    """A stream ends with its transaction, even if the application keeps the result."""
+    """A half-read streaming result ends with its transaction, so that a later transaction sees
+    another connection's changes.
+    """
     async with db.begin() as connection:
         await connection.execute(ADD, MANY)
         unfinished = await connection.stream_scalars(PRICES)
@@ -120,7 +124,9 @@ async def test_an_unfinished_stream_does_not_block_later_transactions(db):
     [(lambda _: 1 / 0, ZeroDivisionError), (lambda c: c.exec_driver_sql("wrong"), DatabaseError)],
 )
 async def test_a_commit_listener_can_prevent_the_commit(db, listener, error):
-    """Its exception reaches the caller, nothing is committed, and the next transaction works."""
+    """If a SQLAlchemy `commit` listener raises, `tx.commit` raises too, nothing is committed, and
+    the next transaction works.
+    """
     async with db.store.begin_tx() as tx:
         await tx.enqueue_tx("q", 1)
         event.listen(tx.connection.sync_connection, "commit", listener)
@@ -134,7 +140,9 @@ async def test_a_commit_listener_can_prevent_the_commit(db, listener, error):
 @pytest.mark.parametrize("route", ["file", "direct", "application engine"])
 @pytest.mark.parametrize("joins", ["connection", "session", "committed session"])
 async def test_eager_job_runs_after_the_commit(db, joins):
-    """A job that joins `tx.connection` sees the transaction's rows, as it would in a worker."""
+    """Under `eager`, a job that is enqueued on `tx.connection` runs after the transaction commits,
+    and sees all of its rows.
+    """
     app, seen = App(db.store), []
 
     @app.task(name="read")
@@ -155,7 +163,9 @@ async def test_eager_job_runs_after_the_commit(db, joins):
 @pytest.mark.parametrize("route", ["application engine"])
 @pytest.mark.parametrize("end", ["commit", "rollback", "close"])
 async def test_the_application_reuses_the_connection(db, end):
-    """After the store's transaction, the pool's connection commits the application's own."""
+    """After the store's transaction ends on a shared SQLAlchemy pool, the application commits its
+    own transaction on the same connection.
+    """
     async with db.store.begin_tx() as tx:
         if end == "close":
             await tx.connection.run_sync(lambda sync: sync.close())
@@ -170,7 +180,9 @@ async def test_the_application_reuses_the_connection(db, end):
 @pytest.mark.parametrize("route", ["file", "direct", "application engine"])
 @pytest.mark.parametrize("end", ["commit", "rollback"])
 async def test_closing_the_dbapi_connection_loses_the_transaction(db, end):
-    """A commit raises `DatabaseError`, nothing is committed, and the next transaction works."""
+    """If the application closes the DBAPI connection, `commit` raises `DatabaseError`, nothing is
+    committed, and the next transaction works.
+    """
     async with db.store.begin_tx() as tx:
         await tx.enqueue_tx("q", 1)
         await tx.connection.run_sync(lambda sync: sync.connection.close())
@@ -183,8 +195,10 @@ async def test_closing_the_dbapi_connection_loses_the_transaction(db, end):
 
 @pytest.mark.parametrize("route", POSTGRES_ROUTES)
 @pytest.mark.parametrize("way", ["autocommit", "transaction", "join"])
-async def test_own_statements_after_a_schema_change(db, way):
-    """They store and read the right values. In a transaction, a cached one may fail once."""
+async def test_store_statements_survive_a_changed_column_type(db, way):
+    """After a column of the jobs table changes its type, the store still writes and reads exact
+    values. In a transaction, one call may fail first.
+    """
     queue = db.store.queue("q")
 
     async def write_and_read(priority):

@@ -49,8 +49,12 @@ CALLS = {
 
 @pytest.mark.parametrize("call", CALLS)
 @pytest.mark.parametrize(("url", "pool_size"), [("postgres_url", 1), ("pgbouncer_url", 2)])
-async def test_unrelated_calls_go_on(call, url, pool_size, request, sql, make_app):
-    """While more duplicates wait than the pool has connections, other keys can be enqueued."""
+async def test_blocked_enqueues_do_not_exhaust_the_pool(
+    call, url, pool_size, request, sql, make_app
+):
+    """While more enqueues wait for a transaction's unique keys than the pool has connections, other
+    enqueues succeed.
+    """
     app, index = await make_app(request.getfixturevalue(url), pool_size=pool_size)
     async with sql.transaction():
         for key in range(4):
@@ -65,8 +69,12 @@ async def test_unrelated_calls_go_on(call, url, pool_size, request, sql, make_ap
     assert await sql.fetchval("SELECT count(*) FROM alkstore.__alkstore_jobs") == 6
 
 
-async def test_a_pooler_keeps_a_connection(server_url, postgres_url, sql, make_app):
-    """Behind a pooler, no waiting call keeps the only server connection."""
+async def test_blocked_enqueues_do_not_hold_the_poolers_only_connection(
+    server_url, postgres_url, sql, make_app
+):
+    """While three enqueues wait for a transaction's unique key behind a pooler with one server
+    connection, another enqueue succeeds.
+    """
     with PgBouncer(server_url, {"default_pool_size": "1"}) as pooler:
         url = urlsplit(pooler.url)._replace(path=urlsplit(postgres_url).path).geturl()
         app, index = await make_app(url)
@@ -82,7 +90,9 @@ async def test_a_pooler_keeps_a_connection(server_url, postgres_url, sql, make_a
 
 @pytest.mark.parametrize("url", ["postgres_url", "pgbouncer_url"])
 async def test_a_check_of_the_plan_does_not_end_the_wait(url, request, sql, make_app, monkeypatch):
-    """The query that checks a slow statement's plan commits, but does not count as a write."""
+    """An enqueue that waits for a transaction's unique key keeps waiting while its statement is
+    checked for a stale plan, and returns the duplicate.
+    """
     monkeypatch.setattr(stale_plans, "CHECK_SECONDS", 0)
     _, index = await make_app(request.getfixturevalue(url))
     async with sql.transaction():
@@ -93,7 +103,9 @@ async def test_a_check_of_the_plan_does_not_end_the_wait(url, request, sql, make
 
 
 async def test_a_rollback_frees_the_key(postgres_url, sql, make_app):
-    """After the holder rolls back, exactly one of the waiting calls enqueues its job."""
+    """When the transaction that holds a unique key rolls back, exactly one of twelve waiting
+    enqueues creates a job.
+    """
     _, index = await make_app(postgres_url)
     await (transaction := sql.transaction()).start()
     await index.using(unique_key=1, tx=sql).enqueue()
@@ -105,8 +117,10 @@ async def test_a_rollback_frees_the_key(postgres_url, sql, make_app):
     assert len({ref.id for ref in refs}) == 1
 
 
-async def test_cancels_and_signals_wait_too(postgres_url, sql, make_app):
-    """A cancellation or signal that a transaction blocks leaves a pool of one usable."""
+async def test_blocked_cancel_and_signal_do_not_exhaust_the_pool(postgres_url, sql, make_app):
+    """While `cancel` and `signal` wait for another transaction, an enqueue succeeds on a pool of
+    one connection.
+    """
     _, index = await make_app(postgres_url, pool_size=1)
     locked, signalled = await index.enqueue(), await index.enqueue()
     async with sql.transaction():
@@ -119,8 +133,12 @@ async def test_cancels_and_signals_wait_too(postgres_url, sql, make_app):
 
 
 @pytest.mark.parametrize(("statement_timeout", "lock_timeout"), [(1, "0"), (600, "1s")])
-async def test_the_wait_is_limited(statement_timeout, lock_timeout, postgres_url, sql, make_app):
-    """After either timeout, each waiting call fails with the cause and has written nothing."""
+async def test_wait_ends_at_the_statement_or_lock_timeout(
+    statement_timeout, lock_timeout, postgres_url, sql, make_app
+):
+    """After `statement_timeout` or `lock_timeout`, an enqueue that waits for a transaction's unique
+    key fails with the cause and `not_written`.
+    """
     name = await sql.fetchval("SELECT current_database()")
     await sql.execute(f"ALTER DATABASE {name} SET lock_timeout = '{lock_timeout}'")
     _, index = await make_app(postgres_url, statement_timeout=statement_timeout)
@@ -133,7 +151,9 @@ async def test_the_wait_is_limited(statement_timeout, lock_timeout, postgres_url
 
 
 async def test_a_joined_call_keeps_its_lock_timeout(postgres_url, sql, make_app):
-    """A call in the application's transaction waits in the database, and changes no setting."""
+    """An enqueue in the application's transaction waits for another transaction's unique key
+    without changing the session's `lock_timeout`.
+    """
     _, index = await make_app(postgres_url)
     other = await asyncpg.connect(postgres_url)
     async with other.transaction():

@@ -1,4 +1,4 @@
-"""A burst does not end before the jobs that are due have started."""
+"""A burst worker (`App.run(burst=True)`) does not exit before the due jobs have run."""
 
 import asyncio
 
@@ -19,7 +19,9 @@ pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
 
 @pytest.mark.parametrize(("owner", "step"), [(Limiter, "admit"), (Isolation, "before_start")])
 async def test_burst_waits_for_a_claimed_job(owner, step, tmp_path, monkeypatch):
-    """The job runs even if a step before its start is slow."""
+    """A burst worker does not exit while a claimed job waits for a slow rate-limit or isolation
+    check; the job runs first.
+    """
     original, done, stop = getattr(owner, step), [], StopToken()
 
     async def slow(self, jobs, *more):
@@ -46,7 +48,9 @@ async def test_burst_waits_for_a_claimed_job(owner, step, tmp_path, monkeypatch)
 
 @pytest.mark.parametrize("state", ["ready", "lapsed"])
 async def test_burst_waits_for_a_job_that_is_not_claimed_yet(state, tmp_path):
-    """An idle worker does not end the burst while the database has a job for it."""
+    """An idle burst worker does not exit while the database has a job that is
+    ready or whose claim has expired.
+    """
     clock = ManualClock()
     async with SqliteStore(tmp_path / "app.db", clock=clock) as store:
         app, queue, stop = App(store), store.queue("q"), StopToken()
@@ -70,7 +74,9 @@ async def test_burst_waits_for_a_job_that_is_not_claimed_yet(state, tmp_path):
 
 
 async def test_burst_finishes_workflows_and_groups(tmp_path, monkeypatch):
-    """Parents and a group's next jobs belong to the burst, however late its worker resumes them."""
+    """A burst worker resumes a parent workflow and runs a group's next job before it exits, even
+    without its background watcher.
+    """
     done, stop = [], StopToken()
     monkeypatch.setattr(TaskAdmission, "watch", lambda _: asyncio.Event().wait())
     async with SqliteStore(tmp_path / "app.db") as store:
@@ -94,7 +100,9 @@ async def test_burst_finishes_workflows_and_groups(tmp_path, monkeypatch):
 
 
 async def test_burst_finishes_a_workflow_at_a_removed_wait(tmp_path, monkeypatch):
-    """That does not depend on how soon its worker notices the new code."""
+    """If a deploy removes the `wait_for` at which a workflow waits, a burst worker runs the
+    workflow before it exits.
+    """
     done, stop = [], StopToken()
     monkeypatch.setattr(worker.Deploys, "run", lambda _: asyncio.sleep(0))
     async with SqliteStore(tmp_path / "app.db") as store:
@@ -111,7 +119,9 @@ async def test_burst_finishes_a_workflow_at_a_removed_wait(tmp_path, monkeypatch
 
 
 async def test_burst_waits_for_the_rate_limit_of_a_group(tmp_path):
-    """It does so for the limit of a task too."""
+    """A burst worker waits for a job that `group_rate_limit` holds back, and
+    runs it before it exits.
+    """
     done, stop = [], StopToken()
     async with SqliteStore(tmp_path / "app.db") as store:
         app = App(store)

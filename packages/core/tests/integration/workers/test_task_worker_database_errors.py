@@ -21,8 +21,10 @@ class TestDatabaseErrors(WithProbes):
 
     @pytest.mark.pooler
     @pytest.mark.interpreter
-    async def test_engine_without_records(self, app, store, monkeypatch):
-        """The worker fails at startup, names the missing method and claims nothing."""
+    async def test_worker_refuses_an_engine_without_records(self, app, store, monkeypatch):
+        """If the engine lacks the record methods, `App.run` raises a `NotSupported` that names one,
+        and claims no job.
+        """
         ref = await app.task(lambda: None, name="a").enqueue()
         app.task(lambda: None, name="b")
         session = Records(store).reader()
@@ -45,8 +47,12 @@ class TestDatabaseErrors(WithProbes):
         ],
         ids=["cancellations", "schedules", "locks", "limits"],
     )
-    async def test_failed_read(self, app, session, monkeypatch, method, prefix, options, using):
-        """The worker tries again, and all jobs run."""
+    async def test_failed_record_read_costs_no_attempt(
+        self, app, session, monkeypatch, method, prefix, options, using
+    ):
+        """If one read of cancellations, schedules, locks or limits fails, the worker repeats it,
+        and every job succeeds at its first attempt.
+        """
         gate = asyncio.Event()
 
         @app.task(keep_result=60, **options)
@@ -62,7 +68,9 @@ class TestDatabaseErrors(WithProbes):
             assert [await ref.result() for ref in refs] == [1, 1]
 
     async def test_failed_claim_is_followed_by_a_pause(self, app, probe, monkeypatch):
-        """An outage does not make the worker spin."""
+        """While every claim raises `DatabaseError`, the worker backs off
+        instead of claiming in a tight loop.
+        """
         claims = []
 
         async def failing(*_):
@@ -81,8 +89,10 @@ class TestDatabaseErrors(WithProbes):
 
     @pytest.mark.pooler
     @pytest.mark.interpreter
-    async def test_shutdown_with_a_stuck_wake(self, app, monkeypatch):
-        """Shutdown does not wait for a lock's hand-over that the database never answers."""
+    async def test_shutdown_does_not_wait_for_a_hung_lock_handover(self, app, monkeypatch):
+        """A worker stops even if its query for the waiters of a released lock never returns, and
+        the job's result is kept.
+        """
         stuck = asyncio.Event()
 
         async def promote(*_):
@@ -98,7 +108,9 @@ class TestDatabaseErrors(WithProbes):
 
 
 async def test_wakes_do_not_multiply_failed_claims(monkeypatch):
-    """While claims fail, new jobs do not shorten the pause between them."""
+    """While claims fail, newly enqueued jobs do not shorten the worker's pause
+    before its next claim.
+    """
     async with open_store("mem:") as store:
         app, failures = App(store), []
         task = app.task(lambda: None)
@@ -117,7 +129,9 @@ async def test_wakes_do_not_multiply_failed_claims(monkeypatch):
 
 
 async def test_snooze_outlasts_a_busy_write_lock(tmp_path, caplog):
-    """A release that never got SQLite's write lock is sent again, so it costs no attempt."""
+    """If saving a `Snooze` fails because another connection holds SQLite's write lock, the worker
+    saves it later, and no attempt is used.
+    """
     # Another loop may be the first to fail, and then gives the only warning.
     caplog.set_level("DEBUG", "alkstore_core.worker._jobs.completer")
     path = tmp_path / "a.db"

@@ -16,8 +16,10 @@ class TestFairness(WithProbes):
 
     @pytest.mark.pooler
     @pytest.mark.interpreter
-    async def test_failing_task_starves_nobody(self, app):
-        """Tasks take turns at a single slot, even if one retries without a pause."""
+    async def test_constantly_failing_task_does_not_starve_another(self, app):
+        """Two tasks take turns at a worker's single slot, even if one of them fails and retries
+        without a delay.
+        """
         order = []
 
         @app.task(max_attempts=10**6, backoff=0)
@@ -37,8 +39,10 @@ class TestFairness(WithProbes):
     @pytest.mark.pooler
     @pytest.mark.interpreter
     @pytest.mark.parametrize("limit", ["slots", "bytes"])
-    async def test_capacity_is_shared(self, app, monkeypatch, limit):
-        """One task's slots and payload bytes count against the others."""
+    async def test_tasks_share_the_workers_slots_and_payload_budget(self, app, monkeypatch, limit):
+        """While one task's job uses all of a worker's slots or payload bytes, another task's job
+        does not start.
+        """
         if limit == "bytes":
             monkeypatch.setattr("alkstore_core.worker._loop.jobs.slots.CLAIMED_BYTES", 1)
         gate, started = asyncio.Event(), []
@@ -58,7 +62,9 @@ class TestFairness(WithProbes):
         assert started == [False, True]
 
     async def test_free_slot_goes_to_the_task_with_the_fewest(self, app, gates, monkeypatch):
-        """A task with older jobs does not keep all slots."""
+        """A free slot goes to the task with the fewest running jobs, although another task has
+        older jobs waiting.
+        """
         busy, quiet = gates.task(app, "busy"), gates.task(app, "quiet")
         routes, add = {}, Intake.add
 
@@ -78,7 +84,9 @@ class TestFairness(WithProbes):
         assert gates.started[-1] == "quiet"
 
     async def test_long_thread_does_not_hold_up_short_ones(self, app, store):
-        """Their jobs are acknowledged, and their slots reused, while it still runs."""
+        """While one synchronous job blocks, the worker acknowledges the handler's short jobs and
+        reuses their slots.
+        """
         finish = threading.Event()
 
         @app.handler("q", concurrency=3)

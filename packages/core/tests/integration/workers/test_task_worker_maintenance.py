@@ -9,16 +9,16 @@ from waiting import until
 
 from alkstore_core import EnqueueOpts
 from alkstore_core._store.records import Records
-from alkstore_core.worker import (
-    current_job,
-)
+from alkstore_core.worker import current_job
 
 
 class TestMaintenance(WithProbes):
     """What the maintenance covers, and how often it runs."""
 
-    async def test_storage_is_bounded(self, app, store, clock):
-        """A running worker deletes every record and dead job in time."""
+    async def test_worker_deletes_old_records_and_dead_jobs(self, app, store, clock):
+        """As time passes, a running worker deletes dead jobs and the records of results, `once`,
+        unique keys and locks.
+        """
 
         @app.task(name="t", keep_result=60, keep_dead=60)
         async def everything(value: int):
@@ -42,7 +42,9 @@ class TestMaintenance(WithProbes):
             await counts(store.queue("t"), dead=0)
 
     async def test_maintenance_waits_for_its_interval(self, app, probe, session, monkeypatch):
-        """While the clock stands still, a worker checks its cleaning once."""
+        """While the clock does not advance, a worker checks only once whether clean-up is due,
+        however many jobs it runs.
+        """
         get, asked = session.get_records, []
 
         async def counting(keys):
