@@ -9,8 +9,8 @@ import sys
 from pathlib import Path
 
 import pytest
+from browsing import press, text, wait
 from selenium.webdriver.common.by import By
-from test_status_page import press, text, wait
 
 PROJECT = (sys.executable, Path(__file__).parents[1] / "integration/frameworks/admin_project.py")
 

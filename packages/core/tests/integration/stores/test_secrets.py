@@ -163,6 +163,18 @@ def test_errors(template, closed_port, capsys):
     check(*capsys.readouterr())
 
 
+def test_a_connection_error_hides_the_password():
+    """With the status of a database that is not there."""
+    url = "postgresql://me:hunter2@127.0.0.1:1/db"
+    for arguments in (["status"], ["doctor"], ["copy", url, url]):
+        target = [] if arguments[0] == "copy" else ["--url", url]
+        done = CliRunner().invoke(root, [*arguments, *target], prog_name="alkstore")
+
+        assert 3 == done.exit_code
+        assert "127.0.0.1" in done.output
+        assert "hunter2" not in done.output
+
+
 async def test_a_running_app(postgres_url, closed_port, sql):
     """It is not in objects, pages, metrics, spans or rows, even while a shard is down."""
     url, down = map(with_secrets, (postgres_url, f"postgresql://me@127.0.0.1:{closed_port}/eu"))

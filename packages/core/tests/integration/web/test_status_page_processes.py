@@ -1,10 +1,16 @@
-"""Several processes serve one status page without a token, on every engine."""
+"""The processes that serve a status page accept the same forms, and stop on a signal."""
 
 import asyncio
 import contextlib
+import os
 import re
+import signal
+import socket
+import subprocess
+import sys
 
 import httpx
+import pytest
 
 from alkstore_core.fleet import Fleet
 from alkstore_core.web import status_app
@@ -32,3 +38,31 @@ async def test_any_process_accepts_a_form(store):
             assert (answer.status_code, list(await Fleet(store).paused())) == (403, ["q"])
         answer = await second.post("/resume?queue=q", data=own)
         assert "The queue was resumed." in (await first.get(answer.headers["location"])).text
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+def test_a_signal_stops_the_status_page_while_the_server_is_unresponsive(number):
+    """What is not served yet ends as what is: in order, and at the first signal."""
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        silent.settimeout(60)
+        url = f"postgresql://me:hunter2@127.0.0.1:{silent.getsockname()[1]}/x"
+        process = subprocess.Popen(
+            [sys.executable, "-c", "from alkstore_core.cli import main; main()", "web"],
+            stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE,
+            text=True,
+            env={**os.environ, "ALKSTORE_URL": url},
+        )
+        with process:
+            try:
+                connection, _ = silent.accept()
+                # asyncpg logs a stray error if it is cancelled before it has sent anything.
+                connection.recv(1)
+                process.send_signal(number)
+                out, err = process.communicate(timeout=20)
+                connection.close()
+            finally:
+                process.kill()
+
+    assert (0, "", "") == (process.returncode, out, err)

@@ -2,7 +2,7 @@
 
 Tests that take `pair` run twice: with the old release as `one`, and with the current code.
 Every release runs `test_workflow` on Postgres. The other runs of those before the latest are
-repeats, because `test_compat_shared.py` covers the oldest.
+repeats, because `test_compat_rolling_deploy.py` covers the oldest.
 """
 
 import pytest
@@ -10,7 +10,7 @@ from peer_processes import running_peers, until
 from releases import LATEST, RELEASES, WITH_FLOWS, WITH_FORKS
 
 # Of the checks against 0.2, repeat the quick ones in which a job changes release.
-from test_compat_shared import (  # noqa: F401 - pytest collects them here too.
+from test_compat_rolling_deploy import (  # noqa: F401 - pytest collects them here too.
     test_lock_waiters_change_workers,
     test_once,
     test_unique_key,

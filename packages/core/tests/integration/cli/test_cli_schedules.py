@@ -1,20 +1,52 @@
-"""The commands for the schedules that an application saves at run time."""
+"""`alkstore schedules`, and what `run-now` and `doctor` do with schedules."""
 
 import json
 import re
 import time
 
 import pytest
+from cli_rig import fill
 from click.testing import CliRunner
 
-from alkstore_core import ManualClock, open_store
+from alkstore_core import App, ManualClock, open_store
 from alkstore_core._state.task_names import declare_tasks
 from alkstore_core._store.records import Records
 from alkstore_core.cli._root import root
 from alkstore_core.sync import SyncFleet, SyncStore
-from alkstore_core.worker import App
 
 pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
+
+
+@pytest.mark.slow
+def test_schedules_are_listed_added_and_removed(do, told, alkstore):
+    """`schedules` alone lists; a wrong spec and a name that is not there are told."""
+    do(fill)
+
+    added = told("schedules", "add", "hourly", "@every 1h", "reports", '{"a": 1}', "--priority", 3)
+    listed = told("schedules")["schedules"]
+
+    assert ({"a": 1}, 3, "reports") == (added["payload"], added["priority"], added["queue"])
+    assert ["hourly", "tidy"] == [schedule["name"] for schedule in listed]
+    assert listed == told("schedules", "list")["schedules"]
+    assert 2 == alkstore("schedules", "add", "x", "hourly", "q").exit_code
+    assert 0 == alkstore("schedules", "remove", "hourly").exit_code
+    again = alkstore("schedules", "remove", "hourly")
+    assert 1 == again.exit_code
+    assert "existing schedules: 'tidy'" in again.stderr
+    assert "reindex" in alkstore("locks").stdout
+    assert ["reindex"] == [lock["name"] for lock in told("locks")["locks"]]
+
+
+@pytest.mark.slow
+def test_a_schedule_whose_time_has_passed_is_overdue(do, sqlite_sql, alkstore):
+    """It may be that nobody runs schedules."""
+    do(fill)
+    told = alkstore("schedules").stdout
+    assert "in 23h59m" in told or "in 1d" in told
+
+    sqlite_sql("UPDATE __alkstore_schedules SET next_fire_at = next_fire_at - 172800")
+
+    assert "overdue 1d" in alkstore("schedules").stdout
 
 
 def test_list_run_and_remove(tmp_path):

@@ -1,30 +1,13 @@
-"""The command line reads input as editors and Windows tools save it, or names the problem."""
+"""`alkstore enqueue` reads input as editors and Windows tools save it, or names the problem."""
 
 import io
 import json
 
 import pytest
-from click.testing import CliRunner
 
 from alkstore_core.cli import _input
-from alkstore_core.cli._root import root
-from alkstore_core.sync import SyncStore
-from alkstore_sqlite import SqliteStore
 
 pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
-
-
-@pytest.fixture
-def enqueue(path):
-    """Run `enqueue` on some input; return the result and the stored payloads."""
-
-    def run(mode, data):
-        arguments = ["enqueue", "q", mode, "--create", "--url", f"sqlite:///{path}"]
-        result = CliRunner().invoke(root, arguments, input=data)
-        with SyncStore(SqliteStore(path)) as store:
-            return result, [job.payload_as(object) for job in store.queue("q").jobs()]
-
-    return run
 
 
 @pytest.mark.parametrize(
@@ -78,24 +61,6 @@ def test_valid_but_unlikely_lines_get_a_notice(enqueue, data, expected, notice):
     result, stored = enqueue("--lines", data)
     assert (result.exit_code, stored) == (0, expected)
     assert notice in result.stderr
-
-
-@pytest.mark.parametrize("form", ["sqlite3:///{}", "sqlite+aiosqlite:///{}?timeout=9"])
-def test_every_url_spelling_names_the_same_file(enqueue, path, form):
-    """A missing file is not created, and an existing one is found."""
-    arguments = ["jobs", "q", "--url", form.format(path)]
-    assert "there is no file" in CliRunner().invoke(root, arguments).stderr
-    assert not path.exists()
-    enqueue('"marker"', b"")
-    assert "marker" in CliRunner().invoke(root, arguments).stdout
-
-
-def test_a_url_from_a_crlf_file_creates_no_second_database(path):
-    """A shell keeps the carriage return when it sources the file."""
-    environment = {"ALKSTORE_URL": f"sqlite:///{path}\r"}
-    result = CliRunner().invoke(root, ["enqueue", "q", "1", "--create"], env=environment)
-    assert "carriage return" in result.stderr
-    assert list(path.parent.iterdir()) == []
 
 
 class Endless(io.RawIOBase):

@@ -1,4 +1,4 @@
-"""`alkstore` reckons with the clock that stamps jobs, however far off this machine's is."""
+"""Commands compute ages and cutoffs with the store's clock, even if this machine's differs."""
 
 import asyncio
 import json
@@ -124,20 +124,6 @@ def test_jobs_and_status_agree(do, alkstore, clock):
     assert "expired 8s ago" in shown
     assert "pending (claim expired)" in alkstore("jobs", "mail", "--id", 1).stdout
     assert "the end of its delay" in alkstore("jobs", "later").stdout
-
-
-def test_a_payload_does_not_flood_the_terminal(do, alkstore):
-    """Of 41 kB that would be 16 MB when they are laid out the beginning is shown."""
-    payload = list(range(20_000))
-    for _ in range(400):
-        payload = [payload]
-    do(lambda store: store.queue("mail").enqueue(payload))
-
-    done = alkstore("jobs", "mail", "--id", 1)
-
-    assert "payload truncated; use --json to see all of it\n" == done.stderr
-    assert 50_000 < len(done.stdout) < 300_000
-    assert payload == json.loads(alkstore("jobs", "mail", "--id", 1, "--json").stdout)["payload"]
 
 
 def test_doctor_compares_the_clocks(do, alkstore):

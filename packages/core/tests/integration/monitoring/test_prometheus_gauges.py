@@ -1,12 +1,16 @@
-"""The gauges that exist for alerts, on every engine."""
+"""The Prometheus gauges that alerts are based on."""
 
 import re
+
+import pytest
+from prometheus_client.parser import text_string_to_metric_families
 
 from alkstore_core import EnqueueOpts
 from alkstore_core.fleet import Fleet
 from alkstore_core.prometheus import _reading, metrics_text
 from alkstore_core.worker import App
 from alkstore_mem.testing import drain
+from alkstore_sqlite import SqliteStore
 
 
 async def gauge(store, name):
@@ -50,3 +54,20 @@ async def test_a_task_has_the_time_of_its_first_schedule(store, monkeypatch):
     times = {each.name: each.next_run_at for each in await fleet.task_schedules()}
     found = await gauge(store, "alkstore_task_next_run_timestamp_seconds")
     assert found == {("task_schedule", "report"): times["c"]}
+
+
+@pytest.mark.oldest
+@pytest.mark.usefixtures("blocking_calls")
+async def test_the_age_of_the_oldest_ready_job(path, clock):
+    """The oldest ready job's age, as the engine counts it."""
+    async with SqliteStore(path, clock=clock) as store:
+        await store.queue("work").enqueue(1)
+        await clock.advance(7)
+        told = await metrics_text(store, registry=None)
+
+    samples = {
+        (sample.name, sample.labels.get("queue")): sample.value
+        for family in text_string_to_metric_families(told)
+        for sample in family.samples
+    }
+    assert 7 == samples["alkstore_queue_oldest_ready_age_seconds", "work"]

@@ -1,8 +1,8 @@
 """A running worker of release 0.2 and a current one share a database.
 
 Each test runs twice: with the old release as `one` and the current code as `other`, and reversed.
-The SQLite runs are repeats, because `test_compat_shared_flows.py` shares that engine with the
-latest release.
+The SQLite runs are repeats, because `test_compat_rolling_deploy_workflows.py` shares that
+engine with the latest release.
 """
 
 import uuid

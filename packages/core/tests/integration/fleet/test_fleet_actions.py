@@ -1,19 +1,24 @@
-"""An action checks a job's state as it changes it, and reports what has happened."""
+"""`Fleet` cancels, redrives, reruns and deletes jobs, and reports what it has changed."""
 
 import asyncio
 import contextlib
 from contextvars import Context
 
 import pytest
+from fleet_rig import nothing as _nothing
+from task_rig import OnEveryEngine, reaches, running
+from waiting import until
 
-from alkstore_core import EnqueueOpts
+from alkstore_core import EnqueueOpts, QueueOpts, ScheduleOpts
 from alkstore_core._state import keys
 from alkstore_core._state.status import cancelled_refs
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import BulkResult, Fleet, JobFilter
 from alkstore_core.fleet._bulk import Plan
-from alkstore_core.worker import App, Fail, current_job
+from alkstore_core.worker import App, Fail, TaskCancelled, current_job
 from alkstore_mem.testing import drain
+
+HOUR, DAY = 3600, 86_400
 
 in_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
 
@@ -22,12 +27,6 @@ in_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
 def app(store):
     """An App that keeps finished jobs."""
     return App(store, grace=0, keep_finished="1d")
-
-
-@pytest.fixture
-def fleet(store):
-    """The store's Fleet."""
-    return Fleet(store)
 
 
 @pytest.fixture
@@ -200,3 +199,72 @@ async def test_a_wrapped_failure_can_be_a_dead_end(app, fleet, cleans_up):
     await plan.apply()
     await drain(app, collect_errors=True)
     assert plan.dead_ends == await fleet.count_matching(state="failed") == cleans_up
+
+
+async def test_run_schedule(store):
+    """The extra job has the schedule's payload and options, and the next run stays."""
+    schedule = await store.schedule("s", "@every 1h", "q", [1], ScheduleOpts(priority=4))
+    job = await store.queue("q").get_job(await Fleet(store).run_schedule("s"))
+    assert (job.payload, job.priority) == (b"[1]", 4)
+    assert await store.schedules() == [schedule]
+
+
+class TestJobs(OnEveryEngine):
+    """Cancelling, hurrying and redriving."""
+
+    async def test_cancel_a_waiting_job(self, app, store, fleet):
+        """It is deleted, and the caller of `result` is told."""
+        ref = await app.task(_nothing, name="t", keep_result=60).enqueue()
+        job_id = (await fleet.task_job(ref.id)).job.id
+        assert [await fleet.cancel("t", job_id) for _ in range(2)] == [True, False]
+        assert await store.queue("t").jobs() == []
+        with pytest.raises(TaskCancelled):
+            await ref.result(20)
+
+    async def test_cancel_in_a_queue_handler(self, app, store, fleet, clock):
+        """The job is deleted, and the handler cancelled within a third of the claim."""
+        steps = []
+
+        @app.handler("q")
+        async def hold():
+            steps.append("started")
+            try:
+                await asyncio.Event().wait()
+            finally:
+                steps.append("cancelled")
+
+        queue = store.queue("q", QueueOpts(visibility_timeout_s=90))
+        job_id = await queue.enqueue(None)
+        async with running(app):
+            await until(lambda: steps)
+            assert await fleet.cancel("q", job_id)
+            assert await queue.get_job(job_id) is None
+            await clock.advance(30)
+            await until(lambda: "cancelled" in steps)
+
+    async def test_run_now(self, app, fleet):
+        """A delayed job and a waiting retry both run without the clock moving."""
+        ref = await app.task(lambda: 1 / 0, name="t", backoff=HOUR).using(delay=DAY).enqueue()
+        job_id = (await fleet.task_job(ref.id)).job.id
+        async with running(app):
+            for attempts in (1, 2):
+                assert await fleet.run_now("t", job_id)
+                await reaches(ref, state="pending", attempts=attempts)
+
+    async def test_redrive(self, app, store):
+        """A redriven job is due at once and has all its attempts."""
+        calls, queue = [], store.queue("t")
+        ref = await app.task(lambda: calls.append(1) or 1 / 0, name="t", backoff=0).enqueue()
+        async with running(app):
+            await reaches(ref, state="failed")
+            await queue.redrive((await queue.dead_jobs())[0].id)
+            await reaches(ref, state="failed")
+        assert len(calls) == 6
+
+    async def test_job_of_a_killed_worker(self, app, store, clock):
+        """It returns with one attempt used when its claim expires."""
+        ref = await app.task(_nothing, name="t", visibility_timeout=7, keep_result=60).enqueue()
+        await store.queue("t").claim_one("killed")
+        async with running(app):
+            await clock.advance(8)
+            await reaches(ref, state="succeeded", attempts=2)

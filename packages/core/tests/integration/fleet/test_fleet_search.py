@@ -40,12 +40,6 @@ def app(store):
 
 
 @pytest.fixture
-def fleet(store):
-    """The store's Fleet."""
-    return Fleet(store)
-
-
-@pytest.fixture
 def invoice(app):
     """A task that fails if it is given an error."""
 

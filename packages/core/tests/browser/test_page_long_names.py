@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
-from test_status_page import text, wait
+from browsing import text, wait
 
 from alkstore_core import StopToken
 from alkstore_core.worker import App, Fail, current_job

@@ -1,0 +1,257 @@
+"""An operator uses the status page's links and forms in a real browser."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+
+from browsing import NASTY, bury, fill, press, text, wait, wait_in_page
+from chromium import TOKEN
+from selenium.webdriver.common.by import By
+
+from alkstore_core.web import status_app
+from alkstore_core.worker import App, current_job
+from alkstore_mem.testing import drain
+
+
+def test_pause_a_schedule(served, visit):
+    """The buttons pause and resume a schedule, whatever its name."""
+
+    async def save(store):
+        await App(store).task(lambda: None, name="t").bind().schedule(NASTY, cron="@yearly")
+
+    served.do(save(served.store))
+    browser = visit()
+    press(browser, "form[action^=pause-schedule] button")
+    assert "paused" in text(browser, "#task-schedules td[data-label='Next run']")
+    press(browser, "form[action^=resume-schedule] button")
+    assert "The schedule was resumed." == text(browser, "#done")
+
+
+def test_redrive_selected(served, visit):
+    """Rows that one is about to act on do not move; what was done is told, and told once."""
+    served.do(bury(served.store))
+    browser = visit("queue?queue=mail&state=dead")
+    browser.find_element(By.CSS_SELECTOR, "input[name=id][value='2']").click()
+    assert not browser.find_element(By.ID, "jobs-changed").is_displayed()
+    served.do(bury(served.store, count=2))
+    wait(browser, lambda b: b.find_element(By.ID, "jobs-changed").is_displayed())
+    assert 3 == len(browser.find_elements(By.CSS_SELECTOR, "#jobs tr"))
+    assert browser.find_element(By.CSS_SELECTOR, "input[value='2']").is_selected()
+    press(browser, "button[name=selected]")
+    assert "Job 2 was redriven as job 6." == text(browser, "#done")
+    assert "done=" not in browser.current_url
+    assert [1, 3, 4, 5] == [job.id for job in served.do(served.store.queue("mail").dead_jobs())]
+    browser.refresh()
+    assert [] == browser.find_elements(By.ID, "done")
+
+
+def test_delete(served, visit):
+    """Dead jobs are deleted when one has said which, and that one is sure."""
+    served.do(bury(served.store))
+    browser = visit("queue?queue=mail&state=dead")
+    browser.find_element(By.TAG_NAME, "summary").click()
+    browser.find_element(By.CSS_SELECTOR, "option[value=all]").click()
+    delete = browser.find_element(By.CSS_SELECTOR, "form[action^=purge] button")
+    delete.click()
+    assert browser.execute_script(
+        "return document.querySelector('[name=sure]').matches(':invalid')"
+    )
+    browser.find_element(By.NAME, "sure").click()
+    press(browser, "form[action^=purge] button")
+    assert "3 dead jobs were deleted." == text(browser, "#done")
+
+
+def test_without_scripts(served, visit):
+    """Without scripts all of it works, but for the refresh."""
+    served.do(bury(served.store))
+    browser = visit()
+    browser.execute_cdp_cmd("Emulation.setScriptExecutionDisabled", {"value": True})
+    browser.get(served.url)
+    assert not browser.find_element(By.ID, "live").is_displayed()
+    browser.get(served.url + "queue?queue=mail&state=dead")
+    press(browser, "button[name=one][value='3']")
+    assert "Job 3 was redriven as job 4." == text(browser, "#done")
+
+
+def test_control_a_queue(served, visit):
+    """An operator redrives a group, finds a job, cancels it and pauses its queue."""
+    served.do(bury(served.store))
+    browser = visit("errors")
+    press(browser, "#groups button")
+    assert "3 jobs were redriven with new ids." == text(browser, "#done")
+    browser.find_element(By.NAME, "q").send_keys("4")
+    press(browser, "[role=search] button")
+    press(browser, "tbody th a")
+    browser.find_element(By.TAG_NAME, "summary").click()
+    wait_in_page(browser)  # The confirmation stays open across refreshes.
+    press(browser, "button.danger")
+    assert "Job 4 was cancelled." == text(browser, "#done")
+    press(browser, "#control button")
+    assert "Resume queue" == text(browser, "#control button")
+
+
+def test_control_a_named_queue(served, visit):
+    """A named queue appears on an open overview; an operator pauses it and visits its task."""
+    app = App(served.store, queues=["urgent"])
+
+    async def function() -> None: ...
+
+    send, digest = (app.task(function, name=name, queue="mail") for name in ("send", "digest"))
+    browser = visit()
+    for task in (send, digest, send.using(queue="urgent")):
+        served.do(task.enqueue())
+    wait(browser, lambda b: "urgent" in text(b, "#named"))
+    press(browser, "#named a")
+    assert "Named queue mail" == text(browser, "h1")
+    assert "2" == text(browser, "#stats dd")
+    press(browser, "#control button")
+    assert "Resume queue" == text(browser, "#control button")
+    press(browser, "#parts tr:last-child th a")
+    assert "Task send" == text(browser, "h1")
+    assert "mail paused" == text(browser, "#parts tbody th")
+    assert 2 == len(browser.find_elements(By.CSS_SELECTOR, "#jobs tr"))
+    press(browser, "#control .changed a")
+    press(browser, "#control button")
+    assert "The queue was resumed." == text(browser, "#done")
+    assert "paused" not in text(browser, "#parts")
+
+
+def test_sort_and_filter_tasks(served, visit):
+    """Headings sort the tasks, also on a phone, and the filter keeps the order."""
+    served.do(fill(served.store))
+    browser = visit("tasks")
+    metrics = {"width": 390, "height": 800, "deviceScaleFactor": 1, "mobile": True}
+    browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", metrics)
+    for first in ("send", "late"):
+        press(browser, "thead a[href*=backlog]")
+        assert first == text(browser, "#tasks th")
+    browser.find_element(By.NAME, "filter").send_keys("URG")
+    press(browser, ".filter button")
+    assert ("Tasks 1 of 2", "send") == (text(browser, "h1"), text(browser, "#tasks th"))
+    assert "Backlog" == text(browser, "[aria-sort=ascending]")
+
+
+def test_run_held_jobs_now(served, visit):
+    """The overview leads to a task's held jobs, which one action makes ready."""
+    app = App(served.store)
+
+    @app.workflow(name="order")
+    async def order() -> None:
+        await current_job().map(NASTY, lambda _: asyncio.sleep(1), [1])
+
+    async def hold() -> None:
+        await app.enqueue_many([order.bind(), order.bind()])
+        await drain(app, collect_errors=True, replay=False)
+
+    served.do(hold())
+    browser = visit()
+    assert "2 held jobs" in text(browser, "#attention")
+    press(browser, "#attention a[href*='state=held']")
+    assert "held" == text(browser, "select[name=state] option:checked")
+    assert "pending (held)" in text(browser, "#jobs")
+    press(browser, "#bulk a[href*=run_now]")
+    press(browser, "#confirm button")
+    assert "2 jobs" in text(browser, ".done")
+    assert "No jobs match" in text(browser, "#jobs")
+    assert browser.execute_script("return window.hacked") is None
+
+
+def test_find_and_rerun(served, visit):
+    """An operator finds a finished job by an argument, reruns it, and cancels the new job."""
+    app = App(served.store, keep_finished=600)
+    task = app.task(lambda note: note, name="invoice")
+
+    async def finish():
+        await app.enqueue_many([task.bind(NASTY), task.bind("other")])
+        await drain(app)
+
+    served.do(finish())
+    browser = visit()
+    press(browser, "nav a[href=jobs]")
+    browser.find_element(By.NAME, "arg").send_keys(f"note={NASTY}")
+    press(browser, ".filters button")
+    assert NASTY in text(browser, "#jobs")
+    found = browser.current_url
+    press(browser, "#jobs a")
+    browser.find_element(By.CSS_SELECTOR, "[data-key=rerun] summary").click()
+    press(browser, "[data-key=rerun] button")
+    press(browser, "#done a")
+    assert "waiting for" in text(browser, "#reason")
+    browser.get(found)
+    press(browser, "#bulk a")
+    assert "Cancel 1 job of invoice?" == text(browser, "#confirm h2")
+    press(browser, "#confirm button")
+    assert "1 job was cancelled." == text(browser, "#done")
+    assert f"note={NASTY}" == browser.find_element(By.NAME, "arg").get_attribute("value")
+    assert browser.execute_script("return window.hacked") is None
+
+
+def test_a_workflow(visit, served):
+    """A workflow's page shows steps as text, pages through its children, and sends a signal."""
+    app = App(served.store)
+    child = app.task(lambda: None, name="render")
+
+    @app.task(name="checkout")
+    async def checkout() -> None:
+        job = current_job()
+        await job.step(NASTY, lambda: NASTY)
+        await job.wait_for("approval", bool, timeout=3600)
+        await job.gather("pages", [child.using(delay=600).bind()] * 51)
+
+    async def start():
+        ref = await checkout.enqueue()
+        await drain(app)
+        return ref
+
+    async def resume():
+        await drain(app)
+
+    ref = served.do(start())
+    browser = visit(f"job?ref={ref.id}")
+    assert re.search(r"signal 'approval'.*\(times out in", text(browser, "#reason"))
+    assert NASTY in text(browser, "#timeline")
+    assert text(browser, "#steps tbody th") == NASTY
+    assert "Run now" not in text(browser, "#control")
+    browser.find_element(By.CSS_SELECTOR, "#signal summary").click()
+    browser.find_element(By.NAME, "value").send_keys(f"</textarea>{NASTY}")
+    press(browser, "#signal button")
+    browser.execute_script("document.getElementById('as-of').textContent = 'stale'")
+    wait(browser, lambda b: text(b, "#as-of") != "stale")
+    assert "The signal was not sent" in text(browser, "#problem")
+    value = browser.find_element(By.NAME, "value")
+    assert value.get_attribute("value") == f"</textarea>{NASTY}"
+    value.clear()
+    value.send_keys("true")
+    press(browser, "#signal button")
+    assert text(browser, "#done") == "The signal was sent."
+    served.do(resume())
+    wait(browser, lambda _: "51 pending" in text(browser, "#workflow"))
+    assert browser.execute_script("return window.hacked") is None
+    press(browser, "#next")
+    assert len(browser.find_elements(By.CSS_SELECTOR, "#children tbody tr")) == 1
+    press(browser, "#children a")
+    assert text(browser, "#parent") == ref.id
+
+
+def test_shards(browser, served, visit):
+    """Links, forms and the search stay in a shard, and one login covers them all."""
+    app = App("mem:", shards={"eu": "mem:", "us": "mem:"})
+    app.task(name="send")(lambda: None)
+    ref = app.send_sync("send", shard="us")
+    served.app = status_app(app, token=TOKEN, actions=True)
+    try:
+        visit("shards/eu/workers")
+        assert browser.title == "Workers · eu · alkstore"
+        browser.find_element(By.NAME, "q").send_keys(ref.id)
+        press(browser, "[role=search] button")
+        press(browser, "main a")
+        assert (text(browser, ".shards [aria-current]"), text(browser, "#ref")) == ("us", ref.id)
+        browser.find_element(By.CSS_SELECTOR, "[data-key=cancel] summary").click()
+        press(browser, "[data-key=cancel] button")
+        assert browser.current_url.startswith(f"{served.url}shards/us/queue")
+        assert ref.status_sync().state == "cancelled"
+        press(browser, ".shards a")
+        assert (browser.current_url, browser.title) == (served.url, "Overview · main · alkstore")
+    finally:
+        app.close_sync()

@@ -1,0 +1,129 @@
+"""The status page refreshes itself in the browser."""
+
+from __future__ import annotations
+
+from browsing import fill, text, wait, wait_in_page
+from selenium.webdriver.common.by import By
+
+from alkstore_core import StopToken
+from alkstore_core.worker import App
+
+
+def requests_while_waiting(browser):
+    """Count the requests that the page starts. The server would also count late arrivals."""
+    browser.execute_script(
+        "window.asked = 0; const real = fetch; window.fetch = (...a) => (asked++, real(...a))"
+    )
+    wait_in_page(browser)
+    return browser.execute_script("return window.asked")
+
+
+def test_live(served, visit):
+    """The page follows the store, and what one does with it meanwhile stays as it is."""
+    served.do(fill(served.store))
+    browser = visit()
+    browser.set_window_size(1280, 400)
+    browser.execute_script("window.mine = 1; scrollTo(0, 150)")
+    link = browser.find_element(By.CSS_SELECTOR, "#queues tr[data-key='queue:mail'] a")
+    browser.execute_script("arguments[0].focus({preventScroll: true})", link)
+    served.do(served.store.queue("mail").enqueue_many(range(1000)))
+    served.do(served.store.queue("another").enqueue(1))
+    ready = "#queues tr[data-key='queue:mail'] td"
+    wait(browser, lambda b: text(b, ready) == "1,059")
+    wait(browser, lambda b: b.find_elements(By.CSS_SELECTOR, "tr[data-key='queue:another']"))
+    assert [1, 150] == browser.execute_script("return [window.mine, scrollY]")
+    assert link == browser.switch_to.active_element
+
+
+def test_pause(served, visit):
+    """A paused page stays as it is, also when it is loaded again, until one goes on."""
+    browser = visit()
+    browser.find_element(By.ID, "live-toggle").click()
+    assert ("Not refreshing", "Start refreshing") == (
+        text(browser, "#live-state"),
+        text(browser, "#live-toggle"),
+    )
+    browser.refresh()
+    assert "Not refreshing" == text(browser, "#live-state")
+    wait_in_page(browser)  # what was on its way when it was paused
+    served.do(served.store.queue("q").enqueue(1))
+    assert 0 == requests_while_waiting(browser)
+    assert [] == browser.find_elements(By.CSS_SELECTOR, "tr[data-key]")
+    browser.find_element(By.ID, "live-toggle").click()
+    wait(browser, lambda b: b.find_elements(By.CSS_SELECTOR, "tr[data-key='queue:q']"))
+
+
+def test_hidden_tab(served, visit):
+    """A page that nobody sees asks nothing; seen again it is up to date at once."""
+    browser = visit()
+    hide = """Object.defineProperty(document, "hidden", {value: HIDDEN, configurable: true});
+    document.dispatchEvent(new Event("visibilitychange"))"""
+    hidden = {"source": hide.replace("HIDDEN", "true")}
+    script = browser.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", hidden)
+    for begin in (lambda: browser.execute_script(hidden["source"]), browser.refresh):
+        begin()
+        wait_in_page(browser)  # what was on its way
+        assert 0 == requests_while_waiting(browser)
+    browser.execute_cdp_cmd("Page.removeScriptToEvaluateOnNewDocument", script)
+    served.do(served.store.queue("q").enqueue(1))
+    browser.execute_script(hide.replace("HIDDEN", "false"))
+    wait(browser, lambda b: b.find_elements(By.CSS_SELECTOR, "tr[data-key='queue:q']"))
+
+
+def test_database_gone(served, visit):
+    """A page that gets no answer says so, keeps what it had, and comes back by itself."""
+    served.do(served.store.queue("q").enqueue(1))
+    browser = visit()
+    wait(browser, lambda b: text(b, "#live-state") == "Live")
+    closed, served.store._runtime._loop = served.store._runtime._loop, None
+    wait(browser, lambda b: text(b, "#live-state") == "No response; retrying")
+    assert "q" == text(browser, "#queues a")
+    served.store._runtime._loop = closed
+    wait(browser, lambda b: text(b, "#live-state") == "Live")
+
+
+def test_session_over(served, visit):
+    """A page whose session has ended says so, and asks no more."""
+    browser = visit()
+    browser.delete_all_cookies()
+    wait(browser, lambda b: text(b, "#live-state") == "Logged out; reload the page")
+    assert not browser.find_element(By.ID, "live-toggle").is_displayed()
+
+
+def test_job_is_done(served, visit):
+    """The page of a job that is done meanwhile says that it is gone."""
+
+    async def work(store):
+        await store.queue("q").enqueue(1)
+        return await store.queue("q").claim_one("w")
+
+    handle = served.do(work(served.store))
+    browser = visit("job?queue=q&id=1")
+    wait(browser, lambda b: text(b, "#fields dd") == "running")
+    served.do(handle.ack())
+    wait(browser, lambda b: text(b, "#live-state") == "No longer exists")
+
+
+def test_task_page_outlives_its_job(served, visit):
+    """An open job page shows the result once the task has finished."""
+    app, stop = App(served.store), StopToken()
+
+    @app.task(name="double", keep_result=600)
+    async def double(n: int) -> int:
+        stop.stop()
+        return 2 * n
+
+    served.do(double.enqueue(21))
+    browser = visit("job?queue=double&id=1")
+    served.do(app.run(stop=stop))
+    wait(browser, lambda b: text(b, "#outcome") == "Result\n42")
+
+
+def test_sections_come_and_go(served, visit):
+    """An open overview shows a section only while it has rows."""
+    browser = visit()
+    assert "Locks" not in text(browser, "main")
+    lock = served.do(served.store.try_lock("import", "host-1", 600))
+    wait(browser, lambda b: "host-1" in text(b, "main"))
+    served.do(lock.release())
+    wait(browser, lambda b: "Locks" not in text(b, "main"))

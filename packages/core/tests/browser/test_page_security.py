@@ -1,0 +1,95 @@
+"""Logging in to the status page, and its protection against stored markup."""
+
+from __future__ import annotations
+
+from browsing import NASTY, PAGES, bury, fill, gone, press, text, wait
+from chromium import TOKEN
+from selenium.webdriver.common.by import By
+from selenium.webdriver.common.keys import Keys
+from starlette.applications import Starlette
+from starlette.datastructures import Headers
+from starlette.responses import Response
+from starlette.routing import Mount
+
+from alkstore_core import EnqueueOpts
+
+
+def test_log_in_and_out(served, visit):
+    """The token opens the page that was asked for; scripts see no cookie; leaving closes it."""
+    served.do(fill(served.store))
+    browser = visit("queue?queue=mail")
+    wait(browser, lambda b: text(b, "h1") == "Queue mail")
+    assert served.url + "queue?queue=mail" == browser.current_url
+    assert "" == browser.execute_script("return document.cookie")
+    press(browser, "form[action=logout] button")
+    assert "Log in" == text(browser, "h1")
+    assert [] == browser.get_cookies()
+    browser.find_element(By.ID, "token").send_keys("not-this-token-of-ours" + Keys.ENTER)
+    wait(browser, lambda b: b.find_elements(By.ID, "wrong"))
+
+
+def test_token_is_typed_unseen(served, browser):
+    """The token is typed into a field that hides it, and stands in no address."""
+    browser.get(served.url)
+    wait(browser, lambda b: b.switch_to.active_element.get_attribute("id") == "token")
+    field = browser.switch_to.active_element
+    assert ("token", "password") == (field.get_attribute("name"), field.get_attribute("type"))
+    field.send_keys(TOKEN + Keys.ENTER)
+    wait(browser, lambda _: gone(field))
+    wait(browser, lambda b: text(b, "h1") == "Overview")
+    assert TOKEN not in browser.page_source + browser.current_url
+
+
+def test_behind_a_proxy(served, browser):
+    """The page works below a prefix that it does not know, and keeps the proxy's password."""
+    served.do(bury(served.store))
+    page, challenges = Starlette(routes=[Mount("/jobs", served.app)]), []
+
+    async def proxy(scope, receive, send):
+        if Headers(scope=scope).get("authorization") == "Basic dXNlcjpwYXNz":
+            await page({**scope, "path": scope["path"].removeprefix("/ops")}, receive, send)
+        else:
+            challenges.append(scope["path"])
+            await Response("", 401, {"WWW-Authenticate": 'Basic realm="ops"'})(scope, receive, send)
+
+    served.app = proxy
+    browser.get(served.url.replace("//", "//user:pass@") + "ops/")
+    browser.get(served.url + "ops/jobs/errors")
+    browser.find_element(By.ID, "token").send_keys(TOKEN)
+    press(browser, ".login button")
+    press(browser, "#groups button")
+    assert "3 jobs were redriven with new ids." == text(browser, "#done")
+    assert ["/ops/"] == [path for path in challenges if path.startswith("/ops")]
+
+
+def test_no_complaints(served, visit):
+    """No page needs anything that its own policy forbids, and none fails in its script."""
+    served.do(fill(served.store))
+    browser = visit()
+    browser.get_log("browser")
+    for page in PAGES[:-3]:  # Search results and error pages do not refresh.
+        browser.get(served.url + page)
+        wait(browser, lambda b: text(b, "#live-state") == "Live")
+    assert [] == browser.get_log("browser")
+
+
+def test_nothing_stored_runs(served, visit):
+    """What is stored is shown and never run; the policy would not let it either."""
+
+    async def work(store):
+        await bury(store, NASTY, 1, NASTY)
+        await store.queue(NASTY).enqueue({NASTY: NASTY}, EnqueueOpts(headers={NASTY: NASTY}))
+        await store.stream(NASTY).publish(NASTY)
+        await store.try_lock(NASTY, NASTY, 60)
+
+    served.do(work(served.store))
+    browser = visit()
+    assert NASTY == text(browser, "#queues a")
+    press(browser, "#queues a")
+    assert f"Queue {NASTY}" == text(browser, "h1")
+    press(browser, "#jobs a")
+    assert NASTY in text(browser, "pre")
+    put_in = "document.body.insertAdjacentHTML('beforeend', arguments[0]);"
+    put_in += "const s = document.createElement('script'); s.text = 'window.hacked = 1';"
+    browser.execute_script(put_in + "document.body.append(s)", NASTY)
+    assert browser.execute_script("return window.hacked === undefined")

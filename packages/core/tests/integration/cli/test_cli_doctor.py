@@ -1,0 +1,127 @@
+"""The findings and exit status of `alkstore doctor`."""
+
+import json
+import shlex
+
+import pytest
+from cli_rig import OnPostgres, fill
+
+from alkstore_core import EnqueueOpts
+from alkstore_core.cli._commands import doctor_checks as examination
+
+pytestmark = pytest.mark.slow
+
+
+def opened_source(store, kind, name):
+    """A queue, or what is behind an outbox."""
+    return store.queue(name) if kind == "queue" else store.outbox(name).backing
+
+
+@pytest.mark.oldest
+@pytest.mark.usefixtures("blocking_calls")
+class TestOnSqlite:
+    """`doctor` examines a SQLite file."""
+
+    def test_doctor_finds_nothing_in_a_well_store(self, do, told):
+        """Each check says that it was made."""
+        do(lambda store: store.queue("q").enqueue(1))
+
+        findings = told("doctor", "--strict")["findings"]
+        findings = [finding for finding in findings if finding["code"] != "sqlite.wal_reset"]
+
+        assert (
+            findings.pop([f["code"] for f in findings].index("queue.unserved"))["severity"]
+            == "info"
+        )
+        assert {"ok"} == {finding["severity"] for finding in findings}
+        codes = ["open", "latency", "clock", "notify", "diagnose", "queues", "streams", "schedules"]
+        assert codes == [finding["code"] for finding in findings]
+        assert {"locks": []} == told("locks")
+
+    def test_doctor_finds_what_nobody_serves(self, do, sqlite_sql, alkstore, monkeypatch):
+        """Lapsed claims, waiting and expired jobs, dead ones, slow consumers, late schedules."""
+        monkeypatch.setattr(examination, "SERVED_WITHIN_S", 0)
+        do(fill)
+        do(lambda store: store.queue("mail").enqueue(1, EnqueueOpts(expires=0)))
+        for table, column in (("jobs", "claim_expires_at"), ("schedules", "next_fire_at")):
+            sqlite_sql(f"UPDATE __alkstore_{table} SET {column} = 1000 WHERE {column} IS NOT NULL")
+
+        done = alkstore("doctor", "--max-age", 0, "--max-lag", 1, "--json")
+        found = {f["code"]: f["severity"] for f in json.loads(done.stdout)["findings"]}
+
+        assert 0 == done.exit_code
+        wanted = {
+            "queue.lapsed": "warning",
+            "queue.expired": "warning",
+            "queue.dead": "info",
+            "stream.lag": "warning",
+            "schedule.late": "warning",
+        }
+        assert wanted.items() <= found.items()
+        assert "1 expired claim that no worker" in done.stdout
+        assert "1 expired job; run" in done.stdout
+        assert 1 == alkstore("doctor", "--strict", "--max-lag", 1).exit_code
+
+    @pytest.mark.parametrize("name", ["mail", "two words; $x", "-v", "it's"])
+    def test_what_doctor_advises_can_be_pasted(self, do, alkstore, name):
+        """Each hint is a command that finds what it speaks of, whatever the name of a queue."""
+
+        async def spoil(store):
+            for enqueue in (store.queue(name).enqueue, store.outbox(name).enqueue):
+                await enqueue(1)
+                await enqueue(2, EnqueueOpts(expires=0))
+            for kind in ("queue", "outbox"):
+                await (await opened_source(store, kind, name).claim_one("w")).fail("boom")
+
+        do(spoil)
+        found = json.loads(alkstore("doctor", "--json").stdout)["findings"]
+        told = [shlex.split(f["message"].partition(": alkstore ")[2]) for f in found]
+        hints = [words for words in told if words]
+
+        assert ["sweep", "dead", "sweep", "dead"] == [words[0] for words in hints]
+        for words in hints:
+            done = alkstore(*words, columns=200)
+            assert (0, "") == (done.exit_code, done.stderr)
+            assert ("boom" if words[0] == "dead" else "1\n") in done.stdout
+        for source in ("queue", "outbox"):
+            swept = do(lambda store, kind=source: opened_source(store, kind, name).stats())
+            assert (0, 2) == (swept.expired, swept.dead)
+
+    def test_doctor_fails_on_an_error_finding(self, do, sqlite_sql, alkstore):
+        """The target of a copy that is not whole is one."""
+        do(fill)
+        sqlite_sql("UPDATE __alkstore_schedules SET name = '__alkstore_copy' WHERE name = 'tidy'")
+
+        done = alkstore("doctor")
+
+        assert 1 == done.exit_code
+        assert "copy.unfinished" in done.stdout
+
+    def test_doctor_of_what_is_no_database(self, path, alkstore):
+        """The finding is that it cannot be opened, and the status that of the database."""
+        for there in (False, True):
+            if there:
+                path.write_text("no database, " * 1_000)
+            done = alkstore("doctor", "--json")
+
+            assert 3 == done.exit_code
+            (finding,) = json.loads(done.stdout)["findings"]
+            assert ("open", "error") == (finding["code"], finding["severity"])
+
+
+class TestOnPostgres(OnPostgres):
+    """`doctor` examines a Postgres database."""
+
+    def test_status_and_doctor(self, do, alkstore):
+        """They show what is there, and that all is well: the clock is the server's, wakes come."""
+        do(lambda store: store.queue("mail").enqueue({"to": "ada"}))
+
+        status, doctor = alkstore("status", "--json"), alkstore("doctor", "--json", "--strict")
+
+        (mail,) = json.loads(status.stdout)["queues"]
+        assert ("mail", 1) == (mail["name"], mail["ready"])
+        assert 0 == doctor.exit_code, doctor.output
+        findings = json.loads(doctor.stdout)["findings"]
+        assert {"open", "clock", "notify"} <= {f["code"] for f in findings}
+        assert {"queue.unserved"} == {f["code"] for f in findings if f["severity"] != "ok"}
+        assert [] == do(lambda store: store.locks())

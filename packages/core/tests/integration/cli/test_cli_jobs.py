@@ -1,0 +1,61 @@
+"""`alkstore jobs` lists jobs and shows a single job."""
+
+import json
+
+import pytest
+from cli_rig import fill
+
+pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
+
+
+@pytest.mark.slow
+def test_jobs_come_by_page_and_state(do, told, alkstore):
+    """The next page begins where the last one says."""
+    do(fill)
+
+    first = told("jobs", "mail", "--limit", 3)
+    second = told("jobs", "mail", "--limit", 3, "--after", first["next_after"])
+
+    assert [3, 4, 5] == [job["id"] for job in first["jobs"]]
+    assert ([6], None) == ([job["id"] for job in second["jobs"]], second["next_after"])
+    assert [3] == [job["id"] for job in told("jobs", "mail", "--state", "processing")["jobs"]]
+    assert f"--after {first['next_after']}" in alkstore("jobs", "mail", "--limit", 3).stderr
+    (message,) = told("jobs", "hooks", "--outbox")["jobs"]
+    assert ("hooks", "outbox") == (message["queue"], message["kind"])
+
+
+@pytest.mark.slow
+def test_a_name_that_holds_nothing_is_said_to(do, alkstore):
+    """With what it may have been meant to be."""
+    do(fill)
+
+    assert "did you mean 'mail'?" in alkstore("jobs", "mial").stderr
+    assert "names in use: 'later', 'mail'" in alkstore("jobs", "xyz").stderr
+    assert "did you mean 'hooks'?" in alkstore("jobs", "hook", "--outbox").stderr
+    assert "did you mean 'orders'?" in alkstore("stream", "read", "order").stderr
+    assert "did you mean 'mail'?" in alkstore("sweep", "mial").stderr
+    nothing = alkstore("jobs", "later", "--state", "processing")
+    assert (
+        "'later' has no running jobs; 1 pending or running and 0 dead in total\n" == nothing.stderr
+    )
+    nothing = alkstore("dead", "list", "mail", "--after", 5)
+    assert (
+        "'mail' has no dead jobs above id 5; 4 pending or running and 2 dead in total\n"
+        == nothing.stderr
+    )
+    assert "an outbox, not a queue: add --outbox\n" in alkstore("jobs", "hooks").stderr
+    assert "a queue, not an outbox: omit" in alkstore("jobs", "mail", "--outbox").stderr
+
+
+def test_a_payload_does_not_flood_the_terminal(do, alkstore):
+    """Of 41 kB that would be 16 MB when they are laid out the beginning is shown."""
+    payload = list(range(20_000))
+    for _ in range(400):
+        payload = [payload]
+    do(lambda store: store.queue("mail").enqueue(payload))
+
+    done = alkstore("jobs", "mail", "--id", 1)
+
+    assert "payload truncated; use --json to see all of it\n" == done.stderr
+    assert 50_000 < len(done.stdout) < 300_000
+    assert payload == json.loads(alkstore("jobs", "mail", "--id", 1, "--json").stdout)["payload"]

@@ -1,0 +1,112 @@
+"""`alkstore status` and `alkstore top`."""
+
+import os
+import pty
+import select
+import termios
+
+import pytest
+from cli_rig import fill, rest_of
+
+pytestmark = [pytest.mark.slow, pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
+
+
+def test_status_shows_all_there_is(do, told):
+    """Queues and outboxes apart, streams with their consumers, locks and schedules."""
+    do(fill)
+
+    status = told("status")
+
+    (later, mail, hooks) = status["queues"]
+    assert ("mail", "queue", 3, 1, 2) == tuple(
+        mail[name] for name in ("name", "kind", "ready", "processing", "dead")
+    )
+    assert (1, 1) == (later["delayed"], hooks["ready"])
+    assert "outbox" == hooks["kind"]
+    (orders,) = status["streams"]
+    assert (1, 5, 5) == (orders["first"], orders["last"], orders["count"])
+    assert [{"name": "billing", "offset": 3, "lag": 2}] == orders["consumers"]
+    assert ["reindex"] == [lock["name"] for lock in status["locks"]]
+    assert ["tidy"] == [schedule["name"] for schedule in status["schedules"]]
+    assert status["seconds"] is None
+
+
+@pytest.mark.parametrize("columns", [40, 80, 200])
+def test_status_fits_the_terminal(do, alkstore, columns):
+    """Every name is on it, and no line is too wide."""
+    do(fill)
+
+    done = alkstore("status", columns=columns)
+
+    assert 0 == done.exit_code, done.output
+    for name in ("Queues", "mail", "Outboxes", "hooks", "orders", "billing", "reindex", "tidy"):
+        assert name in done.stdout
+    assert columns >= max(map(len, done.stdout.splitlines()))
+
+
+def test_status_tells_rates_of_two_looks(do, told):
+    """Only when it was asked to look twice."""
+    do(fill)
+
+    status = told("status", "--watch-for", "0.1")
+
+    assert 0.1 <= status["seconds"]
+    assert 0 == status["queues"][0]["backlog_per_s"]
+    assert 0 == status["streams"][0]["events_per_s"]
+    assert 0 == status["streams"][0]["consumers"][0]["lag_per_s"]
+
+
+def test_an_empty_store_says_so(do, alkstore):
+    """Instead of printing nothing."""
+    do(lambda store: store.queues())
+
+    done = alkstore("status")
+
+    assert (0, "") == (done.exit_code, done.stdout)
+    assert "app.db has no jobs, events, consumers, locks or schedules" in done.stderr
+    assert "queue 'q' is empty or unknown\n" == alkstore("jobs", "q").stderr
+
+
+def test_top_is_live_and_ends_at_q(do, start, terminal):
+    """On a narrow terminal, too, which is as before when it has ended."""
+    do(fill)
+    ours, theirs = terminal
+    before = termios.tcgetattr(theirs)
+    process = start("top", "--interval", "0.2", stdin=theirs, stdout=theirs, stderr=theirs)
+    seen = b""
+    while b"backlog/s" not in seen:  # The second look.
+        assert select.select([ours], [], [], 30)[0]
+        seen += os.read(ours, 65_536)
+    os.write(ours, b"q")
+    seen += rest_of(process, ours)
+
+    assert 0 == process.returncode
+    for name in (b"Queues", b"mail", b"more lines"):
+        assert name in seen
+    assert before == termios.tcgetattr(theirs)
+
+
+def test_top_ends_with_its_terminal(do, start):
+    """In one sentence, with the status of output that cannot be written."""
+    do(fill)
+    ours, theirs = pty.openpty()
+    process = start("top", "--interval", "600", stdin=theirs, stdout=theirs)
+    os.close(theirs)
+    assert select.select([ours], [], [], 30)[0]
+    os.read(ours, 65_536)
+    os.close(ours)
+    _, err = process.communicate(timeout=30)
+
+    assert 74 == process.returncode
+    assert "the output cannot be written" in err
+    assert 1 == err.count("\n")
+
+
+def test_top_wants_a_terminal(do, alkstore):
+    """Into a pipe goes `status`."""
+    do(fill)
+
+    done = alkstore("top")
+
+    assert 2 == done.exit_code
+    assert "status" in done.stderr

@@ -1,0 +1,97 @@
+"""`Fleet.pause` and `Fleet.resume`, on every engine."""
+
+import asyncio
+
+from fleet_rig import START, WithQuickReports, eventually, nothing, running
+from fleet_rig import nothing as _nothing
+from task_rig import OnEveryEngine, counts
+from waiting import until
+
+from alkstore_core.fleet import Fleet
+from alkstore_core.worker import OutboxWorker, Worker
+
+
+class TestPauses(OnEveryEngine):
+    """What a pause stops, and what it does not."""
+
+    async def test_paused_task(self, app, store, fleet, clock):
+        """It claims nothing until it is resumed, but its schedule and expiry continue."""
+        task = app.task(_nothing, name="t", every=10, keep_result=60)
+        other = app.task(_nothing, name="other", keep_result=60)
+        await fleet.pause("t")
+        waiting, expiring = await task.enqueue(), await task.using(expires=5).enqueue()
+        async with running(app):
+            await until(fleet.periodic)
+            await clock.advance(10)
+            await counts(store.queue("t"), ready=2)
+            await (await other.enqueue()).result()
+            assert [(await ref.status()).state for ref in (waiting, expiring)] == [
+                "pending",
+                "failed",
+            ]
+            await fleet.resume("t")
+            await waiting.result()
+
+    async def test_running_job_finishes(self, app, fleet):
+        """Its result is stored."""
+
+        @app.task(name="t", keep_result=60)
+        async def pauses() -> bool:
+            paused = await fleet.pause("t")
+            await asyncio.sleep(0.1)
+            return paused
+
+        async with running(app):
+            assert await (await pauses.enqueue()).result()
+
+    async def test_direct_claims_ignore_a_pause(self, store, fleet):
+        """`claim_one`, `claim_batch` and `Outbox.run_once` still get jobs."""
+        queue, outbox, delivered = store.queue("q"), store.outbox("o"), []
+        await queue.enqueue_many([1, 2])
+        await outbox.enqueue(3)
+        for source in (queue, outbox.backing):
+            await fleet.pause(source)
+
+        async def deliver(handle):
+            delivered.append(handle)
+
+        await outbox.run_once("w", deliver)
+        claimed = [await queue.claim_one("w"), *await queue.claim_batch("w", 5)]
+        assert ([each.job.payload for each in claimed], len(delivered)) == ([b"1", b"2"], 1)
+
+
+class TestRunningWorkers(WithQuickReports):
+    """Workers learn of a pause by notification."""
+
+    async def test_pause_and_resume(self, store, caplog):
+        """New and running workers obey a pause, and the outbox of the same name is unaffected."""
+        caplog.set_level("INFO")
+        name = "é/" * 85
+        fleet, queue, outbox = Fleet(store), store.queue(name), store.outbox(name)
+        assert [await fleet.pause(name), await fleet.pause(queue)] == [True, False]
+        assert await fleet.paused() == {name: START}
+        job_id = await queue.enqueue(1)
+        worker = Worker(store, name, nothing)
+        async with running(worker, OutboxWorker(store, name, nothing)):
+            for _ in range(2):
+                await outbox.enqueue(1)
+                await eventually(store.outboxes, lambda names: not names)
+                assert (await queue.get_job(job_id)).claimed_at is None
+                assert [await fleet.resume(name), await fleet.resume(name)] == [True, False]
+                await eventually(store.queues, lambda names: not names)
+                caplog.clear()
+                await fleet.pause(name)
+                await until(lambda: ": paused" in caplog.text)
+                # A claim that was sent before the pause could still take the next job.
+                await until(lambda: not worker.snapshot().busy)
+                job_id = await queue.enqueue(2)
+
+    async def test_paused_queue_gives_up_its_isolation_turn(self, store):
+        """Suspect jobs in a paused queue do not hold up other queues."""
+        await Fleet(store).pause("a")
+        paused = Worker(store, "a", nothing)
+        async with running(paused, Worker(store, "b", nothing)):
+            await until(Fleet(store).workers)
+            paused._isolation.request_isolation(paused._intake.routes["a"])
+            await store.queue("b").enqueue(1)
+            assert await eventually(store.queues, lambda names: not names) == []

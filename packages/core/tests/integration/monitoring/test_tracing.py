@@ -1,0 +1,213 @@
+"""An OpenTelemetry trace leads from the code that enqueues or publishes to the handler."""
+
+import asyncio
+
+import pytest
+from opentelemetry import trace
+from opentelemetry.sdk.trace import TracerProvider
+from opentelemetry.sdk.trace.export import SimpleSpanProcessor
+from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
+from sqlalchemy import create_engine, text
+from sqlalchemy.ext.asyncio import create_async_engine
+from sqlalchemy.orm import Session
+
+from alkstore_core import StopToken, TxHandle, otel
+from alkstore_core.worker import App, Consumer, Retry, Worker
+from alkstore_sqlite import SqliteStore, prepare_engine
+
+
+@pytest.fixture
+def exporter():
+    """The spans that have ended."""
+    return InMemorySpanExporter()
+
+
+@pytest.fixture
+def provider(exporter):
+    """An SDK that hands them over at once."""
+    provider = TracerProvider()
+    provider.add_span_processor(SimpleSpanProcessor(exporter))
+    return provider
+
+
+def named(exporter, name):
+    """The spans of a name, by their end."""
+    return [span for span in exporter.get_finished_spans() if span.name == name]
+
+
+async def by_its_own_transaction(store, path):
+    """A transaction of the store."""
+    async with store.transaction() as tx:
+        await tx.connection.execute(text("CREATE TABLE orders (id INTEGER)"))
+        await tx.enqueue_tx("work", 1)
+
+
+async def by_a_joined_connection(store, path):
+    """A transaction of an `AsyncConnection`."""
+    engine = prepare_engine(create_async_engine(f"sqlite+aiosqlite:///{path}"))
+    async with engine.begin() as connection:
+        await store.join(connection).enqueue_tx("work", 1)
+    await engine.dispose()
+
+
+async def by_a_blocking_session_in_a_thread(store, path):
+    """A transaction of a blocking `Session`, in another thread."""
+    engine = prepare_engine(create_engine(f"sqlite:///{path}"))
+
+    def enqueue():
+        with Session(engine) as session, session.begin():
+            store.join(session).enqueue_tx("work", 1)
+
+    await asyncio.to_thread(enqueue)
+    engine.dispose()
+
+
+@pytest.mark.oldest
+@pytest.mark.usefixtures("blocking_calls")
+class TestOnSqlite:
+    """Tracing on a SQLite file, where concurrent calls share a commit."""
+
+    @pytest.fixture
+    async def traced(self, path, provider):
+        """An open store on the time of the system, traced."""
+        async with SqliteStore(path) as store:
+            otel.instrument(store, tracer_provider=provider)
+            yield store
+
+    @pytest.mark.parametrize(
+        "enqueue",
+        [by_its_own_transaction, by_a_joined_connection, by_a_blocking_session_in_a_thread],
+    )
+    async def test_from_any_transaction_through_a_retry(
+        self, traced, path, provider, exporter, enqueue
+    ):
+        """Both attempts, in threads, are in the trace of the request that enqueued the job."""
+        with provider.get_tracer("tests").start_as_current_span("request") as request:
+            await enqueue(traced, path)
+        stop, current = StopToken(), []
+        loop = asyncio.get_running_loop()
+
+        def handler(_):
+            current.append(trace.get_current_span().get_span_context().span_id)
+            if len(current) == 1:
+                raise Retry("not yet", delay=0)
+            loop.call_soon_threadsafe(stop.stop)
+
+        around = [otel.trace_jobs(tracer_provider=provider)]
+        await Worker(traced, "work", handler, middlewares=around).run(stop)
+
+        (sent,), handled = named(exporter, "enqueue work"), named(exporter, "process work")
+        assert request.get_span_context().span_id == sent.parent.span_id
+        assert [sent.context.span_id] * 2 == [span.parent.span_id for span in handled]
+        assert [span.context.span_id for span in handled] == current
+        outcomes = [span.attributes["messaging.alkstore.outcome"] for span in handled]
+        assert ["retried", "acked"] == outcomes
+
+    async def test_through_a_stream_in_one_transaction(self, traced, provider, exporter):
+        """What an exactly-once consumer enqueues is in the publisher's trace."""
+        await traced.stream("orders").publish(1)
+        stop = StopToken()
+
+        async def bill(_, tx: TxHandle):
+            await tx.enqueue_tx("invoices", 1)
+            stop.stop()
+
+        around = [otel.trace_events(tracer_provider=provider)]
+        await Consumer(traced, "orders", "billing", bill, middlewares=around).run(stop)
+
+        (sent,), (handled,) = named(exporter, "publish orders"), named(exporter, "process orders")
+        (enqueued,) = named(exporter, "enqueue invoices")
+        assert sent.context.span_id == handled.parent.span_id
+        assert handled.context.span_id == enqueued.parent.span_id
+
+    async def test_what_is_rolled_back_leaves_no_header(self, traced, exporter):
+        """The span tells of the attempt; the job is not there."""
+        async with traced.begin_tx() as tx:
+            await tx.enqueue_tx("work", 1)
+
+        assert 1 == len(named(exporter, "enqueue work"))
+        assert [] == await traced.queue("work").jobs()
+
+    async def test_the_connection_of_a_traced_transaction(self, traced):
+        """A traced session has what its kind of session has."""
+        async with traced.transaction() as tx:
+            assert 1 == (await tx.connection.execute(text("SELECT 1"))).scalar()
+
+    async def test_concurrent_calls_keep_their_own_trace(self, traced, provider):
+        """Calls that share a commit do not share a trace."""
+        tracer = provider.get_tracer("tests")
+
+        async def request(number):
+            with tracer.start_as_current_span(f"request {number}") as span:
+                job = await traced.queue("work").enqueue(number)
+                return job, span.get_span_context().trace_id
+
+        made = dict(await asyncio.gather(*(request(number) for number in range(20))))
+
+        for job in await traced.queue("work").jobs():
+            assert f"{made[job.id]:032x}" == job.headers["traceparent"].split("-")[1]
+
+    async def test_a_batch_of_calls_has_one_span_for_each_queue(self, traced, exporter):
+        """Each job keeps its ref, and carries the span of its queue."""
+        app = App(traced)
+        one, other = (app.task(name=name)(lambda: None) for name in ("one", "other"))
+        refs = await app.enqueue_many([one.bind(), other.bind(), one.bind()])
+        (span,), (_,) = named(exporter, "enqueue one"), named(exporter, "enqueue other")
+        headers = [job.headers for job in await traced.queue("one").jobs()]
+        assert [each["alkstore-ref"] for each in headers] == [refs[0].id, refs[2].id]
+        assert all(f"{span.context.span_id:016x}" in each["traceparent"] for each in headers)
+
+
+@pytest.mark.slow
+class TestOnPostgres:
+    """Tracing on Postgres, where concurrent calls share a statement."""
+
+    @pytest.fixture
+    def provider(self, provider, postgres_store):
+        """The module's provider, which here traces the open Postgres store."""
+        otel.instrument(postgres_store, tracer_provider=provider)
+        return provider
+
+    async def test_concurrent_calls_keep_their_own_trace(self, postgres_store, provider):
+        """Jobs and events of calls that gather have the trace of their own caller."""
+        tracer = provider.get_tracer("tests")
+        queue, stream = postgres_store.queue("work"), postgres_store.stream("facts")
+
+        async def request(number):
+            with tracer.start_as_current_span(f"request {number}") as span:
+                trace = f"{span.get_span_context().trace_id:032x}"
+                return await queue.enqueue(number), await stream.publish(number), trace
+
+        made = await asyncio.gather(*(request(number) for number in range(50)))
+        stored = {job.id: job.headers["traceparent"].split("-")[1] for job in await queue.jobs()}
+        events = await stream.read_since(0, 100)
+        published = {event.offset: event.headers["traceparent"].split("-")[1] for event in events}
+
+        assert {job: trace for job, _, trace in made} == stored
+        assert {offset: trace for _, offset, trace in made} == published
+
+    async def test_from_transactions_to_the_handler(
+        self, postgres_store, provider, exporter, postgres_url
+    ):
+        """Of its own, with its connection at hand, and one that it joined."""
+        with provider.get_tracer("tests").start_as_current_span("request") as request:
+            async with postgres_store.transaction() as tx:
+                await tx.connection.execute(text("SELECT 1"))
+                await tx.enqueue_tx("work", 1)
+            url = postgres_url.replace("postgresql://", "postgresql+asyncpg://")
+            engine = create_async_engine(url)
+            async with engine.begin() as connection:
+                await postgres_store.join(connection).enqueue_tx("work", 2)
+            await engine.dispose()
+        stop, seen = StopToken(), []
+
+        async def handler(number):
+            seen.append(number)
+            if len(seen) == 2:
+                stop.stop()
+
+        around = [otel.trace_jobs(tracer_provider=provider)]
+        await Worker(postgres_store, "work", handler, middlewares=around).run(stop)
+        handled = [s for s in exporter.get_finished_spans() if s.name == "process work"]
+
+        assert [request.get_span_context().trace_id] * 2 == [s.context.trace_id for s in handled]
