@@ -31,18 +31,18 @@ PAGES = (
 
 
 def wait(browser, ready):
-    """Wait until something is so; the browser is real, and so is its time."""
+    """Poll `ready(browser)` for up to 20 seconds, until it is true."""
     replaced = [StaleElementReferenceException]
     return WebDriverWait(browser, 20, 0.02, ignored_exceptions=replaced).until(ready)
 
 
 def wait_in_page(browser):
-    """Let the page do whatever it does in five times its refresh."""
+    """Wait in the browser for five refresh intervals."""
     browser.execute_async_script("setTimeout(arguments[1], arguments[0])", 5000 * REFRESH_S)
 
 
 def text(browser, selector):
-    """The text of an element as it is shown."""
+    """Return the visible text of an element."""
     return browser.find_element(By.CSS_SELECTOR, selector).text
 
 
@@ -54,7 +54,7 @@ def press(browser, selector):
 
 
 def gone(element):
-    """Whether an element's page is no longer shown."""
+    """Return whether an element's page has been replaced."""
     try:
         element.is_enabled()
     except Exception:  # noqa: BLE001 - each driver has its own words for it.

@@ -1,7 +1,6 @@
-"""Where the system's Chromium is.
+"""Find the system's Chromium.
 
-`ALKSTORE_TEST_CHROMIUM` names another program, or says `off`: then the tests that need it are left
-out, and pytest says so.
+`ALKSTORE_TEST_CHROMIUM` names another program, or is `off` to skip the tests that need one.
 """
 
 from __future__ import annotations
@@ -20,7 +19,7 @@ FLAGS = (
     "--no-sandbox",
     "--disable-gpu",
     "--disable-dev-shm-usage",
-    # Nothing that would ask the world for anything.
+    # Make no requests to the internet.
     "--disable-background-networking",
     "--disable-component-update",
     "--disable-quic",
@@ -31,10 +30,10 @@ FLAGS = (
 
 
 def program():
-    """Where Chromium is.
+    """Return the path of Chromium.
 
     Raises:
-        LookupError: it is not installed, and nobody said that it need not be.
+        LookupError: it is not installed, and the variable is not `off`.
 
     """
     given = os.environ.get(GIVEN, "")

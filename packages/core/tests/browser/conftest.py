@@ -1,4 +1,4 @@
-"""A real browser, and a status page that is really served, of a store on SQLite."""
+"""A real browser, and a real server with the status page of a SQLite store."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def chromium(tmp_path_factory):
     options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
     driver = webdriver.Chrome(options=options, service=Service(shutil.which("chromedriver")))
     driver.set_script_timeout(20)
-    # Pages ask less often what takes long; on a machine under load that would be never.
+    # A page refreshes less often when responses are slow, so stop the timer that it measures with.
     still = {"source": "performance.now = () => 0"}
     driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", still)
     yield driver
@@ -37,7 +37,7 @@ def chromium(tmp_path_factory):
 
 @pytest.fixture
 def browser(chromium):
-    """The browser as it is when it has never seen a page."""
+    """The browser, whose cookies, tabs and emulation are reset after the test."""
     yield chromium
     chromium.execute_cdp_cmd("Emulation.setScriptExecutionDisabled", {"value": False})
     chromium.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": []})
@@ -53,7 +53,7 @@ def browser(chromium):
 
 
 class Served:
-    """A status page under way. `do` has work done on its store, on its event loop."""
+    """A status page that is served in a thread, with its own event loop and store."""
 
     def __init__(self, path):
         self._path = path
@@ -80,11 +80,11 @@ class Served:
             await self.server.serve(sockets=[self._listener])
 
     def do(self, work):
-        """Run a coroutine there and give what it gives."""
+        """Run a coroutine on the server's event loop, and return its result."""
         return asyncio.run_coroutine_threadsafe(work, self.loop).result(20)
 
     def end(self):
-        """Serve no more."""
+        """Stop the server."""
         self.server.should_exit = True
         self._thread.join()
 
@@ -100,7 +100,7 @@ def served(tmp_path, monkeypatch):
 
 @pytest.fixture
 def visit(browser, served):
-    """Return a function that opens an address, logging in where it is asked to."""
+    """Return a function that opens a page, and logs in if the page asks for the token."""
 
     def go(address=""):
         browser.get(served.url + address)

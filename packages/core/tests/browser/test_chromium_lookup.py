@@ -8,7 +8,9 @@ from chromium import GIVEN
 
 
 def test_missing_browser_is_no_silent_skip(monkeypatch):
-    """Where Chromium is not installed, and nobody said to do without, these tests fail."""
+    """If Chromium is not installed and `ALKSTORE_TEST_CHROMIUM` is not `off`, the lookup raises
+    instead of skipping.
+    """
     monkeypatch.setenv(GIVEN, "")
     monkeypatch.setattr("chromium.shutil.which", lambda *_, **__: None)
     with pytest.raises(LookupError, match=f"{GIVEN}=off"):

@@ -29,7 +29,9 @@ def test_pause_a_schedule(served, visit):
 
 
 def test_redrive_selected(served, visit):
-    """Rows that one is about to act on do not move; what was done is told, and told once."""
+    """While a dead job is selected, a refresh leaves the rows in place. Redriving it shows a
+    message that a reload does not repeat.
+    """
     served.do(bury(served.store))
     browser = visit("queue?queue=mail&state=dead")
     browser.find_element(By.CSS_SELECTOR, "input[name=id][value='2']").click()
@@ -47,7 +49,7 @@ def test_redrive_selected(served, visit):
 
 
 def test_delete(served, visit):
-    """Dead jobs are deleted when one has said which, and that one is sure."""
+    """The form deletes dead jobs only after its confirmation box is ticked."""
     served.do(bury(served.store))
     browser = visit("queue?queue=mail&state=dead")
     browser.find_element(By.TAG_NAME, "summary").click()
@@ -63,7 +65,9 @@ def test_delete(served, visit):
 
 
 def test_without_scripts(served, visit):
-    """Without scripts all of it works, but for the refresh."""
+    """With JavaScript disabled, a job can still be redriven, and the refresh
+    controls are hidden.
+    """
     served.do(bury(served.store))
     browser = visit()
     browser.execute_cdp_cmd("Emulation.setScriptExecutionDisabled", {"value": True})
@@ -75,7 +79,7 @@ def test_without_scripts(served, visit):
 
 
 def test_control_a_queue(served, visit):
-    """An operator redrives a group, finds a job, cancels it and pauses its queue."""
+    """An operator redrives an error group, finds a job, cancels it and pauses its queue."""
     served.do(bury(served.store))
     browser = visit("errors")
     press(browser, "#groups button")

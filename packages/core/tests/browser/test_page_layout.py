@@ -43,7 +43,7 @@ return getComputedStyle(e).outlineStyle"""
 
 
 def tab(browser):
-    """Press the tabulator."""
+    """Press the Tab key."""
     for kind in ("keyDown", "keyUp"):
         key = {"type": kind, "key": "Tab", "code": "Tab", "windowsVirtualKeyCode": 9}
         browser.execute_cdp_cmd("Input.dispatchKeyEvent", key)
@@ -74,7 +74,7 @@ def test_skip_link(visit):
 
 
 def test_widths(served, visit):
-    """No page is wider than its window: what is wide is broken, or scrolls by itself."""
+    """At widths from 320 to 1280 pixels, no page is wider than the window."""
     served.do(fill(served.store))
     browser = visit()
     beyond = "const e = document.documentElement; return e.scrollWidth - e.clientWidth"
@@ -87,7 +87,7 @@ def test_widths(served, visit):
 
 
 def test_tiles(served, visit):
-    """A time of two parts stays on one line, and within its tile."""
+    """A duration such as "23 h 59 min" stays on one line and inside its tile at every width."""
     served.do(fill(served.store))
     browser = visit("queue?queue=mail")
     for width in (320, 390, 660, 700, 800, 1000, 1100, 1280):
@@ -106,7 +106,9 @@ def test_tiles(served, visit):
 
 
 def test_contrast(served, visit):
-    """All text can be read, in light and in dark: 4.5 to 1, as WCAG's level AA has it."""
+    """In light and dark mode, all text has a contrast of at least 4.5 to 1, as WCAG level AA
+    requires.
+    """
     served.do(fill(served.store))
     browser = visit()
     background = "return getComputedStyle(document.body).backgroundColor"
@@ -121,7 +123,9 @@ def test_contrast(served, visit):
 
 
 def test_structure(served, visit):
-    """Tables have headers, fields have labels, pages a title and one first heading."""
+    """Every page has table headers, labelled fields and buttons, unique ids, a title and exactly
+    one `h1`.
+    """
     served.do(fill(served.store))
     browser = visit()
     for page in PAGES:

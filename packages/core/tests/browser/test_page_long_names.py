@@ -79,7 +79,9 @@ async def fill(app, release):
 
 
 def test_rows_are_short_and_names_whole(served, visit):
-    """A laptop's rows have two lines. No name is cut or broken in a word, also on a phone."""
+    """With long task names, rows take at most two lines on a laptop, and no name is cut off or
+    broken within a word, even on a phone.
+    """
     app, stop, release = App(served.store, keep_finished=600), StopToken(), asyncio.Event()
     ref = served.do(fill(app, release))
     running = asyncio.run_coroutine_threadsafe(app.run(stop=stop, signals=False), served.loop)

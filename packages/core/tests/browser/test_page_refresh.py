@@ -18,8 +18,10 @@ def requests_while_waiting(browser):
     return browser.execute_script("return window.asked")
 
 
-def test_live(served, visit):
-    """The page follows the store, and what one does with it meanwhile stays as it is."""
+def test_a_refresh_keeps_scroll_position_and_focus(served, visit):
+    """An open overview shows new counts and queues without reloading, scrolling or moving the
+    focus.
+    """
     served.do(fill(served.store))
     browser = visit()
     browser.set_window_size(1280, 400)
@@ -35,8 +37,10 @@ def test_live(served, visit):
     assert link == browser.switch_to.active_element
 
 
-def test_pause(served, visit):
-    """A paused page stays as it is, also when it is loaded again, until one goes on."""
+def test_refreshing_can_be_stopped(served, visit):
+    """With refreshing stopped, the page sends no requests, even after a reload, until refreshing is
+    started again.
+    """
     browser = visit()
     browser.find_element(By.ID, "live-toggle").click()
     assert ("Not refreshing", "Start refreshing") == (
@@ -45,7 +49,7 @@ def test_pause(served, visit):
     )
     browser.refresh()
     assert "Not refreshing" == text(browser, "#live-state")
-    wait_in_page(browser)  # what was on its way when it was paused
+    wait_in_page(browser)  # Let a request in flight finish.
     served.do(served.store.queue("q").enqueue(1))
     assert 0 == requests_while_waiting(browser)
     assert [] == browser.find_elements(By.CSS_SELECTOR, "tr[data-key]")
@@ -54,7 +58,7 @@ def test_pause(served, visit):
 
 
 def test_hidden_tab(served, visit):
-    """A page that nobody sees asks nothing; seen again it is up to date at once."""
+    """A hidden tab sends no requests, and refreshes when it becomes visible."""
     browser = visit()
     hide = """Object.defineProperty(document, "hidden", {value: HIDDEN, configurable: true});
     document.dispatchEvent(new Event("visibilitychange"))"""
@@ -62,7 +66,7 @@ def test_hidden_tab(served, visit):
     script = browser.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", hidden)
     for begin in (lambda: browser.execute_script(hidden["source"]), browser.refresh):
         begin()
-        wait_in_page(browser)  # what was on its way
+        wait_in_page(browser)  # Let a request in flight finish.
         assert 0 == requests_while_waiting(browser)
     browser.execute_cdp_cmd("Page.removeScriptToEvaluateOnNewDocument", script)
     served.do(served.store.queue("q").enqueue(1))
@@ -71,7 +75,9 @@ def test_hidden_tab(served, visit):
 
 
 def test_database_gone(served, visit):
-    """A page that gets no answer says so, keeps what it had, and comes back by itself."""
+    """While the database is unavailable, the page says so and keeps its contents, and it recovers
+    by itself.
+    """
     served.do(served.store.queue("q").enqueue(1))
     browser = visit()
     wait(browser, lambda b: text(b, "#live-state") == "Live")
@@ -83,7 +89,9 @@ def test_database_gone(served, visit):
 
 
 def test_session_over(served, visit):
-    """A page whose session has ended says so, and asks no more."""
+    """When its session cookie is gone, an open page says that it is logged out and hides the
+    refresh button.
+    """
     browser = visit()
     browser.delete_all_cookies()
     wait(browser, lambda b: text(b, "#live-state") == "Logged out; reload the page")
@@ -91,7 +99,7 @@ def test_session_over(served, visit):
 
 
 def test_job_is_done(served, visit):
-    """The page of a job that is done meanwhile says that it is gone."""
+    """When a plain job is acknowledged, its open page says that it no longer exists."""
 
     async def work(store):
         await store.queue("q").enqueue(1)

@@ -15,7 +15,9 @@ from alkstore_core import EnqueueOpts
 
 
 def test_log_in_and_out(served, visit):
-    """The token opens the page that was asked for; scripts see no cookie; leaving closes it."""
+    """Logging in opens the requested page with a cookie that scripts cannot read. Logging out
+    deletes it, and a wrong token is rejected.
+    """
     served.do(fill(served.store))
     browser = visit("queue?queue=mail")
     wait(browser, lambda b: text(b, "h1") == "Queue mail")
@@ -28,8 +30,10 @@ def test_log_in_and_out(served, visit):
     wait(browser, lambda b: b.find_elements(By.ID, "wrong"))
 
 
-def test_token_is_typed_unseen(served, browser):
-    """The token is typed into a field that hides it, and stands in no address."""
+def test_the_token_is_never_shown(served, browser):
+    """The login form focuses a password field, and the token appears in neither the next page nor
+    its URL.
+    """
     browser.get(served.url)
     wait(browser, lambda b: b.switch_to.active_element.get_attribute("id") == "token")
     field = browser.switch_to.active_element
@@ -41,7 +45,9 @@ def test_token_is_typed_unseen(served, browser):
 
 
 def test_behind_a_proxy(served, browser):
-    """The page works below a prefix that it does not know, and keeps the proxy's password."""
+    """Behind a proxy that strips a path prefix and requires basic authentication, login and actions
+    work without a second challenge.
+    """
     served.do(bury(served.store))
     page, challenges = Starlette(routes=[Mount("/jobs", served.app)]), []
 
@@ -62,8 +68,10 @@ def test_behind_a_proxy(served, browser):
     assert ["/ops/"] == [path for path in challenges if path.startswith("/ops")]
 
 
-def test_no_complaints(served, visit):
-    """No page needs anything that its own policy forbids, and none fails in its script."""
+def test_pages_log_no_browser_errors(served, visit):
+    """The refreshing pages cause no content security policy violation or script error in the
+    browser's console.
+    """
     served.do(fill(served.store))
     browser = visit()
     browser.get_log("browser")
@@ -73,8 +81,10 @@ def test_no_complaints(served, visit):
     assert [] == browser.get_log("browser")
 
 
-def test_nothing_stored_runs(served, visit):
-    """What is stored is shown and never run; the policy would not let it either."""
+def test_stored_markup_is_shown_and_never_runs(served, visit):
+    """Markup in names and payloads is shown as text, and the content security policy blocks a
+    script that is inserted into the page.
+    """
 
     async def work(store):
         await bury(store, NASTY, 1, NASTY)

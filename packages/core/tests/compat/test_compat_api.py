@@ -33,7 +33,7 @@ HTTP = [
 
 
 def test_python_api(release):
-    """No public name is removed and no signature is narrowed."""
+    """No public name of an earlier release is removed, and no signature is narrowed."""
     api = release.recorded("api")
     problems = [f"{name}: {why}" for name, old in api.items() for why in breaks(name, old)]
     assert not problems, "\n".join(problems)
@@ -77,7 +77,9 @@ async def test_http(release, probe, tmp_path):
     ],
 )
 def test_signature_check(new, compatible):
-    """The check accepts a wider signature and rejects a narrower one."""
+    """`narrowings` accepts a signature that allows every old call, and reports one
+    that does not.
+    """
     assert compatible == (not list(narrowings("(a, b=1, *, c=None)", new)))
 
 
@@ -93,6 +95,8 @@ def test_signature_check(new, compatible):
     ],
 )
 def test_name_check(name, old, reason):
-    """The check reports each kind of incompatible change."""
+    """`breaks` reports a removed name, member or base class, a change of async or fields, and a new
+    abstract method.
+    """
     (found,) = breaks(name, old)
     assert reason in found

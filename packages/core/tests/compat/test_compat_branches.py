@@ -42,14 +42,18 @@ def refs(release, engine):
 
 
 async def test_state_reads_the_same(release, engine, flows, refs):
-    """Checkpoints, waits, timelines, finished jobs, searches and schedules are unchanged."""
+    """Checkpoints, waits, timelines, finished jobs, searches and schedules read as they did in the
+    release that recorded them.
+    """
     expected = release.recorded(f"{engine}_branches")
     assert expected == known_fields({"refs": refs} | await read(flows, refs), expected)
 
 
 @pytest.mark.slow
 async def test_branches_are_finished(flows, refs, clock):
-    """Each workflow survives the deploy's replay, keeps its order and repeats no saved step."""
+    """The current code finishes each branching workflow of an earlier release with the right
+    result, and repeats no saved step.
+    """
     fleet = Fleet(flows.store)
     # A deploy ends neither the killed worker's claims nor the delay before a retry.
     free = {label for label, (plan, _) in BRANCHING.items() if not re.search("hang|retry", plan)}
@@ -81,7 +85,9 @@ async def test_branches_are_finished(flows, refs, clock):
 
 
 async def test_rerun(flows, refs, clock):
-    """A finished or dead job runs again from its start, with its arguments and options."""
+    """An earlier release's finished or dead job can be rerun from its start, with its arguments and
+    options.
+    """
     fleet = Fleet(flows.store)
     expected = {"succeeded": "step:new", "cancelled": "step:new", "dead": "fail:new"}
     expected["finished workflow"] = "a:new b:new"
@@ -95,7 +101,9 @@ async def test_rerun(flows, refs, clock):
 
 
 async def test_paused_schedules(flows, clock):
-    """Paused schedules fire only once they are resumed, and then catch up as they were saved."""
+    """Schedules that an earlier release paused fire only once they are resumed, and then catch up
+    as configured.
+    """
     fleet = Fleet(flows.store)
 
     async def ticks():

@@ -65,7 +65,9 @@ def project(*arguments, env=None):
 
 @pytest.mark.parametrize("release", WITH_FLOWS, indirect=True)
 def test_all_work_is_finished(release, restored):
-    """Each unfinished task runs once, and each chord's body gets its header's values in order."""
+    """A current worker runs each Celery task that an earlier release left unfinished once, and each
+    chord's body gets its values in order.
+    """
     expected = SENT | STARTED | (REVOKED if release.has_branches else {})
     found = project(restored("celery"), "finish", *expected)
     assert expected == found["tasks"]

@@ -46,7 +46,9 @@ async def keep_the_lost_task(url):
 
 
 async def test_state_reads_the_same(release, engine, restored):
-    """States, redacted arguments, errors, timelines, counts and searches are unchanged."""
+    """The kept Celery tasks' states, redacted arguments, errors, timelines and counts read as they
+    did in the release that recorded them.
+    """
     expected = release.recorded(f"{engine}_kept")
     async with open_store(restored("kept"), clock=ManualClock(START)) as store:
         assert expected == known_fields(await read(store), expected)
@@ -54,7 +56,9 @@ async def test_state_reads_the_same(release, engine, restored):
 
 @pytest.mark.slow
 async def test_tasks_run_again(restored):
-    """A redrive continues its chain, a rerun gets the hidden arguments, and a cancel holds."""
+    """For Celery tasks that an earlier release kept, a redrive continues the chain, a rerun gets
+    the redacted arguments, and a cancel holds.
+    """
     await keep_the_lost_task(url := restored("kept"))
     async with open_store(url) as store:
         before = await tasks(fleet := Fleet(store))

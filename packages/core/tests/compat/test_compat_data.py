@@ -10,7 +10,9 @@ each_driver = pytest.mark.parametrize("driver", ["sqlite3", "turso"])
 
 
 async def test_every_row_is_found(release, engine, store):
-    """Every row reads as it did then, and no id, offset or fencing token is reused."""
+    """Every row reads as it did in the release that wrote it, and no id, offset or fencing token is
+    reused.
+    """
     expected = release.recorded(engine)
     async with store:
         found = await read_store(store)
@@ -20,7 +22,9 @@ async def test_every_row_is_found(release, engine, store):
 
 
 async def test_work_continues(store):
-    """Waiting jobs are claimed, dead jobs are redriven, and live leases stay in force."""
+    """In an earlier release's database, waiting jobs can be claimed and dead ones redriven, and
+    live claims and locks stay in force.
+    """
     async with store:
         for source in (store.queue("emails"), store.outbox("hooks").backing):
             dead = {decode_payload(job.payload): job.id for job in await source.dead_jobs()}
@@ -39,7 +43,7 @@ async def test_work_continues(store):
 
 @each_driver
 async def test_local_kv(release, driver, tmp_path):
-    """Values, expiry times and version tokens are preserved."""
+    """An earlier release's `LocalKv` file keeps its values, expiry times and version tokens."""
     release.copy_files(tmp_path)
     async with LocalKv(tmp_path, driver=driver, clock=lambda: NOW * 1000) as kv:
         found = {key: (await kv.get(key)).value for key in await kv.keys()}
@@ -49,7 +53,7 @@ async def test_local_kv(release, driver, tmp_path):
 
 @each_driver
 async def test_local_queue(release, driver, tmp_path):
-    """Messages, attempt counts and receipts are preserved."""
+    """An earlier release's `LocalQueue` file keeps its messages, attempt counts and receipts."""
     release.copy_files(tmp_path)
     async with LocalQueue(tmp_path, driver=driver, clock=lambda: NOW * 1000) as queue:
         found = [(message.payload, message.attempt) for message in await queue.receive(10)]

@@ -91,7 +91,9 @@ def certify(release, tmp_path, *options):
     indirect=True,
 )
 def test_conformance(release, tmp_path):
-    """The engine is certified for its own contract, which still has every property it had."""
+    """An earlier release's engine conforms to that release's contract, which still has every
+    property that it had.
+    """
     found, output = certify(release, tmp_path)
     assert (release.version, "conforms") == (found["contract"], found["verdict"]), output
     assert set(release.recorded("properties")["ids"]) <= found["outcomes"].keys()
@@ -105,7 +107,9 @@ def test_conformance(release, tmp_path):
     indirect=["release"],
 )
 def test_conformance_to_additions(old, release, tmp_path):
-    """The engine passes the properties added since `old`. That of 0.1 runs the others."""
+    """A release's engine passes the conformance properties that were added since the
+    release `old`.
+    """
     previous = RELEASES[old]
     added = set(release.recorded("properties")["ids"]) - set(previous.recorded("properties")["ids"])
     found, output = certify(release, tmp_path, "--jobs=1", *(f"--select={each}" for each in added))
@@ -115,7 +119,9 @@ def test_conformance_to_additions(old, release, tmp_path):
 
 @pytest.mark.parametrize("release", SAME_AS_0_4, indirect=True)
 def test_repeated_engines_are_the_same(release):
-    """The engine of 0.4 can stand in for those whose tests are repeats."""
+    """The example engines of 0.2 and 0.3 have the same source as that of 0.4, which justifies
+    marking their tests as repeats.
+    """
     assert _sources(RELEASES["0.4"]) == _sources(release)
 
 
@@ -132,7 +138,9 @@ def listed():
 
 @pytest.mark.slow
 def test_property_ids(release, listed):
-    """Each property keeps its id, and belongs to no later contract than it did."""
+    """Each conformance property of an earlier release keeps its id, and is not moved to a later
+    contract.
+    """
     versions = list(RELEASES)[: list(RELEASES).index(release.version) + 1]
     kept = {each["id"] for each in listed if each["since"] in versions}
     assert set(release.recorded("properties")["ids"]) <= kept
@@ -140,7 +148,9 @@ def test_property_ids(release, listed):
 
 @pytest.mark.parametrize("release", ["0.1"], indirect=True)
 async def test_missing_feature(store):
-    """A delayed release raises `NotSupported` and leaves the claim usable."""
+    """On the engine of 0.1, `release` with a delay raises `NotSupported` and leaves the claim
+    usable.
+    """
     await store.queue("jobs").enqueue(1)
     handle = await store.queue("jobs").claim_one("worker")
     with pytest.raises(NotSupported, match=r"snooze.*contract 0\.2"):
@@ -151,7 +161,9 @@ async def test_missing_feature(store):
 @each_engine(RELEASES)
 @pytest.mark.parametrize(("kind", "worker"), [("queue", Worker), ("outbox", OutboxWorker)])
 async def test_worker(store, kind, worker, caplog):
-    """Workers acknowledge, retry and fail jobs, and log under the documented logger name."""
+    """On an earlier release's engine, workers acknowledge, retry and fail jobs, and log under the
+    documented logger name.
+    """
     source, stop, seen = getattr(store, kind)("jobs"), StopToken(), []
 
     async def handle(payload: str) -> None:
@@ -175,7 +187,9 @@ async def test_worker(store, kind, worker, caplog):
 
 @each_engine(WITH_TASKS)
 async def test_tasks(store):
-    """Results, unique keys, `once`, locks, limits, pauses, cancellation and named queues work."""
+    """Results, unique keys, `once`, locks, limits, pauses, cancellation and named queues work on an
+    earlier release's engine.
+    """
     sample, fleet = Sample(store), Fleet(store)
     plain, capped, metered = (sample.tasks[name] for name in ("plain", "capped", "metered"))
 
@@ -205,7 +219,9 @@ async def test_tasks(store):
 
 @each_engine(WITH_FLOWS)
 async def test_workflows(store, clock):
-    """Each kind of checkpoint, groups, task schedules and `on_dead` work."""
+    """Each kind of checkpoint, groups, task schedules and `on_dead` work on an earlier release's
+    engine.
+    """
     flows = Flows(store)
     flow, plain = (flows.tasks[name].using(group="group") for name in ("flow", "plain"))
     await flows.tasks["fragile"].enqueue("dies", "exhaust")
@@ -247,12 +263,16 @@ async def check_reports(store, *, has_records):
 
 
 async def test_reports(release, store):
-    """Reports leave out what the engine cannot store."""
+    """`Fleet` and the overview work on an earlier release's engine. Without records, last runs are
+    omitted and `workers` raises `NotSupported`.
+    """
     await check_reports(store, has_records=release.version in WITH_TASKS)
 
 
 async def test_reports_on_an_old_schema(release, tmp_path):
-    """They do the same on a release's schema, until another store upgrades it."""
+    """`Fleet` works on an earlier release's schema, and gains the features that need records once
+    another store upgrades it.
+    """
     release.copy_files(tmp_path)
     path = tmp_path / "store.sqlite"
     async with SqliteStore(path, opts=SqliteOpts(migrate=False)) as store:
@@ -264,7 +284,7 @@ async def test_reports_on_an_old_schema(release, tmp_path):
 
 
 async def test_consumer(store):
-    """A consumer handles an event and saves its offset."""
+    """On an earlier release's engine, a consumer handles an event and saves its offset."""
     stop = StopToken()
 
     async def handle(payload: str) -> None:

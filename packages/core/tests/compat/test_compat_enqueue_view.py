@@ -22,7 +22,9 @@ INSERT = """INSERT INTO __alkstore_enqueue (task, arguments, run_at)
 @pytest.mark.slow
 @pytest.mark.parametrize("version", ["0.4", "0.5"])
 def test_upgrade_and_rollback(engine, version, environment_of, request, tmp_path):
-    """One old worker runs during the upgrade, and another starts after it."""
+    """An old worker runs jobs inserted through the enqueue view, whether it started before or after
+    the schema upgrade.
+    """
     (directory := tmp_path / "calls").mkdir()
     calls = Calls(directory)
     if engine == "postgres":

@@ -36,7 +36,9 @@ async def store(clock, restored):
 
 
 async def test_state_reads_the_same(release, engine, store):
-    """Branches, their checkpoints and failures, waits and timelines are unchanged."""
+    """Branches, their checkpoints and failures, waits and timelines read as they did in the release
+    that recorded them.
+    """
     expected = release.recorded(f"{engine}_forks")
     found = await read(Forks(store), expected.pop("refs"))
     assert expected == known_fields(found, expected)
@@ -53,7 +55,9 @@ async def test_state_reads_the_same(release, engine, store):
     ],
 )
 async def test_forks_are_finished(release, engine, store, clock, deploy):
-    """Each workflow keeps its items, order and winners, waits its time and repeats no step."""
+    """An earlier release's `map`, `parallel` and `race` jobs finish with their items, order and
+    winners, and repeat no saved step.
+    """
     flows, fleet = Forks(store, deploy=deploy), Fleet(store)
     refs = release.recorded(f"{engine}_forks")["refs"]
     at_once = {label: ref for label, ref in refs.items() if label.endswith(AT_ONCE)}

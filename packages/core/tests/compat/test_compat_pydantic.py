@@ -44,7 +44,9 @@ app.close_sync()
 @pytest.mark.slow
 @pytest.mark.parametrize("old", ["producer", "parent"])
 def test_values_arrive_in_a_mixed_fleet(old, environment_of, tmp_path):
-    """A long description of unset fields does not disturb a worker of 0.5."""
+    """Pydantic arguments and results pass between release 0.5 and the current code, even for 500
+    models with unset fields.
+    """
 
     def run(role, command):
         environment = environment_of(RELEASES["0.5"]) if role == old else os.environ

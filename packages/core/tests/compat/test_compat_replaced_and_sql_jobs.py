@@ -61,7 +61,9 @@ def refs(release, engine):
 
 
 async def test_state_reads_the_same(release, engine, flows, refs):
-    """States, waits, timelines, and the delay and expiry of a replaced job are unchanged."""
+    """States, waits, timelines, and a replaced job's delay and expiry read as they did in the
+    release that recorded them.
+    """
     expected = release.recorded(f"{engine}_enqueues")
     assert expected == known_fields({"refs": refs} | await read(flows, refs), expected)
     await assert_enqueued(flows.tasks[TASK], count=1, delay=WAIT, expires=9 * WAIT)
@@ -69,7 +71,9 @@ async def test_state_reads_the_same(release, engine, flows, refs):
 
 @pytest.mark.slow
 async def test_jobs_are_finished(flows, refs, clock):
-    """Each job runs once, when it is due, with the arguments and options that it should have."""
+    """Each job that an earlier release replaced or enqueued from SQL runs once, when it is due,
+    with the right arguments and options.
+    """
     fleet, finished = Fleet(flows.store), set()
     for time, expected in ((MIDNIGHT, AT_ONCE), (MIDNIGHT + 2 * WAIT, LATER), (FUTURE, LAST)):
         await clock.advance(time - clock.now())
@@ -84,7 +88,9 @@ async def test_jobs_are_finished(flows, refs, clock):
 
 
 async def test_jobs_are_replaced_again(flows, refs, clock):
-    """A call replaces a recorded job that waits, and leaves one that has started."""
+    """`replace=True` replaces an earlier release's waiting job, and enqueues a new one if that job
+    has started.
+    """
     waiting = {key: refs[key] for key in ("postponed", "hurried", "second key", "lock waiter")}
     waiting["running"] = refs["successor"]
     assert waiting == {key: (await flows.replace(key, "third")).id for key in waiting}
@@ -96,7 +102,9 @@ async def test_jobs_are_replaced_again(flows, refs, clock):
 
 
 async def test_the_view_still_enqueues(flows, clock):
-    """The recorded view takes every column, and reads the priority that a current worker stores."""
+    """An earlier release's enqueue view accepts every column, and uses the default priority that a
+    current worker declares.
+    """
     fleet = Fleet(flows.store)
     await flows.insert(
         "all", "step", task="added", queue="mail", priority=9, headers='{"trace":"t"}'

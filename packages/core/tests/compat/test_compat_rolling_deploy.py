@@ -69,7 +69,9 @@ def test_unique_key(pair, calls, name, unique_until):
 
 
 def test_once(pair, calls, name):
-    """An effect of one release's attempt is not repeated by the other's."""
+    """After an attempt on one release has passed `once`, the retry on the other release gets False
+    from it.
+    """
     one, other = pair
     one.serve(name)
     ref = other.put(name, "job", "retry")
@@ -82,7 +84,9 @@ def test_once(pair, calls, name):
 
 
 def test_lock(pair, calls, name):
-    """A lock that one release holds stops the other's jobs, which then take turns."""
+    """A lock that a job holds on one release blocks jobs on the other, which then run one at a
+    time.
+    """
     one, other = pair
     one.serve(name)
     other.serve(f"{name} 2")
@@ -142,7 +146,7 @@ def test_rate_limit(pair, calls, name):
 
 
 def test_periodic(pair, calls, name):
-    """Each occurrence runs once while one release hands over to the other."""
+    """Each occurrence of a periodic task runs once while one release hands over to the other."""
     one, other = pair
     task = f"periodic {name}"
     for peer, tasks, count in ((one, [task], 1), (other, [task], 3), (one, [], 5)):
@@ -197,7 +201,9 @@ def test_reports(pair, calls, name):
 
 
 def test_an_old_worker_runs_sent_and_scheduled_jobs(peers):
-    """It leaves a run-time schedule to a current worker, even one that lacks the task."""
+    """A worker of 0.2 runs jobs from `app.send` and from a task schedule, which only a current
+    worker fires.
+    """
     old, current, directory = peers
     calls, task = Calls(directory), f"plain {uuid.uuid4()}"
     try:

@@ -41,7 +41,9 @@ def peers(request):
 
 @pytest.mark.parametrize("peers", cases(WITH_FLOWS, always="postgres"), indirect=True)
 def test_workflow(pair, calls, name):
-    """A workflow changes release at each wait, runs its children on the other, and repeats none."""
+    """A workflow that moves to the other release at each wait gets its children's results and
+    repeats no step.
+    """
     one, other = pair
     flow, child = f"workflow {name}", f"mail {name}"
     one.serve(flow)
@@ -62,7 +64,9 @@ def test_workflow(pair, calls, name):
 
 @with_forks
 def test_forks(pair, calls, name):
-    """Nested branches change release at each wait, and keep their values, order and winner."""
+    """Nested branches that move to the other release at each wait keep their values, order and
+    winner.
+    """
     one, other = pair
     task = f"forks {name}"
     ref = other.put(task, "before")

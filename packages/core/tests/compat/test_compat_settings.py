@@ -55,7 +55,9 @@ def project(tmp_path, monkeypatch):
 
 @each_release
 def test_every_setting_has_a_check(release):
-    """The checks name each variable and Django setting that the release's code reads."""
+    """This file's tests cover each environment variable and Django setting that an earlier release
+    reads.
+    """
     tested = {*COMMANDS, "ALKSTORE_TEST_POSTGRES", "ALKSTORE_HISTORIES"}
     assert set(SETTINGS["environment"]) == tested
     assert set(SETTINGS["django"]) == set(RELEASE.recorded("django")["keys"])
@@ -65,7 +67,7 @@ def test_every_setting_has_a_check(release):
 
 @pytest.mark.parametrize("name", COMMANDS)
 def test_variable_of_a_command(project, name):
-    """A command reads its environment variable."""
+    """Each command still reads the environment variable that earlier releases gave it."""
     value, line, expected, part = COMMANDS[name]
     code, out, err = probes.execute(line, **{name: value})
     assert (expected, True) == (code, part in out + err), out + err
@@ -126,7 +128,9 @@ async def test_postgres_url(postgres_url):
 
 @pytest.mark.parametrize("options", [{"poll_interval": 0.5}, {"pgbouncer": "true"}])
 async def test_postgres_url_that_polls(postgres_url, options):
-    """These options replace LISTEN with polling."""
+    """`poll_interval` or `pgbouncer=true` in a URL replaces LISTEN with polling, so `listen` raises
+    `NotSupported`.
+    """
     async with open_store(_with(postgres_url, options)) as store:
         with pytest.raises(NotSupported):
             await store.listen("news")

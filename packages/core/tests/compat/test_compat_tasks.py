@@ -42,7 +42,9 @@ async def sample(release, engine, store):
 
 @each_release
 async def test_state_reads_the_same(sample):
-    """States, errors, progress, results, pauses, schedules, workers and history are unchanged."""
+    """States, errors, progress, results, pauses, schedules, workers and history read as they did in
+    the release that recorded them.
+    """
     assert sample.expected == known_fields(await sample.read(sample.refs), sample.expected)
     assert [INVOICE, INVOICE] == await sample.ref("typed result").result(30)
     with pytest.raises(TaskFailed, match="déclined"):
@@ -53,7 +55,9 @@ async def test_state_reads_the_same(sample):
 
 @each_release
 async def test_unique_keys(sample):
-    """Keys that were held are still held by the same jobs, and freed keys are free."""
+    """Unique keys that an earlier release's jobs held are still held by those jobs, and freed keys
+    are free.
+    """
     task = sample.tasks["plain"]
     for label, key, until_ in (
         ("retrying", KEY, "finished"),
@@ -67,7 +71,9 @@ async def test_unique_keys(sample):
 
 @each_release
 async def test_redrive_takes_its_key_back(sample):
-    """A redriven job holds its unique key again, and does not repeat its effect."""
+    """An earlier release's dead job does not repeat its `once` effect after a redrive, and dies
+    again if another job holds its unique key.
+    """
     queue = sample.store.queue("plain")
     (dead,) = await queue.dead_jobs()
     await queue.redrive(dead.id)
@@ -90,7 +96,9 @@ async def _failed(ref):
 
 @each_release
 async def test_restrictions_still_hold(sample):
-    """While the recorded claims last, no lock, limit, pause or past occurrence lets a job start."""
+    """The locks, limits and pauses that an earlier release recorded still stop jobs, and no past
+    periodic run is repeated.
+    """
     async with sample.working():
         await sample.tasks["plain"].using(lock=KEY).enqueue("new lock waiter")
         free = await sample.tasks["plain"].using(lock="another").enqueue("free")
@@ -102,7 +110,9 @@ async def test_restrictions_still_hold(sample):
 
 @each_release
 async def test_work_continues(sample, clock):
-    """Once the claims expire, each job runs once, and no effect or occurrence is repeated."""
+    """Once an earlier release's claims expire, each of its jobs runs once, and no `once` effect or
+    periodic run is repeated.
+    """
     await clock.advance(LEASE + 1)
     interrupted = ["retrying", "started", "lock holder", "at the limit"]
     waiting = ["unique until started", "over the limit"]
@@ -134,7 +144,9 @@ def _times(sample):
 
 @only_0_2
 async def test_result_stored_before_the_acknowledgement(sample, clock):
-    """A result whose worker was killed before it acknowledged stands, and the job goes away."""
+    """If a worker of 0.2 stored a result and was killed before it acknowledged the job, the result
+    is kept and the job is removed.
+    """
     await clock.advance(LEASE + 1)
     async with sample.working():
         assert {"recorded"} == await sample.results("unacknowledged")
@@ -145,7 +157,9 @@ async def test_result_stored_before_the_acknowledgement(sample, clock):
 
 @only_0_2
 async def test_result_of_a_last_attempt(sample, clock):
-    """Such a result is also read when the job dies because it has no attempt left."""
+    """A result that a worker of 0.2 stored without acknowledging is still returned if the job is
+    then dead-lettered.
+    """
     await clock.advance(LEASE + 1)
     await (await sample.store.queue("unacknowledged").claim_one("worker")).fail("out of attempts")
     assert {"recorded"} == await sample.results("unacknowledged")
@@ -154,7 +168,9 @@ async def test_result_of_a_last_attempt(sample, clock):
 
 @each_release
 async def test_pause_and_rate_limit_end(sample, clock):
-    """A recorded pause can be resumed, and recorded starts leave the rate limit's window."""
+    """A task that an earlier release paused can be resumed, and its recorded starts stop counting
+    once the rate limit's window has passed.
+    """
     await clock.advance(3601)
     async with sample.working():
         assert {"continued"} == await sample.results("over the rate")

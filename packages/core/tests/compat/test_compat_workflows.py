@@ -140,7 +140,9 @@ async def flows(release, engine, clock, restored):
 
 
 async def test_state_reads_the_same(flows):
-    """States, errors, checkpoints, children, groups, schedules and pauses are unchanged."""
+    """States, errors, checkpoints, children, groups, schedules and pauses read as they did in the
+    release that recorded them.
+    """
     expected = copy.deepcopy(flows.expected)
     # 0.4 and 0.5 show this job's only attempt twice, because it began and ended at the same time.
     if timeline := expected["dead with a child"].get("timeline"):
@@ -149,7 +151,9 @@ async def test_state_reads_the_same(flows):
 
 
 async def test_signals_and_keys_are_not_taken_twice(flows):
-    """A signal that was sent or is late is rejected, and a waiting workflow keeps its key."""
+    """An earlier release's workflows reject a signal that was already sent or is late, and keep
+    their unique keys while they wait.
+    """
     for label in ("after a signal", "signalled early", "signalled unnoticed", "dead at a step"):
         assert not await flows.app.ref(flows.refs[label]).signal("signal", "again"), label
     assert not await flows.app.ref(flows.refs["timed out"]).signal("brief", "late")
@@ -159,7 +163,9 @@ async def test_signals_and_keys_are_not_taken_twice(flows):
 
 @pytest.mark.slow
 async def test_all_work_is_finished(flows, clock, caplog):
-    """Each job ends with the right result, no earlier than it may, and repeats no saved step."""
+    """The current code finishes each job of an earlier release with the right result, no earlier
+    than it may, and repeats no saved step.
+    """
     await _finish_what_is_free(flows)
     flows.effects.clear()
     await clock.advance(MIDNIGHT + 2 * WAIT + 60 - clock.now())

@@ -58,7 +58,9 @@ def with_driver(url, driver):
 @pytest.mark.parametrize("loop", LOOPS)
 @pytest.mark.parametrize("url", ["mem", "sqlite", "postgres"], indirect=True)
 def test_a_worker_runs_on_either_loop(url, loop, project):
-    """Afterwards, no file is left open."""
+    """A worker runs jobs on the proactor and the selector event loop, and leaves no database file
+    open.
+    """
 
     async def main():
         async with open_store(url) as store:
@@ -112,7 +114,7 @@ def test_synchronous_transactions(url, driver, connect):
     indirect=["url"],
 )
 def test_asynchronous_transactions(url, driver, loop, connect):
-    """The same holds for the async drivers."""
+    """A job follows the commit or rollback of an async driver's connection, and of SQLAlchemy's."""
     app, note, calls = application(url)
 
     async def main():
@@ -136,7 +138,9 @@ def test_asynchronous_transactions(url, driver, loop, connect):
 
 
 async def test_paths_in_urls(project):
-    """Each spelling opens the same file, which can be checkpointed and then deleted."""
+    """Each spelling of a Windows path in a URL opens the same file, which can be checkpointed and
+    then deleted.
+    """
     file = project / "shop.db"
     for url in (
         f"sqlite:///{file}",
@@ -157,7 +161,9 @@ async def test_paths_in_urls(project):
 
 
 async def test_a_schedule_follows_daylight_saving_time():
-    """Windows has no time zone database of its own."""
+    """A cron task in Europe/Berlin follows the change to summer time, although Windows has no time
+    zone database.
+    """
     start = int(datetime(2030, 3, 30, tzinfo=UTC).timestamp())
     async with MemStore(clock=ManualClock(start=start)) as store:
         app, hours = App(store), []
@@ -171,12 +177,14 @@ async def test_a_schedule_follows_daylight_saving_time():
 
 
 def test_the_status_page_formats_distant_times():
-    """Windows' C library stops at the year 3000."""
+    """The status page formats a time in the year 9999, although Windows' C library
+    stops at 3000.
+    """
     assert calendar(253_402_300_799) == "9999-12-31 23:59:59"
 
 
 def test_the_fixtures_and_helpers(alk_sync_store, alk_store):
-    """They work without an event loop."""
+    """The pytest fixtures, `assert_enqueued` and `drain` work in a test without an event loop."""
     app, note, calls = application(alk_store)
     note.enqueue_sync("tea")
     assert_enqueued(note, {"text": "tea"})
@@ -186,7 +194,9 @@ def test_the_fixtures_and_helpers(alk_sync_store, alk_store):
 
 @pytest.mark.parametrize("url", ["sqlite", "postgres"], indirect=True)
 def test_eager_mode(url):
-    """A job runs as it is enqueued."""
+    """Within `eager`, a job runs as it is enqueued, and closing the App releases the
+    database file.
+    """
     app, note, calls = application(url)
     with eager(app):
         note.enqueue_sync("tea")
@@ -197,7 +207,9 @@ def test_eager_mode(url):
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
 def test_a_task_that_cannot_start_a_subprocess_learns_why(url):
-    """The loop is the one for psycopg, in eager mode as in a worker."""
+    """If an eager task starts an asyncio subprocess on the loop that psycopg needs, the error
+    explains why and suggests `to_thread`.
+    """
     app = App(url)
 
     @app.task(name="program")
@@ -223,7 +235,9 @@ def alkstore(*arguments, encoding="cp1252", status=0):
     ("url", "encoding"), [("sqlite", "cp1252"), ("postgres", "cp437")], indirect=["url"]
 )
 def test_commands_with_a_legacy_encoding(url, encoding):
-    """Tables escape what the encoding lacks, and JSON loses nothing."""
+    """When stdout is cp1252 or cp437, commands escape the characters that it lacks, and their JSON
+    loses nothing.
+    """
     alkstore("enqueue", "--create", "茶", '"é€🍵"')
     assert "\\u8336" in alkstore("status", encoding=encoding)
     (job,) = json.loads(alkstore("jobs", "茶", "--json", encoding=encoding))["jobs"]
@@ -242,7 +256,9 @@ def test_commands_with_a_legacy_encoding(url, encoding):
 
 
 def test_arguments_are_not_expanded(url, monkeypatch):
-    """Click would replace variables and wildcards."""
+    """`*.py` and `%PATH%` reach a command unchanged, although Click would expand
+    them on Windows.
+    """
     monkeypatch.setattr("sys.argv", ["alkstore", "enqueue", "--create", "*.py", '"%PATH%"'])
     with pytest.raises(SystemExit, match="0"):
         root.main()
@@ -250,7 +266,9 @@ def test_arguments_are_not_expanded(url, monkeypatch):
 
 
 def test_a_closed_pipe_ends_a_command_quietly(url):
-    """Windows reports it as an invalid argument."""
+    """A closed stdout pipe, which Windows reports as an invalid argument, makes a command exit with
+    141.
+    """
     alkstore("enqueue", "--create", "q", "1")
     reader, writer = os.pipe()
     os.close(reader)
@@ -263,13 +281,17 @@ def test_a_closed_pipe_ends_a_command_quietly(url):
 
 
 def test_a_file_in_place_of_a_module(project, capsys):
-    """The drive's colon is not taken for the one before the App's name."""
+    """Given a path with a drive letter, `worker` suggests `module:name` and does not split at the
+    drive's colon.
+    """
     alkstore("worker", f"{project / 'shop.py'}:app", status=2)
     assert "write its module, as shop:app" in capsys.readouterr().err
 
 
 def test_errors_give_advice_that_works_here(url, capsys):
-    """A fourth slash would spoil the path, and cmd.exe has no single quotes."""
+    """The errors for a bad SQLite URL and for invalid JSON suggest a path and quoting that work in
+    cmd.exe.
+    """
     alkstore("status", "--url", "sqlite://C:/shop.db", status=3)
     assert "sqlite:///C:/" in capsys.readouterr().err
     alkstore("enqueue", "mail", "{to: ada}", status=2)
@@ -277,7 +299,9 @@ def test_errors_give_advice_that_works_here(url, capsys):
 
 
 def test_unsupported_parts_refuse_in_one_sentence(project, capsys):
-    """These are the local stores and the conformance runner."""
+    """The local stores and the conformance runner each fail with one line that says they do not run
+    on Windows.
+    """
     for store in (LocalKv, LocalQueue):
         with pytest.raises(LocalStoreError, match="not run on Windows"):
             store(project)

@@ -43,7 +43,9 @@ def get(port, path):
 
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
 def test_ctrl_c_lets_a_job_finish(start, send):
-    """Before that, jobs use psycopg's async mode, and a subprocess as the guide describes."""
+    """A worker runs jobs that use async psycopg and a subprocess in a thread, and on Ctrl+C lets
+    its running job finish.
+    """
     for name in ("use_psycopg", "program_in_thread", "hold"):
         send(name)
     worker = start(*WORKER)
@@ -57,7 +59,9 @@ def test_ctrl_c_lets_a_job_finish(start, send):
 
 
 def test_ctrl_break_stops_and_a_second_key_cancels(start, send):
-    """This worker lacks psycopg, so its async jobs can start subprocesses."""
+    """Ctrl+Break starts a worker's shutdown, and Ctrl+C then cancels its running job. Without
+    psycopg, async jobs can start subprocesses.
+    """
     worker = start("-c", f"import sys; sys.modules['psycopg'] = None; {WORKER[1]}", *WORKER[2:])
     for name, text in [("program", r"ran\b"), ("hold", "holding"), ("ctrl_break", "SIGBREAK: sh")]:
         send(name)
@@ -69,7 +73,9 @@ def test_ctrl_break_stops_and_a_second_key_cancels(start, send):
 
 
 def test_reload_is_graceful(start, send):
-    """The old process finishes its job, and the new one runs the new code."""
+    """With `--reload`, an edit lets the old process finish its job, and the new process runs the
+    new code.
+    """
     send("hold")
     worker = start(*WORKER, "--reload")
     worker.expect("holding")
@@ -86,7 +92,9 @@ def test_reload_is_graceful(start, send):
 
 
 def test_supervision_survives_a_crash_and_leaves_no_process(start, send):
-    """A process that outlived the killed supervisor would keep the output's pipe open."""
+    """A supervisor replaces a crashed worker and serves metrics, and no child survives when the
+    supervisor is killed.
+    """
     send("crash_once")
     worker = start(*WORKER, "--processes", "1", "--health-port", "0")
     worker.expect("exit status 7")
@@ -97,7 +105,9 @@ def test_supervision_survives_a_crash_and_leaves_no_process(start, send):
 
 
 def test_keys_end_a_blocking_call_the_status_page_and_top(start):
-    """They share a process, because starting one is slow under Wine."""
+    """Ctrl+C interrupts a blocking call and stops `alkstore web`, and a key press ends `alkstore
+    top`.
+    """
     program = start("-m", "interactive")
     program.expect("waiting")
     program.ctrl_c()
@@ -120,7 +130,7 @@ def test_django(start):
     ("url", "pool"), [("sqlite", "threads"), ("postgres", "solo")], indirect=["url"]
 )
 def test_celery(start, pool):
-    """A worker runs a chain, and stops on Ctrl+C."""
+    """A Celery worker runs a chain, and shuts down on Ctrl+C."""
     worker = start("-m", "celery", "-A", "celery_shop", "worker", "-P", pool, "--without-mingle")
     worker.expect("result 7")
     worker.ctrl_c()

@@ -15,7 +15,7 @@ EVIL = "\x1b[2J\x9b31m[bold]no[/bold]"
 
 
 async def fill(store):
-    """Something of each kind."""
+    """Add jobs in each state, an outbox message, a stream, a schedule and a lock."""
     mail = store.queue("mail", QueueOpts(max_attempts=1))
     await mail.enqueue_many([{"to": n} for n in range(6)])
     for handle in await mail.claim_batch("w-1", 2):
@@ -30,7 +30,7 @@ async def fill(store):
 
 
 def rest_of(process, ours):
-    """All that a process still writes to its terminal."""
+    """Return what a process writes to its terminal from now until it exits."""
     seen = b""
     while process.poll() is None or select.select([ours], [], [], 0)[0]:
         if select.select([ours], [], [], 0.1)[0]:
@@ -43,7 +43,7 @@ class OnPostgres:
 
     @pytest.fixture
     def do(self, postgres_url):
-        """Do something with the open store."""
+        """Return a function that runs `work(store)` on the open store and returns its result."""
 
         def do(work):
             async def within():
@@ -56,7 +56,7 @@ class OnPostgres:
 
     @pytest.fixture
     def alkstore(self, postgres_url):
-        """Run the command in this process."""
+        """Return a function that runs the command in this process."""
 
         def run(*arguments):
             environment = {"ALKSTORE_URL": postgres_url, "COLUMNS": "80"}

@@ -24,7 +24,7 @@ COMMAND = [sys.executable, "-u", "-c", MAIN]
 
 @pytest.fixture
 def do(path):
-    """Do something with an open store, between two commands."""
+    """Return a function that runs `work(store)` on the open store and returns its result."""
 
     def do(work):
         async def within():
@@ -38,7 +38,7 @@ def do(path):
 
 @pytest.fixture
 def alkstore(path):
-    """Run the command in this process."""
+    """Return a function that runs the command in this process."""
 
     def run(*arguments, stdin=None, columns=80, url=None):
         return CliRunner().invoke(
@@ -54,7 +54,7 @@ def alkstore(path):
 
 @pytest.fixture
 def told(alkstore):
-    """Run the command with `--json`; it has to succeed."""
+    """Return a function that runs the command with `--json`, expects success and parses stdout."""
 
     def run(*arguments, **options):
         done = alkstore(*arguments, "--json", **options)
@@ -78,13 +78,13 @@ def enqueue(path):
 
 
 def heed_interrupts():
-    """A shell's background jobs, and so a CI's, are begun with SIGINT ignored."""
+    """Restore the default for SIGINT, which background jobs and CI runners inherit as ignored."""
     signal.signal(signal.SIGINT, signal.SIG_DFL)
 
 
 @pytest.fixture
 def start(path, tmp_path, compiled):
-    """Start the command as a process of its own."""
+    """Return a function that starts the command in a new process."""
     environment = os.environ | compiled | {"ALKSTORE_URL": f"sqlite:///{path}"}
     # Tox tells its children how wide its own terminal is.
     for name in ("COLUMNS", "LINES"):
@@ -113,7 +113,7 @@ def start(path, tmp_path, compiled):
 
 @pytest.fixture
 def terminal():
-    """Our end and a command's end of a terminal of 20 lines and 40 columns."""
+    """The test's end and the command's end of a terminal with 20 lines and 40 columns."""
     ours, theirs = pty.openpty()
     fcntl.ioctl(theirs, termios.TIOCSWINSZ, struct.pack("HHHH", 20, 40, 0, 0))
     yield ours, theirs

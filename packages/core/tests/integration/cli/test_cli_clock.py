@@ -24,7 +24,7 @@ def clock():
 
 @pytest.fixture
 def do(path, clock):
-    """Do something with an open store, between two commands."""
+    """Return a function that runs `work(store)` on a store with the test's clock."""
 
     def do(work):
         async def within():
@@ -53,14 +53,16 @@ def alkstore(path, clock, monkeypatch):
 
 
 async def dies(store):
-    """Put a job in that dies at once."""
+    """Enqueue a job and dead-letter it."""
     queue = store.queue("mail", QueueOpts(max_attempts=1))
     await queue.enqueue(1)
     await (await queue.claim_one("w")).fail("no such address")
 
 
-def test_purge_spares_what_has_just_died(do, alkstore, clock):
-    """`--before 7d` is seven days before the store's time, years before this machine's."""
+def test_purge_before_counts_back_from_the_stores_time(do, alkstore, clock):
+    """`dead purge --before 7d` deletes only jobs that died seven days before the store's time, and
+    a cutoff after that time is a usage error.
+    """
     do(dies)
     asyncio.run(clock.advance(7 * DAY))
     do(dies)
@@ -76,8 +78,10 @@ def test_purge_spares_what_has_just_died(do, alkstore, clock):
     assert 1 == do(lambda store: store.queue("mail").stats()).dead
 
 
-def test_ages_are_those_of_the_store(do, alkstore, clock):
-    """Of jobs, events, locks and schedules."""
+def test_ages_are_computed_with_the_stores_clock(do, alkstore, clock):
+    """Commands show the ages and due times of jobs, events, locks and schedules relative to the
+    store's clock.
+    """
 
     async def fill(store):
         await store.queue("mail").enqueue(1, EnqueueOpts(delay=60))
@@ -101,8 +105,10 @@ def test_ages_are_those_of_the_store(do, alkstore, clock):
     assert clock.now() == json.loads(alkstore("status", "--json").stdout)["at"]
 
 
-def test_jobs_and_status_agree(do, alkstore, clock):
-    """A job is listed with the word that `status` counts it by, and since when it is so."""
+def test_jobs_and_status_agree_on_expired_jobs_and_claims(do, alkstore, clock):
+    """`jobs` gives an expired job or claim the status under which `status` counts it, and shows how
+    long ago it expired.
+    """
 
     async def fill(store):
         queue = store.queue("mail", QueueOpts(visibility_timeout_s=3))
@@ -126,8 +132,10 @@ def test_jobs_and_status_agree(do, alkstore, clock):
     assert "the end of its delay" in alkstore("jobs", "later").stdout
 
 
-def test_doctor_compares_the_clocks(do, alkstore):
-    """It says how far behind the store's is, takes no lock, and finds no schedule late."""
+def test_doctor_warns_when_the_stores_clock_is_behind(do, alkstore):
+    """`doctor` warns that the store's clock is behind this machine's, and reports no schedule as
+    late because of that.
+    """
     do(lambda store: store.schedule("tidy", "@every 1m", "nightly", None))
 
     findings = json.loads(alkstore("doctor", "--json").stdout)["findings"]

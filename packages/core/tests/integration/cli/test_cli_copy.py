@@ -34,7 +34,7 @@ def source(path):
 
 @pytest.fixture
 def copy(source, tmp_path):
-    """Run `copy` of the source to another file, with a map."""
+    """Return a function that copies the source to another file with `--map`."""
 
     def run(numbers, target=tmp_path / "new.db"):
         urls = f"sqlite:///{source}", f"sqlite:///{target}"
@@ -44,15 +44,15 @@ def copy(source, tmp_path):
 
 
 def numbers_in(file):
-    """The old numbers that a map holds."""
+    """Return the old job ids in a map file."""
     return [json.loads(line)["old"] for line in file.read_text().splitlines()]
 
 
 class FullDisk(type(Path())):
-    """Where files can be made that take nothing."""
+    """A path whose file can be opened but not written."""
 
     def open(self, *_, **__):
-        """Open one."""
+        """Return a file that rejects every write."""
         return Full()
 
 
@@ -60,7 +60,7 @@ class Full(io.StringIO):
     """A file on a disk that is full from the first byte on."""
 
     def write(self, _, /):
-        """Take nothing."""
+        """Raise ENOSPC."""
         raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
 
 
@@ -70,10 +70,11 @@ class TestCopy:
     """A copy from one SQLite file to another."""
 
     @pytest.mark.slow
-    def test_copy_is_whole_and_maps_numbers(self, do, path, tmp_path, alkstore, monkeypatch):
-        """The map is there when the copy is whole; a second run verifies it.
-
-        A URL may stand in the environment, as that of the source does here.
+    def test_copy_writes_a_map_and_a_second_run_verifies(
+        self, do, path, tmp_path, alkstore, monkeypatch
+    ):
+        """`copy` reads a URL from `@VARIABLE`, copies every job and writes the id map. A second run
+        reports that the copy is already complete.
         """
         do(lambda store: store.queue("mail").enqueue_many(range(9)))
         urls = [f"sqlite:///{path}", f"sqlite:///{tmp_path / 'copy.db'}"]
@@ -95,8 +96,10 @@ class TestCopy:
         assert [] == [*tmp_path.glob("*.part")]
 
     @pytest.mark.slow
-    def test_copy_is_refused_in_one_sentence(self, do, path, tmp_path, alkstore):
-        """With what to do; no map is left behind."""
+    def test_copy_errors_have_an_exit_status_and_leave_no_map(self, do, path, tmp_path, alkstore):
+        """`copy` fails with a specific status for identical databases, live claims, a missing
+        source, an unset variable or an unwritable map, and leaves no map file.
+        """
         do(fill)
         numbers = tmp_path / "numbers.jsonl"
 
@@ -123,7 +126,9 @@ class TestCopy:
 
     @pytest.mark.slow
     def test_copy_shows_its_progress_on_a_terminal(self, do, path, tmp_path, start, terminal):
-        """On stderr alone, so that stdout is the report."""
+        """When stderr is a terminal, `copy` shows its progress there and prints only the report on
+        stdout.
+        """
         do(lambda store: store.queue("mail").enqueue_many(range(5)))
         ours, theirs = terminal
         urls = f"sqlite:///{path}", f"sqlite:///{tmp_path / 'copy.db'}"
@@ -135,8 +140,10 @@ class TestCopy:
         for told in (b"reading jobs", b"copying jobs", b"verifying jobs", b"5/5"):
             assert told in seen
 
-    def test_a_hard_link_of_the_source_is_no_target(self, copy, source, tmp_path):
-        """One database under two names, which SQLite would take for two."""
+    def test_a_hard_link_to_the_source_is_rejected_as_target(self, copy, source, tmp_path):
+        """`copy` exits with 1 and leaves the source unchanged if the target is a
+        hard link to it.
+        """
         os.link(source, tmp_path / "hard.db")
         before = source.read_bytes()
 
@@ -151,8 +158,10 @@ class TestCopy:
         [("note", "new.db"), ("loop",), ("n" * 300,)],
         ids=["behind a file", "a circle of links", "too long a name"],
     )
-    def test_a_target_that_cannot_be_is_told(self, copy, tmp_path, part):
-        """With the status of a database that is not reached, in a sentence."""
+    def test_a_target_path_that_cannot_be_created_exits_with_3(self, copy, tmp_path, part):
+        """A target below a file, behind a symlink loop or with too long a name makes `copy` print
+        an error, exit with 3 and create nothing.
+        """
         (tmp_path / "note").write_text("mine")
         (tmp_path / "loop").symlink_to("loop")
 
@@ -171,7 +180,9 @@ class TestMapFile:
     @pytest.mark.parametrize("end", ["", "-wal", "-shm", "-journal"])
     @pytest.mark.parametrize("side", ["app.db", "new.db"])
     def test_a_map_never_replaces_a_database(self, copy, source, tmp_path, side, end):
-        """A map may not replace the source or the target."""
+        """`copy` exits with 1 and writes nothing if `--map` names the source, the target or one of
+        their journal files.
+        """
         before = source.read_bytes()
 
         done = copy(source.with_name(f"{'app.db' if side == 'app.db' else 'new.db'}{end}"))
@@ -182,15 +193,17 @@ class TestMapFile:
         assert not (tmp_path / "new.db").exists()
 
     @pytest.mark.parametrize("link", [os.symlink, os.link])
-    def test_a_map_never_replaces_a_database_under_another_name(self, copy, source, tmp_path, link):
-        """A link to it is it."""
+    def test_a_map_never_replaces_a_link_to_a_database(self, copy, source, tmp_path, link):
+        """If `--map` names a symlink or hard link to the source, `copy` exits with 1 and the source
+        stays intact.
+        """
         link(source, tmp_path / "numbers.jsonl")
 
         assert 1 == copy(tmp_path / "numbers.jsonl").exit_code
         assert b"SQLite" == source.read_bytes()[:6]
 
-    def test_a_map_replaces_regular_files_alone(self, copy, tmp_path):
-        """A pipe or a device is left as it is, and no target is made."""
+    def test_a_map_never_replaces_a_named_pipe(self, copy, tmp_path):
+        """If `--map` names a pipe, `copy` exits with 1, leaves the pipe and creates no target."""
         os.mkfifo(tmp_path / "pipe")
 
         done = copy(tmp_path / "pipe")
@@ -200,8 +213,10 @@ class TestMapFile:
         assert (tmp_path / "pipe").is_fifo()
         assert not (tmp_path / "new.db").exists()
 
-    def test_a_map_leaves_a_symlink_and_other_files_alone(self, copy, tmp_path):
-        """What a symlink leads to is replaced, with its mode; `NAME.part` is somebody else's."""
+    def test_a_map_is_written_through_a_symlink(self, copy, tmp_path):
+        """If `--map` names a symlink, `copy` replaces the linked file, keeps its mode, and leaves
+        existing `.part` files untouched.
+        """
         (tmp_path / "there").mkdir()
         real = tmp_path / "there" / "numbers.jsonl"
         real.write_text("old")
@@ -217,16 +232,20 @@ class TestMapFile:
         assert ([1, 2, 3], 0o640) == (numbers_in(real), real.stat().st_mode & 0o777)
         assert ["mine", "mine"] == [mine.read_text() for mine in tmp_path.rglob("*.part")]
 
-    def test_a_place_where_no_map_can_be_is_found_before_a_target_is_made(self, copy, tmp_path):
-        """With the path, and the status of what is not written."""
+    def test_an_unwritable_map_fails_before_the_target_is_created(self, copy, tmp_path):
+        """If the directory of `--map` is missing, `copy` names the file and exits with 74 without
+        creating the target.
+        """
         done = copy(tmp_path / "nowhere" / "numbers.jsonl")
 
         assert 74 == done.exit_code
         assert "numbers.jsonl cannot be written: No such file or directory" in done.stderr
         assert not (tmp_path / "new.db").exists()
 
-    def test_a_map_on_a_full_disk_says_what_to_do(self, copy, tmp_path, monkeypatch):
-        """The copy resumes when the command is run again."""
+    def test_a_copy_whose_map_fills_the_disk_can_be_resumed(self, copy, tmp_path, monkeypatch):
+        """If writing the map fails on a full disk, `copy` exits with 74, leaves no map and says to
+        run it again, which completes the copy.
+        """
         with monkeypatch.context() as patch:
             patch.setattr(mapfile, "Path", FullDisk)
             done = copy(tmp_path / "numbers.jsonl")
@@ -238,10 +257,10 @@ class TestMapFile:
         assert 0 == copy(tmp_path / "numbers.jsonl").exit_code
         assert [1, 2, 3] == numbers_in(tmp_path / "numbers.jsonl")
 
-    def test_a_map_that_fails_at_the_end_is_told_from_a_copy_that_is_whole(
-        self, copy, tmp_path, monkeypatch
-    ):
-        """The jobs are there by then, and nobody has to fear for them."""
+    def test_a_map_that_fails_after_the_copy_is_reported_as_such(self, copy, tmp_path, monkeypatch):
+        """If the map cannot be synced after all jobs are copied, the error says that the copy is
+        complete, and no temporary file remains.
+        """
 
         def full(_):
             raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
@@ -259,7 +278,9 @@ class TestCopyToPostgres(OnPostgres):
 
     @pytest.mark.slow
     def test_a_killed_copy_resumes(self, postgres_url, do, alkstore, tmp_path):
-        """The same command finishes the copy."""
+        """After `copy` is killed, `doctor` reports an unfinished copy. Running `copy` again copies
+        every job once and writes the complete map.
+        """
         source, numbers = f"sqlite:///{tmp_path / 'app.db'}", tmp_path / "numbers.jsonl"
 
         async def prepare():
@@ -273,7 +294,7 @@ class TestCopyToPostgres(OnPostgres):
             process.kill()
 
         asyncio.run(prepare())
-        # The schema is there before two processes want to make it.
+        # Create the schema first, so that two processes do not race to do it.
         do(lambda store: store.queues())
         command = ["copy", source, postgres_url, "--map", str(numbers)]
         program = "from alkstore_core.cli import main; main()"

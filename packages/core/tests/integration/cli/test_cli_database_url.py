@@ -14,8 +14,10 @@ pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
 
 
 @pytest.mark.slow
-def test_the_database_may_be_named_before_the_command(do, path, tmp_path, alkstore):
-    """It wins over the environment's, and the one behind the command over both."""
+def test_url_option_overrides_the_environment(do, path, tmp_path, alkstore):
+    """`--url` before the subcommand overrides `ALKSTORE_URL`, and `--url` after it overrides both.
+    `completion` rejects the option.
+    """
     do(lambda store: store.queue("mail").enqueue(1))
     url, nowhere = f"sqlite:///{path}", f"sqlite:///{tmp_path / 'nowhere.db'}"
 
@@ -36,8 +38,8 @@ def test_the_database_may_be_named_before_the_command(do, path, tmp_path, alksto
 @pytest.mark.parametrize(
     "arguments", [("status",), ("jobs", "q"), ("enqueue", "q", "1"), ("doctor",)]
 )
-def test_a_file_that_is_not_there_is_not_made(alkstore, path, arguments):
-    """A mistyped path is an error, and no empty database."""
+def test_a_missing_database_file_is_not_created(alkstore, path, arguments):
+    """A command exits with 3 if its SQLite file is missing, and does not create the file."""
     done = alkstore(*arguments)
 
     assert 3 == done.exit_code
@@ -45,8 +47,10 @@ def test_a_file_that_is_not_there_is_not_made(alkstore, path, arguments):
 
 
 @pytest.mark.slow
-def test_a_foreign_file_is_left_as_it_is(alkstore, path):
-    """Whoever looks makes no tables in somebody else's file."""
+def test_a_database_without_alkstore_tables_is_left_unchanged(alkstore, path):
+    """Read-only commands exit with 3 on a SQLite file that has no alkstore tables, and do not
+    modify it.
+    """
     with contextlib.closing(sqlite3.connect(path)) as file:
         file.execute("CREATE TABLE t (x)")
     before = path.read_bytes()
@@ -59,7 +63,9 @@ def test_a_foreign_file_is_left_as_it_is(alkstore, path):
 
 @pytest.mark.parametrize("form", ["sqlite3:///{}", "sqlite+aiosqlite:///{}?timeout=9"])
 def test_every_url_spelling_names_the_same_file(enqueue, path, form):
-    """A missing file is not created, and an existing one is found."""
+    """With a `sqlite3:` or `sqlite+aiosqlite:` URL, `jobs` finds an existing file and does not
+    create a missing one.
+    """
     arguments = ["jobs", "q", "--url", form.format(path)]
     assert "there is no file" in CliRunner().invoke(root, arguments).stderr
     assert not path.exists()
@@ -67,8 +73,10 @@ def test_every_url_spelling_names_the_same_file(enqueue, path, form):
     assert "marker" in CliRunner().invoke(root, arguments).stdout
 
 
-def test_a_url_from_a_crlf_file_creates_no_second_database(path):
-    """A shell keeps the carriage return when it sources the file."""
+def test_a_url_with_a_carriage_return_is_rejected(path):
+    """If `ALKSTORE_URL` ends in a carriage return, as after sourcing a CRLF file, `enqueue
+    --create` reports that and creates no database.
+    """
     environment = {"ALKSTORE_URL": f"sqlite:///{path}\r"}
     result = CliRunner().invoke(root, ["enqueue", "q", "1", "--create"], env=environment)
     assert "carriage return" in result.stderr
@@ -76,8 +84,10 @@ def test_a_url_from_a_crlf_file_creates_no_second_database(path):
 
 
 @pytest.mark.parametrize("command", [["status"], ["worker", "json:loads"]], ids=" ".join)
-def test_a_database_that_nobody_can_look_for_is_told(tmp_path, monkeypatch, command):
-    """With the path and what the system says."""
+def test_an_inaccessible_database_path_exits_with_3(tmp_path, monkeypatch, command):
+    """If the database's file name is too long, `status` and `worker` exit with 3 and print the path
+    and the operating system's error.
+    """
     monkeypatch.setattr("alkstore_core.cli._commands.worker.load", lambda _: App())
     url = f"sqlite:///{tmp_path / ('n' * 300)}"
 
@@ -90,5 +100,7 @@ def test_a_database_that_nobody_can_look_for_is_told(tmp_path, monkeypatch, comm
 
 @pytest.mark.parametrize("url", ["sqlite:///shop.db", "sqlite:////var/lib/shop.db"])
 def test_a_database_is_named_after_its_file(url):
-    """The status page's title omits the directory."""
+    """`name_of`, which titles the status page, returns a SQLite file's name without
+    its directory.
+    """
     assert "shop.db" == name_of(url)

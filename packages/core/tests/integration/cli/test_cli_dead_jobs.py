@@ -12,8 +12,10 @@ from alkstore_core import App, EnqueueOpts
 pytestmark = [pytest.mark.slow, pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
 
 
-def test_a_dead_job_is_told_as_it_died(do, alkstore):
-    """What the claim was is over, and an error of several lines has its lines."""
+def test_dead_show_prints_the_error_and_time_of_death(do, alkstore):
+    """`dead show` prints a multi-line error escaped and indented, and shows the time of death
+    instead of a claim's expiry.
+    """
     do(fill)
 
     async def fail(store):
@@ -34,8 +36,10 @@ def test_a_dead_job_is_told_as_it_died(do, alkstore):
     assert "claim expires" in alkstore("jobs", "mail", "--id", 5).stdout
 
 
-def test_redrive_says_the_new_ids(do, told, alkstore):
-    """Of those that are dead; of others it says that they are not."""
+def test_redrive_prints_the_new_ids(do, told, alkstore):
+    """`dead redrive` prints each job's new id, exits with 1 for an id that is not dead, and
+    requires either ids or `--all`.
+    """
     do(fill)
 
     some = alkstore("dead", "redrive", "mail", 1, 99, "--json")
@@ -52,8 +56,10 @@ def test_redrive_says_the_new_ids(do, told, alkstore):
     assert 2 == alkstore("dead", "redrive", "mail", 1, "--all").exit_code
 
 
-def test_purge_asks_first(do, told, alkstore):
-    """Without a yes nothing is deleted; `--before` spares what died later."""
+def test_purge_asks_for_confirmation(do, told, alkstore):
+    """`dead purge` deletes nothing unless it is confirmed, and `--before` spares jobs that died
+    later.
+    """
     do(fill)
 
     for answer in ("n\n", "", "\n"):
@@ -71,8 +77,10 @@ def test_purge_asks_first(do, told, alkstore):
     assert {"purged": 0} == told("dead", "purge", "mail")
 
 
-def test_sweep_does_all_or_those_named(do, told):
-    """Expired jobs are dead, and counted by queue and outbox."""
+def test_sweep_covers_the_named_queues_or_all(do, told):
+    """`sweep` dead-letters the expired jobs of the named outbox, or of all queues and outboxes, and
+    prints a count for each.
+    """
     do(fill)
     do(lambda store: store.queue("mail").enqueue(1, EnqueueOpts(expires=0)))
     do(lambda store: store.outbox("hooks").enqueue(1, EnqueueOpts(expires=0)))
@@ -86,7 +94,7 @@ def test_sweep_does_all_or_those_named(do, told):
 
 @pytest.mark.parametrize("names", [[], ["pay"]])
 def test_sweep_lets_a_running_task_finish(do, told, path, names):
-    """Of a task's two expired jobs, only the one that has not started is marked as dead."""
+    """Of a task's two expired jobs, `sweep` dead-letters only the one that has not started."""
 
     async def start_one(store):
         for _ in range(2):

@@ -13,7 +13,7 @@ pytestmark = pytest.mark.slow
 
 
 def opened_source(store, kind, name):
-    """A queue, or what is behind an outbox."""
+    """Return the queue, or the outbox's backing queue, with this name."""
     return store.queue(name) if kind == "queue" else store.outbox(name).backing
 
 
@@ -22,8 +22,10 @@ def opened_source(store, kind, name):
 class TestOnSqlite:
     """`doctor` examines a SQLite file."""
 
-    def test_doctor_finds_nothing_in_a_well_store(self, do, told):
-        """Each check says that it was made."""
+    def test_doctor_passes_on_a_healthy_store(self, do, told):
+        """On a healthy store, `doctor --strict` succeeds, lists each check as ok and leaves no lock
+        behind.
+        """
         do(lambda store: store.queue("q").enqueue(1))
 
         findings = told("doctor", "--strict")["findings"]
@@ -38,8 +40,10 @@ class TestOnSqlite:
         assert codes == [finding["code"] for finding in findings]
         assert {"locks": []} == told("locks")
 
-    def test_doctor_finds_what_nobody_serves(self, do, sqlite_sql, alkstore, monkeypatch):
-        """Lapsed claims, waiting and expired jobs, dead ones, slow consumers, late schedules."""
+    def test_doctor_reports_neglected_work(self, do, sqlite_sql, alkstore, monkeypatch):
+        """`doctor` reports expired claims, expired and dead jobs, lagging consumers and late
+        schedules, and fails for these warnings only with `--strict`.
+        """
         monkeypatch.setattr(examination, "SERVED_WITHIN_S", 0)
         do(fill)
         do(lambda store: store.queue("mail").enqueue(1, EnqueueOpts(expires=0)))
@@ -63,8 +67,10 @@ class TestOnSqlite:
         assert 1 == alkstore("doctor", "--strict", "--max-lag", 1).exit_code
 
     @pytest.mark.parametrize("name", ["mail", "two words; $x", "-v", "it's"])
-    def test_what_doctor_advises_can_be_pasted(self, do, alkstore, name):
-        """Each hint is a command that finds what it speaks of, whatever the name of a queue."""
+    def test_commands_that_doctor_suggests_can_be_pasted(self, do, alkstore, name):
+        """The `sweep` and `dead` commands that `doctor` suggests work as printed, even if the
+        queue's name needs shell quoting.
+        """
 
         async def spoil(store):
             for enqueue in (store.queue(name).enqueue, store.outbox(name).enqueue):
@@ -88,7 +94,7 @@ class TestOnSqlite:
             assert (0, 2) == (swept.expired, swept.dead)
 
     def test_doctor_fails_on_an_error_finding(self, do, sqlite_sql, alkstore):
-        """The target of a copy that is not whole is one."""
+        """`doctor` exits with 1 if the database is the target of an unfinished copy."""
         do(fill)
         sqlite_sql("UPDATE __alkstore_schedules SET name = '__alkstore_copy' WHERE name = 'tidy'")
 
@@ -97,8 +103,10 @@ class TestOnSqlite:
         assert 1 == done.exit_code
         assert "copy.unfinished" in done.stdout
 
-    def test_doctor_of_what_is_no_database(self, path, alkstore):
-        """The finding is that it cannot be opened, and the status that of the database."""
+    def test_doctor_exits_with_3_if_the_database_cannot_be_opened(self, path, alkstore):
+        """If the file is missing or is not a database, `doctor` reports only that it cannot be
+        opened.
+        """
         for there in (False, True):
             if there:
                 path.write_text("no database, " * 1_000)
@@ -112,8 +120,10 @@ class TestOnSqlite:
 class TestOnPostgres(OnPostgres):
     """`doctor` examines a Postgres database."""
 
-    def test_status_and_doctor(self, do, alkstore):
-        """They show what is there, and that all is well: the clock is the server's, wakes come."""
+    def test_status_and_doctor_work_on_a_healthy_database(self, do, alkstore):
+        """`status` counts the ready job, and `doctor --strict` passes its clock and notification
+        checks without leaving a lock.
+        """
         do(lambda store: store.queue("mail").enqueue({"to": "ada"}))
 
         status, doctor = alkstore("status", "--json"), alkstore("doctor", "--json", "--strict")

@@ -9,8 +9,10 @@ import pytest
 pytestmark = [pytest.mark.slow, pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
 
 
-def test_enqueue_takes_what_its_options_say(told, do, alkstore):
-    """All of `EnqueueOpts` and the stamps of `QueueOpts`."""
+def test_enqueue_stores_its_options_on_the_job(told, do, alkstore):
+    """The job gets the delay, priority, attempts, expiry, headers, visibility timeout, backoff and
+    retention from the command's options.
+    """
     options = "--delay 15m --priority 7 --max-attempts 9 --expires 2h --header a=b --header c=d=e"
     stamps = "--visibility-timeout 60 --backoff 1 --retention 1d --create"
     made = told("enqueue", "mail", '{"to": "ä"}', *options.split(), *stamps.split())
@@ -36,14 +38,18 @@ def test_enqueue_takes_what_its_options_say(told, do, alkstore):
         ("--header", "a=b", "--header", "c=d", "--header", "a=c"),
     ],
 )
-def test_options_that_mean_nothing_are_a_wrong_call(alkstore, path, options):
-    """A claim that lasts no time, and two times or values of which one would be dropped."""
+def test_invalid_or_conflicting_options_are_a_usage_error(alkstore, path, options):
+    """A visibility timeout of 0, `--delay` with `--run-at`, or a repeated header makes `enqueue`
+    exit with 2 and create no database.
+    """
     assert 2 == alkstore("enqueue", "q", "1", "--create", *options).exit_code
     assert not path.exists()
 
 
-def test_enqueue_of_lines_commits_whole_batches(do, alkstore):
-    """A line that is no JSON is told with its number, and what was committed before it."""
+def test_invalid_line_keeps_only_the_completed_batches(do, alkstore):
+    """`enqueue --lines` stops at a line that is not JSON, names that line, and reports the batches
+    that it had committed.
+    """
     done = alkstore(
         "enqueue", "q", "--lines", "--batch", 2, "--create", stdin='1\n\n{"a":2}\n3\nNaN\n5\n'
     )
@@ -57,8 +63,10 @@ def test_enqueue_of_lines_commits_whole_batches(do, alkstore):
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
-def test_enqueue_from_a_live_pipe_ends_at_a_signal(do, start, number):
-    """Also while it waits for a line, and what was printed is in."""
+def test_enqueue_from_an_open_pipe_stops_on_a_signal(do, start, number):
+    """A signal stops `enqueue --lines` with status 130 while it waits for input, and the job whose
+    id it printed stays enqueued.
+    """
     process = start("enqueue", "q", "--lines", "--batch", "1", "--create", stdin=subprocess.PIPE)
     process.stdin.write("7\n")
     process.stdin.flush()
@@ -70,8 +78,8 @@ def test_enqueue_from_a_live_pipe_ends_at_a_signal(do, start, number):
     assert 1 == do(lambda store: store.queue("q").stats()).ready
 
 
-def test_enqueue_into_an_outbox(do, alkstore):
-    """With the outbox's own stamps, and no others."""
+def test_enqueue_into_an_outbox_uses_the_outboxs_options(do, alkstore):
+    """`enqueue --outbox` gives jobs the outbox's visibility timeout, and rejects `--backoff`."""
     done = alkstore("enqueue", "hooks", "--outbox", "--lines", "--create", stdin="1\n2\n")
 
     assert 2 == len(done.stdout.split())
@@ -82,7 +90,7 @@ def test_enqueue_into_an_outbox(do, alkstore):
 
 
 @pytest.mark.parametrize("payload", ["{", "NaN", "'a'", ""])
-def test_a_payload_that_is_no_json_is_a_wrong_call(alkstore, path, payload):
-    """Nothing is opened for it."""
+def test_a_payload_that_is_not_json_is_a_usage_error(alkstore, path, payload):
+    """`enqueue --create` exits with 2 for invalid JSON and creates no database."""
     assert 2 == alkstore("enqueue", "q", payload, "--create").exit_code
     assert not path.exists()

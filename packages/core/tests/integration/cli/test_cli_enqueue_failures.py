@@ -1,4 +1,4 @@
-"""What the command says of what it did when something fails: the person acts on it."""
+"""When `alkstore enqueue` fails, it reports which jobs were enqueued."""
 
 import asyncio
 import os
@@ -18,7 +18,7 @@ COMMAND = [sys.executable, "-c", "from alkstore_core.cli import main; main()"]
 
 @pytest.fixture
 def enqueue(path):
-    """Put lines into the queue `q`, two in each transaction."""
+    """Return a function that enqueues lines in the queue `q`, two per transaction."""
 
     def run(stdin, *options):
         arguments = ["enqueue", "q", "--lines", "--batch", "2", "--create", *options]
@@ -29,7 +29,7 @@ def enqueue(path):
 
 
 def ready(path):
-    """How many jobs there are in the queue `q`."""
+    """Return the number of ready jobs in the queue `q`."""
 
     async def count():
         async with SqliteStore(path) as store:
@@ -39,8 +39,10 @@ def ready(path):
 
 
 @pytest.mark.parametrize("outbox", [[], ["--outbox"]])
-def test_after_a_database_error_it_is_not_known_what_is_in(enqueue, sqlite_sql, outbox):
-    """Who believed that none of the rest is in would enqueue it twice."""
+def test_a_database_error_reports_its_batch_as_uncertain(enqueue, sqlite_sql, outbox):
+    """After a database error, `enqueue --lines` says which lines were enqueued, which may have been
+    and which were not, and how to check.
+    """
     assert 0 == enqueue("1\n", *outbox).exit_code
     sqlite_sql(
         "CREATE TRIGGER no BEFORE INSERT ON __alkstore_jobs WHEN NEW.payload = CAST('6' AS BLOB) "
@@ -59,7 +61,9 @@ def test_after_a_database_error_it_is_not_known_what_is_in(enqueue, sqlite_sql, 
 
 
 def test_a_database_error_in_the_first_batch(enqueue, sqlite_sql):
-    """Nothing is said to be in, and nothing not to be."""
+    """If the first batch fails, the message starts with the lines that may or may not have been
+    enqueued.
+    """
     enqueue("1\n")
     sqlite_sql(
         "CREATE TRIGGER no BEFORE INSERT ON __alkstore_jobs BEGIN SELECT RAISE(ABORT, 'no'); END"
@@ -71,8 +75,10 @@ def test_a_database_error_in_the_first_batch(enqueue, sqlite_sql):
 
 
 @pytest.mark.parametrize("wrong", ["NaN", "1e999", r'"\ud800"', "[" * 600 + "]" * 600, "{"])
-def test_what_cannot_be_stored_is_told_by_its_line(enqueue, path, wrong):
-    """Also when it can be read, and with what is in."""
+def test_a_payload_that_cannot_be_stored_is_reported_by_line(enqueue, path, wrong):
+    """`enqueue --lines` exits with 2 at a payload that is invalid or cannot be stored, names its
+    line, and counts the jobs enqueued before it.
+    """
     done = enqueue(f"1\n2\n\n4\n{wrong}\n")
 
     assert 2 == done.exit_code
@@ -82,15 +88,15 @@ def test_what_cannot_be_stored_is_told_by_its_line(enqueue, path, wrong):
 
 
 @pytest.mark.parametrize("wrong", ["{", "1e999"])
-def test_nothing_enqueued_is_said(enqueue, path, wrong):
-    """When the first batch was refused."""
+def test_an_invalid_first_batch_reports_that_nothing_was_enqueued(enqueue, path, wrong):
+    """If the first batch has an invalid line, `enqueue --lines` stores no job and says so."""
     assert enqueue(f"1\n{wrong}\n").stderr.startswith("nothing was enqueued\n")
     assert 0 == ready(path)
 
 
 @pytest.fixture
 def alkstore(path, compiled):
-    """Run a shell's command line, in which `$A` is the command; its status and stderr."""
+    """Return a function that runs a shell line with `$A` as the command, for status and stderr."""
     environment = {**os.environ, **compiled, "ALKSTORE_URL": f"sqlite:///{path}"}
 
     def run(line, **streams):
@@ -113,8 +119,10 @@ FULL = (
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="/dev/full exists only on Linux")
-def test_a_full_disk_is_told_with_what_was_done(alkstore, path):
-    """The job is in although its id could not be printed; a traceback says nothing of that."""
+def test_a_full_disk_on_stdout_reports_the_enqueued_jobs(alkstore, path):
+    """If stdout cannot be written, `enqueue` exits with 74 and reports on stderr which jobs it has
+    enqueued.
+    """
     told = alkstore("$A enqueue q 1 --create > /dev/full")
     lines = alkstore("printf '1\n2\n' | $A enqueue q --lines --json > /dev/full")
 
@@ -127,8 +135,10 @@ def test_a_full_disk_is_told_with_what_was_done(alkstore, path):
     assert (74, FULL) == alkstore("$A status > /dev/full")
 
 
-def test_a_reader_that_left_is_told_what_is_in(alkstore, path):
-    """On stderr, with the status of a broken pipe."""
+def test_a_broken_pipe_reports_the_enqueued_jobs(alkstore, path):
+    """If the reader of stdout has gone, `enqueue` exits with 141 and reports the enqueued job on
+    stderr.
+    """
     ours, theirs = os.pipe()
     os.close(ours)
 
@@ -140,8 +150,10 @@ def test_a_reader_that_left_is_told_what_is_in(alkstore, path):
     assert 1 == ready(path)
 
 
-def test_closed_streams_are_told_in_a_sentence(alkstore, path):
-    """And nothing is done whose answer nobody would hear."""
+def test_closed_standard_streams_fail_before_enqueuing(alkstore, path):
+    """If stdout is closed or stdin is unreadable, `enqueue` prints a short error and creates no
+    database.
+    """
     closed = "Error: standard output is closed, so nothing was done; redirect it to a file\n"
     assert (74, closed) == alkstore("$A enqueue q 1 --create >&-")
     status, err = alkstore("$A enqueue q - --create <&-")

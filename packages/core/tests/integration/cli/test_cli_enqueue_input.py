@@ -14,7 +14,9 @@ pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
     "encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "utf-32"]
 )
 def test_encodings_and_line_endings(enqueue, encoding):
-    """Text inside a string is never taken for a line ending or a byte order mark."""
+    """`enqueue` reads UTF-8, UTF-16 and UTF-32 with any line ending, and keeps a byte order mark or
+    line separator that is inside a string.
+    """
     text = "\ufeffé\u2028\u010a🐙"
     enqueue("-", f'[\r\n"{text}"\r\n]\r\n'.encode(encoding))
     result, stored = enqueue("--lines", f'"{text}"\r\n\r\n2\r\ufeff3\n\x1a'.encode(encoding))
@@ -47,7 +49,9 @@ def test_encodings_and_line_endings(enqueue, encoding):
     ],
 )
 def test_invalid_input_is_explained(enqueue, mode, data, cause):
-    """It is a usage error, and nothing is enqueued."""
+    """`enqueue` rejects malformed input as a usage error that names the likely cause, and stores
+    nothing.
+    """
     result, stored = enqueue(mode, data)
     assert (result.exit_code, stored) == (2, [])
     assert cause in result.stderr
@@ -57,7 +61,9 @@ def test_invalid_input_is_explained(enqueue, mode, data, cause):
     ("data", "expected", "notice"), [(b"", [], "is empty"), (b"[1,2]\n", [[1, 2]], "one job")]
 )
 def test_valid_but_unlikely_lines_get_a_notice(enqueue, data, expected, notice):
-    """Scripts that rely on them still succeed."""
+    """`enqueue --lines` succeeds for empty input or a single array, but prints a
+    notice about it.
+    """
     result, stored = enqueue("--lines", data)
     assert (result.exit_code, stored) == (0, expected)
     assert notice in result.stderr
@@ -92,7 +98,7 @@ def small_limit(monkeypatch):
 @pytest.mark.usefixtures("small_limit")
 @pytest.mark.parametrize("mode", ["-", "--lines"])
 def test_reading_stops_at_the_payload_limit(enqueue, mode):
-    """Input that never ends is rejected as too large, without reading on."""
+    """`enqueue` rejects endless input as too large once it exceeds the payload limit."""
     result, stored = enqueue(mode, io.BufferedReader(Endless(AssertionError)))
     assert (result.exit_code, stored) == (2, [])
     assert "larger than 100 bytes" in result.stderr
@@ -100,15 +106,19 @@ def test_reading_stops_at_the_payload_limit(enqueue, mode):
 
 @pytest.mark.parametrize("mode", ["-", "--lines"])
 def test_input_that_exhausts_memory_is_rejected(enqueue, mode):
-    """If memory runs out before the limit is reached, that is a usage error too."""
+    """If memory runs out while `enqueue` reads its input, it reports a usage error and stores
+    nothing.
+    """
     result, stored = enqueue(mode, io.BufferedReader(Endless(MemoryError)))
     assert (result.exit_code, stored) == (2, [])
     assert "does not fit in memory" in result.stderr
 
 
 @pytest.mark.usefixtures("small_limit")
-def test_the_limit_applies_to_each_stored_payload(enqueue):
-    """Indentation, escapes and other lines do not count, and lines of any length stay apart."""
+def test_the_size_limit_applies_to_each_stored_payload(enqueue):
+    """Indentation, escapes and other lines do not count towards a payload's size limit, and lines
+    that span several reads stay intact.
+    """
     numbers = [10**digits for digits in range(25)]
     enqueue("-", json.dumps(["é" * 20, 1], indent=200))
     result, stored = enqueue("--lines", "\r\n".join(map(str, numbers)))
@@ -117,12 +127,16 @@ def test_the_limit_applies_to_each_stored_payload(enqueue):
 
 @pytest.mark.parametrize("end", ["", "\\", "\\\n"])
 def test_a_truncated_string_is_scanned_once(end):
-    """One match covers it. Starting again at each escaped quote would take quadratic time."""
+    """The pattern for JSON strings covers an unterminated string in one match, which avoids
+    quadratic time on escaped quotes.
+    """
     assert _input._STRING.sub("S", '{"a": "' + '\\"' * 5 + end).strip() == "{S: S"
 
 
 def test_an_error_shortens_a_long_argument(enqueue):
-    """The message keeps its start and end, and a password at the cut is still masked."""
+    """The usage error for a very long option value is shortened, names the option and masks a
+    password in it.
+    """
     result, _ = enqueue(f"--priority=postgresql://me:{'hunter2' * 99}@host/{'x' * 50_000}", b"")
     assert (result.exit_code, len(result.stderr) < 1000) == (2, True)
     assert "--priority" in result.stderr

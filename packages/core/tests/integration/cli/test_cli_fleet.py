@@ -1,4 +1,4 @@
-"""The fleet commands and `SyncFleet`."""
+"""The commands `pause`, `resume`, `cancel`, `run-now`, `workers` and `tasks`, and `SyncFleet`."""
 
 import dataclasses
 import json
@@ -43,8 +43,10 @@ def wait_for(text, line):
         time.sleep(0.02)
 
 
-def test_pause(store):
-    """A pause shows in status and doctor, even for an empty outbox, and a typo is pointed out."""
+def test_pause_and_resume_show_in_status_and_doctor(store):
+    """A pause shows in `status` and `doctor`, even for an empty outbox, and a mistyped name gets a
+    suggestion.
+    """
     store.queue("mail").enqueue(1, EnqueueOpts(run_at=1))
     assert cli("pause mail") == "queue 'mail' paused\n"
     assert cli("pause mail --json")["changed"] is False
@@ -57,7 +59,9 @@ def test_pause(store):
 
 
 def test_cancelling_claimed_jobs(store):
-    """A job that a worker holds is not reported as cancelled."""
+    """`cancel` and `search --cancel` report a claimed job as possibly still running, not as
+    cancelled.
+    """
     store.queue("q").enqueue_many(range(5))
     store.queue("q").claim_batch("w", 3)
     assert "may still run and finish on worker 'w'" in cli("cancel q 1")
@@ -66,7 +70,9 @@ def test_cancelling_claimed_jobs(store):
 
 
 def test_run_now_and_cancel(store):
-    """Each command acts once, and exits with 1 when there is nothing to act on."""
+    """`run-now` and `cancel` act on a job once and exit with 1 when repeated. `run-now` also
+    enqueues a run of a schedule.
+    """
     store.queue("q").enqueue(1, EnqueueOpts(delay=999))
     assert cli("run-now q 1") == "job 1 is ready\n"
     assert "it is ready" in cli("run-now q 1", 1)
@@ -82,8 +88,10 @@ def test_run_now_and_cancel(store):
     assert "the end of the pause" in cli("run-now s")
 
 
-def test_live_worker(store, monkeypatch):
-    """The commands show a worker's jobs, periodic tasks and escaped tracebacks."""
+def test_commands_show_what_a_live_worker_reports(store, monkeypatch):
+    """`workers`, `schedules` and `jobs` show a worker's running jobs, periodic tasks and escaped
+    tracebacks.
+    """
     monkeypatch.setattr(reporter, "REPORT_S", 0.02)
     app, stop, finish = App(), StopToken(), threading.Event()
 
@@ -124,7 +132,9 @@ def test_live_worker(store, monkeypatch):
 
 @pytest.mark.usefixtures("store")
 def test_doctor_reports_a_late_periodic_task(tmp_path):
-    """A task whose worker stopped an hour ago is a warning until it is removed."""
+    """`doctor` warns about a periodic task whose worker stopped an hour ago, until `schedules
+    remove` unlists the task.
+    """
     app, stop = App(), StopToken()
     app.task(name="tick", every=60)(lambda: None)
     clock = ManualClock(int(time.time()) - 3600)
@@ -141,8 +151,10 @@ def test_doctor_reports_a_late_periodic_task(tmp_path):
     assert "schedule.late" not in cli("doctor")
 
 
-def test_a_job_by_its_ref(store):
-    """The id that an application holds names its job, and the status is plain data."""
+def test_jobs_and_cancel_accept_a_ref_id(store):
+    """`jobs --id` and `cancel` find a job by its `ref.id`, and reject an invalid id or one of
+    another task.
+    """
 
     @App(store).task(name="t")
     def task():
@@ -158,8 +170,10 @@ def test_a_job_by_its_ref(store):
     assert dataclasses.asdict(ref.status_sync())["state"] == "cancelled"
 
 
-def test_ref_id_in_run_now_and_dead(store):
-    """A ref.id names its job before and after a redrive."""
+def test_run_now_and_dead_accept_a_ref_id(store):
+    """`run-now`, `dead show` and `dead redrive` find a job by its `ref.id`, before and after a
+    redrive.
+    """
     ref = App(store).task(lambda: None, name="t").using(delay=999).enqueue_sync().id
     assert cli(f"run-now t {ref} --json") == {"id": 1}
     assert "no dead job" in cli(f"dead redrive t {ref}", 1)
@@ -169,8 +183,10 @@ def test_ref_id_in_run_now_and_dead(store):
         assert cli(f"dead redrive t {ref} --json") == {"id": number, "new_id": number + 1}
 
 
-def test_tasks(store):
-    """`tasks` and `status` list the idle tasks of a live worker."""
+def test_idle_tasks_of_a_live_worker_are_listed(store):
+    """`tasks` lists, sorts and filters the tasks that a live worker declares, and `status` includes
+    them.
+    """
     app, stop = App(), StopToken()
 
     def nothing() -> None: ...

@@ -9,8 +9,10 @@ pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
 
 
 @pytest.mark.slow
-def test_jobs_come_by_page_and_state(do, told, alkstore):
-    """The next page begins where the last one says."""
+def test_jobs_are_paged_and_filtered_by_state(do, told, alkstore):
+    """`jobs` continues with `--after` where the previous page ended, filters with `--state`, and
+    lists an outbox with `--outbox`.
+    """
     do(fill)
 
     first = told("jobs", "mail", "--limit", 3)
@@ -25,8 +27,10 @@ def test_jobs_come_by_page_and_state(do, told, alkstore):
 
 
 @pytest.mark.slow
-def test_a_name_that_holds_nothing_is_said_to(do, alkstore):
-    """With what it may have been meant to be."""
+def test_an_empty_result_prints_a_hint(do, alkstore):
+    """When `jobs`, `dead list`, `stream read` or `sweep` finds nothing, it suggests a similar name
+    or says what the queue does hold.
+    """
     do(fill)
 
     assert "did you mean 'mail'?" in alkstore("jobs", "mial").stderr
@@ -47,8 +51,10 @@ def test_a_name_that_holds_nothing_is_said_to(do, alkstore):
     assert "a queue, not an outbox: omit" in alkstore("jobs", "mail", "--outbox").stderr
 
 
-def test_a_payload_does_not_flood_the_terminal(do, alkstore):
-    """Of 41 kB that would be 16 MB when they are laid out the beginning is shown."""
+def test_a_huge_payload_is_truncated_except_in_json(do, alkstore):
+    """`jobs --id` truncates a nested payload that would take 16 MB when indented, and `--json`
+    prints all of it.
+    """
     payload = list(range(20_000))
     for _ in range(400):
         payload = [payload]

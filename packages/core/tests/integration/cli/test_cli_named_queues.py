@@ -58,7 +58,7 @@ def test_worker_options(alkstore, flags, queues, last):
 
 
 def test_a_task_covers_its_jobs_in_every_queue(alkstore):
-    """`jobs` lists the oldest of them first."""
+    """`jobs TASK` lists the task's jobs from all named queues, oldest first."""
     jobs = json.loads(alkstore("jobs show --limit 14 --json"))["jobs"]
     assert [job["queue"] for job in jobs] == [
         "show",

@@ -21,8 +21,10 @@ SHOWING = [
 ]
 
 
-def test_nothing_stored_speaks_to_the_terminal(do, sqlite_sql, alkstore):
-    """Escape sequences in errors, headers, names and foreign payloads are shown escaped."""
+def test_stored_control_characters_are_escaped(do, sqlite_sql, alkstore):
+    """Commands escape the terminal control sequences in stored errors, headers,
+    names and payloads.
+    """
     do(fill)
     do(lambda store: store.queue("foreign").enqueue(1))
     do(lambda store: store.queue(EVIL).enqueue(1))
@@ -35,8 +37,10 @@ def test_nothing_stored_speaks_to_the_terminal(do, sqlite_sql, alkstore):
             assert all(sign.isprintable() or sign == "\n" for sign in done.output)
 
 
-def test_a_reader_that_leaves_is_no_error(do, start):
-    """`alkstore … | head -1` ends quietly, with the status of a broken pipe."""
+def test_a_broken_pipe_exits_quietly_with_141(do, start):
+    """`stream read --follow` prints no error when the reader of its output exits, as
+    `head` does.
+    """
     do(lambda store: store.stream("big").publish_many(["x" * 1_000] * 300))
     process = start("stream", "read", "big", "--follow", "--json")
     process.stdout.readline()
@@ -46,11 +50,11 @@ def test_a_reader_that_leaves_is_no_error(do, start):
     assert "" == process.stderr.read()
 
 
-def test_an_interrupted_command_has_the_status_of_its_signal(do, start):
-    """Without a traceback."""
+def test_an_interrupted_command_exits_with_130(do, start):
+    """SIGINT stops `status --watch-for` without any output or traceback."""
     do(fill)
     process = start("status", "--watch-for", "600")
-    # It is in its pause when it has the file open.
+    # Once the command has opened the file, it is waiting for its second snapshot.
     while not any("app.db" in file.path for file in psutil.Process(process.pid).open_files()):
         assert process.poll() is None
         time.sleep(0.02)

@@ -19,7 +19,9 @@ pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
 
 @pytest.mark.slow
 def test_schedules_are_listed_added_and_removed(do, told, alkstore):
-    """`schedules` alone lists; a wrong spec and a name that is not there are told."""
+    """`schedules` lists, adds and removes queue schedules, and rejects an invalid spec or an
+    unknown name.
+    """
     do(fill)
 
     added = told("schedules", "add", "hourly", "@every 1h", "reports", '{"a": 1}', "--priority", 3)
@@ -39,7 +41,7 @@ def test_schedules_are_listed_added_and_removed(do, told, alkstore):
 
 @pytest.mark.slow
 def test_a_schedule_whose_time_has_passed_is_overdue(do, sqlite_sql, alkstore):
-    """It may be that nobody runs schedules."""
+    """`schedules` shows a next run in the past as overdue."""
     do(fill)
     told = alkstore("schedules").stdout
     assert "in 23h59m" in told or "in 1d" in told
@@ -49,8 +51,10 @@ def test_a_schedule_whose_time_has_passed_is_overdue(do, sqlite_sql, alkstore):
     assert "overdue 1d" in alkstore("schedules").stdout
 
 
-def test_list_run_and_remove(tmp_path):
-    """The list is paged, an extra run does not move a schedule, and removing one ends it."""
+def test_task_schedules_are_listed_run_and_removed(tmp_path):
+    """`schedules` pages through task schedules, `run-now` enqueues a run without moving the next
+    one, and `schedules remove` deletes one.
+    """
     url = f"sqlite:///{tmp_path}/app.db"
 
     def cli(line, status=0):
@@ -101,8 +105,10 @@ def test_doctor_reports_late_schedules(tmp_path):
     assert re.match(r"task schedule 'r-12' was due .* ago \(11 more are late\)", warning)
 
 
-def test_pause_and_warnings(tmp_path):
-    """A paused schedule is not late, and one that no worker can serve is reported."""
+def test_pausing_a_schedule_and_warnings_about_undeclared_tasks(tmp_path):
+    """`doctor` does not report a paused schedule as late, and the commands warn about a schedule
+    whose task no worker declares.
+    """
     url = f"sqlite:///{tmp_path}/app.db"
 
     def cli(line, status=0):

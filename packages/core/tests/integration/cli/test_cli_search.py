@@ -42,8 +42,10 @@ def printed(line):
     return [json.loads(text) for text in cli(f"{line} --json").splitlines() if text[0] == "{"]
 
 
-def test_listing(refs):
-    """Filters are read from text, pages follow each other, and arguments are escaped."""
+def test_search_filters_pages_and_escapes(refs):
+    """`search` applies its filter options, continues with `--after`, escapes arguments and suggests
+    a name for a mistyped task.
+    """
     line = "search --task invoice --arg order=4711 --state cancelled --since 1d --limit 1"
     (first,) = printed(line)
     (second,) = printed(f"{line} --after {first['cursor']}")
@@ -54,8 +56,8 @@ def test_listing(refs):
     assert "no task 'invoce' is known; did you mean 'shop.invoice'?" in cli("search --task invoce")
 
 
-def test_actions(refs):
-    """An action shows the count, and changes nothing unless it is confirmed."""
+def test_search_actions_need_confirmation(refs):
+    """`search --rerun` shows the number of matches, and changes nothing unless it is confirmed."""
     assert "Run 2 jobs again?" in cli("search --arg order=4711 --rerun", 1, "n\n")
     assert cli("search --count") == "3\n"
     assert "applies only to dead jobs" in cli("search --all --redrive")
@@ -70,7 +72,9 @@ def test_actions(refs):
 
 @pytest.mark.usefixtures("refs")
 def test_rerun_of_a_job_whose_unique_key_is_held():
-    """The command names the holder, and says that it has enqueued nothing."""
+    """If another job holds the unique key, `rerun` names that job and reports that it enqueued
+    nothing.
+    """
     with SyncStore(open_store(os.environ["ALKSTORE_URL"])) as store:
         task = App(store, keep_finished=60).task(name="once")(lambda: None)
         ref = task.using(unique_key="k").enqueue_sync().id
@@ -81,7 +85,7 @@ def test_rerun_of_a_job_whose_unique_key_is_held():
 
 
 def test_only_the_confirmed_jobs_are_changed(refs, monkeypatch):
-    """A job that finishes while the question is open does not run again."""
+    """`search --rerun` leaves out a job that finishes while the confirmation prompt is open."""
     cli(f"rerun {refs[0]}")
 
     def ask(*_, **__):
@@ -92,8 +96,8 @@ def test_only_the_confirmed_jobs_are_changed(refs, monkeypatch):
     assert "3 jobs enqueued again" in cli("search --all --rerun")
 
 
-def test_mistakes_change_nothing(refs):
-    """A missing, empty or invalid filter is a usage error."""
+def test_search_delete_with_a_bad_filter_deletes_nothing(refs):
+    """`search --delete` with a missing, empty or invalid filter is a usage error."""
     for options in ("", "--task '' --state cancelled", "--since 5", "--arg x", "--all --limit 1"):
         cli(f"search --delete --yes {options}", 2)
     assert cli("search --count") == f"{len(refs)}\n"

@@ -31,16 +31,20 @@ def cli(line, status=0):
     return result.output
 
 
-def test_pause(store):
-    """A unique name is resolved, an ambiguous one fails, and an unknown one is pointed out."""
+def test_pause_resolves_a_short_task_name(store):
+    """`pause` resolves a unique short name, fails for an ambiguous one and warns about an unknown
+    one.
+    """
     assert "queue 'shop.invoice' paused" in cli("pause invoice")
     assert "'blog.send', 'shop.send'" in cli("pause send", 1)
     assert "stops nothing now" in cli("pause voice")
     assert list(SyncFleet(store).paused()) == ["shop.invoice", "voice"]
 
 
-def test_pause_stored_under_the_short_name(store):
-    """It is resumed first."""
+def test_resume_prefers_a_pause_stored_under_the_short_name(store):
+    """If both the short and the full name are paused, `resume` ends the short name's pause first
+    and the task's on a second call.
+    """
     for name in ("invoice", "shop.invoice"):
         SyncFleet(store).pause(name)
     assert "'shop.invoice' is still paused" in cli("resume invoice")
@@ -48,15 +52,19 @@ def test_pause_stored_under_the_short_name(store):
     assert SyncFleet(store).paused() == {}
 
 
-def test_other_commands(store):
-    """Each says which task it used."""
+def test_job_commands_resolve_a_short_task_name(store):
+    """`jobs`, `run-now`, `cancel` and `dead list` accept a short name and print the task that they
+    used.
+    """
     cli("enqueue shop.invoice@urgent {} --delay 99")
     for line in ("jobs invoice", "run-now invoice 1", "cancel invoice 1", "dead list invoice"):
         assert "using task 'shop.invoice'" in cli(line)
 
 
-def test_scripts_for_an_empty_queue(store):
-    """They add no job to a task with a similar name, and leave its dead jobs alone."""
+def test_writing_commands_do_not_resolve_a_short_name(store):
+    """`dead purge` and `dead redrive` leave a task's jobs alone when given its short name, and
+    `enqueue` and `schedules add` require `--exact`.
+    """
     task = store.queue("shop.invoice")
     task.enqueue({})
     task.claim_one("worker").fail()
@@ -70,8 +78,10 @@ def test_scripts_for_an_empty_queue(store):
 
 
 @pytest.mark.parametrize("payload", ["1", '{"order": 1, "pdf": true}'])
-def test_payload_that_is_no_call_of_the_task(store, payload):
-    """It goes to the plain queue, as scripts expect."""
+def test_a_payload_that_fits_no_task_goes_to_the_plain_queue(store, payload):
+    """`enqueue` with a task's short name uses a plain queue of that name if the payload does not
+    match the task's parameters.
+    """
     options = _options_of(App(store).task(name="shop.invoice")(lambda order: order)._task)
     writes = [record("options/shop.invoice", options)]
     store.call(lambda: Records(store._store).reader().put_records(writes))
@@ -80,15 +90,19 @@ def test_payload_that_is_no_call_of_the_task(store, payload):
     assert store.queue("invoice").stats().ready == 1
 
 
-def test_queue_with_the_exact_name(store):
-    """It takes precedence, also while it is empty and its workers are down."""
+def test_a_queue_with_the_exact_name_wins_over_a_short_name(store):
+    """Commands use a known queue instead of a task with the same short name, even while the queue
+    is empty and has no worker.
+    """
     store.call(Deaths(store._store, "emails").unreported)
     assert "queue 'emails' paused" in cli("pause emails")
     assert "full name" not in cli("enqueue emails {}") + cli("sweep emails")
 
 
 def test_task_that_shares_a_queue(store):
-    """A task of `django.tasks` cannot be paused alone, so the command names its queue."""
+    """For a task of `django.tasks`, which cannot be paused alone, `jobs` and `pause` name the queue
+    that it shares.
+    """
     call = {"task": "shop.receipt", "backend": "default", "args": [], "kwargs": {}}
     store.queue("default").enqueue({"call": call})
     assert "shares the queue 'default'" in cli("jobs shop.receipt")

@@ -11,8 +11,10 @@ from cli_rig import fill, rest_of
 pytestmark = [pytest.mark.slow, pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
 
 
-def test_status_shows_all_there_is(do, told):
-    """Queues and outboxes apart, streams with their consumers, locks and schedules."""
+def test_status_lists_queues_streams_locks_and_schedules(do, told):
+    """`status --json` has the counts of queues and outboxes, the streams with their consumers, the
+    locks and the schedules.
+    """
     do(fill)
 
     status = told("status")
@@ -33,7 +35,7 @@ def test_status_shows_all_there_is(do, told):
 
 @pytest.mark.parametrize("columns", [40, 80, 200])
 def test_status_fits_the_terminal(do, alkstore, columns):
-    """Every name is on it, and no line is too wide."""
+    """At any terminal width, `status` shows every name and prints no line that is too long."""
     do(fill)
 
     done = alkstore("status", columns=columns)
@@ -44,8 +46,10 @@ def test_status_fits_the_terminal(do, alkstore, columns):
     assert columns >= max(map(len, done.stdout.splitlines()))
 
 
-def test_status_tells_rates_of_two_looks(do, told):
-    """Only when it was asked to look twice."""
+def test_status_reports_rates_with_watch_for(do, told):
+    """`status --watch-for` reports the elapsed time and the rates of backlog, events and consumer
+    lag.
+    """
     do(fill)
 
     status = told("status", "--watch-for", "0.1")
@@ -57,7 +61,9 @@ def test_status_tells_rates_of_two_looks(do, told):
 
 
 def test_an_empty_store_says_so(do, alkstore):
-    """Instead of printing nothing."""
+    """On an empty store, `status` succeeds with a note on stderr, and `jobs` says that the queue is
+    empty.
+    """
     do(lambda store: store.queues())
 
     done = alkstore("status")
@@ -67,14 +73,16 @@ def test_an_empty_store_says_so(do, alkstore):
     assert "queue 'q' is empty or unknown\n" == alkstore("jobs", "q").stderr
 
 
-def test_top_is_live_and_ends_at_q(do, start, terminal):
-    """On a narrow terminal, too, which is as before when it has ended."""
+def test_top_refreshes_and_quits_on_q(do, start, terminal):
+    """On a narrow terminal, `top` refreshes until `q` is pressed, then exits with 0 and restores
+    the terminal's settings.
+    """
     do(fill)
     ours, theirs = terminal
     before = termios.tcgetattr(theirs)
     process = start("top", "--interval", "0.2", stdin=theirs, stdout=theirs, stderr=theirs)
     seen = b""
-    while b"backlog/s" not in seen:  # The second look.
+    while b"backlog/s" not in seen:  # Rates appear with the second snapshot.
         assert select.select([ours], [], [], 30)[0]
         seen += os.read(ours, 65_536)
     os.write(ours, b"q")
@@ -86,8 +94,8 @@ def test_top_is_live_and_ends_at_q(do, start, terminal):
     assert before == termios.tcgetattr(theirs)
 
 
-def test_top_ends_with_its_terminal(do, start):
-    """In one sentence, with the status of output that cannot be written."""
+def test_top_exits_when_its_terminal_closes(do, start):
+    """If its terminal is closed, `top` prints a one-line error and exits with 74."""
     do(fill)
     ours, theirs = pty.openpty()
     process = start("top", "--interval", "600", stdin=theirs, stdout=theirs)
@@ -102,8 +110,8 @@ def test_top_ends_with_its_terminal(do, start):
     assert 1 == err.count("\n")
 
 
-def test_top_wants_a_terminal(do, alkstore):
-    """Into a pipe goes `status`."""
+def test_top_requires_a_terminal(do, alkstore):
+    """Without a terminal, `top` exits with 2 and suggests `status`."""
     do(fill)
 
     done = alkstore("top")

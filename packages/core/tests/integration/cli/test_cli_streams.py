@@ -9,8 +9,10 @@ from cli_rig import fill
 pytestmark = [pytest.mark.slow, pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
 
 
-def test_a_stream_is_read_from_where_it_is_said(do, alkstore):
-    """From an offset on, or from where a consumer stands, whose place stays."""
+def test_stream_read_starts_at_an_offset_or_a_consumer(do, alkstore):
+    """`stream read` starts at `--from` or after a consumer's offset, which it does not move. Giving
+    both is a usage error.
+    """
     do(fill)
 
     def offsets(*arguments):
@@ -26,8 +28,8 @@ def test_a_stream_is_read_from_where_it_is_said(do, alkstore):
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
-def test_a_followed_stream_goes_on_until_a_signal(do, start, number):
-    """New events are printed as they come, and a signal is the ordinary end."""
+def test_stream_read_follows_until_a_signal(do, start, number):
+    """`stream read --follow` prints new events as they arrive, and exits with 0 on a signal."""
     do(fill)
     process = start("stream", "read", "orders", "--from", "5", "--follow", "--json")
     assert 5 == json.loads(process.stdout.readline())["offset"]
@@ -41,7 +43,9 @@ def test_a_followed_stream_goes_on_until_a_signal(do, start, number):
 
 
 def test_trim_spares_what_a_consumer_has_not_read(do, told, alkstore):
-    """With `--consumed`; `--to` asks, and says who loses what."""
+    """`stream trim --consumed` deletes only events that were read, and `--to` names the consumers
+    that would lose events before it asks.
+    """
     do(fill)
 
     assert {"stream": "orders", "horizon": 3, "trimmed": 3} == told(
@@ -54,8 +58,8 @@ def test_trim_spares_what_a_consumer_has_not_read(do, told, alkstore):
     assert 2 == alkstore("stream", "trim", "orders").exit_code
 
 
-def test_consumers_and_their_lag(do, told, alkstore):
-    """Of one stream, or of all."""
+def test_stream_consumers_lists_offsets_and_lag(do, told, alkstore):
+    """`stream consumers` shows each consumer's offset and lag, for one stream or for all."""
     do(fill)
     place = {"stream": "orders", "name": "billing", "offset": 3, "lag": 2}
 
@@ -64,8 +68,10 @@ def test_consumers_and_their_lag(do, told, alkstore):
     assert "billing" in alkstore("stream", "consumers").stdout
 
 
-def test_listen_ends_after_as_many_wakes_as_it_was_told(do, start):
-    """It says when it listens; a wake is a line."""
+def test_listen_exits_after_count_notifications(do, start):
+    """`listen --count 1` says when it is listening, prints the first notification
+    and exits with 0.
+    """
     do(fill)
     process = start("listen", "news", "--count", "1", "--json")
     assert "listening to 'news'\n" == process.stderr.readline()
@@ -76,8 +82,8 @@ def test_listen_ends_after_as_many_wakes_as_it_was_told(do, start):
     assert (0, "news") == (process.returncode, json.loads(out)["channel"])
 
 
-def test_listen_ends_at_its_timeout(do, alkstore):
-    """With status 1: what was awaited did not come."""
+def test_listen_exits_with_1_at_its_timeout(do, alkstore):
+    """`listen --timeout` fails if no notification arrives in time."""
     do(fill)
 
     assert 1 == alkstore("listen", "news", "--timeout", "0").exit_code

@@ -97,8 +97,10 @@ failing.handler("mail")(print)
 
 
 @pytest.mark.parametrize("wrong", ["mails", "Mail"])
-def test_a_worker_tells_of_jobs_that_it_does_not_serve(do, start, tmp_path, wrong):
-    """A mistyped name is not waited for in silence, and neither is a mistyped file."""
+def test_a_worker_warns_about_queues_that_it_does_not_serve(do, start, tmp_path, wrong):
+    """At start-up, a worker warns about jobs and schedules in queues that it has no handler for,
+    and about a database file that did not exist.
+    """
     do(lambda store: store.queue("mail").enqueue(1))
     do(lambda store: store.outbox(wrong).enqueue(1))
     do(lambda store: store.schedule("served", "@every 1d", wrong, 1))
@@ -128,7 +130,9 @@ def test_a_worker_tells_of_jobs_that_it_does_not_serve(do, start, tmp_path, wron
 
 
 def test_a_worker_runs_an_app_until_a_signal(do, start, tmp_path):
-    """It finds the module in the working directory, logs on stderr, and ends in order."""
+    """`worker` imports the App from the working directory, runs its job, and exits with 0 on
+    SIGTERM.
+    """
     (tmp_path / "tasks.py").write_text(APP)
     do(lambda store: store.queue("mail").enqueue({"to": "ada"}))
     process = start("worker", "tasks:app")
@@ -143,8 +147,10 @@ def test_a_worker_runs_an_app_until_a_signal(do, start, tmp_path):
 
 
 @pytest.mark.parametrize("kind", ["queue", "outbox", "consumer"])
-def test_a_worker_serves_what_it_is_told_to(do, start, tmp_path, kind):
-    """The rest is for other processes, so it is nothing to warn of."""
+def test_a_worker_serves_only_the_selected_source(do, start, tmp_path, kind):
+    """With `--queue`, `--outbox` or `--consumer`, a worker runs only that handler and does not warn
+    about the others.
+    """
     (tmp_path / "tasks.py").write_text(MANY)
 
     async def fill_all(store):
@@ -164,8 +170,10 @@ def test_a_worker_serves_what_it_is_told_to(do, start, tmp_path, kind):
     assert [kind] == kinds
 
 
-def test_a_worker_runs_as_many_handlers_as_it_is_told_to(do, start, tmp_path):
-    """Instead of the App's own number."""
+def test_concurrency_option_overrides_the_apps(do, start, tmp_path):
+    """With `--concurrency 12`, a worker runs twelve handlers at once, more than the App's own
+    limit.
+    """
     (tmp_path / "tasks.py").write_text(MANY)
     do(lambda store: store.queue("meeting").enqueue_many(range(12)))
     process = start("worker", "tasks:app", "--concurrency", "12", "--queue", "meeting")
@@ -173,8 +181,10 @@ def test_a_worker_runs_as_many_handlers_as_it_is_told_to(do, start, tmp_path):
     process.kill()
 
 
-def test_no_task_that_a_handler_began_ends_a_worker(do, start, tmp_path):
-    """What calls `sys.exit` there has failed, as in the handler itself; others are not met."""
+def test_sys_exit_in_a_handlers_asyncio_task_fails_only_its_job(do, start, tmp_path):
+    """If an asyncio task that a handler started calls `sys.exit`, the job fails and the worker
+    keeps running other jobs.
+    """
     (tmp_path / "tasks.py").write_text(LEAVING)
     leaving = do(lambda store: store.queue("leaving").enqueue(1))
     process = start("worker", "tasks:app")
@@ -191,7 +201,9 @@ def test_no_task_that_a_handler_began_ends_a_worker(do, start, tmp_path):
 
 
 def test_a_worker_enters_the_lifespan_of_its_app(do, start, tmp_path):
-    """With the store that it opened, around all handlers."""
+    """The App's lifespan gets the open store, starts before the first handler and
+    ends at shutdown.
+    """
     (tmp_path / "tasks.py").write_text(LIFE)
     do(lambda store: store.queue("mail").enqueue({"to": "ada"}))
     process = start("worker", "tasks:app")
@@ -235,10 +247,12 @@ def test_a_worker_enters_the_lifespan_of_its_app(do, start, tmp_path):
         ("tasks9:failing", LIFE, "lifespan failed: OSError: no route to the mail server (/"),
     ],
 )
-def test_an_app_that_cannot_be_run_is_told_in_one_sentence(
+def test_an_app_that_cannot_run_is_reported_without_a_traceback(
     alkstore, tmp_path, monkeypatch, spec, text, sentence
 ):
-    """Which of the things it was, and where."""
+    """`worker` names the cause if the App cannot be imported, lacks the selected handler or has a
+    failing lifespan.
+    """
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(sys, "path", [*sys.path])
     if text:
@@ -260,10 +274,10 @@ def test_an_app_that_cannot_be_run_is_told_in_one_sentence(
         ("../tasks.py", "as tasks:app in '/"),
     ],
 )
-def test_a_file_in_place_of_a_module_is_told_how_to_name_it(
+def test_a_file_path_in_place_of_a_module_gets_a_hint(
     alkstore, tmp_path, monkeypatch, spec, advice
 ):
-    """As it is imported, not where it lies."""
+    """Given a file path, `worker` exits with 2 and suggests the matching `module:name`."""
     (tmp_path / "here").mkdir()
     monkeypatch.chdir(tmp_path / "here")
     (path := Path(spec.partition(":")[0])).parent.mkdir(exist_ok=True)

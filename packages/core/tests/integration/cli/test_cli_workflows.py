@@ -51,8 +51,10 @@ def declare(store, calls):
     return app, work
 
 
-async def test_commands(tmp_path, monkeypatch):
-    """Commands show steps and waits but no far date, and `signal` says why it is refused."""
+async def test_commands_show_a_workflows_waits_and_send_signals(tmp_path, monkeypatch):
+    """`jobs --id` shows a workflow's steps, waits and children without a far-future due date, and
+    `signal` delivers a value or explains why it cannot.
+    """
     monkeypatch.setenv("ALKSTORE_URL", url := f"sqlite:///{tmp_path}/app.db")
     monkeypatch.setenv("COLUMNS", "300")
     async with open_store(url) as store:

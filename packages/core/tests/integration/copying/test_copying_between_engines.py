@@ -1,4 +1,4 @@
-"""When one machine is outgrown: everything goes from a file to Postgres, and back if need be."""
+"""`copy_store` from a SQLite file to Postgres, back again, and between Postgres schemas."""
 
 import asyncio
 import random
@@ -23,7 +23,7 @@ def clock():
 
 @pytest.fixture
 async def source(tmp_path, clock):
-    """A file with something of each kind in it, under names and texts of all sorts."""
+    """A SQLite store with jobs, events, consumers and schedules under unusual names."""
     dice = random.Random(5)
     async with SqliteStore(tmp_path / "app.db", clock=clock) as store:
         for number, name in enumerate(NAMES):
@@ -49,7 +49,7 @@ async def source(tmp_path, clock):
 
 
 async def unread(store):
-    """What each consumer has before it."""
+    """Return the events that each consumer has not read yet."""
     found = {}
     for name in await store.streams():
         for place in await store.stream(name).consumers():
@@ -61,7 +61,7 @@ async def unread(store):
 
 
 async def jobs(store):
-    """Every job, dead ones too, without its id."""
+    """Return every live and dead job, without its id."""
     found = []
     sources = [store.queue(name) for name in await store.queues()]
     sources += [store.outbox(name).backing for name in await store.outboxes()]
@@ -75,7 +75,7 @@ async def jobs(store):
 
 
 async def handed_out(store):
-    """What workers get, in their order."""
+    """Claim all jobs, and return them in claim order."""
     found = []
     for name in await store.queues():
         while handles := await store.queue(name).claim_batch("w", 7):
@@ -84,15 +84,17 @@ async def handed_out(store):
 
 
 async def holds_the_same(one, other):
-    """Whether readers, workers and schedules go on alike."""
+    """Assert that two stores have the same unread events, jobs, schedules and claim order."""
     assert await unread(one) == await unread(other) != {}
     assert await jobs(one) == await jobs(other) != []
     assert await one.schedules() == await other.schedules() != []
     assert await handed_out(one) == await handed_out(other) != []
 
 
-async def test_a_file_moves_to_postgres(source, postgres_url, clock):
-    """Everything is there, in its order, whatever the server's collation makes of names."""
+async def test_copy_from_sqlite_to_postgres_keeps_everything(source, postgres_url, clock):
+    """Jobs, events, consumers and schedules arrive in order, even under names that the server's
+    collation sorts differently.
+    """
     async with PostgresStore(postgres_url, clock=clock) as target:
         report = await copy_store(source, target, batch=30)
 
@@ -101,8 +103,10 @@ async def test_a_file_moves_to_postgres(source, postgres_url, clock):
         await holds_the_same(source, target)
 
 
-async def test_a_database_moves_to_a_file(source, postgres_url, clock, tmp_path):
-    """The way back is the same."""
+async def test_copy_to_postgres_and_back_keeps_everything(source, postgres_url, clock, tmp_path):
+    """A SQLite store that is copied to Postgres and on to a new file has the same contents and
+    digests.
+    """
     async with (
         PostgresStore(postgres_url, clock=clock) as between,
         SqliteStore(tmp_path / "back.db", clock=clock) as back,
@@ -116,7 +120,9 @@ async def test_a_database_moves_to_a_file(source, postgres_url, clock, tmp_path)
 
 
 async def test_a_copy_resumes_after_lost_connections(source, postgres_url, clock, sql):
-    """Backends that are ended at random moments cost a call, and nothing is lost or doubled."""
+    """A copy that is cancelled or disconnected ten times at random points completes without losing
+    or duplicating a row.
+    """
     dice = random.Random(3)
     cuts = 0
     for _ in range(40):
@@ -151,8 +157,10 @@ async def test_a_copy_resumes_after_lost_connections(source, postgres_url, clock
         await holds_the_same(source, target)
 
 
-async def test_an_event_that_may_still_commit_is_waited_for(postgres_url, tmp_path):
-    """While a publisher is open, what follows its event cannot be copied in order."""
+async def test_copy_is_refused_while_a_publishing_transaction_is_open(postgres_url, tmp_path):
+    """`copy_store` raises `CopyRefused` while an earlier event may still commit, and copies the
+    events in order once it has.
+    """
     async with (
         PostgresStore(postgres_url) as source,
         SqliteStore(tmp_path / "target.db") as target,
@@ -168,7 +176,9 @@ async def test_an_event_that_may_still_commit_is_waited_for(postgres_url, tmp_pa
 
 
 async def test_a_copy_between_schemas_of_one_database(postgres_url):
-    """A database may be copied beside itself, but not onto itself."""
+    """`copy_store` accepts another schema of the same database as its target, but not the same
+    schema.
+    """
     async with (
         PostgresStore(postgres_url) as source,
         PostgresStore(postgres_url) as again,

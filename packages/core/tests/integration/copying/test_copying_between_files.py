@@ -1,4 +1,4 @@
-"""A copy from file to file, whose process is killed again and again, comes out whole."""
+"""`copy_store` between SQLite files survives being killed, and rejects a source that is in use."""
 
 import os
 import random
@@ -16,17 +16,16 @@ KILLS = 10
 
 @pytest.fixture
 def elsewhere(tmp_path):
-    """The file that is copied to."""
+    """The path of the target file."""
     return tmp_path / "target.db"
 
 
 async def fill(store, rows, dice) -> None:
-    """About so many rows: half events of three streams, half jobs of three queues."""
+    """Add about `rows` rows: half are events of three streams, half jobs of three queues."""
     streams = [store.stream(name) for name in ("orders", "Über", "audit")]
     queues = [store.queue(name, QueueOpts(visibility_timeout_s=1)) for name in "abc"]
     page = 500
     for number in range(0, rows, 2 * page):
-        # By the wall clock, so that events have several times when there are many.
         stream, queue = dice.choice(streams), dice.choice(queues)
         async with store.transaction() as tx:
             for n in range(page):
@@ -49,7 +48,7 @@ async def fill(store, rows, dice) -> None:
 
 
 async def unread(store):
-    """What each consumer has before it, one at a time."""
+    """Yield the events that each consumer has not read yet."""
     for name in await store.streams():
         stream = store.stream(name)
         for place in await stream.consumers():
@@ -61,7 +60,7 @@ async def unread(store):
 
 
 async def handed_out(store):
-    """What workers would get, in their order, of a clock that has passed every time."""
+    """Claim all due jobs, and return them in claim order."""
     found = []
     for name in await store.queues():
         while handles := await store.queue(name).claim_batch("w", 1000):
@@ -70,7 +69,7 @@ async def handed_out(store):
 
 
 async def buried(store):
-    """Every dead job of queue a, without its id."""
+    """Return the dead jobs of the queue `a`, without their ids."""
     found, after = [], 0
     while page := await store.queue("a").dead_jobs(1000, after):
         found += [(j.payload, j.last_error, j.died_at, j.created_at, j.attempts) for j in page]
@@ -83,8 +82,8 @@ async def buried(store):
 async def test_a_copy_that_is_killed_ten_times_completes(
     path, elsewhere, clock, spawn_script, scaled, integrity
 ):
-    """Consumers' unread events and workers' jobs are equal on both sides after SIGKILLs at random
-    points; nothing is there twice.
+    """After ten SIGKILLs at random points, the resumed copy has the same unread events, jobs and
+    schedules as its source.
     """
     dice = random.Random(7)
     rows, batch = scaled(4_000, 100_000), scaled(50, 1000)
@@ -95,7 +94,7 @@ async def test_a_copy_that_is_killed_ten_times_completes(
         where = ("copying", dice.randint(1, 7)) if kill < 8 else ("verifying", 1)
         child = spawn_script("copier.py", path, elsewhere, batch, *where, dice.uniform(0, 0.02))
         said = await child.rest(within=300)
-        # One that was ready before its end came has copied all, and the next finds it so.
+        # A child that is verifying may finish before it is killed.
         assert child.process.returncode in ({-signal.SIGKILL} if kill < 8 else {-signal.SIGKILL, 0})
         assert kill >= 8 or not said
     child = spawn_script("copier.py", path, elsewhere, batch)
@@ -112,8 +111,8 @@ async def test_a_copy_that_is_killed_ten_times_completes(
         assert await handed_out(source) == await handed_out(to) != []
 
 
-async def test_a_publisher_of_another_process_is_noticed(path, elsewhere, spawn_script):
-    """A copy beside somebody who goes on publishing is refused."""
+async def test_copy_is_refused_while_another_process_publishes(path, elsewhere, spawn_script):
+    """`copy_store` raises `CopyRefused` if another process keeps publishing to the source."""
     async with SqliteStore(path) as source, SqliteStore(elsewhere) as target:
         await source.stream("events").publish_many(list(range(3000)))
         child = spawn_script("publisher.py", path, 1, 1_000_000)
@@ -125,8 +124,10 @@ async def test_a_publisher_of_another_process_is_noticed(path, elsewhere, spawn_
 
 
 @pytest.mark.parametrize("write", ["publish_tx", "enqueue_tx"])
-async def test_an_open_transaction_of_another_store_is_noticed(path, elsewhere, write):
-    """What it is about to commit would be missing from the copy."""
+async def test_copy_is_refused_while_the_source_has_an_open_transaction(path, elsewhere, write):
+    """`copy_store` raises `CopyRefused` while another store is writing to the source, and includes
+    that write once it has committed.
+    """
     hasty = SqliteOpts(busy_timeout=0.2)
     async with (
         SqliteStore(path, opts=hasty) as source,
@@ -143,8 +144,10 @@ async def test_an_open_transaction_of_another_store_is_noticed(path, elsewhere, 
         assert 2 == len(copied) + len(await target.queue("s").jobs())
 
 
-async def test_lapsed_claims_may_be_copied(sqlite_store, clock, elsewhere):
-    """What a killed worker held is taken up on the other side like here."""
+async def test_copy_is_refused_until_claims_have_expired(sqlite_store, clock, elsewhere):
+    """A live claim makes `copy_store` raise `CopyRefused`. Once it has expired, the job is copied
+    and can be claimed for its second attempt.
+    """
     await sqlite_store.queue("work", QueueOpts(visibility_timeout_s=5)).enqueue("left")
     await sqlite_store.queue("work").claim_one("killed")
     async with SqliteStore(elsewhere, clock=clock) as target:
@@ -158,7 +161,9 @@ async def test_lapsed_claims_may_be_copied(sqlite_store, clock, elsewhere):
 
 @pytest.mark.parametrize("second", [os.link, os.symlink, None])
 async def test_one_file_under_two_names_is_refused(path, elsewhere, second):
-    """Hard links too, in which SQLite sees two databases; nothing is written by either name."""
+    """`copy_store` raises `CopyRefused` and writes nothing if source and target are one file, also
+    through a hard link or symlink.
+    """
     async with SqliteStore(path) as source:
         await source.queue("q").enqueue(1)
     if second is None:

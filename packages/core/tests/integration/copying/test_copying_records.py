@@ -51,8 +51,10 @@ async def target(clock, tmp_path):
         yield store
 
 
-async def test_through_every_engine(source, target, postgres_url, clock):
-    """Values, versions, owners, expiry times and job refs arrive unchanged."""
+async def test_records_are_copied_through_every_engine(source, target, postgres_url, clock):
+    """From memory through Postgres to SQLite, the records' values, versions, owners and expiry
+    times and the jobs' refs arrive unchanged.
+    """
     await session(source).put_records([RecordWrite(f"periodic/{n}", "1", "v") for n in range(450)])
     async with PostgresStore(postgres_url, clock=clock) as postgres:
         assert 455 == (await copy_store(source, postgres)).records
@@ -63,7 +65,9 @@ async def test_through_every_engine(source, target, postgres_url, clock):
 
 @pytest.mark.parametrize("done", [1, 3, 5])
 async def test_resume_after_records_expired(source, target, clock, done):
-    """Expiry does not count as a change, and a marker past its TTL is kept for its job."""
+    """An interrupted copy resumes although records have expired meanwhile, and keeps the expired
+    records that a live job owns.
+    """
 
     def interrupt(at):
         if (at.kind, at.done) == ("records", done):
@@ -81,7 +85,9 @@ async def test_resume_after_records_expired(source, target, clock, done):
 
 
 async def test_transient_records_are_ignored(source, target):
-    """They are not copied, and do not make a target non-empty."""
+    """Monitoring records, such as worker reports and history, are not copied and do not make the
+    target count as non-empty.
+    """
     for store, name in ((source, "old"), (target, "new")):
         kinds = ("chore", "worker", "history", "runtimes", "web", "failure")
         await session(store).put_records([RecordWrite(f"{k}/{name}", "1", "v") for k in kinds])
@@ -93,24 +99,28 @@ async def test_transient_records_are_ignored(source, target):
 
 @pytest.mark.parametrize("side", [0, 1])
 @pytest.mark.parametrize("key", ["a", "pause/a", "z"])
-async def test_differences_are_found(source, target, side, key):
-    """Verification names a record that is changed, missing or extra."""
+async def test_verification_names_a_record_that_differs(source, target, side, key):
+    """If a record is changed or added on either side after a copy, a second `copy_store` raises
+    `CopyRefused` with its key.
+    """
     await copy_store(source, target)
     await session((source, target)[side]).put_records([RecordWrite(key, "2", "4")])
     with pytest.raises(CopyRefused, match=f"record '{key}'"):
         await copy_store(source, target)
 
 
-async def test_target_with_records_is_not_empty(source, target):
-    """The copy is refused before it writes."""
+async def test_a_target_with_records_is_not_empty(source, target):
+    """If the target already has a record, `copy_store` raises `CopyRefused` before it writes."""
     await session(target).put_records(LASTING[:1])
     with pytest.raises(CopyRefused, match="in use"):
         await copy_store(source, target)
     assert [] == await target.queues()
 
 
-async def test_target_without_records(source, target, monkeypatch):
-    """It is refused before any write, unless there is nothing to lose."""
+async def test_a_target_that_cannot_store_records(source, target, monkeypatch):
+    """`copy_store` rejects a target engine without records before it writes, unless the source has
+    only transient records.
+    """
 
     async def unsupported(*_):
         raise NotSupported("upgrade the engine")

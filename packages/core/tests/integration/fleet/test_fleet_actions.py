@@ -62,7 +62,7 @@ def before_write(monkeypatch):
 async def test_cancelling_pending_jobs_spares_one_that_starts(
     store, fleet, pay, before_write, is_task
 ):
-    """Even a claim after the action's last read leaves the job untouched."""
+    """`cancel_matching(state="pending")` skips a job that a worker claims just before the write."""
     queue = store.queue("pay")
     await (pay.enqueue() if is_task else queue.enqueue(1))
     before_write(lambda: queue.claim_one("w"))
@@ -72,7 +72,9 @@ async def test_cancelling_pending_jobs_spares_one_that_starts(
 
 
 async def test_a_backlog_is_cancelled_in_batches(app, store, fleet, pay, monkeypatch):
-    """Waiting tasks and plain jobs share a few commits, and each task is kept as cancelled."""
+    """`cancel_matching` cancels 300 pending jobs in two transactions, and keeps each task's job as
+    cancelled.
+    """
     refs = await app.enqueue_many([pay.using(group=f"g{n % 2}").bind() for n in range(150)])
     await store.queue("plain").enqueue_many(list(range(150)))
     transaction, begun = Records.transaction, []
@@ -86,7 +88,9 @@ async def test_a_backlog_is_cancelled_in_batches(app, store, fleet, pay, monkeyp
 
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
 async def test_a_locked_job_does_not_hold_up_its_batch(store, fleet, pay):
-    """The other jobs are cancelled while a transaction has locked one, and that one afterwards."""
+    """While a transaction has locked one job's row, `cancel_matching` cancels the other jobs, and
+    then waits to cancel that one.
+    """
     for _ in range(3):
         await pay.enqueue()
     async with store.transaction() as tx:
@@ -100,7 +104,9 @@ async def test_a_locked_job_does_not_hold_up_its_batch(store, fleet, pay):
 
 
 async def test_a_cancel_reports_what_may_still_run(store, fleet, pay, clock):
-    """A job that was asked to stop names its worker, and an expired claim may still be in use."""
+    """`cancel_matching` counts a claimed job as still running, even if the claim has expired, and
+    the job's status names its worker.
+    """
     ref = await pay.enqueue()
     await store.queue("plain").enqueue(1)
     for name in ("pay", "plain"):
@@ -118,8 +124,10 @@ async def test_a_cancel_reports_what_may_still_run(store, fleet, pay, clock):
 
 
 @in_memory
-async def test_a_workflow_with_a_running_child_may_still_run(app, store, fleet, pay, clock):
-    """The workflow itself is cancelled at once."""
+async def test_cancelling_a_workflow_counts_its_running_child(app, store, fleet, pay, clock):
+    """A bulk cancel of a waiting workflow whose child is claimed reports one job that may still
+    run.
+    """
 
     @app.task(name="flow")
     async def flow() -> None:
@@ -134,7 +142,9 @@ async def test_a_workflow_with_a_running_child_may_still_run(app, store, fleet, 
 
 
 async def test_a_delete_skips_a_job_that_has_run_again(store, fleet, pay, before_write):
-    """A redriven job keeps its ref, so only its id shows that it is not the counted one."""
+    """A bulk delete skips a finished job whose entry was replaced by a later run of the same ref
+    after the count.
+    """
     await (ref := await pay.enqueue()).cancel()
     session = await Records(store).writer()
     (row,) = await session.get_finished([ref.id])
@@ -148,7 +158,9 @@ async def test_a_delete_skips_a_job_that_has_run_again(store, fleet, pay, before
 
 
 async def test_a_rerun_skips_a_job_that_was_redriven(store, fleet, pay, before_write):
-    """That holds if the job has ended again, and if the redrive follows the last read."""
+    """A bulk rerun skips a dead job that is redriven after the count, even if the job has died
+    again.
+    """
     await pay.enqueue()
     await (await store.queue("pay").claim_one("w")).fail("first")
     plan = await Plan.read(fleet, "rerun", JobFilter(text="first"))
@@ -161,7 +173,9 @@ async def test_a_rerun_skips_a_job_that_was_redriven(store, fleet, pay, before_w
 
 
 async def test_run_now_takes_only_jobs_that_can_then_start(store, fleet, pay, clock):
-    """Ready jobs and those in a group's line are not counted, and an expired one is skipped."""
+    """A bulk `run_now` ignores jobs that are ready or wait for their group, and skips a delayed job
+    that has expired since the count.
+    """
     await pay.enqueue()
     await pay.using(group="g").enqueue()
     await pay.using(delay=99).enqueue()
@@ -176,8 +190,10 @@ async def test_run_now_takes_only_jobs_that_can_then_start(store, fleet, pay, cl
 
 @in_memory
 @pytest.mark.parametrize("cleans_up", [True, False])
-async def test_a_wrapped_failure_can_be_a_dead_end(app, fleet, cleans_up):
-    """A bulk redrive predicts which workflows will only die again."""
+async def test_a_bulk_redrive_predicts_which_workflows_die_again(app, fleet, cleans_up):
+    """A workflow that catches a step's failure and raises another is counted as a dead end only if
+    it ran a further step in between.
+    """
     errors = [Fail("declined")]
 
     async def charge() -> None:
@@ -201,19 +217,21 @@ async def test_a_wrapped_failure_can_be_a_dead_end(app, fleet, cleans_up):
     assert plan.dead_ends == await fleet.count_matching(state="failed") == cleans_up
 
 
-async def test_run_schedule(store):
-    """The extra job has the schedule's payload and options, and the next run stays."""
+async def test_run_schedule_enqueues_an_extra_job(store):
+    """`Fleet.run_schedule` enqueues a job with the schedule's payload and options, and does not
+    move the next run.
+    """
     schedule = await store.schedule("s", "@every 1h", "q", [1], ScheduleOpts(priority=4))
     job = await store.queue("q").get_job(await Fleet(store).run_schedule("s"))
     assert (job.payload, job.priority) == (b"[1]", 4)
     assert await store.schedules() == [schedule]
 
 
-class TestJobs(OnEveryEngine):
-    """Cancelling, hurrying and redriving."""
+class TestSingleJobs(OnEveryEngine):
+    """Cancelling a single job, running it now and redriving it."""
 
     async def test_cancel_a_waiting_job(self, app, store, fleet):
-        """It is deleted, and the caller of `result` is told."""
+        """`Fleet.cancel` deletes a pending job, and the job's `result()` raises `TaskCancelled`."""
         ref = await app.task(_nothing, name="t", keep_result=60).enqueue()
         job_id = (await fleet.task_job(ref.id)).job.id
         assert [await fleet.cancel("t", job_id) for _ in range(2)] == [True, False]
@@ -221,8 +239,10 @@ class TestJobs(OnEveryEngine):
         with pytest.raises(TaskCancelled):
             await ref.result(20)
 
-    async def test_cancel_in_a_queue_handler(self, app, store, fleet, clock):
-        """The job is deleted, and the handler cancelled within a third of the claim."""
+    async def test_cancel_interrupts_a_running_queue_handler(self, app, store, fleet, clock):
+        """`Fleet.cancel` deletes a running job, and its handler is cancelled within a third of the
+        visibility timeout.
+        """
         steps = []
 
         @app.handler("q")
@@ -242,8 +262,8 @@ class TestJobs(OnEveryEngine):
             await clock.advance(30)
             await until(lambda: "cancelled" in steps)
 
-    async def test_run_now(self, app, fleet):
-        """A delayed job and a waiting retry both run without the clock moving."""
+    async def test_run_now_skips_a_delay_or_backoff(self, app, fleet):
+        """`Fleet.run_now` makes a delayed job and a waiting retry run without the clock moving."""
         ref = await app.task(lambda: 1 / 0, name="t", backoff=HOUR).using(delay=DAY).enqueue()
         job_id = (await fleet.task_job(ref.id)).job.id
         async with running(app):
@@ -251,8 +271,8 @@ class TestJobs(OnEveryEngine):
                 assert await fleet.run_now("t", job_id)
                 await reaches(ref, state="pending", attempts=attempts)
 
-    async def test_redrive(self, app, store):
-        """A redriven job is due at once and has all its attempts."""
+    async def test_redrive_restores_all_attempts(self, app, store):
+        """A redriven job is due at once and gets all its attempts again."""
         calls, queue = [], store.queue("t")
         ref = await app.task(lambda: calls.append(1) or 1 / 0, name="t", backoff=0).enqueue()
         async with running(app):
@@ -262,7 +282,7 @@ class TestJobs(OnEveryEngine):
         assert len(calls) == 6
 
     async def test_job_of_a_killed_worker(self, app, store, clock):
-        """It returns with one attempt used when its claim expires."""
+        """The job of a killed worker runs again when its claim expires, as its second attempt."""
         ref = await app.task(_nothing, name="t", visibility_timeout=7, keep_result=60).enqueue()
         await store.queue("t").claim_one("killed")
         async with running(app):

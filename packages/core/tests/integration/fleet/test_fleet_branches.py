@@ -85,8 +85,10 @@ async def cli(url, line):
 
 
 @in_memory
-async def test_race_while_it_waits_and_after_it(app, store, clock):
-    """The losers stay stopped after their deadlines, and a kept job still has the winner."""
+async def test_race_losers_stay_stopped_and_the_winner_is_kept(app, store, clock):
+    """`Fleet.workflow` shows a race's losing branches as stopped even after their deadlines, and
+    the finished job's timeline names the winner.
+    """
 
     async def flow(job):
         await job.race(
@@ -115,7 +117,9 @@ async def test_race_while_it_waits_and_after_it(app, store, clock):
 
 @in_memory
 async def test_race_of_a_dead_job(app, store):
-    """The outcome that was deleted for a redrive still shows."""
+    """If a race's step kills the job, `Fleet.workflow` shows the race and that step as failed and
+    the other branch as stopped.
+    """
     ref = await started(
         app,
         lambda job: job.race(
@@ -128,7 +132,7 @@ async def test_race_of_a_dead_job(app, store):
 
 @in_memory
 async def test_attempts_of_a_fatal_step(app, store):
-    """A dead job shows how often its step was tried, although a redrive resets the count."""
+    """A dead workflow shows how many attempts its failed step in a branch has used."""
     ref = await started(
         app, lambda job: job.parallel("p", lambda: job.step("s", throw, Retry("busy", 1)))
     )
@@ -139,7 +143,7 @@ async def test_attempts_of_a_fatal_step(app, store):
 
 @in_memory
 async def test_deadline_of_a_race(app, store):
-    """The page shows when a sleep ends, also if the job waits for a signal too."""
+    """The job's page shows when a racing sleep ends, although another branch waits for a signal."""
     ref = await started(
         app, lambda job: job.race("r", a=lambda: job.wait_for("go"), b=lambda: job.sleep("nap", 60))
     )
@@ -148,7 +152,9 @@ async def test_deadline_of_a_race(app, store):
 
 @in_memory
 async def test_long_names_and_values(app, store, clock):
-    """A path can be longer than a record's usual preview."""
+    """`Fleet.workflow` returns a very long branch path in full, both right after the job ends and
+    days later.
+    """
     name = "😀" * 200
     ref = await started(app, lambda job: job.race(name, a=lambda: job.map(name, str, [name * 99])))
     for _ in range(2):
@@ -164,7 +170,9 @@ async def test_long_names_and_values(app, store, clock):
 
 @in_memory
 async def test_many_branches(app, store):
-    """The reason names each signal once and first, and the tables are abridged."""
+    """With 30 waiting branches, the job's page names their shared signal once and first, and
+    abridges its tables unless all rows are requested.
+    """
 
     def one(n):
         return current_job().sleep("nap", 9) if n < 25 else current_job().wait_for("go", int)
@@ -177,8 +185,10 @@ async def test_many_branches(app, store):
 
 
 @in_memory
-async def test_run_now(app, store):
-    """It ends the retry delay in one branch, but not the sleep in another."""
+async def test_run_now_ends_a_retry_delay_but_not_a_sleep(app, store):
+    """The page's Run now retries the step in one branch of a race, and does not end the sleep in
+    the other.
+    """
     errors = [Retry("busy", 600)]
 
     async def ask() -> None:
@@ -194,8 +204,12 @@ async def test_run_now(app, store):
 
 
 @pytest.mark.parametrize("ending", ["goes on", "succeeds", "dies", "is cancelled"])
-async def test_failure_beside_a_wait(app, store, clock, caplog, ending):
-    """It is logged once, and needs attention only while the sibling waits."""
+async def test_a_failed_branch_is_reported_while_its_sibling_waits(
+    app, store, clock, caplog, ending
+):
+    """A failed branch is logged once, and its job needs attention only while another branch still
+    waits.
+    """
 
     async def flow(job):
         async def bad():
@@ -238,8 +252,10 @@ async def test_failure_beside_a_wait(app, store, clock, caplog, ending):
 
 @pytest.mark.slow
 @on_sqlite
-async def test_signal_command(app, url):
-    """It names the global signal, and tells a late signal from a repeated one."""
+async def test_signal_command_explains_signals_for_branches(app, url):
+    """`alkstore signal` suggests a signal's name when given a branch path, and distinguishes a late
+    signal from a repeated one.
+    """
 
     async def flow(job):
         await job.parallel(
@@ -265,8 +281,10 @@ async def test_signal_command(app, url):
 
 @pytest.mark.slow
 @on_sqlite
-async def test_redrive_after_a_clean_up(app, store, url):
-    """The page and the commands point to a rerun, which does the work again."""
+async def test_a_rerun_is_suggested_when_a_redrive_cannot_help(app, store, url):
+    """If a workflow ran a clean-up step after its failure, the page and the commands suggest a
+    rerun, which then succeeds.
+    """
     errors = [Fail("declined")]
 
     async def charge() -> None:
@@ -295,7 +313,9 @@ async def test_redrive_after_a_clean_up(app, store, url):
 
 @in_memory
 async def test_spans_in_branches(store):
-    """They are below the run's span, also in a thread, and waiting or losing is no error."""
+    """Spans in branches are children of the run's span, also in a thread, and a branch that waits
+    or loses a race records no error.
+    """
     exporter, provider = InMemorySpanExporter(), TracerProvider()
     provider.add_span_processor(SimpleSpanProcessor(exporter))
     span = provider.get_tracer("test").start_as_current_span

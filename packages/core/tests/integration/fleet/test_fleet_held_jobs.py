@@ -119,8 +119,10 @@ async def command(url, line):
     return result.output
 
 
-async def test_each_queue_is_counted_until_its_holds_end(shop, store):
-    """The gauge needs no worker, and leaves out a job as soon as it is ready or cancelled."""
+async def test_held_jobs_gauge_counts_each_queue(shop, store):
+    """The gauge counts the held jobs of each queue without a worker, and drops a job as soon as it
+    is made ready or cancelled.
+    """
     one, two, _, _ = await shop.held(*[shop.order] * 3, shop.refund.using(queue="slow"))
     assert await counts(store) == {"order": 3, "refund@slow": 1}
     await one.cancel()
@@ -132,8 +134,10 @@ async def test_each_queue_is_counted_until_its_holds_end(shop, store):
     assert [each async for each in Records(store).scan(holds.HELD) if each.owner != one.id] == []
 
 
-async def test_the_limit_hides_no_queue_and_skips_ended_holds(shop, store, monkeypatch):
-    """Listings of jobs that are no longer held do not use up a queue's limit."""
+async def test_the_gauges_limit_is_per_queue_and_skips_ended_holds(shop, store, monkeypatch):
+    """The limit on counted held jobs applies to each queue, and jobs that are no longer held do not
+    use it up.
+    """
     monkeypatch.setattr(holds, "COUNTED", 2)
     monkeypatch.setattr(holds, "PAGE", 2)
     refs = await shop.held(*[shop.order] * 7, shop.refund)
@@ -143,7 +147,9 @@ async def test_the_limit_hides_no_queue_and_skips_ended_holds(shop, store, monke
 
 
 async def test_a_finding_has_the_reason_the_remedy_and_what_is_blocked(shop, store):
-    """There is one for each queue, and a job behind the held one says that it is held."""
+    """A queue with held jobs gets one warning, with the cause and a command to run. A job behind a
+    held one in its group names the hold.
+    """
     grouped = shop.order.using(group="acme")
     oldest, _ = await shop.held(grouped, shop.order)
     behind = await grouped.enqueue()
@@ -157,8 +163,10 @@ async def test_a_finding_has_the_reason_the_remedy_and_what_is_blocked(shop, sto
     assert "List the held jobs" in await page(store, "/")
 
 
-async def test_a_hold_that_no_deploy_ends_says_so(shop):
-    """Its reason offers only Run now."""
+async def test_a_hold_that_no_deploy_can_end_offers_only_run_now(shop):
+    """If a job is held for a cause that a deploy does not end, its wait reason offers Run now and
+    has no deadline.
+    """
 
     async def effect(_):
         pass
@@ -171,7 +179,9 @@ async def test_a_hold_that_no_deploy_ends_says_so(shop):
 
 
 async def test_search_selects_exactly_the_held_jobs(shop, store):
-    """A former hold, a hold that is being retried and an error with the same words do not match."""
+    """`state="held"` matches neither a formerly held job, one that was made ready, nor an ordinary
+    error that starts with "held".
+    """
     former, ready, held, other = await shop.held(*[shop.order] * 3, shop.refund)
     await shop.fleet.run_now_matching(ref=former.id)
     await shop.run(first)
@@ -189,7 +199,9 @@ async def test_search_selects_exactly_the_held_jobs(shop, store):
 
 
 async def test_cancelling_skips_a_job_whose_hold_has_ended_since_the_count(shop):
-    """The job has gone back to its wait by its turn."""
+    """A bulk cancel of held jobs skips one that has resumed its normal wait since it
+    was counted.
+    """
     [ref] = await shop.held(shop.order)
     plan = await Plan.read(shop.fleet, "cancel", JobFilter(state="held"))
     await shop.fleet.run_now_matching(state="held")
@@ -198,7 +210,9 @@ async def test_cancelling_skips_a_job_whose_hold_has_ended_since_the_count(shop)
 
 
 async def test_the_page_and_timeline_show_a_hold_and_no_failure(shop, store):
-    """The job has no due date or error, and no longer seems to wait for its signal."""
+    """The page and the timeline show a held job as held, with no due date or error and no wait for
+    its signal.
+    """
     [ref] = await shop.held(shop.order)
     events = [(each.name, each.state) for each in await shop.fleet.timeline(ref.id)]
     assert events == [("attempt 1", "held"), ("charge", "done"), ("go", "unfinished")]
@@ -211,7 +225,9 @@ async def test_the_page_and_timeline_show_a_hold_and_no_failure(shop, store):
 
 @on_sqlite
 async def test_the_commands_show_a_hold_and_end_it(shop, url):
-    """The command that `doctor` suggests makes the job ready."""
+    """`jobs --id` shows a held job as held, and the command that `doctor` suggests
+    makes it ready.
+    """
     [ref] = await shop.held(shop.order)
     text = await command(url, f"jobs order --id {ref.id}")
     assert "pending (held)" in text
@@ -224,8 +240,10 @@ async def test_the_commands_show_a_hold_and_end_it(shop, url):
 
 
 @pytest.mark.parametrize("ending", ["live", "succeeded", "cancelled"])
-async def test_the_timeline_shows_what_was_excused(shop, store, ending):
-    """A removed checkpoint is shown too, also from a record too long for a preview."""
+async def test_the_timeline_shows_changes_declared_with_job_changed(shop, store, ending):
+    """The timeline lists each added or removed step that `job.changed` excused, while the job is
+    live and after it has ended.
+    """
     added = [f'{n}.{MARKUP}"é{"x" * 80}' for n in range(40)]
 
     async def declared(job):
@@ -255,8 +273,8 @@ async def test_the_timeline_shows_what_was_excused(shop, store, ending):
 
 
 @on_sqlite
-async def test_the_command_shows_what_was_excused(shop, url):
-    """The last run's mismatch is kept with the finished job."""
+async def test_jobs_command_shows_a_change_declared_with_job_changed(shop, url):
+    """`jobs --id` shows the mismatch that `job.changed` excused in a finished job's last run."""
 
     async def removed(job):
         job.changed("*")
@@ -266,8 +284,10 @@ async def test_the_command_shows_what_was_excused(shop, url):
     assert re.search("change go +excused .* it is saved, but the workflow returned without", text)
 
 
-async def test_a_copy_is_still_held(shop, store, clock, tmp_path):
-    """It is counted and found, and finishes after Run now."""
+async def test_a_held_job_is_still_held_after_copy_store(shop, store, clock, tmp_path):
+    """In the target store, a held job is counted and found by search, and finishes
+    after Run now.
+    """
     [ref] = await shop.held(shop.order)
     async with open_store(f"sqlite:///{tmp_path}/copy.db", clock=clock) as target:
         await copy_store(store, target)
@@ -280,7 +300,9 @@ async def test_a_copy_is_still_held(shop, store, clock, tmp_path):
 
 
 async def test_a_held_job_expires_and_can_be_rerun_only_after_its_end(shop, store, clock):
-    """Like any pending job, it is not deleted either."""
+    """`rerun` rejects a held job and `delete_finished` skips it. Once it has expired, it is dead,
+    no longer held and can be rerun.
+    """
     [ref] = await shop.held(shop.order.using(expires=60))
     with pytest.raises(InvalidArgument):
         await shop.fleet.rerun(ref.id)

@@ -24,8 +24,10 @@ def clock():
     return ManualClock(START)
 
 
-async def test_a_periodic_task(store, clock):
-    """A run shows while it runs, dies and is redriven, and long after it has succeeded."""
+async def test_last_run_of_a_periodic_task(store, clock):
+    """`last_run` follows a run as it runs, dies, is redriven or is cancelled, and still shows a
+    success 90 days later.
+    """
     app, fleet, errors, seen = App(store), Fleet(store), [Fail("broken")], []
 
     async def last():
@@ -64,8 +66,10 @@ async def test_a_periodic_task(store, clock):
     assert len([each async for each in Records(store).scan("run/")]) == 1
 
 
-async def test_task_schedules(store, clock):
-    """Skipped and expired runs show, and an older run that ends later changes nothing."""
+async def test_last_runs_of_task_schedules(store, clock):
+    """`last_run` shows skipped, failed and expired runs, and an older run that ends later does not
+    replace a newer one.
+    """
     app, fleet = App(store), Fleet(store)
 
     @app.task(name="report")
@@ -97,8 +101,10 @@ async def test_task_schedules(store, clock):
     assert (await last())[1] is None
 
 
-async def test_queue_schedules(store, clock):
-    """The runs of a handler and of a task show, through a redrive and a cancellation."""
+async def test_last_runs_of_queue_schedules(store, clock):
+    """`Fleet.last_runs` follows the scheduled jobs of a handler and a task through a redrive and a
+    cancellation, and ignores other jobs.
+    """
     app, fleet, errors, stop = App(store), Fleet(store), [Fail("broken")], StopToken()
     app.task(name="task")(lambda: None)
 

@@ -95,8 +95,10 @@ async def counted(store, state):
 
 @with_a_url
 @pytest.mark.usefixtures("jobs")
-async def test_statistics(store, tasks, clock):
-    """A name covers its own engine queues, and no queue or task that only looks like one."""
+async def test_stats_by_task_or_named_queue(store, tasks, clock):
+    """`Fleet.stats` sums the jobs of a task or named queue, and excludes plain queues and tasks
+    whose names merely contain `@`.
+    """
     await clock.advance(7)
     await tasks["digest"].enqueue()
     expected = {"send": 2, "mail": 3, "urgent": 1, "send@mail": 1, "idle": 0, "report": 1}
@@ -107,8 +109,10 @@ async def test_statistics(store, tasks, clock):
     assert 0 == (await fleet.stats(store.queue("send"))).ready
 
 
-async def test_before_any_worker(store, tasks):
-    """A task's jobs are recognized by their refs until a worker declares the task."""
+async def test_tasks_are_recognized_before_a_worker_declares_them(store, tasks):
+    """`Fleet.stats` and the overview count a job under its task and named queue although no worker
+    has declared them.
+    """
     await tasks["send"].enqueue()
     await store.queue(PLAIN).enqueue(1)
     fleet = Fleet(store)
@@ -118,8 +122,10 @@ async def test_before_any_worker(store, tasks):
     assert ["mail"] == [queue.name for queue in seen.named_queues]
 
 
-async def test_jobs_from_before_a_move(store, page):
-    """Jobs in a task's own queue count under the named queue that the task has moved to."""
+async def test_jobs_from_before_a_task_moved_to_a_named_queue(store, page):
+    """Jobs left in a task's own queue are counted and shown as paused under the named queue that
+    the task has moved to.
+    """
     await declare_tasks(Records(store), TASKS, QUEUES)
     await store.queue("send").enqueue({})
     await Fleet(store).pause("mail")
@@ -170,7 +176,9 @@ async def test_worker_declares_its_tasks(store, cli):
 
 
 async def test_declarations_are_renewed_daily(store, clock):
-    """An unchanged task costs one write a day, and a changed one is written at once."""
+    """`declare_tasks` rewrites an unchanged task's record only once a day, and a changed one at
+    once.
+    """
     records = Records(store)
 
     async def declared(queue):
@@ -186,8 +194,10 @@ async def test_declarations_are_renewed_daily(store, clock):
 
 @with_a_url
 @pytest.mark.parametrize("compacted", [False, True])
-async def test_history(store, clock, compacted):
-    """History sums the engine queues of a name, also once they are empty."""
+async def test_history_by_task_or_named_queue(store, clock, compacted):
+    """`Fleet.history` sums all the engine queues of a task or named queue, before and after
+    compaction.
+    """
     records = Records(store)
     await declare_tasks(records, TASKS, QUEUES)
     names = ["send@mail", "send@urgent", "send", "digest@mail", "send@v2", PLAIN]
@@ -203,8 +213,10 @@ async def test_history(store, clock, compacted):
 
 @with_a_url
 @pytest.mark.parametrize("name", ["send", "urgent", "send@urgent"])
-async def test_one_job(store, tasks, jobs, name):
-    """A job is found, started and cancelled under its task or named queue, and no other name."""
+async def test_a_job_is_reached_by_its_task_or_named_queue(store, tasks, jobs, name):
+    """`Fleet.job`, `run_now` and `cancel` find a job under its task or named queue, and under no
+    other name.
+    """
     fleet = Fleet(store)
     await tasks["send"].using(queue="urgent", delay=600).enqueue()
     job_id = (await store.queue("send@urgent").jobs())[-1].id
@@ -232,7 +244,9 @@ async def test_one_job(store, tasks, jobs, name):
     ],
 )
 async def test_overview_shows_what_a_pause_stops(store, name, wholly, partly):
-    """A pause marks the tasks and named queues that it affects, and adds no entry."""
+    """The overview marks the tasks and named queues that a pause stops wholly or partly, and lists
+    no extra queue for it.
+    """
     await Fleet(store).pause(name)
     seen = await overview(store)
     assert ["digest", "report", "send", PLAIN, "send@v2"] == [queue.name for queue in seen.queues]
@@ -255,7 +269,9 @@ async def test_metrics(store):
 
 @pytest.mark.usefixtures("jobs")
 async def test_pause_commands(cli):
-    """Pausing warns only about an unknown name, and every command shows which pause applies."""
+    """`pause` accepts a named queue without a warning, and `status`, `doctor` and `resume` show
+    which pause stops a task.
+    """
     for name in ("idle", "mail"):
         assert f"queue {name!r} paused\n" == await cli(f"pause {name}")
     assert "did you mean 'urgent'?" in await cli("resume urgnt")
@@ -272,7 +288,9 @@ async def test_pause_commands(cli):
 
 
 async def test_job_commands(store, cli, tasks, jobs):
-    """Jobs are listed in pages across engine queues, and named by id or ref."""
+    """`jobs` pages through a task's jobs in all its named queues, and `jobs`, `run-now` and
+    `cancel` accept a task or a named queue.
+    """
     first = await cli("jobs send --limit 1 --json")
     second = await cli(f"jobs send --limit 1 --after {first['next_after']} --json")
     assert ["send@urgent", "send@mail"] == [j["queue"] for j in first["jobs"] + second["jobs"]]
@@ -304,7 +322,9 @@ async def test_dead_commands(store, cli, dead):
 
 @pytest.mark.parametrize("line", ["dead purge send --yes", "dead redrive send --all"])
 async def test_bulk_commands_do_not_guess(store, cli, tasks, line):
-    """The dead jobs of a 0.2 task with `@` in its name are not taken for another task's."""
+    """`dead purge send` and `dead redrive send --all` skip the jobs of an undeclared task named
+    `send@v2`, and say so.
+    """
     await tasks["send@v2"].enqueue()
     await (await store.queue("send@v2").claim_one("worker")).fail()
     assert "skipped 'send@v2'" in await cli(line)
@@ -312,7 +332,9 @@ async def test_bulk_commands_do_not_guess(store, cli, tasks, line):
 
 
 async def test_enqueue_command(store, cli):
-    """A task's name enqueues in its named queue, and a named queue's name strands no job."""
+    """`enqueue TASK` puts the job in the task's named queue, and a named queue without a task is a
+    usage error.
+    """
     await declare_tasks(Records(store), TASKS, QUEUES)
     assert "pass the name of a task, or TASK@mail" in await cli("enqueue mail {}", 2)
     for name in ("send", "send@urgent", "report", PLAIN):

@@ -15,7 +15,9 @@ class TestPauses(OnEveryEngine):
     """What a pause stops, and what it does not."""
 
     async def test_paused_task(self, app, store, fleet, clock):
-        """It claims nothing until it is resumed, but its schedule and expiry continue."""
+        """A worker claims no job of a paused task until it is resumed, but the task's schedule
+        still fires and its jobs still expire.
+        """
         task = app.task(_nothing, name="t", every=10, keep_result=60)
         other = app.task(_nothing, name="other", keep_result=60)
         await fleet.pause("t")
@@ -32,8 +34,8 @@ class TestPauses(OnEveryEngine):
             await fleet.resume("t")
             await waiting.result()
 
-    async def test_running_job_finishes(self, app, fleet):
-        """Its result is stored."""
+    async def test_a_running_job_finishes_during_a_pause(self, app, fleet):
+        """A job whose task is paused while it runs finishes and stores its result."""
 
         @app.task(name="t", keep_result=60)
         async def pauses() -> bool:
@@ -45,7 +47,9 @@ class TestPauses(OnEveryEngine):
             assert await (await pauses.enqueue()).result()
 
     async def test_direct_claims_ignore_a_pause(self, store, fleet):
-        """`claim_one`, `claim_batch` and `Outbox.run_once` still get jobs."""
+        """`claim_one`, `claim_batch` and `Outbox.run_once` still get jobs from a paused queue or
+        outbox.
+        """
         queue, outbox, delivered = store.queue("q"), store.outbox("o"), []
         await queue.enqueue_many([1, 2])
         await outbox.enqueue(3)
@@ -86,8 +90,10 @@ class TestRunningWorkers(WithQuickReports):
                 await until(lambda: not worker.snapshot().busy)
                 job_id = await queue.enqueue(2)
 
-    async def test_paused_queue_gives_up_its_isolation_turn(self, store):
-        """Suspect jobs in a paused queue do not hold up other queues."""
+    async def test_a_paused_queue_gives_up_its_isolated_run(self, store):
+        """A paused queue that has asked to run a suspect job in isolation does not block the
+        process's other queues.
+        """
         await Fleet(store).pause("a")
         paused = Worker(store, "a", nothing)
         async with running(paused, Worker(store, "b", nothing)):

@@ -33,8 +33,10 @@ async def deploy(store, every=HOUR, **options):
     return [handled.job for handled in await drain(app)]
 
 
-async def test_a_removed_task_is_unlisted_and_loses_no_run(store, clock):
-    """An overdue task is listed until it is removed. A worker that returns still catches up."""
+async def test_forget_periodic_unlists_a_task_and_loses_no_run(store, clock):
+    """`forget_periodic` removes a task from `Fleet.periodic`. A worker that declares it again lists
+    it and catches up on its runs.
+    """
     async with store:
         fleet = Fleet(store)
         await deploy(store)
@@ -52,7 +54,9 @@ async def test_a_removed_task_is_unlisted_and_loses_no_run(store, clock):
 
 
 async def test_the_latest_deploy_counts(store):
-    """A rollback restores the listed schedule. An extra run keeps its id and has its options."""
+    """`Fleet.periodic` shows the latest deploy's schedule, also after a rollback, and
+    `run_periodic` uses that deploy's options.
+    """
     async with store:
         fleet = Fleet(store)
         for every in (HOUR, 60, HOUR):

@@ -35,8 +35,10 @@ HOUR, DAY = 3600, 86_400
 class TestReporting(WithQuickReports):
     """Workers keep their reports current, also when a write fails."""
 
-    async def test_workers(self, store, clock):
-        """A process has one entry, which it renews only when needed and removes on exit."""
+    async def test_a_process_has_one_entry_in_the_worker_list(self, store, clock):
+        """`Fleet.workers` has one entry per process, with its queues and jobs. The entry is
+        rewritten only when needed, and removed on exit.
+        """
         fleet, finish = Fleet(store), asyncio.Event()
         job_id = await store.queue("a").enqueue(1)
         async with running(
@@ -59,7 +61,9 @@ class TestReporting(WithQuickReports):
         assert await fleet.workers() == []
 
     async def test_crash_report(self, store):
-        """A supervisor can unlist a process and count its jobs as failed."""
+        """`report_crash` removes a process from `Fleet.workers` and counts its job
+        in the history.
+        """
         fleet, queue = Fleet(store), store.queue("a", QueueOpts(max_attempts=1))
         await queue.enqueue(1)
         async with running(Worker(store, "b", nothing)):
@@ -69,7 +73,9 @@ class TestReporting(WithQuickReports):
         assert (await fleet.history("a"))[-1].dead == 1
 
     async def test_history_and_tracebacks(self, store, clock, caplog):
-        """Outcomes, waits and depth are counted, and each failed attempt keeps its traceback."""
+        """`Fleet.history` counts outcomes, waits and queue depth, and `Fleet.job` has the traceback
+        of each failed attempt.
+        """
         # pytest-xdist cannot transmit a captured log that has a lone surrogate.
         caplog.set_level("CRITICAL")
         fleet, queue = Fleet(store), store.queue("q", QueueOpts(max_attempts=2))
@@ -118,7 +124,9 @@ class TestReporting(WithQuickReports):
         assert (await Fleet(store).history())[-1].succeeded == 5
 
     async def test_unanswered_report_is_replaced(self, store, monkeypatch):
-        """A job stops being listed when it ends, even if the report of its start got no reply."""
+        """`Fleet.workers` stops listing a job when it ends, even if the worker got no reply to the
+        report of its start.
+        """
         fleet, finish, session = Fleet(store), asyncio.Event(), type(Records(store).reader())
         put = session.put_records
 
@@ -153,8 +161,10 @@ class TestReporting(WithQuickReports):
             await eventually(store.queues, lambda names: not names)
         assert sum(point.succeeded for point in await Fleet(store).history(period=300)) == 1
 
-    async def test_compaction(self, store, clock):
-        """Compaction keeps every total, ignores a repeated write and leaves one record per hour."""
+    async def test_history_compaction_keeps_the_totals(self, store, clock):
+        """Compacting the history keeps every total, ignores a repeated write and merges the minutes
+        into hourly records that later expire.
+        """
         fleet, records = Fleet(store), Records(store)
         counts = {"a": Totals(succeeded=1), "b": Totals(succeeded=2)}
         for minute in range(START, START + 7200, 1800):
@@ -175,8 +185,10 @@ class TestReporting(WithQuickReports):
         await clock.advance(history.KEEP_S)
         assert [stored async for stored in records.scan("history/")] == []
 
-    async def test_tasks(self, store):
-        """A periodic task runs on request, and a running task reports progress and is cancelled."""
+    async def test_fleet_runs_inspects_and_cancels_tasks(self, store):
+        """`Fleet` runs a periodic task on request, reads a task's result and progress, and cancels
+        a running job.
+        """
         fleet, app, ticks = Fleet(store), App(store), []
 
         @app.task(name="tick", every=3600, max_attempts=7)
@@ -212,11 +224,13 @@ class TestReporting(WithQuickReports):
         assert await fleet.task_job("\0") is None
 
 
-class TestReports(OnEveryEngine):
-    """The list of workers, the history and tracebacks."""
+class TestReportContents(OnEveryEngine):
+    """What the list of workers, the history and the tracebacks contain."""
 
-    async def test_entry_lists_a_hundred_jobs(self, app, store, fleet):
-        """It counts them all, and names no stream consumer."""
+    async def test_a_workers_entry_lists_at_most_a_hundred_jobs(self, app, store, fleet):
+        """With 101 running jobs, a worker's entry counts all and lists 100. Its queues include no
+        stream consumer.
+        """
         app.handler("q", concurrency=101)(asyncio.Event().wait)
         app.consumer("events", "reader")(_nothing)
         await store.queue("q").enqueue_many([None] * 101)
@@ -229,7 +243,9 @@ class TestReports(OnEveryEngine):
         assert (len(worker.jobs), [queue.name for queue in worker.queues]) == (100, ["q"])
 
     async def test_history_of_a_task(self, app, fleet, clock):
-        """It counts successes, failed attempts and deaths, but no expired job."""
+        """`Fleet.history` counts a task's successes, failed attempts and deaths, but not a job that
+        expired.
+        """
         task = app.task(lambda n: 1 / n, name="t", backoff=0)
         await task.using(expires=1).enqueue(1)
         await clock.advance(1)
@@ -242,7 +258,9 @@ class TestReports(OnEveryEngine):
 
     @pytest.mark.parametrize("kind", ["task", "handler"])
     async def test_tracebacks_are_bounded(self, app, store, fleet, kind):
-        """The last 25 attempts are kept, each with the last 16,384 characters."""
+        """A job keeps the tracebacks of its last 25 attempts, each cut to its last 16,384
+        characters.
+        """
 
         def fail():
             raise ValueError("x" * 20_000 + "the end")
@@ -261,7 +279,9 @@ class TestReports(OnEveryEngine):
 
     @pytest.mark.parametrize(("retention", "kept"), [(None, 7 * DAY), (DAY, DAY), (60, HOUR)])
     async def test_tracebacks_of_a_handler_expire(self, app, store, fleet, clock, retention, kept):
-        """They last seven days, or the queue's retention if shorter, but at least an hour."""
+        """A handler's tracebacks last seven days, or the queue's retention if that is shorter, but
+        at least an hour.
+        """
         app.handler("q")(lambda: 1 / 0)
         queue = store.queue("q", QueueOpts(dead_letter_retention_s=retention))
         job_id, found = await queue.enqueue(None, EnqueueOpts(max_attempts=1)), []
@@ -273,7 +293,9 @@ class TestReports(OnEveryEngine):
         assert found == [1, 0]
 
     async def test_redriven_job_of_a_handler_has_no_tracebacks(self, app, store, fleet):
-        """Its earlier failures are not shown as its own."""
+        """After a redrive, `Fleet.job` shows none of the errors from before a
+        handler's job died.
+        """
         app.handler("q")(lambda: 1 / 0)
         queue = store.queue("q", QueueOpts(max_attempts=1))
         job_id = await queue.enqueue(None)
@@ -284,7 +306,9 @@ class TestReports(OnEveryEngine):
         assert (await fleet.job("q", job.id)).status.errors == ()
 
     async def test_tracebacks_of_a_task_last_as_long_as_its_job(self, app, fleet, clock):
-        """They outlive the week after which a handler's are deleted."""
+        """A dead task job still has its traceback after 20 days, although a handler's expires after
+        seven.
+        """
         ref = await app.task(lambda: 1 / 0, max_attempts=1).enqueue()
         async with running(app):
             await reaches(ref, state="failed")
@@ -304,7 +328,9 @@ class TestReports(OnEveryEngine):
     ],
 )
 async def test_bad_history_arguments(options):
-    """Intervals that the history cannot represent, and foreign handles, are rejected."""
+    """`Fleet.history` raises `InvalidArgument` for an unsupported step or period, or a queue of
+    another store.
+    """
     with pytest.raises(InvalidArgument):
         await Fleet(MemStore()).history(**options)
 

@@ -75,7 +75,9 @@ async def refs(fleet, *where, **filters):
 
 
 async def test_one_search_covers_every_state(app, store, fleet, invoice, clock):
-    """Jobs are listed newest first with their fields, and each filter narrows the list."""
+    """`Fleet.search` lists live, dead and finished jobs newest first with their fields, and each
+    filter narrows the list.
+    """
     done = await invoice.using(queue="mail", headers={"tenant": "acme"}).enqueue(4711)
     dead = await invoice.enqueue("4711", fail='Card "Ü_1" 100% declined')
     async with running(app):
@@ -125,7 +127,9 @@ async def test_one_search_covers_every_state(app, store, fleet, invoice, clock):
 @pytest.mark.usefixtures("short_steps")
 @pytest.mark.parametrize("size", [1, 4])
 async def test_jobs_that_end_between_pages_are_listed_once(store, fleet, invoice, clock, size):
-    """Pages keep their order while jobs finish, die and arrive."""
+    """Paging through a search lists each job once and in order, while jobs finish, die and arrive
+    between pages.
+    """
     jobs = []
     for order in range(12):
         jobs.append(await invoice.enqueue(order))
@@ -145,7 +149,9 @@ async def test_jobs_that_end_between_pages_are_listed_once(store, fleet, invoice
 @pytest.mark.usefixtures("short_steps")
 @pytest.mark.parametrize("size", [1, 2, 3, 50])
 async def test_jobs_with_one_id_and_time_are_each_listed_once(store, fleet, invoice, size):
-    """After a copy, a live job can have the id and the enqueue time of finished jobs."""
+    """Paging lists each job once even if live and finished jobs share an id and enqueue time, as
+    they can after a copy.
+    """
     records, now = Records(store), await store.now()
     expected = [(await invoice.enqueue(order)).id for order in range(2)]
     for ref in tuple(expected):
@@ -170,7 +176,7 @@ async def test_jobs_with_one_id_and_time_are_each_listed_once(store, fleet, invo
 async def test_a_job_that_finishes_between_two_reads_is_listed_once(
     store, fleet, invoice, monkeypatch
 ):
-    """The job is seen both as live and as finished."""
+    """A search that reads a job first as live and then as finished returns it only once."""
     ref, search_jobs = await invoice.enqueue(1), SqlSession.search_jobs
 
     async def then_finish(*args):
@@ -183,7 +189,9 @@ async def test_a_job_that_finishes_between_two_reads_is_listed_once(
 
 
 async def test_since_finds_a_job_that_was_enqueued_long_before_it_ran(store, fleet, invoice, clock):
-    """`since` looks at the end of a job, and an entry past its time is not listed."""
+    """`since` matches a finished job by the time that it ended, and a job past its retention is not
+    listed.
+    """
     early, late, brief = [await invoice.enqueue(order) for order in range(3)]
     await finish(store, early)
     await clock.advance(3 * DAY)
@@ -196,7 +204,9 @@ async def test_since_finds_a_job_that_was_enqueued_long_before_it_ran(store, fle
 
 
 async def test_since_finds_an_old_job_that_waits_for_a_retry(app, fleet, clock):
-    """The time of its last attempt counts, not that of its enqueue or of its next attempt."""
+    """`since` matches a retrying job by its last attempt, not by its enqueue time or
+    next attempt.
+    """
     ref = await app.task(lambda: 1 / 0, name="t", backoff=3600).enqueue()
     await clock.advance(DAY)
     async with running(app):
@@ -208,7 +218,9 @@ async def test_since_finds_an_old_job_that_waits_for_a_retry(app, fleet, clock):
 
 @in_memory
 async def test_arguments_match_as_the_task_stores_them(app, fleet):
-    """Typed values and `**` keywords match, but the keys of a dict argument do not."""
+    """The `arguments` filter matches UUIDs, datetimes, decimals, enums and `**` keywords, but not
+    the keys inside a dict argument.
+    """
 
     @app.task(name="typed")
     def typed(id_: UUID, at: datetime, price: Decimal, colour: Colour, **extra: int) -> None: ...
@@ -229,7 +241,9 @@ async def test_arguments_match_as_the_task_stores_them(app, fleet):
 @in_memory
 @pytest.mark.parametrize("defaults", [False, True])
 async def test_jobs_of_other_kinds(store, fleet, monkeypatch, defaults):
-    """Django's tasks, Celery's messages and outboxes are found, also by an engine's defaults."""
+    """A search finds Django's tasks, Celery's messages and outbox messages, also with the default
+    `search_jobs` of older engines.
+    """
     if defaults:
         monkeypatch.setattr(SqlSession, "search_jobs", SearchSession.search_jobs)
     call = {"task": "shop.tasks.mail", "args": ["ada"], "kwargs": {}, "backend": "default"}
@@ -254,8 +268,10 @@ async def test_jobs_of_other_kinds(store, fleet, monkeypatch, defaults):
 
 @in_memory
 @pytest.mark.usefixtures("short_steps")
-async def test_a_slow_search_stops_and_can_go_on(fleet, invoice):
-    """The error says how to narrow the search, and has the results so far and a cursor."""
+async def test_a_search_that_times_out_can_be_continued(fleet, invoice):
+    """`SearchTimeout` carries the results so far and a cursor, from which the next search finds the
+    remaining jobs.
+    """
     jobs, found, after = [await invoice.enqueue(order) for order in range(5)], [], None
     for _ in range(2):
         with pytest.raises(SearchTimeout, match="narrow it") as caught:
@@ -267,7 +283,9 @@ async def test_a_slow_search_stops_and_can_go_on(fleet, invoice):
 
 @in_memory
 async def test_filters_accept_what_people_type_and_the_tools_print(store, fleet, clock):
-    """Python literals, paths, printed times and parts of a state select exactly their jobs."""
+    """`JobFilter.parse` accepts Python literals, dotted paths, and times and states as the tools
+    print them, and matches only the right job.
+    """
     call = {"express": True, "note": None, "to": {"city": "Bonn", "a.b": 1}, "items": [4, "x"]}
     await store.queue("q").enqueue({"express": 1, "city": "Bonn", "items": ["x", 4]})
     await clock.advance(600)
@@ -292,7 +310,9 @@ async def test_filters_accept_what_people_type_and_the_tools_print(store, fleet,
 @in_memory
 @pytest.mark.usefixtures("short_steps")
 async def test_short_task_names(store, fleet, invoice):
-    """The tools resolve a short name to one task or fail. `Fleet` takes every name literally."""
+    """The tools' lookup resolves a short name to one task or rejects it as ambiguous, whereas
+    `Fleet` takes every name literally.
+    """
 
     def typed(name):
         return _search.resolved(Records(store), JobFilter(task=name), 1000)
@@ -320,7 +340,9 @@ async def test_short_task_names(store, fleet, invoice):
 
 @pytest.mark.parametrize("first", range(3))
 async def test_a_queue_with_several_kinds_of_jobs(store, fleet, monkeypatch, first):
-    """Each job is found, whichever of them is the queue's sample."""
+    """If plain, Django and Celery jobs share a queue, a search finds each, whichever kind is at the
+    head of the queue.
+    """
     celery = SimpleNamespace(read=lambda _: frameworks.TaskCall("shop.add", "1", {"to": "ada"}))
     monkeypatch.setattr(frameworks, "_load", lambda _: celery)
     call = {"task": "shop.mail", "args": ["ada"], "kwargs": {}, "backend": "", "names": ["to"]}
@@ -333,7 +355,9 @@ async def test_a_queue_with_several_kinds_of_jobs(store, fleet, monkeypatch, fir
 
 
 async def test_large_jobs_are_loaded_a_few_at_a_time(store, fleet, invoice, monkeypatch):
-    """A step loads a bounded number of bytes, and the next one goes on where it ended."""
+    """Each step of a search loads a bounded number of bytes, and the whole search still finds every
+    large job.
+    """
     monkeypatch.setattr(search_sql, "RECORD_BATCH_BYTES", 150_000)
     jobs = [await invoice.enqueue(f"{'x' * 70_000} n{n}") for n in range(6)]
     for ref in jobs[:3]:
@@ -348,7 +372,9 @@ async def test_large_jobs_are_loaded_a_few_at_a_time(store, fleet, invoice, monk
 
 @in_memory
 async def test_bad_input_is_rejected(fleet):
-    """No mistake in a filter is taken for "no filter"."""
+    """An invalid filter raises `InvalidArgument` instead of matching everything, and a bulk action
+    without a filter requires `all=True`.
+    """
     for filters in [
         *({"state": "lost"}, {"state": ""}, {"task": ""}, {"text": ""}, {"ref": "17"}),
         *({"since": datetime(2026, 1, 1)}, {"until": float("nan")}, {"since": ""}),  # noqa: DTZ001
@@ -362,7 +388,9 @@ async def test_bad_input_is_rejected(fleet):
 
 
 async def test_rerun_repeats_the_call(store, fleet):
-    """The new job has the old one's call and unique key, and the hooks see it."""
+    """`Fleet.rerun` enqueues a finished job's arguments, options, headers and unique key again, and
+    runs the `on_enqueue` hooks.
+    """
     seen, added = [], {}
     hooks = [lambda _, headers: headers.update(added)]
     app = App(store, grace=0, keep_finished=DAY, queues=["mail"], on_enqueue=hooks)
@@ -402,7 +430,9 @@ async def test_rerun_repeats_the_call(store, fleet):
 
 @in_memory
 async def test_rerun_keeps_the_scheduled_time(app, fleet, clock):
-    """A periodic job runs again for the same period, and is not the schedule's last run."""
+    """A rerun of a periodic job has the original `scheduled_at`, and does not become the task's
+    last run.
+    """
     times = []
     app.task(lambda: times.append(current_job().scheduled_at), name="report", every=365 * DAY)
     async with running(app):
@@ -420,7 +450,9 @@ async def test_rerun_keeps_the_scheduled_time(app, fleet, clock):
 
 @pytest.mark.usefixtures("short_steps")
 async def test_actions_cover_all_matches_that_they_apply_to(app, store, fleet):
-    """Each action takes only its own states, and new jobs keep the order of their group."""
+    """Each bulk action changes all the matches in the states that it applies to, and rerun jobs
+    keep their group's order.
+    """
     ran = []
 
     @app.task(name="pay")
@@ -450,7 +482,9 @@ async def test_actions_cover_all_matches_that_they_apply_to(app, store, fleet):
 
 @in_memory
 async def test_rerunning_a_workflow_runs_its_descendants_once(app, fleet):
-    """A matching descendant is left to the workflow, even if the job between does not match."""
+    """If a workflow and its grandchild both match, `rerun_matching` reruns only the workflow, so
+    the grandchild runs once more.
+    """
     charged = []
 
     @app.task(name="charge")
@@ -477,7 +511,9 @@ async def test_rerunning_a_workflow_runs_its_descendants_once(app, fleet):
 @in_memory
 @pytest.mark.parametrize("action", ["cancel", "redrive"])
 async def test_acting_on_a_workflow_and_its_child(app, fleet, action):
-    """The parent does not see its child cancelled, and a redriven child runs once."""
+    """A bulk cancel of a parent and its child fails neither, and a bulk redrive of both runs the
+    child only once more.
+    """
     runs = []
 
     @app.task(name="child")
@@ -506,8 +542,10 @@ async def test_acting_on_a_workflow_and_its_child(app, fleet, action):
 
 
 @in_memory
-async def test_rerunning_a_secret_alert_keeps_nothing(store, fleet):
-    """The copy of a job that must not be kept is not kept either."""
+async def test_a_rerun_on_dead_alert_of_an_unkept_task_is_not_kept(store, fleet):
+    """The `on_dead` job for a task with `keep_finished=None` holds that task's arguments, so its
+    rerun is not kept either.
+    """
     app, errors = App(store, keep_finished=DAY, on_dead="alert"), ["no mail"]
 
     @app.task(name="alert")
@@ -524,7 +562,9 @@ async def test_rerunning_a_secret_alert_keeps_nothing(store, fleet):
 
 
 async def test_deleting_a_kept_job_leaves_nothing_of_it(app, store, fleet):
-    """Its errors, saved values and result go with it."""
+    """`delete_finished` also deletes the job's errors, step values and result, and leaves other
+    jobs alone.
+    """
 
     @app.task(name="mail", keep_result=DAY, backoff=0)
     async def mail(to: str) -> str:
@@ -543,7 +583,9 @@ async def test_deleting_a_kept_job_leaves_nothing_of_it(app, store, fleet):
 
 
 async def test_refs_name_their_shard(tmp_path):
-    """`app.ref` finds the job of a result, and of a rerun."""
+    """On a shard, `Fleet.search` and `Fleet.rerun` return refs that include the shard, so `app.ref`
+    finds the job.
+    """
     async with open_store("mem:") as main, open_store(f"sqlite:///{tmp_path}/eu.db") as eu:
         app = App(main, shards={"eu": eu}, keep_finished=DAY)
         ref = await app.task(lambda: None, name="t").using(shard="eu").enqueue()
@@ -553,7 +595,9 @@ async def test_refs_name_their_shard(tmp_path):
 
 
 async def test_a_dead_job_has_the_times_of_its_timeline():
-    """They have milliseconds, although the table of dead jobs has whole seconds."""
+    """A search gives a dead job the same millisecond start and end as its timeline, although the
+    table of dead jobs has whole seconds.
+    """
     async with open_store("mem:") as store:
         app = App(store, keep_finished=DAY)
         ref = await app.task(lambda: 1 / 0, name="t", max_attempts=1).enqueue()

@@ -30,7 +30,9 @@ async def declared(store):
 
 
 async def test_attempts_count_once_for_their_task_and_queue(store, clock, monkeypatch):
-    """The numbers are the same before and after their minutes are compacted."""
+    """`Fleet.tasks` and `Fleet.history` count each attempt of a Celery task once, before and after
+    compaction.
+    """
     monkeypatch.setattr("alkstore_core.worker._loop.reporting.reporter.LEAVE_S", 60)
     worker, fleet, records = await declared(store), Fleet(store), Records(store)
     running = asyncio.create_task(worker.run())
@@ -59,7 +61,9 @@ async def test_attempts_count_once_for_their_task_and_queue(store, clock, monkey
 
 
 async def test_messages_are_read_up_to_a_limit(store, monkeypatch):
-    """Counts and retries cover running and prefetched tasks, and say where they have stopped."""
+    """A shared queue's counts and retries include running and prefetched tasks, and are marked as
+    partial at the limit of messages read.
+    """
     worker, fleet, queue = await declared(store), Fleet(store), store.queue("q")
     ids = [await queue.enqueue(message("pay", retries)) for retries in (1, 0, 0, 0, 2)]
     ids.append(await queue.enqueue(message("mail", 1), EnqueueOpts(delay=60)))

@@ -72,7 +72,9 @@ async def nothing() -> None:
 
 @pytest.mark.parametrize("queues", [None, ["urgent"]])
 async def test_idle_tasks_are_listed_while_a_worker_lives(store, queues):
-    """A worker that serves a task only outside its default queue counts once it has jobs there."""
+    """`Fleet.tasks` lists idle tasks only while a worker declares them. A worker that serves only
+    another named queue counts once a job is there.
+    """
     app, fleet = App(store, queues=["urgent"]), Fleet(store)
     app.task(nothing, name="a@b")
     send = app.task(nothing, name="send", queue="mail")
@@ -94,7 +96,9 @@ async def test_idle_tasks_are_listed_while_a_worker_lives(store, queues):
 
 @pytest.mark.parametrize("options", [{}, {"keep_result": 600}])
 async def test_workers_measure_attempts(store, clock, options):
-    """Successes and failures in all of a task's queues count, and outlive the worker."""
+    """`Fleet.tasks` has the successes, failures and run times from all of a task's queues, also
+    after the worker has stopped.
+    """
     app, fleet = App(store, queues=["urgent"], concurrency=1), Fleet(store)
 
     @app.task(name="work", **options)
@@ -119,7 +123,9 @@ async def test_workers_measure_attempts(store, clock, options):
 
 
 async def test_tasks_that_never_had_a_worker(store):
-    """A task is listed once for all its queues as soon as it has a job. A plain queue is not."""
+    """`Fleet.tasks` lists an undeclared task once for all its queues as soon as it has a job, and
+    omits plain queues.
+    """
     app = App(store, queues=["urgent"])
     own = app.task(nothing, name="own")
     for task in (own, own.using(queue="urgent"), app.task(nothing, name="send", queue="mail")):
@@ -130,7 +136,9 @@ async def test_tasks_that_never_had_a_worker(store):
 
 
 async def test_a_deleted_periodic_task_is_not_late(store, clock, monkeypatch):
-    """Only a worker of its own App ends the warning, whatever other tasks that worker has."""
+    """An overdue periodic task stops being reported as late only when a worker of its own App runs
+    without declaring it.
+    """
     fleet = Fleet(store)
     monkeypatch.setattr(sys, "path", sys.path[:])
 
@@ -163,7 +171,9 @@ async def test_a_deleted_periodic_task_is_not_late(store, clock, monkeypatch):
 
 
 async def test_worker_of_the_previous_release(store):
-    """Its tasks are listed with their attempts, although it does not declare them."""
+    """`Fleet.tasks` lists the tasks that an older worker serves, with their attempts, although that
+    worker declares no tasks.
+    """
     served = ("a@b", store.outbox("hooks").backing.name)
     worker = {"queues": [[name, "id", 10, 0, False] for name in served]}
     await (await Records(store).writer()).put_records([record("worker/old", worker, 45)])
@@ -174,7 +184,9 @@ async def test_worker_of_the_previous_release(store):
 
 
 async def test_periods_and_compaction(store, clock):
-    """Each attempt counts once before and after compaction, with or without a run time."""
+    """`Fleet.tasks` counts each attempt in the period once, before and after compaction, with or
+    without a run time.
+    """
     records, fleet = Records(store), Fleet(store)
     await declare_tasks(records, {"a": None}, ())
 
@@ -204,15 +216,17 @@ async def test_periods_and_compaction(store, clock):
 
 @pytest.mark.parametrize("scale", [0.0001, 0.37, 9_000])
 def test_percentile(scale):
-    """The 95th percentile is never too low, and at most 10% too high."""
+    """The 95th percentile of run times is never too low, and at most 10% too high."""
     times = RunTimes()
     for step in range(1, 101):
         times.count(step * scale)
     assert 95 * scale <= times.percentile(95) <= 1.1 * 95 * scale
 
 
-async def test_page(store):
-    """The page sorts, filters and escapes, and puts tasks without a value last."""
+async def test_tasks_page_sorts_and_filters(store):
+    """The Tasks page sorts, filters and escapes the list, puts tasks without a value last, and
+    rejects an unknown sort or period.
+    """
     await declare_tasks(Records(store), {"a": None, "<b>": None, "c": "Mail"}, ["Mail"])
     await report(store, "1", "a", [0.004], succeeded=9_999, failed=1)
     await report(store, "2", "c@Mail", [90], succeeded=1, failed=3)

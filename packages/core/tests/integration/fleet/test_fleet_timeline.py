@@ -48,7 +48,7 @@ async def days_later(store, clock):
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
 async def test_attempt_that_a_middleware_retries(store):
-    """It has failed, not crashed."""
+    """The timeline shows an attempt that a middleware retried as failed, not as crashed."""
 
     async def retry(handle, _):
         await handle.retry("busy", 60)
@@ -94,7 +94,9 @@ async def test_attempts_of_a_dead_and_redriven_job(app, store, clock):
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
 async def test_a_redrive_at_the_time_of_the_death(app, store, clock):
-    """The attempts keep their order, even if the job's new id has one more digit."""
+    """If a job is redriven in the second that it died, its attempts stay in order, even if the new
+    id has one more digit.
+    """
     errors = [Fail("declined")]
 
     @app.task(name="pay")
@@ -115,7 +117,9 @@ async def test_a_redrive_at_the_time_of_the_death(app, store, clock):
 
 
 async def test_an_expired_record_is_no_crash(store, clock):
-    """Without `keep_finished`, a result can outlast the record of a failed attempt."""
+    """If a failed attempt's record expires before the job's result, the timeline shows the attempt
+    as unknown, not as crashed.
+    """
     app = App(store)
 
     @app.task(name="pay", keep_result=3 * DAY)
@@ -162,7 +166,9 @@ async def test_a_wait_outlasts_its_signal(store, clock, sent):
 
 @pytest.mark.parametrize("keep", ["keep_result", "keep_finished"])
 async def test_failed_step_of_a_run_that_succeeds(store, keep):
-    """Its traceback is saved although the workflow catches the failure."""
+    """A step's failure is in the timeline and its traceback is saved, although the workflow catches
+    it and succeeds.
+    """
     app = App(store)
 
     async def decline() -> None:
@@ -184,7 +190,9 @@ async def test_failed_step_of_a_run_that_succeeds(store, keep):
 
 
 async def test_a_kept_workflow(app, store, clock):
-    """A kept workflow has its steps, waits and children, but not their values."""
+    """With `keep_finished`, a finished workflow's timeline keeps its steps, waits and children, but
+    not their values.
+    """
     errors, fleet = [Retry("busy", 5)], Fleet(store)
 
     async def charge() -> str:
@@ -233,7 +241,7 @@ async def test_a_kept_workflow(app, store, clock):
 
 
 async def test_a_workflow_that_is_cancelled_while_it_waits(app, store, clock):
-    """It keeps its steps and children. The timeline has the first 100 children."""
+    """The timeline of a cancelled workflow keeps its steps and the first 100 of its children."""
 
     @app.task(name="child")
     async def child() -> None: ...
@@ -256,7 +264,7 @@ async def test_a_workflow_that_is_cancelled_while_it_waits(app, store, clock):
 
 
 async def test_records_of_release_0_3(app, store):
-    """An attempt and a step that were stored without times still show."""
+    """The timeline shows an attempt and a step that release 0.3 stored without start times."""
     ref = await app.task(name="old")(lambda: None).enqueue()
     error = {"attempt": 1, "at": START + 1, "error": "OSError", "traceback": ""}
     step = {"name": "charge", "kind": "step", "n": 1, "value": 1}
@@ -297,7 +305,9 @@ async def test_the_command_shows_a_finished_workflow(tmp_path):
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
 async def test_failure_of_a_compensating_step(app):
-    """It does not replace the traceback of the step that it compensates."""
+    """If a step and the step that compensates for it both fail, the job keeps the
+    errors of both.
+    """
 
     async def decline() -> None:
         raise Fail("declined")

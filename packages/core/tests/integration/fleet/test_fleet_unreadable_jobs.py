@@ -59,7 +59,9 @@ async def get(store):
 
 
 async def test_lists_say_which_arguments_cannot_be_shown(store, get, capsys):
-    """Search results, the Jobs page and the command have every job, and a reason for each."""
+    """`Fleet.search`, the Jobs page and `alkstore search` list every job, and give a reason for
+    each payload that they cannot decode.
+    """
     await insert(store, [nested(500), b'{"body":"\\ud800"}', *UNREADABLE])
     fleet = Fleet(store)
     deepest, surrogate, *jobs = found = (await fleet.search(timeout=None))[::-1]
@@ -83,7 +85,9 @@ async def test_other_arguments_still_match(store):
 
 
 async def test_a_celery_message_is_not_shown_instead_of_its_arguments(store):
-    """Its body may have values that the sender has redacted, so the result has no text."""
+    """If a Celery message's arguments are unreadable, a search returns none instead of the raw
+    body, which may have redacted values.
+    """
     body = base64.b64encode(b"[[1e999],{},{}]").decode()
     message = {"body": body, "content-type": "application/json"}
     message["headers"] = {"task": "proj.add", "id": "1"}
@@ -95,7 +99,9 @@ async def test_a_celery_message_is_not_shown_instead_of_its_arguments(store):
 
 @pytest.mark.parametrize("depth", [501, 990])
 async def test_a_kept_job_shows_deep_arguments_as_text(store, get, depth):
-    """Its details and its page have the stored text."""
+    """If a finished job's arguments are nested too deep to decode, `Fleet.task_job` and its page
+    show the stored text.
+    """
     await insert(store, [b"{}"])
     (job,) = await store.queue("hook").jobs()
     await store.queue("hook").cancel(job.id)
@@ -108,7 +114,9 @@ async def test_a_kept_job_shows_deep_arguments_as_text(store, get, depth):
 
 
 async def test_a_worker_dead_letters_unreadable_jobs(store, clock, get):
-    """They die with an error that names the cause once no deploy can help, and other jobs run."""
+    """A worker eventually dead-letters jobs that it cannot decode, with an error that names the
+    cause, and runs the readable job.
+    """
     app, ran = App(store, keep_finished=60), []
 
     @app.task(name="hook")
@@ -130,7 +138,7 @@ async def test_a_worker_dead_letters_unreadable_jobs(store, clock, get):
 
 
 async def test_a_bulk_rerun_skips_an_unreadable_job(store):
-    """The other jobs of its batch are enqueued again."""
+    """`rerun_matching` skips a job whose payload is not UTF-8, and enqueues the other job again."""
     await insert(store, [b'{"body":"\xff"}', b'{"body":"fine"}'])
     for _ in range(2):
         await (await store.queue("hook").claim_one("w")).fail("failed")
@@ -142,7 +150,9 @@ async def test_a_bulk_rerun_skips_an_unreadable_job(store):
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
 async def test_a_copy_names_the_job_that_it_cannot_store(store, tmp_path):
-    """A database cannot take a payload that is not UTF-8, so the error says what to remove."""
+    """`copy_store` raises `CopyRefused` with the id and queue of a job whose payload
+    is not UTF-8.
+    """
     await insert(store, [b'{"body":"\xff"}'])
     async with open_store(f"sqlite:///{tmp_path}/target.db") as target:
         with pytest.raises(CopyRefused, match="job 1 of queue 'hook' has a payload that is not"):

@@ -52,8 +52,10 @@ async def attention(store):
     return {(each.name, each.code): each for each in found}
 
 
-async def test_ready_jobs(store, clock):
-    """Each pause and limit is named, and more workers are suggested only where they would help."""
+async def test_a_ready_job_names_the_pause_or_limit_that_stops_it(store, clock):
+    """Each waiting job's reason names its pause, limit or missing worker, and the advice says when
+    more workers cannot help.
+    """
     app = App(store, grace=0, queues={"video": None, "mail": 1}, concurrency=5)
     options = {
         "rate": {"rate_limit": "1/h"},
@@ -88,8 +90,10 @@ async def test_ready_jobs(store, clock):
 
 @in_memory
 @pytest.mark.parametrize(("slots", "kind"), [(10, "turn"), (100, "global_concurrency")])
-async def test_limits_out_of_reach(store, clock, slots, kind):
-    """A worker that reports between two quick jobs does not make a generous limit the cause."""
+async def test_a_limit_that_cannot_be_reached_is_not_the_reason(store, clock, slots, kind):
+    """A rate limit or global concurrency that the workers' slots cannot reach is not given as the
+    reason why a job waits.
+    """
     ref = await App(store).task(hang, name="t").enqueue()
     await clock.advance(60)
     limits = {"limits": {"t": [[1000, 1], 100]}, "slots": {"t": slots}}
@@ -101,14 +105,16 @@ async def test_limits_out_of_reach(store, clock, slots, kind):
 
 @in_memory
 async def test_task_that_no_worker_has_declared(store):
-    """It needs a worker, and is not taken for a queue that Celery may serve."""
+    """The advice for an undeclared task's job is to start a worker that has the task."""
     await App(store).task(hang, name="new").enqueue()
     assert "that has the task" in (await attention(store))["new", "queue.unserved"].advice
 
 
 @in_memory
 async def test_dead_blocker(store):
-    """A dead job does not stand in the way of its group."""
+    """After a group's first job dies, a later job's reason names the next live job
+    as its blocker.
+    """
     app = App(store, grace=0)
     task = app.task(hang, name="t")
     refs = [await task.using(group="acme").enqueue() for _ in range(3)]
@@ -119,7 +125,9 @@ async def test_dead_blocker(store):
 
 
 async def test_jobs_behind_a_lock_or_group(store, clock):
-    """The job in the way is named, also from another task and behind a cancelled job."""
+    """A job that waits for a lock or its group names the blocking job, even one of another task or
+    beyond a cancelled job.
+    """
     app = App(store, grace=0)
     holder, waiter = (app.task(hang, name=name, visibility_timeout=900) for name in "hw")
     gates = [{"lock": "acme"}, {"group": "acme"}]
@@ -138,8 +146,10 @@ async def test_jobs_behind_a_lock_or_group(store, clock):
 
 
 @in_memory
-async def test_workflows(store, clock):
-    """A timeout is no due time, a parent names its child, and long waits need no attention."""
+async def test_wait_reasons_of_workflows(store, clock):
+    """A signal's timeout is not shown as a due time, a parent names its unfinished child, and long
+    waits need no attention.
+    """
     app = App(store)
 
     @app.task(name="flow")
@@ -169,7 +179,9 @@ async def test_workflows(store, clock):
 
 @in_memory
 async def test_silent_workers(store, clock):
-    """A missing report counts against alkstore's workers, not against Celery or a claim loop."""
+    """A job claimed by an alkstore worker that does not report has a lost worker as its reason, but
+    one claimed by Celery does not.
+    """
     queue = store.queue("q")
     await queue.enqueue_many([1, 2, 3])
     for worker in ("host:12:0123abcd", "celery@host:12"):
@@ -182,7 +194,9 @@ async def test_silent_workers(store, clock):
 
 @in_memory
 async def test_worker_of_release_0_3(store):
-    """It reports only default queues, so it may serve any other. A stopping one serves none."""
+    """A worker of 0.3 reports only its tasks' default queues, so it is assumed to serve their other
+    queues too, unless it is stopping.
+    """
     app = App(store, queues=["mail", "video"])
     a, b, c = (app.task(hang, name=name, queue="mail") for name in "abc")
     await declare_tasks(Records(store), dict.fromkeys("abc", "mail"), ["mail", "video"])

@@ -39,11 +39,13 @@ def fan_out(app):
     return parent
 
 
-class TestDetails(OnEveryEngine):
-    """The same on every engine."""
+class TestWorkflowDetails(OnEveryEngine):
+    """`Fleet.workflow` and the job's page, on every engine."""
 
     async def test_steps_and_waits(self, app, store, clock):
-        """Each kind of checkpoint shows its state as the job advances. Long values are cut."""
+        """`Fleet.workflow` shows the state of each step, sleep and signal wait as the job advances,
+        and truncates long values.
+        """
         errors, fleet = [Retry("busy", 5)], Fleet(store)
 
         async def charge() -> str:
@@ -90,7 +92,9 @@ class TestDetails(OnEveryEngine):
             await fleet.workflow(ref.id, offset=-1)
 
     async def test_children(self, app, store, monkeypatch):
-        """Children keep their states after the parent has ended, and many are only sampled."""
+        """`Fleet.workflow` shows the children's states also after the parent has ended, and counts
+        only a sample of many children.
+        """
         fleet = Fleet(store)
         ref = await fan_out(app).enqueue(["ok", "bad", "late", "late"])
         await drain(app, collect_errors=True)
@@ -110,7 +114,9 @@ class TestDetails(OnEveryEngine):
         assert (flow.child_count, flow.child_states) == (4, {"succeeded": 2})
 
     async def test_pages(self, app, store, clock):
-        """Pages say "waiting" and never a far date, keep text as text, and refuse "Run now"."""
+        """The pages show what a workflow or grouped job waits for, without a far-future date,
+        escape its names, and refuse Run now.
+        """
         parent = fan_out(app).using(group="<b>g")
         first = await parent.enqueue(["bad", "late"])
         second = await parent.using(expires=30).enqueue([])

@@ -31,10 +31,12 @@ def form_of(page):
 
 
 class Project(TestCase):
-    """What the app means for the rest of a project."""
+    """How alkstore's Django app affects the rest of a project."""
 
-    def test_commands(self):
-        """No migration is missing, the model's missing table is not read, and nothing is stale."""
+    def test_management_commands_work_with_the_app(self):
+        """`makemigrations --check`, `dumpdata` and `remove_stale_contenttypes` succeed, and
+        alkstore's two permissions remain.
+        """
         for apps in ((), ("alkstore",)):
             call_command("makemigrations", *apps, check=True, verbosity=0)
         call_command("dumpdata", all=True, stdout=io.StringIO())
@@ -44,7 +46,9 @@ class Project(TestCase):
         assert 2 == Permission.objects.filter(content_type__app_label="alkstore").count()
 
     def test_order_of_urls(self):
-        """A system check reports that the admin's own URLs hide the page."""
+        """If the admin's URLs come first and hide the status page, a system check
+        warns about it.
+        """
         assert [] == checks.run_checks(tags=["urls"])
         urls = types.ModuleType("urls")
         urls.urlpatterns = urlpatterns[::-1]
@@ -53,10 +57,12 @@ class Project(TestCase):
 
 
 class Page(TransactionTestCase):
-    """Who may see and do what."""
+    """The permissions that viewing the page and using its actions require."""
 
     def test_login(self):
-        """Everyone whom the admin site does not admit is sent to its login."""
+        """A visitor whom the admin site does not admit is redirected from the status page to the
+        login.
+        """
         outsider = User.objects.create_user("outsider", is_superuser=True)
         for client in (Client(), logged_in(outsider)):
             self.assertRedirects(client.get("/admin/jobs/"), "/admin/login/?next=/admin/jobs/")
@@ -65,7 +71,7 @@ class Page(TransactionTestCase):
             assert 302 == client.get("/admin/jobs/").status_code
 
     def test_viewing(self):
-        """Every page needs the permission to view, and no shared cache may keep it."""
+        """Every page requires the `view_job` permission, and is marked as private for caches."""
         job_id = app.store.queue("q").enqueue("secret")
         viewer, other = logged_in(staff("viewer", "view_job")), logged_in(staff("b", "change_job"))
         for page in ("", "tasks", "workers", "style.css", f"job-payload?queue=q&id={job_id}"):
@@ -77,7 +83,9 @@ class Page(TransactionTestCase):
         self.assertRedirects(viewer.get("/admin/jobs"), "/admin/jobs/", 301)
 
     def test_acting(self):
-        """An action needs its permission, a POST, and this browser's token from this site."""
+        """An action requires the `change_job` permission, a POST, and this browser's CSRF token
+        from this site.
+        """
         viewer = logged_in(staff("viewer", "view_job"))
         operator = logged_in(staff("operator", "view_job", "change_job"))
         self.assertNotContains(viewer.get(QUEUE), "Pause")

@@ -37,7 +37,9 @@ class Shards(TransactionTestCase):
         self.main, self.eu = (app.send_sync("send", shard=name) for name in (None, "eu"))
 
     def test_command(self):
-        """The project supplies the App."""
+        """`manage.py alkstore` selects a shard with `--shard` or by a job's ref, without being
+        given an App.
+        """
         for ref, arguments in (
             (self.eu, ("jobs", "send", "--shard", "eu")),
             (self.eu, ("--shard", "eu", "jobs", "send")),
@@ -49,7 +51,9 @@ class Shards(TransactionTestCase):
         assert [False, True] == [ref.status_sync().finished for ref in (self.main, self.eu)]
 
     def test_page(self):
-        """The login, permissions and CSRF protection apply, and an id leads to its shard."""
+        """A shard's pages require the login, permissions and CSRF token, and a job's ref leads to
+        its shard.
+        """
         assert reverse("alkstore:overview", kwargs={"shard": "eu"}) == EU
         viewer = logged_in(staff("viewer", "view_job"))
         operator = logged_in(staff("operator", "view_job", "change_job"))

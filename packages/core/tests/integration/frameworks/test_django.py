@@ -74,28 +74,34 @@ def test_serial_test_runner(run):
 @pytest.mark.drivers
 @pytest.mark.slow
 def test_backend_under_the_test_runner(run):
-    """The backend works in `TestCase` and `TransactionTestCase`."""
+    """The `django.tasks` backend passes `backend_cases.py` in `TestCase` and
+    `TransactionTestCase`.
+    """
     assert "Ran 22 tests" in run("django", "test", "shop.backend_cases")
 
 
 @pytest.mark.repeat_on("sqlite")
 @pytest.mark.slow
 def test_keep_finished(run):
-    """The setting applies to `django.tasks`, whose jobs are kept under their real names."""
+    """`KEEP_FINISHED` applies to `django.tasks`, whose jobs are kept under their
+    functions' names.
+    """
     assert "Ran 1 test" in run("django", "test", "shop.finished_cases", SHOP_KEEP="7d")
 
 
 @pytest.mark.repeat_on("sqlite")
 @pytest.mark.slow
 def test_eager(run):
-    """The setting runs the App's tasks and those of `django.tasks` as they are enqueued."""
+    """With `EAGER`, the App's tasks and those of `django.tasks` run as they are enqueued."""
     assert "Ran 23 tests" in run("django", "test", "shop.eager_cases")
 
 
 @pytest.mark.repeat_on("sqlite")
 @pytest.mark.slow
 def test_settings(run):
-    """The hooks and the time zone apply to every kind of task, and bad values are reported."""
+    """The hooks and time zone in `ALKSTORE` apply to every kind of task, and system checks report
+    bad values.
+    """
     assert "Ran 7 tests" in run("django", "test", "shop.settings_cases")
 
 
@@ -110,7 +116,9 @@ def test_deaths_in_a_worker(run):
 @pytest.mark.repeat_on("sqlite")
 @pytest.mark.slow
 def test_backend_ends_attempts_like_any_task(run):
-    """The table of endings holds for a task of `django.tasks`."""
+    """Each way of ending an attempt in `endings_table.py` has the same outcome for a task of
+    `django.tasks`.
+    """
     assert "" == run("shop.endings")
 
 
@@ -130,7 +138,9 @@ def test_no_job_reaches_the_next_test(run, mirror):
 @pytest.mark.repeat_on("sqlite")
 @pytest.mark.slow
 def test_connections_of_jobs(run):
-    """A timeout holds in `sync_to_async`, and no thread hands a dead connection to a job."""
+    """A job's timeout holds while it blocks in `sync_to_async`, and no thread gives a job a dead
+    database connection.
+    """
     assert "" == run("shop.connections")
 
 
@@ -151,7 +161,9 @@ def test_tenant_on_the_connection(run):
 
 @pytest.mark.slow
 def test_pool_after_restart(own_server, tmp_path):
-    """Django's own pool gives no job a connection from before a restart."""
+    """After Postgres restarts, Django's connection pool gives no job a connection from before the
+    restart.
+    """
     database = {"ENGINE": "django.db.backends.postgresql", "NAME": "postgres", "USER": "postgres"}
     database |= {"HOST": "127.0.0.1", "PORT": own_server.port}
     with subprocess.Popen(
@@ -170,7 +182,9 @@ def test_pool_after_restart(own_server, tmp_path):
 @pytest.mark.repeat_on("sqlite")
 @pytest.mark.slow
 def test_worker(run):
-    """The worker finds the tasks, joins their transactions and replaces a spoiled connection."""
+    """`manage.py alkstore worker` finds the tasks, enqueues within their transactions and replaces
+    a broken connection.
+    """
     assert "shop.tasks.write" in run(
         "shop.scenario", "--concurrency=1", "--settings", "shop.settings"
     )

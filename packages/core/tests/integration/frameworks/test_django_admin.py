@@ -15,7 +15,9 @@ pytestmark = [pytest.mark.slow, pytest.mark.repeat_on("sqlite")]
 @pytest.mark.slow
 @pytest.mark.parametrize("engine", ["sqlite", "postgres"])
 def test_admin_cases(engine, request, tmp_path):
-    """The cases in `admin_cases.py` pass."""
+    """The status page in Django's admin passes the login, permission and CSRF cases in
+    `admin_cases.py`.
+    """
     if engine == "sqlite":
         database = {"ENGINE": "django.db.backends.sqlite3", "NAME": "shop.db"}
         database |= {"OPTIONS": {"transaction_mode": "IMMEDIATE"}, "TEST": {"NAME": "test.db"}}
@@ -37,7 +39,9 @@ def test_admin_cases(engine, request, tmp_path):
 
 @pytest.mark.slow
 def test_admin_shard_cases(tmp_path):
-    """The cases in `admin_shard_cases.py` pass."""
+    """With a shard, the admin's status page and the management command pass the cases in
+    `admin_shard_cases.py`.
+    """
     main, eu = (
         {"ENGINE": "django.db.backends.sqlite3", "NAME": name, "TEST": {"NAME": f"test-{name}"}}
         for name in ("shop.db", "eu.db")

@@ -36,7 +36,9 @@ print(*[seen.index(backend) for backend in seen])
 """
 
 
-def test_a_backend_is_dropped_after_a_timeout():
-    """The job's own `wait_for` may have abandoned a thread that uses it. Other errors keep it."""
+def test_a_cache_backend_is_not_reused_after_a_timeout():
+    """After a timeout or cancellation, the next job gets a new cache backend, because a thread may
+    still use the old one. Other errors keep it.
+    """
     output = subprocess.check_output([sys.executable, "-c", SITE], text=True)
     assert output.split() == ["0", "0", "2", "3"]

@@ -28,6 +28,8 @@ print(*connection.introspection.table_names())
 
 
 def test_store_opens_before_the_view(tmp_path):
-    """A request opens the store, and survives if it cannot."""
+    """`request_started` opens the store and creates its tables, and does not raise if the store
+    cannot be opened yet.
+    """
     tables = subprocess.check_output([sys.executable, "-c", SITE], cwd=tmp_path, text=True)
     assert "__alkstore_jobs" in tables.split()

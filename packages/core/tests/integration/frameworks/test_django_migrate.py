@@ -90,7 +90,9 @@ assert ["Did you mean 'pool_size'?", "Did you mean 'listen_url'?"] == hints, hin
 
 @pytest.mark.parametrize("engine", ["sqlite", "postgres"])
 def test_deploy_beside_an_open_transaction(engine, request, tmp_path):
-    """`migrate` and `migrate --check` fail until the upgrade is complete."""
+    """While another transaction blocks the schema upgrade, `migrate` and `migrate --check` fail.
+    Both succeed once it has ended.
+    """
     if engine == "sqlite":
         backend, name, options = "sqlite3", "shop.db", {"timeout": 0.1}
     else:
@@ -128,12 +130,16 @@ assert [0] == list(_forks._open.values())
 
 
 def test_migrate_closes_a_store_that_the_routers_leave_out(tmp_path):
-    """A router keeps models out of the jobs' database. `migrate` closes it for a later fork."""
+    """`migrate` closes the store, so that a later fork is safe, even if a router keeps all models
+    out of the jobs' database.
+    """
     subprocess.run([sys.executable, "-c", ROUTED], cwd=tmp_path, check=True)
 
 
 def test_the_newest_revision_has_a_migration():
-    """Without one, `migrate --check` would miss the upgrade."""
+    """Each engine's newest schema revision has a Django migration, without which `migrate --check`
+    would miss the upgrade.
+    """
     names = [
         each.name for each in (resources.files("alkstore_core") / "django/migrations").iterdir()
     ]

@@ -61,7 +61,9 @@ def run(aliases, tmp_path):
     "aliases", ["sqlite", pytest.param("postgres", marks=pytest.mark.slow)], indirect=True
 )
 def test_shards_under_the_test_runner(run, tmp_path):
-    """Tests and their migrations use only the test databases."""
+    """The shard cases in `regions/cases.py` pass, and they and their migrations use only the test
+    databases.
+    """
     assert "Ran 23 tests" in run("django", "test", "regions.cases")
     assert [] == list(tmp_path.iterdir())
 
@@ -74,7 +76,9 @@ def test_one_database_under_two_aliases(run, aliases):
 
 @pytest.mark.slow
 def test_worker_of_one_shard(run):
-    """It runs only that shard's jobs, which can enqueue in a transaction of the main alias."""
+    """A worker with `--shard eu` runs only that shard's jobs, which can enqueue in a transaction of
+    the main alias.
+    """
     assert "regions.tasks.sell" in run("regions.scenario", "--shard", "eu")
 
 

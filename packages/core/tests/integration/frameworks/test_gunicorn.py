@@ -99,7 +99,9 @@ def gunicorn(folder, options, **environment):
 # Each of these ways to start gevent also runs on the other database.
 @pytest.mark.repeat_on("sqlite-gevent-post_fork|postgres-gevent-patched")
 def test_django_under_gunicorn(tmp_path, url, kind, load, open_at):
-    """Concurrent requests all commit, or fail with the remedy if SQLite was open at the fork."""
+    """Under each worker class, concurrent requests all commit their jobs, or say to remove
+    `--preload` if SQLite was open at the fork.
+    """
     config = tmp_path / "config.py"
     config.write_text(CONFIGS[load])
     options = [f"--worker-class={kind}", f"--config={config}"]

@@ -20,7 +20,9 @@ async def gauge(store, name):
 
 
 async def test_deaths_without_a_handler_are_recent_for_a_while(store, clock):
-    """An expiry counts like any other death."""
+    """`alkstore_queue_recent_deaths` counts failed and expired jobs although no worker ran, and
+    drops them as they age.
+    """
     await store.queue("mail").enqueue(1, EnqueueOpts(expires=5))
     await store.outbox("hooks").enqueue(1)
     await (await store.outbox("hooks").backing.claim_one("w")).fail()
@@ -33,7 +35,9 @@ async def test_deaths_without_a_handler_are_recent_for_a_while(store, clock):
 
 
 async def test_a_paused_periodic_task_is_not_late(store, clock):
-    """Without a worker, the next run stays in the past until the task is paused."""
+    """The next-run gauge of a periodic task without a worker stays in the past, and disappears when
+    the task is paused.
+    """
     app, name = App(store), "alkstore_task_next_run_timestamp_seconds"
     app.task(lambda: None, name="tick", every=60)
     await drain(app)
@@ -43,8 +47,10 @@ async def test_a_paused_periodic_task_is_not_late(store, clock):
     assert await gauge(store, name) == {}
 
 
-async def test_a_task_has_the_time_of_its_first_schedule(store, monkeypatch):
-    """Only the schedules that are due first are read, and a paused one does not count."""
+async def test_next_run_gauge_has_a_tasks_earliest_schedule(store, monkeypatch):
+    """The gauge has the earliest next run among a task's unpaused schedules, and reads only the
+    schedules that are due first.
+    """
     monkeypatch.setattr(_reading, "NEXT_SCHEDULES", 2)
     app, fleet = App(store), Fleet(store)
     report, bill = (app.task(lambda: None, name=name) for name in ("report", "bill"))
@@ -59,7 +65,7 @@ async def test_a_task_has_the_time_of_its_first_schedule(store, monkeypatch):
 @pytest.mark.oldest
 @pytest.mark.usefixtures("blocking_calls")
 async def test_the_age_of_the_oldest_ready_job(path, clock):
-    """The oldest ready job's age, as the engine counts it."""
+    """The gauge of the oldest ready job's age follows the store's clock."""
     async with SqliteStore(path, clock=clock) as store:
         await store.queue("work").enqueue(1)
         await clock.advance(7)

@@ -18,32 +18,32 @@ from alkstore_sqlite import SqliteStore, prepare_engine
 
 @pytest.fixture
 def exporter():
-    """The spans that have ended."""
+    """An exporter that collects the finished spans."""
     return InMemorySpanExporter()
 
 
 @pytest.fixture
 def provider(exporter):
-    """An SDK that hands them over at once."""
+    """A tracer provider that exports each span as it ends."""
     provider = TracerProvider()
     provider.add_span_processor(SimpleSpanProcessor(exporter))
     return provider
 
 
 def named(exporter, name):
-    """The spans of a name, by their end."""
+    """Return the spans with a name, in the order in which they ended."""
     return [span for span in exporter.get_finished_spans() if span.name == name]
 
 
 async def by_its_own_transaction(store, path):
-    """A transaction of the store."""
+    """Enqueue in a transaction of the store."""
     async with store.transaction() as tx:
         await tx.connection.execute(text("CREATE TABLE orders (id INTEGER)"))
         await tx.enqueue_tx("work", 1)
 
 
 async def by_a_joined_connection(store, path):
-    """A transaction of an `AsyncConnection`."""
+    """Enqueue in the transaction of an `AsyncConnection`."""
     engine = prepare_engine(create_async_engine(f"sqlite+aiosqlite:///{path}"))
     async with engine.begin() as connection:
         await store.join(connection).enqueue_tx("work", 1)
@@ -51,7 +51,7 @@ async def by_a_joined_connection(store, path):
 
 
 async def by_a_blocking_session_in_a_thread(store, path):
-    """A transaction of a blocking `Session`, in another thread."""
+    """Enqueue in the transaction of a blocking `Session`, in another thread."""
     engine = prepare_engine(create_engine(f"sqlite:///{path}"))
 
     def enqueue():
@@ -69,7 +69,7 @@ class TestOnSqlite:
 
     @pytest.fixture
     async def traced(self, path, provider):
-        """An open store on the time of the system, traced."""
+        """An open, instrumented store that uses the system's clock."""
         async with SqliteStore(path) as store:
             otel.instrument(store, tracer_provider=provider)
             yield store
@@ -78,10 +78,12 @@ class TestOnSqlite:
         "enqueue",
         [by_its_own_transaction, by_a_joined_connection, by_a_blocking_session_in_a_thread],
     )
-    async def test_from_any_transaction_through_a_retry(
+    async def test_each_attempt_is_in_the_trace_of_the_enqueuing_request(
         self, traced, path, provider, exporter, enqueue
     ):
-        """Both attempts, in threads, are in the trace of the request that enqueued the job."""
+        """Whichever kind of transaction enqueued a job, the spans of both its attempts are children
+        of the enqueue span.
+        """
         with provider.get_tracer("tests").start_as_current_span("request") as request:
             await enqueue(traced, path)
         stop, current = StopToken(), []
@@ -103,8 +105,8 @@ class TestOnSqlite:
         outcomes = [span.attributes["messaging.alkstore.outcome"] for span in handled]
         assert ["retried", "acked"] == outcomes
 
-    async def test_through_a_stream_in_one_transaction(self, traced, provider, exporter):
-        """What an exactly-once consumer enqueues is in the publisher's trace."""
+    async def test_a_trace_continues_through_a_stream_consumer(self, traced, provider, exporter):
+        """A job that a transactional consumer enqueues is in the trace of the event's publisher."""
         await traced.stream("orders").publish(1)
         stop = StopToken()
 
@@ -120,21 +122,21 @@ class TestOnSqlite:
         assert sent.context.span_id == handled.parent.span_id
         assert handled.context.span_id == enqueued.parent.span_id
 
-    async def test_what_is_rolled_back_leaves_no_header(self, traced, exporter):
-        """The span tells of the attempt; the job is not there."""
+    async def test_a_rolled_back_enqueue_has_a_span_but_no_job(self, traced, exporter):
+        """An enqueue in a transaction that does not commit still exports its span."""
         async with traced.begin_tx() as tx:
             await tx.enqueue_tx("work", 1)
 
         assert 1 == len(named(exporter, "enqueue work"))
         assert [] == await traced.queue("work").jobs()
 
-    async def test_the_connection_of_a_traced_transaction(self, traced):
-        """A traced session has what its kind of session has."""
+    async def test_a_traced_transaction_still_has_its_connection(self, traced):
+        """`tx.connection` runs SQL on an instrumented store."""
         async with traced.transaction() as tx:
             assert 1 == (await tx.connection.execute(text("SELECT 1"))).scalar()
 
     async def test_concurrent_calls_keep_their_own_trace(self, traced, provider):
-        """Calls that share a commit do not share a trace."""
+        """Concurrent enqueues that share a commit each store their own caller's trace."""
         tracer = provider.get_tracer("tests")
 
         async def request(number):
@@ -148,7 +150,9 @@ class TestOnSqlite:
             assert f"{made[job.id]:032x}" == job.headers["traceparent"].split("-")[1]
 
     async def test_a_batch_of_calls_has_one_span_for_each_queue(self, traced, exporter):
-        """Each job keeps its ref, and carries the span of its queue."""
+        """`enqueue_many` exports one span per queue, and each job has its own ref and its queue's
+        span in its headers.
+        """
         app = App(traced)
         one, other = (app.task(name=name)(lambda: None) for name in ("one", "other"))
         refs = await app.enqueue_many([one.bind(), other.bind(), one.bind()])
@@ -169,7 +173,9 @@ class TestOnPostgres:
         return provider
 
     async def test_concurrent_calls_keep_their_own_trace(self, postgres_store, provider):
-        """Jobs and events of calls that gather have the trace of their own caller."""
+        """Concurrent enqueues and publishes that share a statement each store their own caller's
+        trace.
+        """
         tracer = provider.get_tracer("tests")
         queue, stream = postgres_store.queue("work"), postgres_store.stream("facts")
 
@@ -186,10 +192,12 @@ class TestOnPostgres:
         assert {job: trace for job, _, trace in made} == stored
         assert {offset: trace for _, offset, trace in made} == published
 
-    async def test_from_transactions_to_the_handler(
+    async def test_jobs_from_transactions_are_handled_in_the_requests_trace(
         self, postgres_store, provider, exporter, postgres_url
     ):
-        """Of its own, with its connection at hand, and one that it joined."""
+        """Jobs enqueued in the store's transaction and in a joined one are both handled in the
+        enqueuing request's trace.
+        """
         with provider.get_tracer("tests").start_as_current_span("request") as request:
             async with postgres_store.transaction() as tx:
                 await tx.connection.execute(text("SELECT 1"))

@@ -44,7 +44,9 @@ async def _work(seconds: int) -> int:
 
 @pytest.mark.parametrize("query", ["", "?pgbouncer=true&poll_interval=0.1"])
 async def test_a_hundred_tasks(pooled, query, caplog):
-    """Another store enqueues, watches, cancels and pauses them, and nothing logs a warning."""
+    """Through PgBouncer, a worker runs an App of 100 tasks while another store enqueues, cancels
+    and pauses them, and no warning is logged.
+    """
     url = pooled + query
 
     async def alkstore(*arguments):

@@ -71,7 +71,9 @@ def best(waiting, shares, max_bytes):
 @pytest.mark.repeat_on("pgbouncer-1")
 @pytest.mark.parametrize("seed", range(2))
 async def test_claims_match_a_model(cursors, store, clock, seed):
-    """Order, caps, bytes and empty queues are right amid delays, expiries and expired claims."""
+    """On random queues with delays and expiries, `claim_many` returns the jobs that a model
+    predicts from order, caps and bytes, and the empty queues.
+    """
     rng, session, total = random.Random(seed), store._runtime.session(), 0
     for _ in range(40):
         for _ in range(rng.randint(0, 5)):
@@ -109,7 +111,9 @@ async def test_claims_match_a_model(cursors, store, clock, seed):
 
 
 async def test_every_empty_queue_is_reported(store):
-    """Also in a share that got all its jobs, so that the worker stops asking for them."""
+    """`claim_many` reports all 1,299 empty queues of a share, although one queue fills the share's
+    limit.
+    """
     names = [f"q{n}" for n in range(1300)]
     await store.queue("q700").enqueue_many(range(20))
 
@@ -119,7 +123,9 @@ async def test_every_empty_queue_is_reported(store):
 
 
 async def test_more_due_jobs_than_one_claim_makes_ready(store, clock, monkeypatch):
-    """They still come in order, and their queues are not reported as empty early."""
+    """If more delayed jobs are due than one statement makes ready, `claim_many` still returns them
+    by priority and reports no queue as empty.
+    """
     monkeypatch.setattr(shared_claims, "CHUNK", 2)
     for n in range(30):
         await store.queue("ab"[n % 2]).enqueue(n, EnqueueOpts(priority=n, delay=1))
@@ -132,14 +138,16 @@ async def test_more_due_jobs_than_one_claim_makes_ready(store, clock, monkeypatc
 
 
 async def test_no_shares(store):
-    """A call that asks for nothing gets nothing."""
+    """`claim_many` with no shares, or an empty one, returns no jobs and no empty queues."""
     for shares in ([], [Share({}, 1)]):
         jobs, empty = await claim_many(store, shares)
         assert (jobs, list(empty)) == ([], [])
 
 
 async def test_burst_behind_other_queues(cursors, store):
-    """A large claim keeps the order if most jobs are in a queue whose first job ranks last."""
+    """A large `claim_many` keeps the claim order when most jobs are in the queue whose first job
+    ranks last.
+    """
     ids = []
     for name in [*NAMES, *NAMES]:
         ids += await store.queue(name).enqueue_many([0] * (30 if name == NAMES[-1] else 1))
@@ -150,7 +158,9 @@ async def test_burst_behind_other_queues(cursors, store):
 
 @pytest.mark.parametrize("shape", [["a"], ["abcdefgh"], ["a", "b"]])
 async def test_claim_ahead_uses_its_slots(store, shape):
-    """Our engines stop only when `slots` is used up, counting all shares and statements."""
+    """`claim_ahead` takes exactly `slots` jobs that may not be prefetched, counted across all
+    shares, before it stops.
+    """
     names, ids, session = "".join(shape), [], store._runtime.session()
     for n in range(30):
         # The last queue has most of the jobs, so that one statement does not read them all.

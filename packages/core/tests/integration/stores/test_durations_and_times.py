@@ -120,7 +120,9 @@ async def test_delay_and_run_at_of_a_call(store):
 
 
 def test_times_of_a_search():
-    """A filter takes a time, or a duration that counts back from now."""
+    """`JobFilter(since=...)` accepts a time, or a duration that counts back from now, and rejects
+    unclear text.
+    """
     accepted = TIMES | {"now": 0, "0": 0}
     for suffix in "", " ago":
         accepted |= {text.strip() + suffix: -seconds for text, seconds in AGO.items()}
@@ -188,7 +190,9 @@ def test_other_commands(line, rejected):
 
 
 async def test_status_page(store):
-    """The search form finds a job only if it precedes the time, and shows an error's cause."""
+    """The Jobs page's `until` field reads each spelling of a time, and shows the cause for an
+    invalid one.
+    """
     await store.queue("q").enqueue({"note": "needle"})
     transport = httpx.ASGITransport(status_app(store, token=None, insecure_without_token=True))
     async with httpx.AsyncClient(transport=transport, base_url="http://localhost") as client:
@@ -202,7 +206,9 @@ async def test_status_page(store):
 
 @pytest.mark.parametrize("text", ["20370305", "2037-03-05 00:00", str(NINE + 15 * 3600)])
 async def test_a_workflow_sleeps_until_a_time_in_text(store, text):
-    """A date without hyphens is not taken for a number of seconds."""
+    """`job.sleep` reads text as a time, and does not take a date without hyphens for a number of
+    seconds.
+    """
     app = App(store)
 
     @app.task(name="t")

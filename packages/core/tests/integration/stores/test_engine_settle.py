@@ -85,7 +85,9 @@ async def written(session):
 
 
 async def test_each_action_changes_its_own_job(session, clock):
-    """One call mixes queues, actions, delays and errors."""
+    """One `settle` call with different queues, actions, delays and errors applies each settlement
+    to its own job.
+    """
     assert session.settles_atomically
     now = clock.now()
     cases = [
@@ -121,7 +123,9 @@ async def test_each_action_changes_its_own_job(session, clock):
 @pytest.mark.parametrize("alike", [True, False])
 @pytest.mark.parametrize("queues", [1, 3])
 async def test_plain_acks_are_fenced(session, clock, queues, alike):
-    """Only live claims count, under the name of their own queue."""
+    """`settle` acknowledges only claims that are live, current and given with their own queue's
+    name.
+    """
     expired = await running(session, "q0", visibility_timeout_s=1)
     jobs = [await running(session, f"q{number % queues}") for number in range(6)]
     await clock.advance(2)
@@ -141,7 +145,9 @@ async def test_plain_acks_are_fenced(session, clock, queues, alike):
 
 
 async def test_plain_finishes_in_any_batch(session):
-    """Each is kept with its own values if its claim is live, whatever else the batch has."""
+    """`settle` keeps each `PlainFinish` whose claim is live as a finished job with its own values,
+    whatever else is in the batch.
+    """
     for other in ("plain", "not kept", "row", "retry", "stale", "same ref"):
         refs, batch = [new_id() for _ in range(4)], []
         refs[0] = refs[3] if other == "same ref" else refs[0]
@@ -165,7 +171,9 @@ async def test_plain_finishes_in_any_batch(session):
 
 @pytest.mark.parametrize("action", ACTIONS)
 async def test_writes_belong_to_live_claims(session, clock, action):
-    """Records, deletions and follow-up jobs are skipped for a lost claim only."""
+    """`settle` applies a live claim's records, deletions and follow-up jobs, and skips those of an
+    expired claim.
+    """
     lost, live = await running(session, visibility_timeout_s=1), await running(session)
     batch = [await with_writes(session, job, action) for job in (lost, live)]
     await clock.advance(2)
@@ -175,7 +183,7 @@ async def test_writes_belong_to_live_claims(session, clock, action):
 
 @pytest.mark.parametrize("size", [1, 100_000])
 async def test_records_are_replaced_and_deleted_by_version(session, clock, size):
-    """A deletion leaves a record that somebody has replaced."""
+    """`settle` overwrites a record, and deletes one only if its version still matches."""
     await session.put_records([RecordWrite(key, "0", key) for key in "abc"])
     write = RecordWrite("a", json.dumps("é" * size, ensure_ascii=False), "new", 7, "f" * 32)
     batch = [ending(await running(session), records=[write], deletions=[("b", "c"), ("c", "c")])]
@@ -186,7 +194,7 @@ async def test_records_are_replaced_and_deleted_by_version(session, clock, size)
 
 
 async def test_settle_wakes_every_topic(store, session):
-    """The topics may outnumber the jobs."""
+    """`settle` wakes all 121 topics that it is given, although it ends only one job."""
     topics = [Topic("queue", "q"), *(channel(f"c{number}") for number in range(120))]
     job = await running(session)
     signals = Records(store).runtime.engine.signals
@@ -199,7 +207,9 @@ async def test_settle_wakes_every_topic(store, session):
 
 
 async def test_a_refunded_job_runs_again_after_its_deadline(store, session, clock):
-    """Until then it counts as running, although it has no attempt."""
+    """A refunded job counts as running until its deadline, and is then claimed again with its
+    attempt restored.
+    """
     job = await running(session, max_attempts=1)
     assert await session.settle([ending(job, "refund", delay=30)]) == 1
     assert await session.settle([ending(job)]) == 0
@@ -213,7 +223,9 @@ async def test_a_refunded_job_runs_again_after_its_deadline(store, session, cloc
 
 
 async def test_a_refund_does_not_revive_the_previous_claim(session, clock):
-    """The job has that claim's attempt number again."""
+    """After a refund gives a job its previous attempt number, the expired claim with that number
+    still cannot settle or extend it.
+    """
     first = await running(session)
     await clock.advance(31)
     (second,) = await session.claim("q", "w", 1)
@@ -224,7 +236,9 @@ async def test_a_refund_does_not_revive_the_previous_claim(session, clock):
 
 
 async def test_a_refunded_job_can_be_copied(store, session, clock):
-    """The copy has its one attempt left."""
+    """`copy_store` copies a refunded job after its deadline, and the copy still has its one
+    attempt.
+    """
     await session.settle([ending(await running(session, max_attempts=1), "refund")])
     await clock.advance(31)
     async with MemStore(clock=clock) as target:
@@ -233,7 +247,9 @@ async def test_a_refunded_job_can_be_copied(store, session, clock):
 
 
 async def test_follow_up_jobs_are_traced(store, session):
-    """Each has one span, which its headers name and which is no child of the other."""
+    """Each follow-up job that `settle` enqueues has a root span of its own, which its `traceparent`
+    header names.
+    """
     spans, provider = InMemorySpanExporter(), TracerProvider()
     provider.add_span_processor(SimpleSpanProcessor(spans))
     job = await running(session)
@@ -248,7 +264,9 @@ async def test_follow_up_jobs_are_traced(store, session):
 
 
 async def test_a_supervisor_can_return_a_refunded_job(store, session):
-    """It retries the job that it finds in the database."""
+    """A refunded job that is read from the database, as a supervisor does, can be retried and
+    claimed again at once.
+    """
     await session.settle([ending(await running(session, max_attempts=1), "refund")])
     (listed,) = await session.list_jobs("q", JobState.PROCESSING, 9, 0)
     assert await JobHandle(Records(store).runtime, listed).retry("killed", 0)
@@ -256,7 +274,9 @@ async def test_a_supervisor_can_return_a_refunded_job(store, session):
 
 
 async def test_extend_many_answers_for_each_claim(session, clock):
-    """An expired claim and a live one of the same job have their own answers."""
+    """`extend_many` extends only the live claims and returns a result for each, even for two claims
+    of one job.
+    """
     old = await running(session, "a")
     await clock.advance(31)
     (new,) = await session.claim("a", "w", 1)
@@ -270,7 +290,9 @@ async def test_extend_many_answers_for_each_claim(session, clock):
 
 
 async def test_promote_to_restores_a_place_in_line(session, clock):
-    """A time in the future counts as now, and a job that is due stays as it is."""
+    """`promote_to` makes a delayed job due at the given past time, or now for a future one, and
+    leaves a ready job unchanged.
+    """
     now = clock.now()
     (ready,) = await session.insert_jobs("q", [b"1"], SPEC)
     early, late = await session.insert_jobs("q", [b"1"] * 2, attrs.evolve(SPEC, delay=60))
@@ -283,7 +305,9 @@ async def test_promote_to_restores_a_place_in_line(session, clock):
 
 
 async def test_sweep_unclaimed_leaves_running_jobs(session, clock):
-    """They do not use up the limit either."""
+    """`sweep_unclaimed` dead-letters expired jobs without a live claim, and running jobs do not
+    count towards its limit.
+    """
     live = await running(session, expires=1)
     abandoned = await running(session, expires=2, visibility_timeout_s=3)
     (waiting,) = await session.insert_jobs("q", [b"1"], attrs.evolve(SPEC, expires=2))
@@ -295,7 +319,7 @@ async def test_sweep_unclaimed_leaves_running_jobs(session, clock):
 
 
 async def test_jobs_are_found_without_their_payloads(store, session, clock):
-    """Everything else is as in the full job."""
+    """`locate_jobs` and `list_deaths` return jobs with every field except the payload."""
     refs = [new_id() for _ in range(4)]
     for ref in refs:
         await store.queue("q").enqueue("payload", EnqueueOpts(headers={REF_HEADER: ref}))
@@ -318,7 +342,9 @@ async def test_jobs_are_found_without_their_payloads(store, session, clock):
 @pytest.mark.parametrize("kind", [k for k in KINDS if k.startswith(("raw", "connection"))])
 @pytest.mark.slow_on("asyncpg|psycopg|postgres")
 async def test_joined_connections(kind, request, tmp_path, monkeypatch):
-    """The writes take part in the application's transaction, whatever its codecs are."""
+    """On a joined connection, the writes of `settle` commit with the application's transaction,
+    even with custom codecs.
+    """
     on_sqlite = "sqlite" in kind
     address = str(tmp_path / "a.db") if on_sqlite else request.getfixturevalue("postgres_url")
     async with (SqliteStore if on_sqlite else PostgresStore)(address) as store:
@@ -354,7 +380,9 @@ async def test_joined_connections(kind, request, tmp_path, monkeypatch):
 
 @pytest.mark.parametrize("engine", ["sqlite", "postgres"])
 async def test_a_schema_without_records(engine, request, tmp_path):
-    """Only a call that has records is rejected, and it changes nothing."""
+    """On the schema of 0.1, `settle` raises `NotSupported` and changes nothing if the batch touches
+    records, and works otherwise.
+    """
     if engine == "sqlite":
         store = SqliteStore(await old_sqlite(tmp_path / "a.db"), opts=SqliteOpts(migrate=False))
     else:
@@ -381,7 +409,9 @@ async def blocked(sql, count=1):
     "change", ["DELETE FROM {}", "UPDATE {} SET attempts = 2", "UPDATE {} SET claimed_at = 1"]
 )
 async def test_a_claim_that_is_lost_during_the_call(postgres_url, sql, change, action):
-    """The call waits for the other transaction, holding no later job and no record."""
+    """If another transaction is changing one job, `settle` waits without locking later jobs or
+    records, and then skips the lost claim.
+    """
     table = "alkstore.__alkstore_jobs"
     async with open_store(postgres_url) as store:
         session = Records(store).reader()
@@ -398,7 +428,9 @@ async def test_a_claim_that_is_lost_during_the_call(postgres_url, sql, change, a
 
 
 def test_an_engines_own_methods_are_not_bypassed():
-    """A subclass that overrides an older method gets the defaults that call it."""
+    """A `SqlSession` subclass that overrides `ack` gets the default `settle`, which calls that
+    override.
+    """
 
     class Older(SqlSession):
         async def ack(self, queue, claims):

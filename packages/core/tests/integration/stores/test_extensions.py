@@ -9,7 +9,9 @@ pytestmark = pytest.mark.pooler
 
 
 async def test_keys_and_namespaces(store):
-    """Any text is a key, and a scan stays inside its prefix and namespace."""
+    """`KeyValues` accepts any characters in a key, scans only its prefix and namespace, and rejects
+    an overlong key or a non-JSON value.
+    """
     keys = KeyValues(store, "a")
     for key in ("x/é\0%", "x/2", "y"):
         await keys.put(key, [key])
@@ -24,7 +26,9 @@ async def test_keys_and_namespaces(store):
 
 
 async def test_swap_and_expiry(store, clock):
-    """A swap needs the current entry, and an expired key counts as absent."""
+    """`KeyValues.swap` succeeds only with the current entry, and treats an expired
+    key as absent.
+    """
     keys = KeyValues(store, "a")
     assert (True, False) == (await keys.swap("k", None, 1), await keys.swap("k", None, 2))
     old = await keys.get("k")
@@ -36,7 +40,9 @@ async def test_swap_and_expiry(store, clock):
 
 
 async def test_keys_in_a_transaction(store):
-    """They roll back with it."""
+    """A key that `KeyValues` writes in a transaction is visible there, and is rolled
+    back with it.
+    """
     async with store.begin_tx() as tx:
         await KeyValues(tx, "a").put("k", 1)
         assert 1 == (await KeyValues(tx, "a").get("k")).value
@@ -44,14 +50,16 @@ async def test_keys_in_a_transaction(store):
 
 
 async def test_stream_wakes(store):
-    """A new event wakes the receiver."""
+    """Publishing an event wakes a receiver from `stream_wakes`."""
     async with stream_wakes(store, "s") as wakes:
         await store.stream("s").publish(1)
         assert "s" == (await wakes.recv()).channel
 
 
 async def test_purge_pending(store):
-    """Ready and delayed jobs go, with or without headers. Claimed ones and other queues' stay."""
+    """`purge_pending` deletes a queue's ready and delayed jobs, but not claimed jobs or those of
+    other queues.
+    """
     queue = store.queue("q")
     await queue.enqueue_many(range(1002))
     await queue.enqueue(0, EnqueueOpts(delay=60))
@@ -64,7 +72,9 @@ async def test_purge_pending(store):
 
 
 async def test_deaths(store, clock):
-    """A death is listed until it is reported, even days later. Those of long before are not."""
+    """`Deaths.unreported` lists a dead job until it is marked as reported, even days later, but not
+    one that died long before the first call.
+    """
     queue = store.queue("q")
 
     async def die():

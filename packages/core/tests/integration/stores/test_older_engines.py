@@ -100,26 +100,34 @@ async def check_fields(store):
 
 
 async def test_current_engine(store):
-    """The store holds the engine's own sessions."""
+    """A bundled engine's sessions are used without the compatibility adapter, and honour
+    `max_bytes`, `wait` and `finished`.
+    """
     assert optional(store._runtime.session()) is store._runtime.engine.auto
     assert store._runtime.adapter is None
     await check_fields(store)
 
 
 async def test_wrapping_engine(url):
-    """The old forms keep their effect when an older engine passes them to a bundled one."""
+    """`max_bytes`, `wait` and `finished` keep their effect when an engine with the signatures of
+    0.4 wraps a bundled one.
+    """
     async with Store(WrappingEngine(open_store(url)._runtime.engine)) as store:
         await check_fields(store)
 
 
 async def test_inheriting_engine():
-    """A subclass does not inherit `reads_named_fields`."""
+    """A subclass of a bundled engine does not inherit `reads_named_fields`, so its sessions with
+    the signatures of 0.4 keep working.
+    """
     async with Store(InheritingEngine(None, None)) as store:
         await check_fields(store)
 
 
 async def test_subclass_of_a_newer_engine():
-    """A subclass that does not repeat the flag still gives its base the named fields."""
+    """If a subclass does not declare `reads_named_fields`, a session that reads only the named
+    fields still gets their values.
+    """
 
     class Subclass(MemEngine):
         async def open(self):

@@ -18,7 +18,9 @@ CREATE TABLE report (id INTEGER PRIMARY KEY, token BIGINT, body TEXT);
 
 @pytest.mark.slow
 async def test_two_processes_run_every_recipe(postgres_store, postgres_url, sql, spawn):
-    """Nothing is doubled or lost."""
+    """When two processes run the recipes at once, each event is counted once, each dead job is
+    redriven once, and the newest fencing token wins.
+    """
     await sql.execute(TABLES)
     await postgres_store.stream("orders").publish_many([{"event": "placed"}] * 100)
     dead = postgres_store.queue("dead", QueueOpts(max_attempts=1))

@@ -142,8 +142,10 @@ def logs(caplog, monkeypatch):
 
 
 @pytest.mark.parametrize("template", UNUSABLE)
-def test_errors(template, closed_port, capsys):
-    """It is not in the errors for an unusable URL, nor in their causes or variables."""
+def test_errors_for_an_unusable_url_hide_the_secret(template, closed_port, capsys):
+    """A URL's secret appears in no exception, cause, local variable or command output when the URL
+    is malformed or unreachable.
+    """
     url = template.format(mark=MARK, place=f"127.0.0.1:{closed_port}")
 
     async def use():
@@ -164,7 +166,9 @@ def test_errors(template, closed_port, capsys):
 
 
 def test_a_connection_error_hides_the_password():
-    """With the status of a database that is not there."""
+    """If the server refuses connections, `status`, `doctor` and `copy` exit with 3 and print the
+    host but not the password.
+    """
     url = "postgresql://me:hunter2@127.0.0.1:1/db"
     for arguments in (["status"], ["doctor"], ["copy", url, url]):
         target = [] if arguments[0] == "copy" else ["--url", url]
@@ -175,8 +179,10 @@ def test_a_connection_error_hides_the_password():
         assert "hunter2" not in done.output
 
 
-async def test_a_running_app(postgres_url, closed_port, sql):
-    """It is not in objects, pages, metrics, spans or rows, even while a shard is down."""
+async def test_a_running_app_hides_the_secret(postgres_url, closed_port, sql):
+    """The password appears in no object's text, page, metric, span or stored row, even while a
+    shard is down.
+    """
     url, down = map(with_secrets, (postgres_url, f"postgresql://me@127.0.0.1:{closed_port}/eu"))
     exporter, provider = InMemorySpanExporter(), TracerProvider()
     provider.add_span_processor(SimpleSpanProcessor(exporter))
@@ -212,8 +218,10 @@ async def test_a_running_app(postgres_url, closed_port, sql):
     check(spans)
 
 
-async def test_the_applications_engine(postgres_url, closed_port):
-    """It is not in the variables of a SQLAlchemy engine that alkstore causes to connect."""
+async def test_errors_of_the_applications_engine_hide_the_secret(postgres_url, closed_port):
+    """If the application's SQLAlchemy engine cannot connect, the password is in no local variable
+    of alkstore's error.
+    """
     down = f"://me:{MARK}@127.0.0.1:{closed_port}/shop"
     engine = create_async_engine(f"postgresql+asyncpg{down}")
     with pytest.raises(DatabaseError) as opening:
@@ -226,8 +234,8 @@ async def test_the_applications_engine(postgres_url, closed_port):
     check(*(report(each.value) for each in (opening, awaiting, blocking)))
 
 
-async def test_a_checkpoints_transaction(postgres_url, closed_port, caplog):
-    """It is not in the logged error of a `job.transaction` that cannot connect."""
+async def test_errors_of_a_workflow_transaction_hide_the_secret(postgres_url, closed_port, caplog):
+    """The password is not in the logged error of a `job.transaction` that cannot connect."""
     engine = create_engine(f"postgresql+psycopg://me:{MARK}@127.0.0.1:{closed_port}/shop")
     async with PostgresStore(postgres_url) as store:
         app = App(store)
@@ -244,7 +252,9 @@ async def test_a_checkpoints_transaction(postgres_url, closed_port, caplog):
 
 
 async def test_a_failure_to_listen(postgres_url, closed_port):
-    """The error names `listen_url` and its address, without the password."""
+    """If `listen` cannot connect, the error names `listen_url` and its address, without the
+    password.
+    """
     opts = PostgresOpts(listen_url=f"postgresql://me:{MARK}@127.0.0.1:{closed_port}/shop")
     async with PostgresStore(postgres_url, opts=opts) as store:
         with pytest.raises(DatabaseError, match=rf":{closed_port} \(listen_url\)") as caught:
@@ -252,8 +262,10 @@ async def test_a_failure_to_listen(postgres_url, closed_port):
     check(report(caught.value))
 
 
-def test_commands(postgres_url, tmp_path):
-    """It is not in the output of commands, a supervisor or its worker."""
+def test_commands_hide_the_secret(postgres_url, tmp_path):
+    """The password is not in the output of commands, or in the debug log of a supervisor and its
+    worker.
+    """
     env = {"ALKSTORE_URL": with_secrets(postgres_url)}
     for command in ("status", "doctor", "workers", "tasks", "locks", "search"):
         done = CliRunner().invoke(root, [command], env=env)
@@ -267,8 +279,8 @@ def test_commands(postgres_url, tmp_path):
     assert "listen_url=***" in output
 
 
-def test_django(postgres_url, closed_port, tmp_path):
-    """It is not in a worker's log, an error mail or the debug page."""
+def test_django_hides_the_secret(postgres_url, closed_port, tmp_path):
+    """The password is not in a Django worker's log, an error mail or the debug page."""
     url = with_secrets(postgres_url)
     parts, options = urlsplit(url), {"listen_url": url, "sslpassword": MARK}
     main = {"ENGINE": "django.db.backends.postgresql", "NAME": parts.path[1:], "PORT": parts.port}

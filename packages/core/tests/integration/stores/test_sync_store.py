@@ -37,7 +37,7 @@ class TestOnSqlite:
         engine.dispose()
 
     def test_enqueue_claim_and_acknowledge(self, store):
-        """What a script enqueues it can claim and acknowledge, and the file has it meanwhile."""
+        """A script can enqueue a job, claim it and acknowledge it once, which deletes it."""
         queue = store.queue("mails")
         queue.enqueue({"to": "ada"})
         handle = queue.claim_one("w")
@@ -48,7 +48,9 @@ class TestOnSqlite:
         assert [] == queue.jobs()
 
     def test_threads_of_a_server_share_a_store(self, store):
-        """Requests in many threads enqueue and begin transactions at the same time."""
+        """When eight threads enqueue and open transactions on one store at once, every job is
+        stored.
+        """
 
         def request(n):
             if n % 2:
@@ -63,7 +65,9 @@ class TestOnSqlite:
         assert list(range(60)) == sorted(j.payload_as(int) for j in store.queue("q").jobs())
 
     def test_rows_commit_with_the_sync_transaction(self, store, engine):
-        """`tx.call` reaches the connection: your row and the job commit together, or not at all."""
+        """A row written through `tx.call` and a job commit together, or roll back together on an
+        error.
+        """
         insert = text("INSERT INTO orders VALUES (:item)")
 
         def place(item):
@@ -81,8 +85,10 @@ class TestOnSqlite:
             assert ["tea"] == list(connection.execute(text("SELECT item FROM orders")).scalars())
         assert ["tea"] == [job.payload_as(str) for job in store.queue("mails").jobs()]
 
-    def test_your_own_session_is_joined(self, store, engine):
-        """A blocking session carries the store's calls, and wakes a blocking receiver."""
+    def test_a_sqlalchemy_session_is_joined(self, store, engine):
+        """A job enqueued through a joined `Session` commits or rolls back with it, and the commit
+        wakes a receiver.
+        """
         with store.queue("mails").wakes() as wakes:
             with Session(engine) as session, session.begin():
                 session.execute(text("INSERT INTO orders VALUES ('tea')"))
@@ -95,13 +101,17 @@ class TestOnSqlite:
             session.rollback()
         assert 1 == store.queue("mails").stats().ready
 
-    def test_a_transaction_and_a_write_beside_it_in_one_thread(self, store):
-        """The file has one writer: the thread hears it at once, not after the busy timeout."""
+    def test_a_write_outside_the_threads_own_transaction_fails_at_once(self, store):
+        """While a thread holds a transaction, its write outside it raises `DatabaseError` instead
+        of waiting for the busy timeout.
+        """
         with store.transaction(), pytest.raises(DatabaseError, match="this thread holds"):
             store.queue("q").enqueue(1)
 
     def test_an_interrupted_transaction_releases_the_file(self, path, store):
-        """Interrupted on the way into its end, with the handle still there: the file is free."""
+        """A `KeyboardInterrupt` at the start of a transaction's `__exit__` rolls it back and frees
+        the write lock.
+        """
         tx = None
 
         def trace(frame, event, _):
@@ -124,20 +134,20 @@ class TestOnSqlite:
             tx.commit()
         assert [2, 3] == [job.payload_as(int) for job in store.queue("q").jobs()]
 
-    def test_asynchronous_functions_run_on_its_loop(self, store):
-        """What takes an asynchronous store is called by `call`."""
+    def test_call_runs_an_async_function_on_the_stores_loop(self, store):
+        """`SyncStore.call` runs `overview` on the wrapped store and returns its result."""
         store.queue("q").enqueue(1)
 
         assert ["q"] == [queue.name for queue in store.call(overview, store.wrapped).queues]
 
-    def test_another_store_wakes(self, path, store):
-        """An event that another store on the file publishes ends the wait of a blocking loop."""
+    def test_an_event_from_another_store_wakes_a_subscription(self, path, store):
+        """An event that another store publishes to the same file ends a blocking `recv`."""
         with SyncStore(SqliteStore(path)) as other, store.stream("s").subscribe("me") as events:
             threading.Timer(0.05, other.stream("s").publish, ("tea",)).start()
             assert "tea" == events.recv(timeout=10).payload_as(str)
 
     def test_a_close_leaves_no_thread(self, path):
-        """Neither the loop's nor the engine's threads outlive the store."""
+        """After a `SyncStore` is closed, no thread of its event loop or engine is left."""
         before = set(threading.enumerate())
         with SyncStore(SqliteStore(path)) as store:
             store.with_tx(lambda tx: tx.enqueue_tx("q", 1))
@@ -151,7 +161,9 @@ class TestOnSqlite:
     async def test_a_forked_child_is_refused_and_the_parent_works_on(
         self, path, spawn_script, integrity
     ):
-        """A server that forks after the store was opened gets an error in each worker."""
+        """If a process forks with the store open, the child's calls fail with an explanation and
+        the parent's still work.
+        """
         child = spawn_script("sync_forker.py", path)
         refusal = await child.expect("child")
 
@@ -161,7 +173,9 @@ class TestOnSqlite:
         assert "ok" == integrity()
 
     async def test_a_store_opened_after_the_fork_works(self, path, spawn_script, integrity):
-        """A server that forks first, and opens in each worker, has workers that work together."""
+        """If a server forks first and opens a store in each child, all the processes can write to
+        the file.
+        """
         child = spawn_script("sync_forker.py", path, "late")
 
         assert {"opened"} == {await child.expect("child") for _ in range(3)}
@@ -169,8 +183,10 @@ class TestOnSqlite:
         assert [] == await child.succeed()
         assert "ok" == integrity()
 
-    def test_a_queue_joins_the_applications_transaction(self, store, engine):
-        """With its options; the asynchronous one inside does as well."""
+    def test_enqueue_tx_accepts_a_queue_handle(self, store, engine):
+        """In a joined session, `enqueue_tx` and `enqueue_many_tx` accept a blocking or async queue
+        handle and use its options.
+        """
         queue = store.queue("q", QueueOpts(visibility_timeout_s=7))
         with Session(engine) as session:
             tx = store.join(session)
@@ -191,7 +207,7 @@ class TestOnPostgres:
             yield store
 
     def test_enqueue_claim_and_acknowledge(self, store):
-        """What is enqueued wakes a thread that waits, which claims and acknowledges it."""
+        """An enqueue wakes a waiting thread, which claims and acknowledges the job."""
         queue = store.queue("mails")
         done = []
 
@@ -212,8 +228,10 @@ class TestOnPostgres:
         assert [({"to": "ada"}, True)] == done
         assert [] == store.queues()
 
-    def test_your_own_session_is_joined(self, postgres_url, store):
-        """A blocking session on psycopg carries the store's calls."""
+    def test_a_sqlalchemy_session_is_joined(self, postgres_url, store):
+        """A job and a notification sent through a joined psycopg `Session` arrive
+        when it commits.
+        """
         engine = create_engine(postgres_url.replace("postgresql://", "postgresql+psycopg://", 1))
         with store.listen("c") as wakes:
             with Session(engine) as session, session.begin():
@@ -225,7 +243,9 @@ class TestOnPostgres:
         assert 1 == store.queue("mails").stats().ready
 
     def test_rows_commit_with_the_sync_transaction(self, store):
-        """A block that is left by an error leaves neither rows nor jobs nor a connection in use."""
+        """An error in a transaction rolls back both its SQL and its job, and the next transaction
+        works.
+        """
         create = text("CREATE TABLE orders (item TEXT)")
 
         def place(item):
@@ -240,8 +260,10 @@ class TestOnPostgres:
 
         assert 1 == store.queue("mails").stats().ready
 
-    def test_writes_beside_a_transaction(self, store):
-        """Many write at once here, so a thread may write beside its own transaction."""
+    def test_a_thread_can_write_outside_its_own_transaction(self, store):
+        """Postgres allows concurrent writers, so an enqueue outside the thread's open transaction
+        succeeds.
+        """
         with store.transaction() as tx:
             tx.enqueue_tx("q", 1)
             store.queue("q").enqueue(2)

@@ -21,8 +21,10 @@ from alkstore_core.worker import App, current_job
 from alkstore_mem.testing import drain
 
 
-async def test_redrive_a_group(store, page):
-    """Only the jobs that the page counted are redriven, and only once."""
+async def test_redriving_an_error_group(store, page):
+    """The button of an error group redrives only the jobs that the page counted, and nothing when
+    it is pressed again.
+    """
     queue, rng = store.queue("q"), random.Random(0)
     similar = [f"<b>order {uuid.UUID(int=rng.getrandbits(128))} line {n}" for n in range(10)]
     ids = await fail(queue, [*similar, "HTTP 503\nbody", "HTTP 503", "HTTP 404"])
@@ -69,7 +71,9 @@ async def test_rerunning_kept_jobs(store, page):
 
 
 async def test_acting_on_no_more_than_was_counted(store, page):
-    """Jobs that match after the count are left alone."""
+    """A confirmed bulk action leaves alone the jobs that began to match after the page counted
+    them.
+    """
     queue = store.queue("q")
     await fail(queue, ["boom", "other"])
     await queue.enqueue_many(["boom"] * 2)
@@ -115,7 +119,9 @@ async def test_cancelling_claimed_jobs(store, page, monkeypatch, is_task):
 
 
 async def test_a_confirmation_fixes_what_a_short_name_means(store, page):
-    """A task with the same ending that appears later does not change the action."""
+    """A cancel that was confirmed for `bill` affects only `shop.bill`, even if `blog.bill` appears
+    before it is submitted.
+    """
     await App(store).task(lambda: None, name="shop.bill").enqueue()
     await page.get("/jobs?task=bill&action=cancel")
     await App(store).task(lambda: None, name="blog.bill").enqueue()
@@ -123,8 +129,10 @@ async def test_a_confirmation_fixes_what_a_short_name_means(store, page):
     assert await store.queues() == ["blog.bill"]
 
 
-async def test_controls(store, page):
-    """Each button changes the store, and a stale one says that it changed nothing."""
+async def test_buttons_pause_run_and_cancel(store, page):
+    """The buttons pause, resume, run now, cancel and run a schedule, and a stale button says that
+    it changed nothing.
+    """
     outbox = store.outbox("hooks")
     job_id = await outbox.enqueue(1, EnqueueOpts(delay=600))
     await page.get("/queue?outbox=hooks")
@@ -155,7 +163,9 @@ async def test_controls(store, page):
 
 
 async def test_run_all_now(store, page):
-    """A short name and a printed time select jobs, and only the delayed ones are counted."""
+    """A bulk Run now accepts a short task name and a time as the page prints it, and counts only
+    the delayed jobs.
+    """
     task = App(store).task(lambda: None, name="shop.send", queue="mail")
     refs = [await task.using(delay=delay).enqueue() for delay in (None, 600, 600)]
     shown = await page.get(f"/job?ref={refs[0].id}")
@@ -167,8 +177,10 @@ async def test_run_all_now(store, page):
 
 
 @pytest.mark.parametrize("keep", [600, None])
-async def test_signals(store, page, keep):
-    """A refused signal keeps its input, and the workflow has one run time that includes waits."""
+async def test_the_signal_form(store, page, keep):
+    """The form sends a signal, keeps its input when one is rejected, and is hidden on a read-only
+    page. The job's run time includes the wait.
+    """
     app, fleet = App(store, keep_finished=keep), Fleet(store)
 
     @app.task(name="order")
@@ -210,7 +222,9 @@ async def test_confirmations_name_their_task(store, page):
 
 
 async def test_a_confirmation_without_a_task_filter_names_the_tasks(store, page):
-    """It names the three with most jobs and counts the others. A plain queue is named once."""
+    """The confirmation names the three tasks with the most jobs and counts the others, and names a
+    plain queue only once.
+    """
     app = App(store)
     for name, count in (("a", 1), ("<b>", 4), ("c", 3), ("d", 1)):
         task = app.task(lambda: None, name=name)

@@ -61,7 +61,9 @@ async def test_a_task_from_failure_to_result(store, page, caplog):
 
 
 async def test_charts_without_a_worker(store, page):
-    """Jobs pile up after the last worker's sample. The depth is current, and the wait is dated."""
+    """If jobs pile up after the last worker's sample, the charts show the current depth and how old
+    the mean wait is.
+    """
     now = await store.now()
     last = history.Totals(started=1, wait_sum=3, depth=0)
     sample = history.contribution(now - now % 60 - 600, "w", {"q": last})
@@ -75,7 +77,9 @@ async def test_charts_without_a_worker(store, page):
 
 
 async def test_schema_of_release_0_1(postgres_url):
-    """Every page works before the schema is upgraded."""
+    """On the schema of release 0.1, the pages show dead jobs, omit the charts and say how to
+    upgrade.
+    """
     url = await old_postgres(postgres_url)
     async with PostgresStore(url, opts=PostgresOpts(migrate=False)) as old:
         await fail(old.queue("q"), ["boom"])

@@ -18,7 +18,9 @@ from alkstore_core.worker import ExternalWorker
 
 
 async def test_celery_tasks_have_counts_and_retries(store, page, monkeypatch):
-    """A retry is listed with its task and error, and its deliveries are shown apart."""
+    """The pages count a Celery task's jobs and list a retry with its task and error, showing
+    retries and deliveries separately.
+    """
     call = frameworks.TaskCall("<b>pay", "id", {}, retries=2, error="HTTP 503")
     monkeypatch.setattr(frameworks, "_load", lambda _: SimpleNamespace(read=lambda _: call))
     await store.queue("q").enqueue({"body": call.task, "properties": {"delivery_info": {}}})
@@ -29,7 +31,9 @@ async def test_celery_tasks_have_counts_and_retries(store, page, monkeypatch):
 
 
 async def test_kept_failures_are_dead_jobs(store, page, monkeypatch):
-    """Counts, alerts, groups and actions agree on the tasks that raised in another framework."""
+    """A Celery task that raised and was kept counts as a dead job in the overview, metrics and
+    error groups, and can be redriven or purged.
+    """
     call = frameworks.TaskCall("pay", "id", {"card": "<b>***"}, is_in_chord=True)
     framework = SimpleNamespace(read=lambda _: call, rewrite=lambda job, _: job.payload)
     monkeypatch.setattr(frameworks, "_load", lambda _: framework)
@@ -145,7 +149,9 @@ async def test_dead_messages_are_grouped_by_task(store, page, monkeypatch):
 
 @pytest.mark.parametrize("has_chain", [False, True])
 async def test_a_cancel_says_what_becomes_of_a_chain(store, page, monkeypatch, has_chain):
-    """The job's page and the bulk confirmation both have the note, but only for a chain."""
+    """The job's page and the bulk confirmation warn about the rest of a chain only if the Celery
+    task has one.
+    """
     call = frameworks.TaskCall("pay", "id", {})
     framework = SimpleNamespace(read=lambda _: call, rewrite=lambda job, _: job.payload)
     framework.canvas = lambda _: (has_chain, None)

@@ -99,7 +99,9 @@ async def prepare(store, clock, case):
 
 @pytest.mark.parametrize("case", CASES)
 async def test_state_reads_the_same_everywhere(store, clock, case):
-    """Details, children, timelines, last runs, searches, lists and counts agree."""
+    """The commands and the pages use the same word for a job's state in details, children,
+    timelines, last runs, searches and counts.
+    """
     label, released, filters = CASES[case]
     parent, word = await prepare(store, clock, case), label.split()[0]
     ref = (await Fleet(store).workflow(parent)).children[0].ref
@@ -128,7 +130,9 @@ async def test_state_reads_the_same_everywhere(store, clock, case):
 
 
 async def test_help():
-    """Help uses the same words, and that of `cancel` says how to interrupt a plain task."""
+    """The commands' help uses no retired word for a state, and `cancel --help` mentions
+    `interrupt=True`.
+    """
     for name in ("status", "search", "rerun", "dead", "tasks", "doctor"):
         await cli(f"{name} --help")
     assert "interrupt=True" in await cli("cancel --help")

@@ -17,7 +17,9 @@ from alkstore_core.web import status_app
 
 
 async def test_any_process_accepts_a_form(store):
-    """It also shows the outcome, but only the form's own browser and site may send it."""
+    """One instance of the status page accepts a form that another rendered, but rejects it from
+    another browser or site.
+    """
     await Fleet(store).pause("q")
     async with contextlib.AsyncExitStack() as stack:
         clients = []
@@ -43,7 +45,9 @@ async def test_any_process_accepts_a_form(store):
 @pytest.mark.slow
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
 def test_a_signal_stops_the_status_page_while_the_server_is_unresponsive(number):
-    """What is not served yet ends as what is: in order, and at the first signal."""
+    """While `alkstore web` is still connecting to a silent database server, the first signal makes
+    it exit quietly with 0.
+    """
     with socket.create_server(("127.0.0.1", 0)) as silent:
         silent.settimeout(60)
         url = f"postgresql://me:hunter2@127.0.0.1:{silent.getsockname()[1]}/x"

@@ -13,7 +13,9 @@ from alkstore_core.worker._tasks.scheduling.firing import ScheduleRunner
 
 
 async def test_task_schedules(store, page, monkeypatch):
-    """They are paged and filtered, and their forms lead back to the same page."""
+    """Task schedules are paged and filtered, and their buttons run or delete one and return to the
+    same list.
+    """
     monkeypatch.setattr(schedules, "PAGE", 2)
     app = App(store)
     call = app.task(name="report")(lambda text: text).bind("<b>")
@@ -35,7 +37,9 @@ async def test_task_schedules(store, page, monkeypatch):
 
 
 async def test_pausing_schedules(store, page):
-    """Each button affects its own row, although a periodic task and a schedule share a name."""
+    """The pause and resume buttons affect only their own row, although a periodic task and a
+    schedule share a name.
+    """
     app, fleet = App(store), Fleet(store)
     task = app.task(lambda: None, name="a <b>&", cron="@yearly")
     await task.bind().schedule("a <b>&", cron="@yearly")

@@ -13,8 +13,10 @@ from alkstore_core._store.records import Records
 from alkstore_core.spi import Session
 
 
-async def test_search_reads(store):
-    """The SQL and the defaults for older engines both match literally and ignore case."""
+async def test_engine_searches_errors_literally_and_ignores_case(store):
+    """`search_dead` and `search_retries` take `%`, `_` and backslashes literally and ignore case,
+    in SQL and in the defaults for older engines.
+    """
     errors = ["100% full", "a_b", "a/b\\c", "x" * 200 + "Größe"]
     await fail(store.queue("other"), errors)
     dead = await fail(store.queue("q"), errors)
@@ -34,7 +36,9 @@ async def test_search_reads(store):
 
 
 async def test_listing_a_sparse_queue(store):
-    """Jobs that lie far apart are listed in order, whatever their state."""
+    """`Queue.jobs` lists jobs in order and by state, even if many jobs of another queue lie between
+    their ids.
+    """
     queue, ids = store.queue("q"), []
     for opts in (EnqueueOpts(delay=600), EnqueueOpts(), EnqueueOpts(priority=1), EnqueueOpts()):
         ids.append(await queue.enqueue(0, opts))
@@ -46,7 +50,9 @@ async def test_listing_a_sparse_queue(store):
 
 
 async def test_search_and_retries(store, page, monkeypatch):
-    """Search finds ids, names, payloads and errors; the pages reach every job once."""
+    """The search box finds ids, names, payloads and errors, and paging through retries or results
+    reaches every job once.
+    """
     monkeypatch.setattr("alkstore_core.web._views.failures.SCAN", 4)
     monkeypatch.setattr("alkstore_core.web._views.failures.PAGE", 2)
     monkeypatch.setattr("alkstore_core.web._views.search.PAGE", 2)

@@ -1,4 +1,4 @@
-"""The status page of a store on SQLite, served by itself."""
+"""`alkstore web` and `serve` run the status page as a server of its own."""
 
 import os
 import signal
@@ -42,7 +42,7 @@ async def path(tmp_path):
 
 
 class Serving:
-    """`alkstore web`, under way. Its address is the only line it prints."""
+    """A running `alkstore web`, which prints only its address."""
 
     def __init__(self, file, *options, **variables):
         self.process = subprocess.Popen(
@@ -54,13 +54,13 @@ class Serving:
         )
 
     def address(self):
-        """Where it is served."""
+        """Wait for the server to start, and return its URL."""
         line = self.process.stdout.readline()
         assert line.startswith("The status page is at http://"), self.process.stderr.read()
         return line.split()[-1]
 
     def end(self, number=signal.SIGTERM):
-        """Stop it; gives its exit status and all that it printed since."""
+        """Send a signal, and return the exit status and the remaining stdout and stderr."""
         self.process.send_signal(number)
         out, err = self.process.communicate(timeout=20)
         return self.process.returncode, out, err
@@ -82,8 +82,10 @@ def command(path):
 
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
-def test_served(command, path, number):
-    """It is served to whoever has the token until a signal, and leaves the file in order."""
+def test_web_serves_with_a_token_until_a_signal(command, path, number):
+    """`alkstore web` serves pages and actions only with the token. On a signal it exits with 0 and
+    closes the database.
+    """
     serving = command("--actions", ALKSTORE_WEB_TOKEN=TOKEN)
     address = serving.address()
     with httpx.Client(base_url=address) as client:
@@ -100,7 +102,7 @@ def test_served(command, path, number):
     ("options", "title"), [((), "app.db"), (("--title", "shop <live>"), "shop &lt;live&gt;")]
 )
 def test_title(command, options, title):
-    """Several pages in one browser are told apart: by their databases, or as somebody says."""
+    """The page's title is the database's file name, or the escaped value of `--title`."""
     address = command(*options, ALKSTORE_WEB_TOKEN=TOKEN).address()
     page = httpx.get(address, headers=BEARER).text
     assert f"<title>Overview · {title}</title>" in page
@@ -108,7 +110,7 @@ def test_title(command, options, title):
 
 
 def test_token_file(command, tmp_path):
-    """The token may stand in a file, with a line end."""
+    """`--token-file` reads the token from a file, ignoring its trailing newline."""
     (tmp_path / "token").write_text(TOKEN + "\n")
     address = command("--token-file", tmp_path / "token").address()
     assert 200 == httpx.get(address, headers=BEARER).status_code
@@ -116,7 +118,7 @@ def test_token_file(command, tmp_path):
 
 @pytest.fixture
 def refused(path, monkeypatch):
-    """Run the command in this process, where it ends at once; gives its status and what it said."""
+    """Return a function that runs a failing `alkstore web` here, for its status and stderr."""
     monkeypatch.delenv("ALKSTORE_WEB_TOKEN", raising=False)
 
     def run(*options, **variables):
@@ -147,29 +149,35 @@ def refused(path, monkeypatch):
         (["nothing://x:hunter2@y"], {}, 2, "***"),
     ],
 )
-def test_refused(refused, options, variables, status, said):
-    """What cannot be served, or would be served to too many, is refused with what to do."""
+def test_unsafe_or_invalid_options_are_rejected(refused, options, variables, status, said):
+    """`alkstore web` exits with an explanation for a public host or actions without a token, and
+    for an invalid token, port or URL.
+    """
     ended, told = refused(*options, **variables)
     assert (status, True) == (ended, said in told), told
 
 
 def test_a_large_token_file_is_rejected(refused, tmp_path):
-    """The wrong file is a usage error, even if it would pass for a token."""
+    """A token file of over a megabyte is a usage error, even if its contents are
+    valid characters.
+    """
     (tmp_path / "dump").write_bytes(b"x" * (2**20 + 1))
     ended, told = refused("--token-file", str(tmp_path / "dump"), "--url", "mem:")
     assert (2, True) == (ended, "too large to be a token file" in told), told
 
 
 def test_port_in_use(refused):
-    """A port that somebody listens at is said to be taken."""
+    """If the port is taken, `alkstore web` exits with 1 and names the address."""
     with socket.create_server(("127.0.0.1", 0)) as taken:
         port = str(taken.getsockname()[1])
         status, told = refused("--port", port)
     assert (1, True) == (status, f"cannot listen on '127.0.0.1', port {port}" in told)
 
 
-async def test_ports_that_cannot_be(path):
-    """Nor is a port taken that only looks like the one that was asked for."""
+async def test_serve_rejects_an_invalid_port_or_host(path):
+    """`serve` raises `OSError` for a port above 65535, instead of wrapping around, and for a
+    malformed host name.
+    """
     async with SqliteStore(path) as store:
         with pytest.raises(OSError, match="from 0 to 65535"):
             await serve(store, "127.0.0.1", 65_536 + 8_484, token=None)
@@ -177,8 +185,10 @@ async def test_ports_that_cannot_be(path):
             await serve(store, "a..b", 0, token=TOKEN)
 
 
-def test_served_to_everybody(command):
-    """Who says that it is insecure needs no token, by whatever name it is reached."""
+def test_insecure_needs_no_token_and_accepts_any_host(command):
+    """With `--insecure --actions`, the page offers actions without a token, whatever the request's
+    Host header.
+    """
     serving = command("--insecure", "--actions")
     page = httpx.get(serving.address(), headers={"host": "proxied.test"})
     assert (200, True) == (page.status_code, "read-only" not in page.text)
@@ -199,8 +209,10 @@ def test_served_to_everybody(command):
         ("", 403),
     ],
 )
-async def test_without_a_token(path, host, status):
-    """Without a token only who has this host's own name in the address bar sees anything."""
+async def test_without_a_token_only_local_host_headers_are_accepted(path, host, status):
+    """A page without a token answers 403 unless the Host header is `localhost` or a loopback
+    address.
+    """
     async with SqliteStore(path) as store:
         app = _OwnHost(status_app(store, token=None, insecure_without_token=True))
         transport = httpx.ASGITransport(app)
@@ -211,8 +223,8 @@ async def test_without_a_token(path, host, status):
     assert "nosniff" == page.headers["x-content-type-options"]
 
 
-def test_served_without_a_token(command):
-    """On this host it may be served without a token, to look at only."""
+def test_web_is_read_only_on_localhost_without_a_token(command):
+    """Without a token, `alkstore web` serves a read-only page and rejects a foreign Host header."""
     serving = command()
     with httpx.Client(base_url=serving.address()) as client:
         page = client.get("/queue?queue=mail&state=dead")
@@ -221,7 +233,7 @@ def test_served_without_a_token(command):
 
 
 async def test_every_page(path):
-    """Every page comes out of a real database."""
+    """The overview and the queue, job, stream and event pages show the data in a SQLite file."""
     async with SqliteStore(path) as store:
         transport = httpx.ASGITransport(status_app(store, token=TOKEN, actions=True))
         async with httpx.AsyncClient(
@@ -245,7 +257,9 @@ async def test_every_page(path):
 
 
 async def test_locked_database(path):
-    """Where another process holds the database, what was not done is said to be unknown."""
+    """While another connection holds the write lock, actions answer 503 and say how far they got,
+    and pages still load.
+    """
     other = sqlite3.connect(path, isolation_level=None)
     async with SqliteStore(path, opts=SqliteOpts(busy_timeout=0.05)) as store:
         transport = httpx.ASGITransport(status_app(store, token=TOKEN, actions=True))

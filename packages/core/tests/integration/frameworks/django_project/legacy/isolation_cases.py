@@ -13,7 +13,9 @@ class Cases:
     """Two tests that each leave a job behind."""
 
     def test_first(self):
-        """The test sees only its own job."""
+        """The test sees only the job that it enqueues, and none from a migration or an earlier
+        test.
+        """
         backfill.enqueue_sync()
         assert_enqueued(backfill, count=1)
 
@@ -57,7 +59,9 @@ class RolledBack(TestCase):
         backfill.enqueue_sync()
 
     def test_first(self):
-        """The test sees its own job and that of its class."""
+        """The test sees its own job and the one from `setUpTestData`, and none from an earlier
+        test.
+        """
         if connection.vendor == "postgresql":
             app.store.queue("plain").enqueue(1)
             assert_enqueued(app.store, "plain", count=1)

@@ -32,7 +32,7 @@ class Cases:
         assert [] == drain(app)
 
     def test_atomic(self):
-        """A job rolls back with its shard's block, however the shard was chosen."""
+        """A job rolls back with its shard's `atomic` block, however the shard was chosen."""
         eu = connections["eu"]
         with app.use_shard("eu"):
             joined = app.store.join(eu)
@@ -47,7 +47,9 @@ class Cases:
         assert_enqueued(where, count=0)
 
     def test_precedence(self):
-        """An explicit choice comes first, then the main alias's block, then a single shard's."""
+        """A job goes to the explicitly chosen shard, else to the main alias if it is in `atomic`,
+        else to the only shard that is.
+        """
         assert "" == shard_of(where.enqueue_sync())
         with transaction.atomic(using="eu"):
             assert "" == shard_of(where.using(shard="default").enqueue_sync())
@@ -62,7 +64,9 @@ class Cases:
                     assert "" == shard_of(where.enqueue_sync())
 
     def test_wrong_choices(self):
-        """The error names the alias."""
+        """An unknown shard, or a transaction on another alias than the job's, raises an error that
+        names the alias.
+        """
         with pytest.raises(InvalidArgument, match=r"'us'.*'eu'"):
             where.using(shard="eu", tx=connections["us"]).enqueue_sync()
         with pytest.raises(ValueError, match="asia"):
@@ -74,7 +78,9 @@ class Cases:
             drain(app)
 
     def test_async_view(self):
-        """Async code follows the blocks of the thread that runs its ORM calls."""
+        """In an async view, jobs go to the shard whose `atomic` block is open in the ORM's thread,
+        and roll back with it.
+        """
 
         async def view():
             refs = [await where.enqueue(), await where.using(tx=connections["eu"]).enqueue()]
@@ -87,7 +93,7 @@ class Cases:
         assert [] == drain(app)
 
     def test_jobs(self):
-        """`once`, `transaction`, `app.store` and new jobs use the job's shard."""
+        """Inside a job, `once`, `transaction`, `app.store` and new jobs use that job's shard."""
         sell.using(shard="eu").enqueue_sync("a")
         publish.using(shard="us").enqueue_sync()
         ref = spread.using(shard="us").enqueue_sync()
@@ -121,14 +127,16 @@ class Cases:
                 describe.get_result(prefix + first.id.removeprefix("eu-"))
 
     def test_other_store(self):
-        """`use_store` replaces every alias."""
+        """Within `use_store`, jobs for every alias go to the given store."""
         with SyncStore(MemStore()) as store, app.use_store(store), transaction.atomic(using="eu"):
             where.enqueue_sync()
             where.using(shard="us").enqueue_sync()
             assert_enqueued(store, where, count=2)
 
     def test_left_behind(self):
-        """The next test does not see these jobs."""
+        """Jobs can be left in every alias, and `setUp` checks that the next test
+        does not see them.
+        """
         for alias in connections:
             where.using(shard=alias).enqueue_sync()
             if connection.vendor == "postgresql":
@@ -141,7 +149,7 @@ class RolledBack(Cases, TestCase):
     """Each test is rolled back."""
 
     def test_checks(self):
-        """A bad list of shards is reported."""
+        """A system check reports an invalid `SHARDS` setting with its cause."""
         for shards, text in (
             (["asia"], "'asia', which is not in DATABASES"),
             ("eu", "must be a list"),
@@ -172,14 +180,16 @@ class OnlyDefault(TestCase):
     """The test lists no shard."""
 
     def test_drain(self):
-        """`drain` skips the shards, and enqueuing in one fails as a query would."""
+        """In a test that lists no shard, `drain` skips the shards, and enqueuing in one fails as a
+        query would.
+        """
         where.enqueue_sync()
         assert [None] == [each.result for each in drain(app)]
         with pytest.raises(AssertionError, match="'eu' are not allowed"):
             where.using(shard="eu").enqueue_sync()
 
     async def test_async_drain(self):
-        """So does its async form."""
+        """In a test that lists no shard, an awaited `drain` runs only the main store's jobs."""
         await where.enqueue()
         assert [None] == [each.result for each in await drain(app)]
 
@@ -190,6 +200,6 @@ class OnlyShard(TransactionTestCase):
     databases = frozenset({"eu"})
 
     def test_drain(self):
-        """`drain` skips the main store."""
+        """In a test that lists only a shard, `drain` runs its jobs and skips the main store."""
         where.using(shard="eu").enqueue_sync()
         assert ["eu"] == [each.result for each in drain(app)]

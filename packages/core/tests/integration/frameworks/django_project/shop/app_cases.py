@@ -25,7 +25,7 @@ class Cases:
         assert [] == app.schedules_sync()
 
     def test_atomic(self):
-        """A job and its unique key roll back with the block."""
+        """A job and its unique key roll back with the enclosing `atomic` block."""
         unique = write.using(unique_key="k")
         with transaction.atomic():
             assert "pending" == unique.enqueue_sync("a").status_sync().state
@@ -35,7 +35,9 @@ class Cases:
         assert_enqueued(write, {"text": "b"})
 
     def test_drain(self):
-        """Plain and async tasks share the test's rows; once, progress and results work."""
+        """Under `drain`, sync and async tasks share the test's rows, and `once`, progress and
+        results work.
+        """
         ref = chain.enqueue_sync("a")
         roll_back.enqueue_sync()
         drain(app)
@@ -44,7 +46,9 @@ class Cases:
         assert ["chain", "a"] == notes()
 
     async def test_async(self):
-        """The same calls work in an async test, and a blocking one is an error."""
+        """`enqueue`, `assert_enqueued` and `drain` can be awaited in an async test, where
+        `enqueue_sync` raises an error.
+        """
         ref = await chain.enqueue("a")
         await assert_enqueued(chain, {"text": "a"})
         await drain(app)
@@ -74,7 +78,9 @@ class Cases:
         assert app.unschedule_sync("daily")
 
     async def test_async_calls(self):
-        """Their async forms use the test's connection, and `drain` runs a schedule."""
+        """In an async test, `enqueue_many`, `send` and `schedule` use the test's connection, and
+        `drain` runs their jobs.
+        """
         with app.use_clock(ManualClock()):
             (first,) = await app.enqueue_many([write.bind("a")])
             second = await app.send(write.name, {"text": "b"})
@@ -104,13 +110,17 @@ class Cases:
         assert_enqueued(write, count=0)
 
     def test_plain_queue(self):
-        """The App's store joins Django's connection."""
+        """`app.store.join(connection)` enqueues a plain job on Django's connection, and `drain`
+        runs it.
+        """
         tx = app.store.join(connection)
         tx.enqueue_tx("plain", "tea")
         assert ["TEA"] == [each.result for each in drain(tx, "plain", lambda text: text.upper())]
 
     def test_bad_settings(self):
-        """A mistake in the setting is named."""
+        """An unknown key or invalid value in `ALKSTORE` raises `ImproperlyConfigured` with its
+        name.
+        """
         for setting in {"typo": 1}, {"DATABASE": "typo"}:
             with self.settings(ALKSTORE=setting), pytest.raises(ImproperlyConfigured, match="typo"):
                 write.enqueue_sync("a")
@@ -126,7 +136,9 @@ class RolledBack(Cases, TestCase):
     """Each test is rolled back."""
 
     def test_aborted_transaction(self):
-        """The test sees the task's own database error."""
+        """If a handler's query aborts the test's transaction, `drain` raises that
+        `IntegrityError`.
+        """
         app.store.join(connection).enqueue_tx("plain", None)
         with pytest.raises(IntegrityError):
             drain(app.store.join(connection), "plain", lambda: Note.objects.create(text=None))

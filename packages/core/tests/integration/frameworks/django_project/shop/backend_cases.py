@@ -98,7 +98,9 @@ class Cases:
                 result.refresh()
 
     async def test_async(self):
-        """An async task gets its context."""
+        """An async task's context has its attempt number, its result's id and the
+        running status.
+        """
         result = await describe.aenqueue("a")
         await drain(app)
         await result.arefresh()
@@ -121,7 +123,9 @@ class Cases:
         assert ("FAILED", TaskFailed) == (result.status, result.errors[0].exception_class)
 
     def test_redelivery_after_success(self):
-        """A task whose acknowledgement was lost does not run again."""
+        """If a successful task's job is delivered again, it is acknowledged without running the
+        function.
+        """
         result = describe.enqueue("a")
         job = drain(app)[0].job
         again = EnqueueOpts(headers=job.headers)
@@ -130,13 +134,15 @@ class Cases:
         assert (["a"], 1) == (notes(), describe.get_result(result.id).attempts)
 
     def test_invalid_option(self):
-        """The system checks name an invalid value."""
+        """The backend's system check names an invalid value in its `OPTIONS`."""
         backend = {**settings.TASKS["default"], "OPTIONS": {"rate_limit": "fast"}}
         with self.settings(TASKS={"default": backend}):
             assert "'fast'" in tasks.default_task_backend.check()[0].msg
 
     def test_broken_aliases(self):
-        """An alias that cannot be used is reported, and the others still run their jobs."""
+        """A misconfigured alias in `TASKS` gets a warning, and the other aliases still run their
+        jobs.
+        """
         ours = settings.TASKS["default"]
         broken = {"gone": {"BACKEND": "gone.Backend"}, "typo": {**ours, "OPTIONS": {"typo": 1}}}
         with self.settings(TASKS={**broken, "default": ours}):

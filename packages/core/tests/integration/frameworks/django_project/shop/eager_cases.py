@@ -91,7 +91,9 @@ class Cases:
     """The tests for both kinds of test case."""
 
     def test_only_while_set(self):
-        """Each override leaves the jobs from before it alone."""
+        """`EAGER` runs only the jobs that are enqueued while it is set, and leaves older ones
+        pending.
+        """
         for count in 1, 2:
             tasks.write.enqueue_sync("older")
             with eagerly:
@@ -101,13 +103,17 @@ class Cases:
 
     @eagerly
     async def test_async(self):
-        """Async code runs its jobs too, and a job can wait for another."""
+        """With `EAGER`, jobs enqueued from async code run at once, and one job can wait for
+        another's result.
+        """
         assert await (await ask.enqueue("tea")).result() == "TEA"
         assert (await jobs.add.aenqueue(1, 2)).return_value == 3
 
     @eagerly
     def test_atomic(self):
-        """A job runs inside the block, and rolls back with it."""
+        """An eager job runs inside the caller's `atomic` block, and its writes roll
+        back with it.
+        """
         with transaction.atomic():
             assert ask.enqueue_sync("tea").result_sync() == "TEA"
             transaction.set_rollback(True)
@@ -115,7 +121,9 @@ class Cases:
 
     @eagerly
     def test_exception(self):
-        """Each kind of task raises its own exception after one attempt."""
+        """With `EAGER`, enqueuing any kind of failing task raises its own exception after one
+        attempt.
+        """
         retrying = jobs.spoil.using(backend="retrying")
         for enqueue in tasks.spoil.enqueue_sync, jobs.spoil.enqueue, retrying.enqueue:
             with self.assertLogs(level="ERROR"), pytest.raises(KeyError):
@@ -124,7 +132,9 @@ class Cases:
 
     @eagerly
     def test_workflow_in_atomic(self):
-        """The caller's block does not count as the job's own."""
+        """An eager workflow can use a step and a durable block although its caller is inside
+        `atomic`.
+        """
         with transaction.atomic():
             book.enqueue_sync()
             with pytest.raises(RuntimeError, match="durable"):
@@ -133,7 +143,9 @@ class Cases:
 
     @eagerly
     def test_state_of_the_request(self):
-        """A job shares its caller's connection, but neither sees nor changes its other state."""
+        """An eager job shares its caller's connection, but neither sees nor changes its language,
+        time zone, URLconf or thread-locals.
+        """
         Note.objects.create(text="tea")
         for undo in translation.deactivate, timezone.deactivate, vars(request).clear:
             self.addCleanup(undo)
@@ -147,7 +159,9 @@ class Cases:
 
     @eagerly
     def test_wait_of_the_test(self):
-        """A wait does not raise the error of another job that has come due."""
+        """With `EAGER`, `result_sync` raises only its own job's error, not that of another job that
+        has come due.
+        """
         with app.use_clock(clock := ManualClock()):
             bad, good = (task.using(delay=5).enqueue_sync("x") for task in (tasks.spoil, ask))
             app.store.call(clock.advance, 10)
@@ -156,7 +170,9 @@ class Cases:
                 bad.result_sync()
 
     def test_app_on_another_store(self):
-        """Its plain tasks use the test's connection too."""
+        """With `eager`, the sync tasks of an App on a memory store see the test's
+        uncommitted rows.
+        """
         Note.objects.create(text="tea")
         other = App("mem:")
         self.addCleanup(other.close_sync)
@@ -164,7 +180,9 @@ class Cases:
             assert other.task(notes, keep_result=60).enqueue_sync().result_sync() == ["tea"]
 
     def test_database_error(self):
-        """An error that aborts the transaction is not hidden by alkstore's next statement."""
+        """If an eager job's query aborts the transaction, the caller gets that `IntegrityError` and
+        not a later error of alkstore's.
+        """
         violate.enqueue_sync()
         with eagerly, pytest.raises(IntegrityError), transaction.atomic():
             violate.enqueue_sync()
@@ -185,7 +203,7 @@ class Cases:
 
     @override_settings(ALKSTORE={"EAGER": "False"})
     def test_text_is_rejected(self):
-        """Text from an environment variable does not turn the mode on."""
+        """A system check rejects a string such as "False" as the value of `EAGER`."""
         assert "alkstore.E001" in [each.id for each in checks.run_checks()]
 
 
@@ -197,7 +215,9 @@ class Committed(Cases, TransactionTestCase):
     """Runs in autocommit mode."""
 
     def test_transaction_of_the_store(self):
-        """A job runs after a commit that is not Django's, which is watched only while set."""
+        """An eager job in `app.store.transaction()` runs after the commit, and SQLAlchemy's
+        `commit` is patched only while `EAGER` is set.
+        """
         if connection.vendor == "sqlite" and connection.is_in_memory_db():
             self.skipTest("the store has no connection of its own")
         unpatched = RootTransaction.commit

@@ -19,7 +19,9 @@ class Kept(TestCase):
     """Runs in a transaction."""
 
     def test_real_task(self):
-        """A job that succeeds and one that is cancelled have their arguments by name."""
+        """A succeeded and a cancelled job of `django.tasks` are kept under the function's name,
+        with their arguments by name.
+        """
         add.enqueue(1, b=2)
         drain(app)
         waiting = app.ref(add.enqueue(3, b=4).id)

@@ -48,11 +48,13 @@ class Hooks(TestCase):
         return job_id
 
     def test_app_task(self):
-        """The hooks apply to a task of the App."""
+        """The hooks in `ALKSTORE` see the name, language and death of a failing task of the App."""
         self.check_hooks(tasks.spoil.enqueue_sync, "shop.tasks.spoil")
 
     def test_backend_task(self):
-        """They see the function of a `django.tasks` job, whose result outlasts their rollback."""
+        """The hooks see a `django.tasks` job under its function's name, and its failed result
+        survives a hook's rollback.
+        """
         result = jobs.spoil.get_result(self.check_hooks(jobs.spoil.enqueue, "shop.jobs.spoil"))
         assert ("FAILED", KeyError) == (result.status, result.errors[0].exception_class)
 
@@ -68,7 +70,7 @@ class Hooks(TestCase):
         assert ["KeyError" in each.body for each in mail.outbox] == [True, True]
 
     def test_bad_values(self):
-        """A system check names each bad value."""
+        """A system check names the key and the value of each invalid hook or time zone."""
         assert [] == problems("alkstore.E001", "alkstore.E004")
         for key, value, named in [
             ("AROUND", "shop.hooks.restore", "shop.hooks.restore"),
@@ -91,7 +93,9 @@ class Options(SimpleTestCase):
 
     @override_settings(ALKSTORE={"OPTIONS": {"pool_size": 3}})
     def test_pool_size(self):
-        """It reaches the Postgres URL, also of a shard, and SQLite ignores it."""
+        """`pool_size` in `OPTIONS` is added to the Postgres URL, also for a shard, but not to a
+        SQLite URL.
+        """
         for url in database_url(), database_url("default"):
             assert url.startswith("postgres") == ("pool_size=3" in url)
 
@@ -107,7 +111,9 @@ class TimeZone(TestCase):
         return app.task(name=name, **options)(hour)
 
     def test_warning(self):
-        """Only a schedule that relies on UTC, and would differ in the project's zone, is named."""
+        """A system check warns only about cron tasks that default to UTC and would fire differently
+        in the project's time zone.
+        """
         self.declare("explicit", cron="0 9 * * *", timezone="UTC")
         self.declare("hourly", cron="5 * * * *")
         self.declare("mondays", cron="5 * * * 1")
@@ -119,7 +125,7 @@ class TimeZone(TestCase):
 
     @override_settings(ALKSTORE={"TIME_ZONE": "Asia/Tokyo"})
     def test_default(self):
-        """The setting applies to periodic tasks and schedules that name no zone."""
+        """`ALKSTORE["TIME_ZONE"]` applies to periodic tasks and schedules that name no zone."""
         self.declare("explicit", cron="0 12 * * *", timezone="UTC")
         self.declare("implicit", cron="0 12 * * *")
         call = self.declare("scheduled").bind()
