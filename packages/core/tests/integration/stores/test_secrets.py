@@ -165,11 +165,11 @@ def test_errors_for_an_unusable_url_hide_the_secret(template, closed_port, capsy
     check(*capsys.readouterr())
 
 
-def test_a_connection_error_hides_the_password():
+def test_a_connection_error_hides_the_password(closed_port):
     """If the server refuses connections, `status`, `doctor` and `copy` exit with 3 and print the
     host but not the password.
     """
-    url = "postgresql://me:hunter2@127.0.0.1:1/db"
+    url = f"postgresql://me:hunter2@127.0.0.1:{closed_port}/db"
     for arguments in (["status"], ["doctor"], ["copy", url, url]):
         target = [] if arguments[0] == "copy" else ["--url", url]
         done = CliRunner().invoke(root, [*arguments, *target], prog_name="alkstore")

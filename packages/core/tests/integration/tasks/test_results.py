@@ -144,29 +144,20 @@ class TestResults(WithProbes):
                 await ref.result()
         assert (await ref.status()).attempts == 1
 
-    async def test_result_is_committed_before_its_ack(self, app, store, monkeypatch):
-        """No job is acknowledged before its result is stored, even while both writes are randomly
-        slow or fail and other jobs keep finishing.
+    async def test_result_is_committed_with_its_ack(self, app, store, monkeypatch):
+        """Each acknowledgement carries its job's result, even while the writes are randomly slow
+        or fail and other jobs keep finishing.
         """
         rng, session = random.Random(0), Records(store).reader()
-        add_records, ack = session.add_records, session.ack
-        stored, acked_early = set(), []
+        settle, versions = session.settle, {}
 
-        async def disturb():
+        async def flaky_settle(settlements, **options):
             await asyncio.sleep(rng.uniform(0, 0.004))
             if rng.random() < 0.25:
                 raise DatabaseError("injected")
-
-        async def flaky_add(writes):
-            await disturb()
-            count = await add_records(writes)
-            stored.update(write.version for write in writes)
-            return count
-
-        async def flaky_ack(queue, claims):
-            acked_early.extend(claim for claim in claims if ref_ids[claim.id] not in stored)
-            await disturb()
-            return await ack(queue, claims)
+            for each in settlements:
+                versions.setdefault(each.claim.id, {write.version for write in each.records})
+            return await settle(settlements, **options)
 
         @app.task(name="double", keep_result=60)
         async def double(number: int) -> int:
@@ -176,13 +167,13 @@ class TestResults(WithProbes):
         refs = [await double.enqueue(number) for number in range(100)]
         ref_ids = {job.id: ref_of(job) for job in await store.queue("double").jobs()}
         monkeypatch.setattr(Backoff, "FIRST", 0.001)
-        monkeypatch.setattr(session, "add_records", flaky_add)
-        monkeypatch.setattr(session, "ack", flaky_ack)
+        monkeypatch.setattr(session, "settle", flaky_settle)
         # Only a wake can end the wait for a result.
         monkeypatch.setattr(waiters, "RECHECK_S", 3600)
         async with running(app):
             results = await asyncio.gather(*(ref.result() for ref in refs))
-        assert (results, acked_early) == (list(range(0, 200, 2)), [])
+        assert results == list(range(0, 200, 2))
+        assert versions == {job_id: {ref} for job_id, ref in ref_ids.items()}
 
     async def test_result_is_not_stored_without_its_acknowledgement(
         self, app, store, clock, monkeypatch
