@@ -33,8 +33,12 @@ class Scan(NamedTuple):
     """
 
     states: Collection[str]
-    """Values of `TaskStatus.state`."""
+    """Values of `TaskStatus.state`.
+
+    A job that is dead or expired has failed, and one whose claim has expired is pending.
+    """
     task: str | None
+    """A task's name. A live or dead job of Celery or Django has it only in its payload."""
     queue: str | None
     """A named queue, or a stored queue name."""
     since: int
@@ -45,7 +49,8 @@ class Scan(NamedTuple):
     """Lower-case ASCII texts, each of which occurs in the job's payload, headers or error.
 
     Compare them with the stored text in lower case, without its spaces and double quotes, and with
-    a comma in place of each closing brace and full stop.
+    a comma in place of each closing brace and full stop. An engine may omit a job in which a needle
+    occurs only by joining two words, as `blueteam` does in `Blue Team`.
     """
     span: int
     """About how many rows to examine."""
@@ -129,7 +134,7 @@ class SearchSession:
         return [], floor
 
     async def finished_tasks(self) -> list[str]:
-        """Return the names of the tasks that have finished jobs, in any order."""
+        """Return the name of each task that has finished jobs, once and in any order."""
         return []
 
     async def dead_errors(self, queue: str, limit: int, after_id: int) -> list[tuple[int, str]]:
@@ -151,9 +156,10 @@ class SearchSession:
     async def search_retries(
         self, queue: str, text: str, limit: int, after_id: int, scan: int
     ) -> tuple[list[Job], int | None]:
-        """Among the next `scan` live jobs, find up to `limit` whose error contains `text`.
+        """Among the next `scan` live jobs, find the first `limit` whose error contains `text`.
 
         Also return the id of the last job scanned, or `None` if fewer than `scan` jobs were left.
+        An empty `text` matches every job that has an error.
         """
         found: list[Job] = []
         while scan and (jobs := await self.list_jobs(queue, None, min(scan, _BATCH), after_id)):
