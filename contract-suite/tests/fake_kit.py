@@ -1,8 +1,8 @@
-"""An installed kit with four small properties, and an engine that behaves as a test wants.
+"""An installed conformance suite with four small properties, and a configurable fake engine.
 
-The kit is a copy of ours with another suite; both stand in directories of their own, with the
-papers that an installer leaves, so that everything runs as it does for somebody who installed
-wheels. What each property does is up to the engine: `Engine.act` gets its id.
+The suite is a copy of alkstore-contract with other properties. Each has its own directory and
+dist-info files, so that everything runs as it does from installed wheels.
+The engine decides what each property does: `Engine.act` gets the property's id.
 """
 
 import base64
@@ -88,7 +88,7 @@ CORE = "alkstore-core>=0.5.0,<0.6"
 
 
 def record(where, name, version, metadata=""):
-    """Write the papers of what lies in `where`, as an installer does."""
+    """Write the dist-info files for the code in `where`, as an installer does."""
     info = where / f"{name.replace('-', '_')}-{version}.dist-info"
     info.mkdir(exist_ok=True)
     (info / "METADATA").write_text(
@@ -107,7 +107,7 @@ def record(where, name, version, metadata=""):
 
 
 def install_kit(where, suite=SUITE):
-    """Install the kit with another suite."""
+    """Install a copy of alkstore-contract with other properties."""
     package = where / "alkstore_contract"
     ours = Path(alkstore_contract.__file__).parent
     shutil.copytree(ours, package, ignore=shutil.ignore_patterns("__pycache__", "suite"))
@@ -124,7 +124,7 @@ def install_kit(where, suite=SUITE):
 
 
 class Place:
-    """A kit, an engine, and a directory to work in."""
+    """An installed conformance suite, an installed fake engine, and a working directory."""
 
     def __init__(self, kit, path):
         self.kit = kit
@@ -135,7 +135,7 @@ class Place:
         self.engine()
 
     def engine(self, code="", version="1.0", core=CORE):
-        """Install the engine anew; `code` follows its harness and may change it."""
+        """Reinstall the engine. `code` is appended after its harness, and may change it."""
         shutil.rmtree(self.engine_home, ignore_errors=True)
         package = self.engine_home / "fake_engine"
         package.mkdir(parents=True)
@@ -143,16 +143,16 @@ class Place:
         self.papers(version, core)
 
     def papers(self, version="1.0", core=CORE):
-        """Record the engine as it lies there."""
+        """Rewrite the engine's dist-info to match its current files."""
         needed = f"Requires-Dist: {core}\n" if core else ""
         return record(self.engine_home, "fake-engine", version, needed)
 
     def write(self, name, text):
-        """Write a file to work with."""
+        """Write a file in the working directory."""
         (self.work / name).write_text(textwrap.dedent(text))
 
     def command(self, *arguments, options=(), check=None):
-        """Run `python -m …` in the place; gives status and output."""
+        """Run `python -m …` in the working directory, and return its status and output."""
         paths = [self.kit, self.engine_home]
         environment = {k: v for k, v in os.environ.items() if not k.startswith("PYTEST_")}
         done = subprocess.run(
@@ -173,7 +173,7 @@ class Place:
         return self.command("alkstore_contract.cli", *arguments, check=check, options=options)
 
     def run(self, *arguments, check=None, options=()):
-        """Try the engine; gives status, output and the report, `None` when none was written."""
+        """Run the suite, and return its status, output and report (`None` if none was written)."""
         file = self.work / "report.json"
         harness = "fake_engine:Engine"
         status, said = self.cli(

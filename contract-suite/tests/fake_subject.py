@@ -1,4 +1,4 @@
-"""A small manifest and a table with every mistake in it, to try the matrix on."""
+"""A small manifest, and a mutant table with every kind of mistake, for testing the matrix."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ _manifest: dict[str, Property] = {}
 
 
 def fake(id_: str, group: Any = "quick") -> Callable[[Any], Any]:
-    """Into this manifest, not into the kit's."""
+    """Register a property in the fake manifest instead of the real one."""
 
     def register(function: Any) -> Any:
         _manifest[id_] = Property(
@@ -177,7 +177,7 @@ def _busy(*_: Any, **__: Any) -> None:
 
 
 def table() -> dict[str, Saboteur]:
-    """The saboteurs."""
+    """Return the mutants by property id."""
     return dict(sorted(SABOTEURS.items()))
 
 
@@ -186,9 +186,9 @@ def __getattr__(name: str) -> SabotagedHarness:
 
 
 SABOTEURS = {
-    # Right, but that another family's property fails as well only shows in the full matrix.
+    # Also fails another family's property, which only the full matrix shows.
     "claims.order": Saboteur(result("claim", lambda jobs: jobs[::-1]), stateful=True),
-    # Right, with what it takes along.
+    # Correct, including the other failures that it lists.
     "claims.count": Saboteur(
         nothing("claim", []),
         also={
@@ -199,12 +199,12 @@ SABOTEURS = {
     ),
     # Does nothing.
     "streams.order": Saboteur(primitive("read", lambda real, *args: real.read(*args))),
-    # Lists what holds.
+    # Lists a property that does not fail.
     "streams.claims": Saboteur(
         core("queues:Queue.claim_batch", _forever), also={"streams.order": "it is said to"}
     ),
     "streams.broken": Saboteur(nothing("trim", 0)),
-    # These hang, never come back to the loop, and take the process with them.
+    # These wait forever, block the event loop, and end the process.
     "locks.taken": Saboteur(
         primitive("acquire", _forever),
         also={"locks.fenced": "it needs a lock", "locks.renewed": "this one too"},

@@ -1,4 +1,4 @@
-"""What is wrong with the saboteurs' tables, given what was seen of them."""
+"""Checks that find mistakes in the mutant tables, from their entries and their results."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ They overlap with all other properties by design, so each runs against its own m
 
 
 def faults_of_tables(table: Mapping[str, Saboteur], properties: Collection[str]) -> list[str]:
-    """What can be said without running anything."""
+    """Return the mistakes that can be found without running anything."""
     faults = [f"{id_}: no saboteur" for id_ in properties if id_ not in table]
     declared: dict[frozenset[str], str] = {}
     for id_, saboteur in table.items():
@@ -53,7 +53,7 @@ def faults_of_tables(table: Mapping[str, Saboteur], properties: Collection[str])
 def faults_of_saboteur(
     id_: str, saboteur: Saboteur, held: Collection[str], failed: Collection[str]
 ) -> list[str]:
-    """What is wrong with one saboteur, from the properties that were run."""
+    """Return how one mutant's results differ from its table entry."""
     faults = []
     if id_ in held:
         faults.append(f"{id_}: its property still holds")
@@ -70,7 +70,7 @@ def faults_of_saboteur(
 
 
 def faults_of_model(stateful: Collection[str], caught: Collection[str]) -> list[str]:
-    """The model finds nine of ten of the stateful ones."""
+    """Return a fault unless the model caught nine in ten of the stateful mutants."""
     missed = sorted(set(stateful) - set(caught))
     if 10 * len(missed) <= len(stateful):
         return []

@@ -1,4 +1,4 @@
-"""Run saboteurs against properties, and say what is wrong with the tables.
+"""Run mutants against properties, and report mistakes in the mutant tables.
 
     python contract-suite/tests/matrix.py --id queues.claim       # these, on their family
     python contract-suite/tests/matrix.py --id queues.claim --full  # these, on every property
@@ -6,10 +6,9 @@
     python contract-suite/tests/matrix.py --missing               # properties without a saboteur
     python contract-suite/tests/matrix.py --model                 # what the model finds, nightly
 
-A family are the properties whose ids begin with the same part, of a large mechanism with the same
-two. Properties whose run on the sound engine never comes near the thing that a saboteur replaces
-cannot notice and are not run; of the groups `model` and `process` only the saboteur's own property
-and those it lists are.
+A family is the set of properties whose ids share their first part (two parts, in a large
+mechanism). A property that never reaches the patched code on the unmodified engine is skipped.
+In the groups `model` and `process`, only the mutant's own property and those it lists are run.
 """
 
 from __future__ import annotations
@@ -48,7 +47,7 @@ AT_ONCE = 25
 
 @define
 class Footprint:
-    """A property on the sound engine."""
+    """The result of running a property on the unmodified engine."""
 
     error: str | None
     seconds: float
@@ -57,7 +56,7 @@ class Footprint:
 
 @define
 class Seen:
-    """What one saboteur's properties did, each with the end of its error."""
+    """The results of the properties that were run against one mutant."""
 
     held: dict[str, float] = field(factory=dict)
     failed: dict[str, str] = field(factory=dict)
@@ -65,7 +64,7 @@ class Seen:
     mistaken: dict[str, str] = field(factory=dict)
 
     def note(self, task: Task, answer: Mapping[str, Any]) -> None:
-        """Take the answer to one property; a later one counts."""
+        """Record one property's result, replacing any earlier one."""
         id_, error, seconds = answer["property"], answer["error"], answer["seconds"]
         for kept in (self.held, self.failed, self.mistaken):
             kept.pop(id_, None)
@@ -80,7 +79,7 @@ class Seen:
 
 
 class Counter:
-    """Says on standard error how far it is, now and then."""
+    """Prints progress on standard error at intervals."""
 
     def __init__(self, total: int, seconds: float | None) -> None:
         self._total = total
@@ -89,7 +88,7 @@ class Counter:
         self._told = time.monotonic()
 
     def one(self) -> None:
-        """One more is done."""
+        """Count one finished item."""
         self._done += 1
         if self._every is not None and time.monotonic() - self._told >= self._every:
             self._told = time.monotonic()
@@ -125,7 +124,7 @@ class Matrix:
         return [id_ for id_ in self.table if not prefixes or id_.startswith(tuple(prefixes))]
 
     def run(self, ids: Sequence[str], *, full: bool) -> tuple[dict[str, Seen], list[str]]:
-        """Run these saboteurs' properties; what was seen, and what is wrong."""
+        """Run the properties against these mutants, and return the results and the faults."""
         wanted = {id_: self._candidates(id_, full=full) for id_ in ids if id_ in self.properties}
         self._trace({(self.table[id_].base, other) for id_ in wanted for other in wanted[id_]})
         faults: list[str] = []
@@ -154,7 +153,7 @@ class Matrix:
         return seen, list(dict.fromkeys(faults))
 
     def run_model(self, ids: Sequence[str]) -> tuple[dict[str, Seen], list[str]]:
-        """Run the model's properties on these saboteurs until one fails; what it misses."""
+        """Run the model against these mutants, and return the results and the faults."""
         model = [prop.id for prop in self.properties.values() if prop.group == "model"]
         if not model:
             return {}, ["there is no model"]
@@ -171,7 +170,7 @@ class Matrix:
         return seen, faults_of_model(ids, [id_ for id_, mine in seen.items() if mine.failed])
 
     def stateful(self, prefixes: Sequence[str] = (), *, every: int = 1) -> list[str]:
-        """The saboteurs that the model has to find, or one of every so many."""
+        """Return the ids of the stateful mutants, or of every n-th one."""
         ids = [id_ for id_ in self.chosen(prefixes) if self.table[id_].stateful]
         return [id_ for id_ in ids if id_ in self.properties][::every]
 
@@ -259,7 +258,7 @@ class Matrix:
 
 
 def report(matrix: Matrix, seen: Mapping[str, Seen], *, errors: bool) -> Iterator[str]:
-    """Line by line what each saboteur fails, against what its table says."""
+    """Describe which properties each mutant fails, compared with its table entry."""
     for id_, mine in seen.items():
         saboteur = matrix.table[id_]
         mark = "fails" if id_ in mine.failed else "HOLDS"
@@ -277,7 +276,7 @@ def report(matrix: Matrix, seen: Mapping[str, Seen], *, errors: bool) -> Iterato
 
 
 def report_model(seen: Mapping[str, Seen], *, errors: bool) -> Iterator[str]:
-    """Line by line which property of the model found each saboteur."""
+    """Describe which property of the model caught each mutant."""
     for id_, mine in seen.items():
         yield f"{id_}  {'found by ' + ', '.join(mine.failed) if mine.failed else 'MISSED'}"
         if errors:
@@ -285,7 +284,7 @@ def report_model(seen: Mapping[str, Seen], *, errors: bool) -> Iterator[str]:
 
 
 def main(argv: Sequence[str] | None = None) -> int:
-    """The command."""
+    """Run the command line."""
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )

@@ -1,9 +1,9 @@
-"""A process of the matrix: runs properties on sabotaged engines and says what came of each.
+"""A process of the mutation matrix: runs properties against mutants and reports each result.
 
     python matrix_worker.py SUBJECT
 
-Reads one request per line and answers with one line per property, both JSON. It may be killed
-at any time: a saboteur can make it hang where nothing else helps.
+It reads one JSON request per line, and writes one JSON line per property. It may be killed at
+any time, because a mutant can make it hang.
 """
 
 from __future__ import annotations
@@ -43,12 +43,12 @@ MISTAKES = r"^[ |]*(AttributeError|ImportError|IndexError|KeyError|(Name|Type|Un
 
 
 class TooLongError(BaseException):
-    """A property that the loop's own time-out did not end: it never came back to the loop."""
+    """A property blocked the event loop, so that the loop's own timeout could not end it."""
 
 
 @contextlib.contextmanager
 def deadline(seconds: float) -> Iterator[None]:
-    """Interrupt the block, again each second, for what it does in the end may hang as well."""
+    """Interrupt the block at its deadline and then every second, since its cleanup may hang too."""
 
     def cut(*_: object) -> None:
         raise TooLongError
@@ -63,8 +63,8 @@ def deadline(seconds: float) -> Iterator[None]:
 
 
 def attempt(harness: Harness, prop: Property, seconds: float) -> dict[str, Any]:
-    """Run one property; what it cost, and the end of its error if it does not hold."""
-    # What is random in core is not in the matrix.
+    """Run one property, and return its duration and the end of its error, if any."""
+    # Make core's random choices reproducible.
     backoff._jitter.seed(1)
     random.seed(1)
     began = time.perf_counter()
@@ -82,7 +82,7 @@ def attempt(harness: Harness, prop: Property, seconds: float) -> dict[str, Any]:
 
 
 def is_mistaken(error: str) -> bool:
-    """Whether a traceback, or one that led to it, ends by a mistake in a saboteur's own line."""
+    """Return whether a traceback, or one chained to it, ends in a bug in a mutant's own code."""
     return any(
         (frames := re.findall(r'^[ |]*File "(.+)", line ', block, flags=re.MULTILINE))
         and Path(frames[-1]).parent.name == "saboteurs"
@@ -92,7 +92,7 @@ def is_mistaken(error: str) -> bool:
 
 
 def trace(harness: Harness, prop: Property, seconds: float) -> dict[str, Any]:
-    """Run one property on a sound engine; also which of our code ran, and what that names."""
+    """Run one property on an unmodified engine, and record the code and names that it used."""
     seen: set[CodeType] = set()
 
     def note(frame: FrameType, event: str, _: object) -> None:
@@ -114,14 +114,14 @@ def trace(harness: Harness, prop: Property, seconds: float) -> dict[str, Any]:
 
 
 def serve(subject: str) -> None:
-    """Answer requests until there are none."""
-    # What properties and saboteurs print is not an answer.
+    """Answer requests until the input ends."""
+    # Keep the output of properties and mutants out of the replies.
     answers = os.fdopen(os.dup(1), "w", buffering=1)
     os.dup2(2, 1)
     manifest = importlib.import_module(subject).manifest()
     histories = sys.modules.get("alkstore_contract.machine.histories")
     if histories is not None:
-        # Nobody reads the model's findings here: no shorter one is looked for.
+        # Failing histories are not shown here, so do not shorten them.
         histories.SHORTENING_SECONDS = 0.0
     answers.write("ready\n")
     for line in sys.stdin:
@@ -139,6 +139,6 @@ def serve(subject: str) -> None:
 
 
 if __name__ == "__main__":
-    # Whatever a sabotaged engine leaves behind is not judged.
+    # Ignore whatever a mutant leaves behind.
     warnings.simplefilter("ignore")
     serve(sys.argv[1])

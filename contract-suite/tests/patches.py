@@ -1,4 +1,4 @@
-"""What a saboteur can replace, and how: exactly one thing, and it is put back."""
+"""The patches from which mutants are made. Each replaces exactly one thing, and restores it."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ Change = Any
 
 
 class Trail(NamedTuple):
-    """What a property came by on a sound engine."""
+    """The code that a property ran on an unmodified engine."""
 
     ran: set[tuple[str, str]]
     """Our code that ran: file and qualified name."""
@@ -39,7 +39,7 @@ class Trail(NamedTuple):
 
 
 class Patch:
-    """Nothing replaced yet."""
+    """The base class of patches, which replaces nothing."""
 
     target: str
     """What is replaced, to be told."""
@@ -53,19 +53,19 @@ class Patch:
         self.harness = {}
 
     def installed(self) -> contextlib.AbstractContextManager[None]:
-        """The code is changed within the block."""
+        """Apply the patch to the code for the duration of a `with` block."""
         return contextlib.nullcontext()
 
     def seize(self, engine: Engine, notes: dict[Any, Any]) -> None:
         """Change an engine that was not opened yet."""
 
     def touched_by(self, trail: Trail) -> bool:  # noqa: ARG002 - here it makes no difference
-        """Whether a property that left this trail can notice; yes, when in doubt."""
+        """Return whether a property with this trail can notice the patch; True if in doubt."""
         return True
 
 
 class Real:
-    """The object as it was, with all its methods unsabotaged."""
+    """A view of the patched object that has its original methods."""
 
     def __init__(self, target: Any, engine: Engine, notes: dict[Any, Any]) -> None:
         self._target = target
@@ -105,7 +105,7 @@ def _replace(target: Any, name: str, change: Change, engine: Engine, notes: dict
 
 
 def _tap(target: Any, name: str, then: Callable[[Any], None]) -> None:
-    """Call `then` with whatever a method gives."""
+    """Call `then` with each result of a method."""
     method = getattr(target, name)
     if inspect.iscoroutinefunction(method):
 
@@ -124,7 +124,7 @@ def _tap(target: Any, name: str, then: Callable[[Any], None]) -> None:
 
 
 class _Method(Patch):
-    """A method of the seam."""
+    """A patch of one method of the engine interface."""
 
     def __init__(self, owner: type, name: str, change: Change) -> None:
         if not hasattr(owner, name):
@@ -183,7 +183,7 @@ _MISSING = object()
 
 
 class _Code(Patch):
-    """Something in a module, replaced in each module that has it; or something in a class."""
+    """A patch of a class attribute, or of a module attribute in every module that imported it."""
 
     def __init__(self, reference: str, make: Callable[[Any], Any]) -> None:
         super().__init__(reference)
@@ -238,7 +238,7 @@ class _Code(Patch):
 
 
 def forget_answers() -> None:
-    """Empty every cache of a function: what it remembers was answered by other code."""
+    """Clear every function cache, whose results came from the code before the change."""
     for key, module in tuple(sys.modules.items()):
         if key.startswith("alkstore_") and not key.startswith("alkstore_contract"):
             for value in vars(module).values():
@@ -272,7 +272,7 @@ def primitive(name: str, change: Change, *, where: Literal["all", "auto", "tx"] 
 
 
 def result(name: str, change: Callable[[Any], Any], **options: Any) -> Patch:
-    """Change what a primitive gives."""
+    """Change what a primitive returns."""
 
     async def changed(real: Any, *args: Any, **kwargs: Any) -> Any:
         return change(await getattr(real, name)(*args, **kwargs))
@@ -281,7 +281,7 @@ def result(name: str, change: Callable[[Any], Any], **options: Any) -> Patch:
 
 
 def arguments(name: str, change: Callable[..., tuple[Any, ...]], **options: Any) -> Patch:
-    """Change what a primitive gets: `change` takes its positional arguments and gives others."""
+    """Change a primitive's arguments: `change` takes the positional ones and returns new ones."""
 
     async def changed(real: Any, *args: Any, **kwargs: Any) -> Any:
         return await getattr(real, name)(*change(*args), **kwargs)
@@ -290,7 +290,7 @@ def arguments(name: str, change: Callable[..., tuple[Any, ...]], **options: Any)
 
 
 def spec(**changes: Callable[[Any], Any]) -> Patch:
-    """Store jobs with other options: each change is a function of what was asked for."""
+    """Store jobs with other options: each change is a function of the requested options."""
 
     def insert(real: Any, queue: str, payloads: Any, given: JobSpec, **wake: Any) -> Any:
         changed = {name: change(getattr(given, name)) for name, change in changes.items()}
@@ -309,7 +309,7 @@ def claimed(**changes: Callable[[Job], Any]) -> Patch:
 
 
 def nothing(name: str, value: Any = None, **options: Any) -> Patch:
-    """Let a primitive do nothing, and say it gave `value`."""
+    """Make a primitive do nothing and return `value`."""
     return primitive(name, lambda *_, **__: value, **options)
 
 
@@ -361,12 +361,12 @@ def constant(reference: str, value: Any) -> Patch:
 
 
 def statement(reference: str, change: Callable[[Any], Any]) -> Patch:
-    """Replace a statement of the shared SQL by what `change` makes of it."""
+    """Replace a statement of the shared SQL with the result of `change(statement)`."""
     return _Code(f"alkstore_core.sql.{reference}", change)
 
 
 def facts(**changes: Any) -> Patch:
-    """Let the engine declare something else than it does."""
+    """Make the harness declare different facts about the engine."""
     return _Facts(changes)
 
 

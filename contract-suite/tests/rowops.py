@@ -1,4 +1,4 @@
-"""Reaching the tables of the shared SQL past its ops, for faults the seam cannot express."""
+"""Direct access to the shared SQL's tables, for faults that the engine interface cannot express."""
 
 from sqlalchemy import text
 

@@ -1,4 +1,4 @@
-"""Saboteurs: one deliberate fault per property, to show that the property would find it.
+"""Mutants ("saboteurs"): one deliberate fault per property, to show that the property catches it.
 
 A table is a module `saboteurs/<mechanism>.py` (split like the suite's modules where it gets
 long) with a dict `SABOTEURS` of property id → `Saboteur`:
@@ -112,7 +112,7 @@ __all__ = [
 
 @frozen
 class Saboteur:
-    """One fault, and what it breaks."""
+    """A mutant: one fault, and the properties that it breaks."""
 
     patch: Patch
     also: Mapping[str, str] = field(factory=dict, kw_only=True)
@@ -156,12 +156,12 @@ def table() -> dict[str, Saboteur]:
 
 
 def stateful_saboteurs() -> list[str]:
-    """The saboteurs of which the model has to find nine of ten."""
+    """Return the stateful mutants, of which the model has to catch nine in ten."""
     return [id_ for id_, saboteur in table().items() if saboteur.stateful]
 
 
 class SabotagedHarness(Harness):
-    """A base harness with one fault in it, at work inside `with harness.at_work():`."""
+    """A base harness with one fault, which is active inside `with harness.at_work():`."""
 
     def __init__(self, saboteur: Saboteur) -> None:
         self._patch = saboteur.patch
@@ -176,7 +176,7 @@ class SabotagedHarness(Harness):
                 setattr(self, name, functools.partial(change, real))
 
     def at_work(self) -> contextlib.AbstractContextManager[None]:
-        """The fault is in the code; stores opened meanwhile have it too."""
+        """Apply the fault to the code, and to the stores opened inside the block."""
         return self._patch.installed()
 
     def home(self):
@@ -200,7 +200,9 @@ class SabotagedHarness(Harness):
 
 
 def sabotaged(subject: str, id_: str) -> SabotagedHarness:
-    """The harness of one saboteur of a subject's table; a spawned process finds it again."""
+    """Return the harness for one mutant of a subject's table, which child processes can
+    load too.
+    """
     saboteur = importlib.import_module(subject).table()[id_]
     name = "sabotaged__" + id_.replace(".", "__dot__")
     kind = type(name, (SabotagedHarness,), {"__module__": subject, "__qualname__": name})
@@ -208,7 +210,7 @@ def sabotaged(subject: str, id_: str) -> SabotagedHarness:
 
 
 def sabotage_for_good(subject: str, name: str) -> SabotagedHarness:
-    """In a spawned process: what `reference` calls by this name, at work until the end."""
+    """In a child process, load the named mutant and keep it active until the process ends."""
     prefix, found, rest = name.partition("sabotaged__")
     if prefix or not found:
         raise AttributeError(f"module {subject!r} has no attribute {name!r}")

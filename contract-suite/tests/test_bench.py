@@ -1,4 +1,4 @@
-"""The bench measures what it says, beside the plain driver, and never what was not done."""
+"""`alkstore-contract bench` measures an engine beside its raw driver, and verifies the work."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ BY_NAME = {workload.name: workload for workload in WORKLOADS}
 
 @pytest.fixture(autouse=True)
 def _tiny(monkeypatch):
-    """Nothing here depends on how long is measured."""
+    """Shorten the measurements, since no test depends on their length."""
     monkeypatch.setattr(bench, "QUICK", TINY)
     monkeypatch.setattr(_bench_backlog, "LARGE", 300)
 
@@ -63,13 +63,13 @@ def _spoiled(patch, workload):
 
 
 class NoRaw(type(load_harness("mem"))):
-    """The memory engine without its plain driver."""
+    """The memory engine's harness without a raw-driver baseline."""
 
     raw = Harness.raw
 
 
 class IdleRaw(type(load_harness("mem"))):
-    """A plain driver that says it did what it did not do."""
+    """A harness whose raw driver reports success without doing anything."""
 
     @contextlib.asynccontextmanager
     async def raw(self, *_):
@@ -80,7 +80,7 @@ class IdleRaw(type(load_harness("mem"))):
 
 
 class LazyRaw(type(load_harness("mem"))):
-    """A plain driver that does less than asked."""
+    """A harness whose raw driver does one operation too few."""
 
     @contextlib.asynccontextmanager
     async def raw(self, address, workload):
@@ -100,7 +100,9 @@ class Losing(SabotagedHarness):
 
 
 def test_every_workload_of_an_engine_is_measured(written, capsys):
-    """The command ends well and gives each row, with the rates of both sides."""
+    """`bench --quick` reports a rate for each workload, and a ratio where there is a
+    raw baseline.
+    """
     assert run("mem", "--quick", "--json", written) == 0
 
     found = json.loads(written.read_text())
@@ -115,8 +117,8 @@ def test_every_workload_of_an_engine_is_measured(written, capsys):
         assert (name in WITH_RAW) == (row["raw"] is not None) == (row["ratio"] is not None)
 
 
-def test_the_result_says_what_it_is_about(written):
-    """Engine, kit, machine and pace stand beside the numbers, and what was left out."""
+def test_the_json_result_describes_the_run(written):
+    """The JSON result names the engine, suite, machine and pace, and the skipped workloads."""
     run("mem", "--quick", "--only", "read", "--only", "wake-process", "--json", written)
 
     found = json.loads(written.read_text())
@@ -128,8 +130,8 @@ def test_the_result_says_what_it_is_about(written):
     assert list(found["left_out"]) == ["wake-process"]
 
 
-def test_a_ratio_is_of_rates_of_one_round(written):
-    """It is the median of the rounds' ratios, and the spread their extremes."""
+def test_the_ratio_is_the_median_of_the_rounds(written):
+    """A workload's ratio is the median of its rounds' ratios, and its spread is their range."""
     run("mem", "--quick", "--only", "publish", "--json", written)
 
     [row] = json.loads(written.read_text())["workloads"]
@@ -139,8 +141,10 @@ def test_a_ratio_is_of_rates_of_one_round(written):
 
 
 @pytest.mark.slow
-def test_an_engine_that_reaches_further_is_woken_there(written):
-    """Its file is shared with another process, and its plain driver works on the same file."""
+def test_sqlite_is_measured_across_processes(written):
+    """On SQLite, `bench` measures cross-process wake-ups, and a drain ratio against the
+    raw driver.
+    """
     only = [word for name in ("drain-4", "wake-process") for word in ("--only", name)]
     assert run("sqlite", "--quick", *only, "--json", written) == 0
 
@@ -151,12 +155,14 @@ def test_an_engine_that_reaches_further_is_woken_there(written):
 
 @pytest.mark.parametrize("workload", WITH_RAW)
 def test_the_plain_sqlite_driver_does_every_workload(workload):
-    """What it leaves in the file is what the engine leaves there."""
+    """SQLite's raw-driver baseline completes each workload and gives a positive rate."""
     assert sample(load_harness("sqlite"), BY_NAME[workload], TINY).raw > 0
 
 
 def test_without_a_plain_driver_there_is_no_ratio(written, capsys):
-    """The column says so, and nothing is invented."""
+    """If the harness has no raw driver, `bench` reports the engine's rate and says there is no
+    baseline.
+    """
     named = f"{__name__}:NoRaw"
     assert run(named, "--quick", "--only", "enqueue", "--json", written) == 0
 
@@ -174,7 +180,9 @@ def test_without_a_plain_driver_there_is_no_ratio(written, capsys):
 
 
 def test_an_engine_that_loses_jobs_has_no_rate(written, capsys):
-    """The command fails, says why, and measures the rest all the same."""
+    """If an engine loses jobs, `bench` reports that workload as failed, measures the rest and exits
+    with 1.
+    """
     only = [word for name in ("drain-1", "publish") for word in ("--only", name)]
     named = f"{__name__}:Losing"
     assert run(named, "--quick", *only, "--json", written) == 1
@@ -205,34 +213,38 @@ def test_an_engine_that_loses_jobs_has_no_rate(written, capsys):
         ),
     ],
 )
-def test_what_was_not_done_is_not_measured(patch, workload, why):
-    """Each way to be fast by doing something else is an error."""
+def test_an_engine_that_skips_work_is_not_measured(patch, workload, why):
+    """If an engine drops, repeats or corrupts a workload's operations, `sample` raises
+    `UnmeasuredError`.
+    """
     with pytest.raises(UnmeasuredError, match=f"engine: .*{why}"):
         _spoiled(patch, workload)
 
 
 @pytest.mark.parametrize("workload", [name for name in WITH_RAW if name != "read"])
 def test_a_plain_driver_that_does_nothing_is_no_baseline(workload):
-    """The store counts what it left behind."""
+    """If the raw driver reports success but changes nothing, `sample` raises `UnmeasuredError`."""
     with pytest.raises(UnmeasuredError, match="raw driver: "):
         sample(IdleRaw(), BY_NAME[workload], TINY)
 
 
 def test_a_plain_driver_that_does_less_is_no_baseline():
-    """What it says it did has to be what was asked."""
+    """If the raw driver does fewer operations than requested, `sample` raises `UnmeasuredError`."""
     with pytest.raises(UnmeasuredError, match="raw driver: 0 of 1 operations were done"):
         sample(LazyRaw(), BY_NAME["publish"], TINY)
 
 
 def test_a_lost_wake_is_not_measured(monkeypatch):
-    """No wake is no latency."""
+    """If a wake-up never arrives, the wake workload raises `UnmeasuredError` instead of giving a
+    latency.
+    """
     monkeypatch.setattr(bench_wakes, "LOST_SECONDS", 0.05)
     with pytest.raises(UnmeasuredError, match="did not arrive"):
         _spoiled(nothing("signal", None), "wake")
 
 
-def test_a_round_that_hangs_is_given_up(monkeypatch):
-    """The rest of the run is not lost with it."""
+def test_a_hanging_round_times_out(monkeypatch):
+    """A benchmark round that exceeds its time limit raises `UnmeasuredError`."""
     monkeypatch.setattr(bench_rounds, "LIMIT_SECONDS", 0.05)
     with pytest.raises(UnmeasuredError, match=r"a round did not end in 0\.05 s"):
         _spoiled(nothing("signal", None), "wake")
@@ -245,8 +257,8 @@ def test_a_round_that_hangs_is_given_up(monkeypatch):
         (["mem", "--only", "sleep"], "invalid choice: 'sleep'"),
     ],
 )
-def test_wrong_usage_is_told(arguments, said, capsys):
-    """The exit status is that of every command."""
+def test_invalid_options_exit_with_2(arguments, said, capsys):
+    """Too few rounds or an unknown workload make `bench` exit with 2 and explain why."""
     with pytest.raises(SystemExit) as ended:
         run(*arguments)
     assert ended.value.code == 2
@@ -263,14 +275,14 @@ def test_wrong_usage_is_told(arguments, said, capsys):
         (["mem", "--only", "wake-process"], "wake-process: no other process reaches"),
     ],
 )
-def test_nothing_to_measure_is_told(arguments, said, capsys):
-    """No empty table that looks like a result."""
+def test_nothing_to_measure_exits_with_2(arguments, said, capsys):
+    """Without a usable engine, workload or output path, `bench` exits with 2 and explains why."""
     assert run(*arguments) == 2
     assert said in capsys.readouterr().err
 
 
 def test_the_workloads_are_listed(capsys):
-    """Each with what it does, and no engine is needed."""
+    """`bench --list` prints every workload without needing an engine."""
     assert run("--list") == 0
     names = [line.split()[0] for line in capsys.readouterr().out.splitlines()]
     assert [*WITH_RAW, *BACKLOGS, "wake", "wake-process"] == names
@@ -281,7 +293,9 @@ def test_the_workloads_are_listed(capsys):
     [("claim-delayed", "GROWS with the backlog: 2.00"), ("claim-ready", "is flat: 1.00")],
 )
 def test_claim_cost_that_grows_is_reported(workload, verdict, monkeypatch):
-    """On a simulated timer, an engine that scans delayed jobs is slow for that backlog only."""
+    """If an engine's claim scans delayed jobs, `bench` reports growing cost for the delayed backlog
+    only.
+    """
     costs = []
 
     async def scanning(real, queue, *args):

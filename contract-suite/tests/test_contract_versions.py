@@ -20,7 +20,9 @@ def place(tmp_path):
 @pytest.mark.parametrize("core", ["alkstore-core>=0.1.0,<0.2", "alkstore-core>=0.1.7,<0.3"])
 @pytest.mark.slow
 def test_older_contract(place, core):
-    """The report covers contract 0.1 only, and cannot be passed off as one for 0.2."""
+    """An engine that allows core 0.1 is verified for contract 0.1 only. Its report is rejected once
+    the engine requires a newer core.
+    """
     place.engine(core=core)
     _, _, report = place.run(check=0)
     assert IDS == list(report["canonical"]["outcomes"])
@@ -30,8 +32,10 @@ def test_older_contract(place, core):
 
 
 @pytest.mark.slow
-def test_pytest(place):
-    """Under pytest the newer property is skipped with its reason, and the engine conforms."""
+def test_pytest_skips_newer_properties(place):
+    """Under pytest, a property newer than the engine's contract is skipped, and the engine
+    conforms.
+    """
     place.engine(core="alkstore-core>=0.1.0,<0.3")
     _, output = place.pytest("-rs", check=0)
     assert "needs contract 0.2; the engine implements 0.1" in output
@@ -40,6 +44,8 @@ def test_pytest(place):
 
 @pytest.mark.slow
 def test_current_contract(place):
-    """An engine that requires core 0.2 has to pass the properties of 0.2."""
+    """An engine that requires the current core fails if it lacks a property added in
+    contract 0.2.
+    """
     _, _, report = place.run(check=1)
     assert "failed" == report["canonical"]["outcomes"]["fake.newer"]["state"]

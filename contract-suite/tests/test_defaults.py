@@ -50,6 +50,6 @@ class Inheriting(SabotagedHarness):
 @pytest.mark.parametrize(
     "id_", [id_ for id_, prop in manifest().items() if prop.since in {"0.3", "0.4", "0.5"}]
 )
-def test_defaults(id_):
-    """Each property of contracts 0.3 to 0.5 permits what the defaults do."""
+def test_inherited_defaults_pass_each_property(id_):
+    """An engine that inherits the default methods passes each property of contracts 0.3 to 0.5."""
     assert run(Inheriting(), manifest()[id_]).error is None

@@ -1,4 +1,4 @@
-"""A fact that is not so does not pass."""
+"""The suite checks the facts that a harness declares about its engine."""
 
 from attrs import evolve
 
@@ -8,13 +8,13 @@ from alkstore_mem.contract import MemHarness
 
 
 class Liar(MemHarness):
-    """Says that memory outlives its process."""
+    """A harness that wrongly declares the memory engine durable."""
 
     facts = evolve(MemHarness.facts, durability="durable")
 
 
-def test_durable():
-    """What dies with its process is not durable, also where one process at a time is all."""
+def test_a_false_durability_claim_fails():
+    """The memory engine fails `durability.killed` only if its harness declares it durable."""
     killed = manifest()["durability.killed"]
     assert run(MemHarness(), killed).error is None
     assert run(Liar(), killed).error is not None

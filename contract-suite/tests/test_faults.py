@@ -1,4 +1,4 @@
-"""What is wrong with a table is said, and nothing is said of a right one."""
+"""The checks in `faults.py`, which find mistakes in a table of mutants."""
 
 from __future__ import annotations
 
@@ -10,17 +10,19 @@ PROPERTIES = ("a.a", "a.b", "a.c", "a.d", "a.e", "a.f", "a.g")
 
 
 def saboteur(*also, stateful=True):
-    """Patches nothing that matters here."""
+    """Return a mutant that lists `also` as other properties that it fails."""
     return Saboteur(nothing("trim", 0), also=dict.fromkeys(also, "because"), stateful=stateful)
 
 
 def whole(**changes):
-    """A right table of all properties, with some entries replaced."""
+    """Return a valid table for all properties, with some entries replaced."""
     return {id_: saboteur() for id_ in PROPERTIES} | changes.pop("entries", {})
 
 
-def test_a_right_table_has_no_faults():
-    """Every property has one, at least half are stateful, no two fail the same."""
+def test_a_valid_table_has_no_faults():
+    """`faults_of_tables` accepts a table with a distinct mutant for each property, most of them
+    stateful.
+    """
     table = whole(entries={"a.a": saboteur("a.b", stateful=False), "a.b": saboteur("a.c")})
     assert faults_of_tables(table, PROPERTIES) == []
 
@@ -46,13 +48,13 @@ def test_a_right_table_has_no_faults():
         ),
     ],
 )
-def test_each_fault_of_a_table_is_told(entries, fault):
-    """One mistake is one fault, which names it."""
+def test_each_mistake_in_a_table_is_reported(entries, fault):
+    """`faults_of_tables` returns exactly one message for a mutant table with one mistake."""
     assert faults_of_tables(whole(entries=entries), PROPERTIES) == [fault]
 
 
-def test_a_property_without_a_saboteur_is_told():
-    """Every property of the manifest needs one."""
+def test_a_property_without_a_mutant_is_reported():
+    """`faults_of_tables` names a property that has no mutant."""
     table = whole()
     del table["a.c"]
     assert faults_of_tables(table, PROPERTIES) == ["a.c: no saboteur"]
@@ -68,13 +70,17 @@ def test_a_property_without_a_saboteur_is_told():
         (["a.b"], ["a.a"], ["a.a: lists a.b, which holds"]),
     ],
 )
-def test_a_saboteur_fails_what_it_lists(held, failed, faults):
-    """Its own property and those it lists fail, and no others."""
+def test_a_mutant_must_fail_exactly_what_it_lists(held, failed, faults):
+    """`faults_of_saboteur` reports a mutant unless exactly its own and its listed
+    properties fail.
+    """
     assert faults_of_saboteur("a.a", saboteur("a.b"), held, failed) == faults
 
 
 def test_the_model_may_miss_one_of_ten():
-    """Nine of ten are enough, eight are not."""
+    """`faults_of_model` accepts a model that catches nine of ten stateful mutants, but
+    not eight.
+    """
     stateful = [f"a.{number}" for number in range(10)]
     assert faults_of_model(stateful, stateful[1:]) == []
     assert faults_of_model(stateful, stateful[2:]) == ["the model misses 2 of 10: a.0, a.1"]

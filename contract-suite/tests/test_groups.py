@@ -26,8 +26,10 @@ def test_every_optional_method_has_a_group():
     assert optional == {"search_dead"}.union(*OPTIONAL_GROUPS.values())
 
 
-async def test_whole_groups():
-    """The memory engine has each group whole or not at all."""
+async def test_the_memory_engine_has_no_partial_group():
+    """`find_groups` reports each optional group of the memory engine as complete, absent or not
+    needed.
+    """
     found = await find_groups(MemHarness())
     others = {
         "concurrent writers": "not needed",
@@ -50,8 +52,10 @@ async def test_partial_group(monkeypatch, group):
 
 
 @pytest.mark.parametrize("method", ["settle", "insert_many"])
-async def test_waits_need_their_writers(monkeypatch, method):
-    """Stored waits need the methods that receive `wait`, unless the engine is an older one."""
+async def test_stored_waits_need_settle_and_insert_many(monkeypatch, method):
+    """The "stored waits" group is partial without `settle` or `insert_many`, unless the engine
+    predates `reads_named_fields`.
+    """
     monkeypatch.setattr(MemSession, method, getattr(Session, method))
     found = await find_groups(MemHarness())
     assert {"implemented": "partial", "missing": [method]} == found["stored waits"]
@@ -69,15 +73,17 @@ async def test_inherited_named_fields(monkeypatch):
     assert {"implemented": "no", "missing": missing} == found["named fields"]
 
 
-async def test_store_does_not_open(monkeypatch):
-    """An engine that cannot be inspected has no groups, and does not end the run."""
+async def test_a_store_that_cannot_open_has_no_groups(monkeypatch):
+    """If the harness cannot make a store, `find_groups` returns no groups instead of raising."""
     monkeypatch.setattr(MemHarness, "store", None)
     assert {} == await find_groups(MemHarness())
 
 
 @pytest.mark.slow
-def test_reported(place):
-    """The terminal, JSON and Markdown reports show a partial group, and the engine conforms."""
+def test_reports_show_a_partial_group(place):
+    """The terminal, JSON and Markdown reports show a partial group, and the engine
+    still conforms.
+    """
     place.engine(PARTIAL)
     _, output, report = place.run("--jobs", "1", "--markdown", "report.md", check=0)
     assert ["claim_ahead"] == report["run"]["groups"]["batches"]["missing"]

@@ -1,4 +1,4 @@
-"""The verdict is the manifest minus what was seen to hold."""
+"""`judge` derives a run's verdict from the expected properties and the recorded outcomes."""
 
 import pytest
 
@@ -17,15 +17,15 @@ def outcome(id_="a.one", digest="d1", cases=1, error=None):
 BOTH = [outcome(), outcome("a.two", "d2", 3)]
 
 
-def test_conforms():
-    """It conforms when every property left a whole record without an error."""
+def test_all_properties_passing_conforms():
+    """The verdict is "conforms" if every property has a complete outcome without an error."""
     verdict = judge(EXPECTED, BOTH)
     assert "conforms" == verdict.status
     assert ["a.one", "a.two"] == list(verdict.in_state("held"))
 
 
-def test_repeated():
-    """A record that is delivered twice changes nothing."""
+def test_duplicate_outcomes_still_conform():
+    """The verdict is still "conforms" if each passing outcome is recorded twice."""
     assert "conforms" == judge(EXPECTED, BOTH + BOTH).status
 
 
@@ -39,49 +39,57 @@ def test_repeated():
     ],
     ids=["not run", "another source", "not all cases", "once another source"],
 )
-def test_incomplete(second, why):
-    """A property without a whole record of its own source is missing."""
+def test_a_missing_or_mismatched_outcome_is_incomplete(second, why):
+    """The verdict is "incomplete" if a property did not run, ran other source, or ran too few
+    cases.
+    """
     verdict = judge(EXPECTED, [outcome(), *second])
     assert "incomplete" == verdict.status
     (missing,) = verdict.in_state("missing").values()
     assert why in missing.why
 
 
-def test_failed():
-    """An error makes the engine not conform, whatever else is missing or came out well."""
+def test_one_failure_does_not_conform():
+    """One failed outcome gives "does-not-conform", even if that property also passed or
+    was lost.
+    """
     verdict = judge(EXPECTED, [outcome(), outcome(error="wrong")], lost={"a.one": "skipped"})
     assert "does-not-conform" == verdict.status
     assert Standing(state="failed", cases=1, why="wrong") == verdict.standings["a.one"]
 
 
-def test_lost():
-    """What is known to be lost does not hold, even if it left a record."""
+def test_a_lost_property_is_incomplete():
+    """A property that is reported as lost makes the verdict "incomplete", even with a passing
+    outcome.
+    """
     verdict = judge(EXPECTED, BOTH, lost={"a.two": "its process ended"})
     assert "incomplete" == verdict.status
     assert "its process ended" == verdict.standings["a.two"].why
 
 
-def test_reasons():
-    """A reason beside the properties keeps a whole run from conforming."""
+def test_a_run_level_reason_is_incomplete():
+    """A reason such as a partial selection makes the verdict "incomplete", although all properties
+    pass.
+    """
     assert "incomplete" == judge(EXPECTED, BOTH, reasons=["selected"]).status
 
 
-def test_unknown():
-    """A record of a property that the kit does not have makes the run incomplete."""
+def test_an_unknown_property_is_incomplete():
+    """An outcome for a property that the suite does not have makes the verdict "incomplete"."""
     verdict = judge(EXPECTED, [*BOTH, outcome("b.three")])
     assert "incomplete" == verdict.status
     assert ("b.three is not a property of this suite",) == verdict.reasons
 
 
-def test_nothing_expected_of_nothing():
-    """An empty run holds nothing."""
+def test_an_empty_run_is_incomplete():
+    """With no outcomes, the verdict is "incomplete" and no property counts as held."""
     verdict = judge(EXPECTED, [])
     assert "incomplete" == verdict.status
     assert {} == verdict.in_state("held")
 
 
-def test_gist():
-    """The gist of a traceback is its message."""
+def test_gist_returns_the_exception_message():
+    """`gist` reduces a traceback to the message on its last line."""
     told = (
         "Traceback (most recent call last):\n  File …\nalkstore_contract.expect.UnmetError: gone\n"
     )
@@ -89,7 +97,7 @@ def test_gist():
     assert not gist("")
 
 
-def test_expectations():
-    """What is expected of a property are its digest and its number of cases."""
+def test_expectations_have_digest_and_case_count():
+    """`expectations` returns each property's source digest and number of cases."""
     prop = manifest()["names.empty"]
     assert Expected(digest=prop.digest, cases=3) == expectations({"x": prop})["x"]

@@ -1,4 +1,4 @@
-"""The machine: what it plays, how it tells, and that it notices."""
+"""The state machine that compares an engine with the model on random histories of calls."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ pytestmark = pytest.mark.slow
 
 
 HISTORIES = 90
-"""At most: the first that shows a fault ends the search, and a rare fault may need many."""
+"""The most histories to run. The first failure ends the search, but a rare fault may need many."""
 STEPS = 200
 
 
 def told(kind, patch, *, most=HISTORIES):
-    """Return how a sabotaged engine's failing history is told, line by line."""
+    """Return the lines of the failure that the state machine reports for a mutant."""
     harness = SabotagedHarness(Saboteur(patch))
     with harness.at_work(), pytest.raises(UnmetError) as failure:
         run_histories(kind, harness, histories=most, steps=STEPS)
@@ -140,8 +140,10 @@ FAULTS = {
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_it_notices(fault, monkeypatch):
-    """A history that shows the fault is among the first few."""
+def test_the_machine_catches_each_mutant(fault, monkeypatch):
+    """For each deliberately broken engine, the state machine reports a history that violates the
+    contract.
+    """
     monkeypatch.setattr(actors, "TIMEOUT_SECONDS", 1.0)
     monkeypatch.setattr(histories, "SHORTENING_SECONDS", 0.0)
     kind, patch = FAULTS[fault]
@@ -150,8 +152,8 @@ def test_it_notices(fault, monkeypatch):
     assert len(lines) > 2
 
 
-def test_the_failing_history_is_told_shortly():
-    """What has nothing to do with the fault is left out, and the last line says what differs."""
+def test_a_failing_history_is_shortened():
+    """A failing history is reported in at most six calls, followed by the expected result."""
     lines = told(machine.Locks, primitive("acquire", _refreshing))
     calls, outcome = lines[1:-1], lines[-1].strip()
     assert len(calls) <= 6
@@ -160,7 +162,9 @@ def test_the_failing_history_is_told_shortly():
 
 
 def test_histories_are_the_same_in_every_run(monkeypatch):
-    """Without the variable nothing is left to chance; with it all is."""
+    """Histories are reproducible by default, and random if the variable for more
+    histories is set.
+    """
     monkeypatch.setattr(histories, "SHORTENING_SECONDS", 0.0)
     fault = nothing("release_lock", True)
     assert told(machine.Locks, fault) == told(machine.Locks, fault)
@@ -168,8 +172,8 @@ def test_histories_are_the_same_in_every_run(monkeypatch):
     assert told(machine.Locks, fault) != told(machine.Locks, fault)
 
 
-def test_more_histories_are_played_for_the_asking(monkeypatch):
-    """The variable says how many times as many."""
+def test_the_environment_variable_multiplies_the_histories(monkeypatch):
+    """With the variable set to 4, four times as many histories run, without fixed seeds."""
     played = []
     monkeypatch.setattr(histories, "_play", lambda *args: played.append(args[1]))
     run_histories(machine.Locks, load_harness("mem"), histories=3, steps=1)
@@ -180,16 +184,20 @@ def test_more_histories_are_played_for_the_asking(monkeypatch):
     assert played == [None] * 12
 
 
-def test_a_fault_of_the_machine_is_no_silence(monkeypatch):
-    """What fails in a step without being a judgement is told with its traceback."""
+def test_an_exception_in_the_machine_is_reported(monkeypatch):
+    """An unexpected exception in the state machine's own code fails the run and is named in the
+    error.
+    """
     monkeypatch.setattr(histories, "SHORTENING_SECONDS", 0.0)
     monkeypatch.setattr(machine.Locks, "same_locks", lambda *_: 1 // 0)
     with pytest.raises(UnmetError, match="ZeroDivisionError"):
         run_histories(machine.Locks, load_harness("mem"), histories=1, steps=1)
 
 
-def test_parts_do_not_hide_each_other():
-    """Parts are put together by inheritance, so no two of them use a name for two things."""
+def test_mixins_define_no_conflicting_names():
+    """No two base classes of the combined state machine define the same name, except
+    shared hooks.
+    """
     shared = {"finish", "notified", "work_came", "time_passed", "lost"}
     owners: dict[str, str] = {}
     for part in whole.Whole.__mro__:
@@ -215,7 +223,9 @@ def test_parts_do_not_hide_each_other():
     ids=lambda kind: kind.__name__,
 )
 def test_each_step_is_taken(kind, monkeypatch):
-    """A step that no history takes would be a promise that nobody looks at."""
+    """Within twelve histories, each state machine takes every step that it defines and does not
+    omit.
+    """
     taken = set()
 
     class Watched(kind):

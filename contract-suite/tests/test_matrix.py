@@ -1,4 +1,4 @@
-"""The matrix itself, tried on a table with every mistake in it."""
+"""The mutation matrix, run on a fake suite whose mutant table has every kind of mistake."""
 
 from __future__ import annotations
 
@@ -37,13 +37,15 @@ def seen_in_full():
     ],
 )
 def test_each_mistake_of_a_table_is_reported(fault):
-    """A saboteur that does nothing, a listed pass, an unlisted failure: each is an error."""
+    """The matrix reports an ineffective mutant, a wrongly listed or unlisted failure, and an unrun
+    property.
+    """
     _, faults = seen_in_full()
     assert fault in faults
 
 
 def test_nothing_else_is_reported():
-    """What is right is not complained of: the faults are these and no others."""
+    """The matrix reports faults only for the four entries that are deliberately wrong."""
     _, faults = seen_in_full()
     others = {fault.partition(":")[0] for fault in faults}
     assert others == {"streams.order", "streams.claims", "claims.order", "streams.broken"}
@@ -67,27 +69,29 @@ def test_nothing_else_is_reported():
         ("locks.renewed", "its process ended (3)"),
     ],
 )
-def test_what_hangs_or_dies_has_failed(id_, error):
-    """A property that waits for ever, never comes back or ends the process fails by that."""
+def test_a_hang_or_crash_counts_as_a_failure(id_, error):
+    """The matrix counts a property as failed if a mutant makes it hang or end its process."""
     seen, _ = seen_in_full()
     assert error in seen[id_].failed[id_]
 
 
-def test_a_spawned_process_has_the_fault_too():
-    """The child's store is sabotaged like the parent's: it loses the job it says is stored."""
+def test_a_mutant_applies_in_child_processes():
+    """A mutant also breaks the store in a process that the property spawns."""
     seen, _ = seen_in_full()
     assert "expected 1, got 0" in seen["places.committed"].failed["places.committed"]
 
 
 def test_only_the_family_is_run_unless_asked_for_all():
-    """Without `full` another family's failure is not seen."""
+    """Without `full`, a mutant is run only against the properties with its own id prefix."""
     matrix = Matrix("fake_subject", cut=CUT)
     seen, faults = matrix.run(["claims.order"], full=False)
     assert (list(seen["claims.order"].failed), faults) == (["claims.order"], [])
 
 
-def test_what_never_comes_near_a_fault_is_not_run():
-    """A property that calls no `claim` on a sound engine counts as held without a run."""
+def test_properties_that_never_call_the_mutated_method_are_skipped():
+    """For a mutant of `claim`, properties that never call `claim` count as held without
+    being run.
+    """
     seen, _ = seen_in_full()
     ran = {id_ for id_, seconds in seen["claims.count"].held.items() if seconds}
     assert ran == {"claims.count", "claims.order", "streams.claims"} - set(
@@ -96,8 +100,10 @@ def test_what_never_comes_near_a_fault_is_not_run():
     assert seen["claims.count"].held["locks.taken"] == 0.0
 
 
-def test_the_command_says_what_it_found(capsys):
-    """It prints each saboteur and fault, and its status follows the verdict."""
+def test_the_command_prints_results_and_faults(capsys):
+    """`matrix.py` exits with 0 for a caught mutant and 1 for a survivor, and prints
+    which it was.
+    """
     assert run_matrix(["--subject", "fake_subject", "--id", "claims.order"]) == 0
     assert "claims.order  fails  (TxSession.claim of" in capsys.readouterr().out
     assert run_matrix(["--subject", "fake_subject", "--id", "streams.order"]) == 1
@@ -105,13 +111,15 @@ def test_the_command_says_what_it_found(capsys):
 
 
 def test_the_command_lists_what_is_missing(capsys):
-    """`--missing` names the properties without a saboteur."""
+    """`matrix.py --missing` names the properties that have no mutant."""
     assert run_matrix(["--subject", "fake_subject", "--missing"]) == 1
     assert capsys.readouterr().out.splitlines()[1] == "locks.forgotten"
 
 
-def test_the_model_is_told_what_it_misses():
-    """Its properties are run on the stateful saboteurs alone, and the missed ones are named."""
+def test_run_model_names_the_mutants_it_misses():
+    """`run_model` runs the model's properties against the stateful mutants, and names the
+    survivors.
+    """
     matrix = Matrix("fake_subject", cut=CUT)
     found = ["claims.count", "claims.order"]
     missed = ["locks.fenced", "locks.renewed", "locks.taken", "places.committed", "places.reached"]
@@ -124,7 +132,9 @@ def test_the_model_is_told_what_it_misses():
 
 
 def test_a_process_that_cannot_start_is_an_error_at_once():
-    """A broken table is told as such, and is not taken for a failure of every property."""
+    """If a worker process cannot import the suite, `run_tasks` raises instead of recording
+    failures.
+    """
     with pytest.raises(ExceptionGroup) as raised:
         asyncio.run(run_tasks("no_such_subject", [Task("mem", None, {"a.b": 1.0})], print, jobs=1))
     assert "cannot start" in str(raised.value.exceptions[0])
@@ -147,8 +157,10 @@ def test_a_process_that_cannot_start_is_an_error_at_once():
         "try:\n  {}\nexcept Exception as e: raise ExceptionGroup('several', [e, OSError()])",
     ],
 )
-def test_a_saboteur_that_falls_over_itself_is_told(where, line, mistaken, around):
-    """Its property fails, but for nothing that it says of the fault; also where that is hidden."""
+def test_a_bug_in_a_mutant_is_recognized(where, line, mistaken, around):
+    """`is_mistaken` recognizes a programming error in a mutant's own code, even in a chained
+    exception or a group.
+    """
     code = compile(around.format(line), f"/somewhere/{where}", "exec")
     try:
         exec(code, {"DatabaseError": DatabaseError})
@@ -157,15 +169,19 @@ def test_a_saboteur_that_falls_over_itself_is_told(where, line, mistaken, around
     assert mistaken == is_mistaken(text)
 
 
-def test_a_process_that_ended_has_made_no_mistake():
-    """Its answer is made by who waited for it."""
+def test_a_crashed_process_is_a_failure_not_a_mutant_bug():
+    """A result without the `mistaken` flag, as after a crash, is recorded as an
+    ordinary failure.
+    """
     seen = Seen()
     seen.note(Task("mem", "a.b", {"a.b": 1.0}), {"property": "a.b", "error": "x", "seconds": 0.1})
     assert ({}, {"a.b": "x"}) == (seen.mistaken, seen.failed)
 
 
-def test_a_mistake_that_is_not_made_again_is_none():
-    """Of two answers the later one counts, whatever the first one was."""
+def test_a_later_result_replaces_a_mutant_bug():
+    """If a rerun of a property passes, `Seen` forgets the mutant bug that the first run
+    reported.
+    """
     seen, task = Seen(), Task("mem", "a.b", {"a.b": 1.0})
     answer = {"property": "a.b", "seconds": 0.1, "mistaken": True}
     seen.note(task, {**answer, "error": "KeyError: 1"})

@@ -1,4 +1,4 @@
-"""The model's streams, locks, schedules, transactions and wakes, by examples worked out by hand."""
+"""The reference model's streams, locks, schedules, transactions and wake-ups, by example."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def event(offset, stream="log"):
 
 
 def offsets(events):
-    """Return their offsets."""
+    """Return the offsets of events."""
     return [one.offset for one in events]
 
 
@@ -30,8 +30,10 @@ def streams(*numbers):
     return log
 
 
-def test_readers_get_what_lies_after_an_offset():
-    """Strictly after, ascending, over gaps, up to a limit."""
+def test_read_returns_events_after_an_offset():
+    """The model's `read` returns a stream's events strictly after an offset, in order, up to a
+    limit.
+    """
     log = streams(2, 5, 9)
     log.publish(event(7, "news"))
     assert offsets(log.read("log", 2, 10)) == [5, 9]
@@ -41,7 +43,9 @@ def test_readers_get_what_lies_after_an_offset():
 
 
 def test_positions_only_go_forward():
-    """An unknown consumer stands at 0, and one that saved 0 is as good as unknown."""
+    """In the model, a consumer's position starts at 0, and saving a lower offset
+    changes nothing.
+    """
     log = streams(2, 5)
     log.save("log", "eve", -3)
     assert (log.position("log", "eve"), log.consumers("log")) == (0, {})
@@ -51,8 +55,10 @@ def test_positions_only_go_forward():
     assert log.consumers("log") == {"eve": 5}
 
 
-def test_a_trim_includes_its_horizon():
-    """What is left keeps its offset, and the highest offset is remembered."""
+def test_trim_includes_the_given_offset():
+    """The model's `trim` deletes events up to and including an offset, and remembers the highest
+    offset.
+    """
     log = streams(2, 5, 9)
     assert log.trim("log", 1) == 0
     assert log.trim("log", 5) == 2
@@ -63,7 +69,9 @@ def test_a_trim_includes_its_horizon():
 
 
 def test_a_lease_lives_through_its_deadline():
-    """Then it is gone; renewing and releasing need this very lease, live."""
+    """A model lock is held through its deadline. Renewing or releasing it needs the current, live
+    token.
+    """
     locks = Locks()
     locks.take(100, "door", "kim", 10, 1)
     assert locks.holder(110, "door").owner == "kim"
@@ -84,8 +92,10 @@ def schedule(spec="@every 10s", every=10, queue="work"):
     return Schedule("tick", spec, every, queue, b"null", Options(), 0)
 
 
-def test_the_same_spec_keeps_the_rhythm():
-    """A new one starts it now; everything else is replaced either way."""
+def test_an_unchanged_spec_keeps_the_next_run_time():
+    """Replacing a model schedule keeps its next run time if the spec is the same, and restarts it
+    if not.
+    """
     table = Schedules()
     assert table.put(100, schedule()).next_fire_at == 110
     again = table.put(105, schedule(queue="mail"))
@@ -95,8 +105,8 @@ def test_the_same_spec_keeps_the_rhythm():
     assert not table.remove("tick")
 
 
-def test_each_boundary_up_to_now_fires():
-    """The next one lies after now, in the rhythm."""
+def test_tick_fires_every_due_run():
+    """The model's `tick` fires once for each due run time, and schedules the next one after now."""
     table = Schedules()
     table.put(100, schedule())
     assert table.tick(109) == []
@@ -106,8 +116,8 @@ def test_each_boundary_up_to_now_fires():
     assert table.all["tick"].next_fire_at == 150
 
 
-def test_of_many_missed_boundaries_64_fire():
-    """The rest is skipped; the last second of the range never comes."""
+def test_tick_catches_up_at_most_64_runs():
+    """The model's `tick` fires at most 64 missed runs, and never one at the maximum timestamp."""
     table = Schedules()
     table.put(100, schedule())
     assert [count for _, count in table.tick(740)] == [64]
@@ -119,8 +129,8 @@ def test_of_many_missed_boundaries_64_fire():
     assert table.tick(NEVER) == []
 
 
-def test_a_transaction_sees_its_own_changes_and_nobody_else_does():
-    """A commit brings all of them; without one there are none."""
+def test_a_transactions_changes_are_private_until_commit():
+    """A model transaction sees its own changes, and the database gets them only on commit."""
     database, wants = Database(), Transaction()
     wants.enqueue(Job.enqueued(100, 1, "work", b"null", Options(), PLAIN))
     wants.publish(event(3))
@@ -138,8 +148,10 @@ def test_a_transaction_sees_its_own_changes_and_nobody_else_does():
     assert database.streams.names() == {"log"}
 
 
-def test_what_is_committed_meanwhile_is_seen_too():
-    """A transaction's view is what is committed, with its changes."""
+def test_a_transaction_sees_concurrent_commits():
+    """A model transaction sees events committed after it began, and its commit does not lower an
+    offset.
+    """
     database, wants = Database(), Transaction()
     wants.save("log", "eve", 3)
     database.streams.publish(event(7))
@@ -149,8 +161,8 @@ def test_what_is_committed_meanwhile_is_seen_too():
     assert database.streams.position("log", "eve") == 5
 
 
-def test_a_copy_is_apart():
-    """What is done to the copy is not done to the original."""
+def test_a_copy_is_independent():
+    """Changing a copy of the model's database leaves the original unchanged."""
     database = Database()
     database.streams.publish(event(1))
     copy = database.copy()
@@ -162,8 +174,10 @@ def test_a_copy_is_apart():
     assert (database.locks.leases, database.schedules.all, database.queues.live) == ({}, {}, {})
 
 
-def test_a_receiver_of_a_channel_is_owed_one_wake_for_all_commits():
-    """None before the first commit that concerns it."""
+def test_notifications_coalesce_into_one_wake():
+    """In the model, a channel's listener is owed no wake-up at first, and one after two
+    notifications.
+    """
     listener = Listener("bell", None)
     assert (listener.owed(100, {}), listener.possible) == (False, False)
     listener.notified()
@@ -173,8 +187,10 @@ def test_a_receiver_of_a_channel_is_owed_one_wake_for_all_commits():
     assert (listener.owed(100, {}), listener.possible) == (False, True)
 
 
-def test_a_receiver_of_a_queue_is_owed_a_wake_for_work_that_is_to_be_had():
-    """Not for jobs that are delayed, and no longer once somebody has taken them."""
+def test_a_queue_listener_is_owed_a_wake_only_for_claimable_jobs():
+    """In the model, a queue's listener is owed a wake-up for a ready job, but not a delayed or
+    claimed one.
+    """
     listener = Listener(None, "work")
     ready = Job.enqueued(100, 1, "work", b"null", Options(), PLAIN)
     late = Job.enqueued(100, 2, "work", b"null", Options(delay=5), PLAIN)

@@ -1,4 +1,4 @@
-"""The model's queues, by examples worked out by hand."""
+"""The reference model's queues, by example."""
 
 from __future__ import annotations
 
@@ -26,12 +26,12 @@ def queues(*jobs):
 
 
 def ids(jobs):
-    """Return their ids."""
+    """Return the ids of jobs."""
     return [one.id for one in jobs]
 
 
-def test_a_sum_stops_at_the_ends_of_the_range():
-    """What would leave 64 bits is the last second, or the first."""
+def test_time_addition_saturates():
+    """The model's `later` clamps a sum to the range of 64-bit integers."""
     assert later(100, 5) == 105
     assert later(100, NEVER) == NEVER
     assert later(-100, -(2**63)) == -(2**63)
@@ -48,30 +48,34 @@ def test_a_sum_stops_at_the_ends_of_the_range():
         ({"delay": 5, "run_at": 7}, 105),
     ],
 )
-def test_when_a_job_is_ready(options, run_at):
-    """`delay` counts from now and wins over `run_at`; neither means now."""
+def test_run_at_follows_from_the_options(options, run_at):
+    """In the model, `delay` counts from now and overrides `run_at`. With neither, a job is ready
+    now.
+    """
     assert job(1, **options).run_at == run_at
 
 
 @pytest.mark.parametrize(
     ("asked", "stamped", "gets"), [(None, 3, 3), (None, 0, 1), (5, 3, 5), (0, 3, 1), (-2, 3, 1)]
 )
-def test_how_many_attempts_a_job_has(asked, stamped, gets):
-    """The enqueue's wish, else the queue's; at least one."""
+def test_max_attempts_defaults_to_the_queues(asked, stamped, gets):
+    """A model job has the `max_attempts` of its enqueue, or else of its queue, and at least 1."""
     one = job(1, stamps=Stamps(attempts=stamped), max_attempts=asked)
     assert one.max_attempts == gets
 
 
 def test_the_order_of_claims():
-    """Priority descending, then ready time, then id."""
+    """The model claims jobs by highest priority, then earliest `run_at`, then lowest id."""
     table = queues(job(1, run_at=50), job(2, run_at=40), job(3, priority=9), job(4, run_at=40))
     assert ids(table.claim(100, "work", "ann", 3)) == [3, 2, 4]
     assert ids(table.claim(100, "work", "ann", 3)) == [1]
     assert ids(table.claim(100, "work", "ann", 3)) == []
 
 
-def test_what_is_not_claimable():
-    """Delayed, expired, of another queue, under a live claim; and nothing for 0 or less."""
+def test_claim_skips_unavailable_jobs():
+    """The model's `claim` skips delayed, expired and claimed jobs and other queues. A count below 1
+    claims nothing.
+    """
     table = queues(job(1, delay=1), job(2, expires=0), job(3, queue="mail"), job(4))
     assert ids(table.claim(100, "work", "ann", 9)) == [4]
     assert ids(table.claim(100, "work", "ann", 9)) == []
@@ -81,7 +85,9 @@ def test_what_is_not_claimable():
 
 
 def test_a_claim_lasts_through_its_deadline():
-    """It counts as an attempt, and the job is claimable one second after the deadline."""
+    """A model claim uses an attempt and holds through its deadline, which a heartbeat moves. A
+    second later, another worker can claim the job.
+    """
     table = queues(job(1, stamps=Stamps(visibility=10)))
     (claimed,) = table.claim(100, "work", "ann", 1)
     assert (claimed.attempts, claimed.claim.since, claimed.claim.until) == (1, 100, 110)
@@ -95,7 +101,9 @@ def test_a_claim_lasts_through_its_deadline():
 
 
 def test_a_job_without_attempts_left_is_not_handed_out():
-    """A claim that meets it buries it; one that runs dry has met it."""
+    """The model does not reclaim an expired claim's job that is out of attempts. A claim that comes
+    up short must dead-letter the job, and any other claim may.
+    """
     table = queues(job(1, max_attempts=1, stamps=Stamps(visibility=10)))
     table.claim(100, "work", "ann", 1)
     assert table.claim(111, "work", "ann", 1) == []
@@ -108,8 +116,10 @@ def test_a_job_without_attempts_left_is_not_handed_out():
     assert table.jobs("work") == []
 
 
-def test_a_lapsed_job_that_is_not_handed_out_may_be_pending_again():
-    """Either is right; an expired one is buried by nobody but the sweep."""
+def test_a_claim_does_not_dead_letter_an_expired_job():
+    """For an expired job whose claim has also expired, the model allows processing or pending, not
+    dead.
+    """
     table = queues(job(1, expires=5, max_attempts=1, stamps=Stamps(visibility=10)))
     table.claim(100, "work", "ann", 1)
     lapsed = table.live[1]
@@ -130,13 +140,15 @@ def test_a_lapsed_job_that_is_not_handed_out_may_be_pending_again():
         (5000, 1, (1800, 3600)),
     ],
 )
-def test_the_wait_after_an_attempt(base, attempt, bounds):
-    """Base, twice the base, … up to an hour; from half of it on."""
+def test_backoff_doubles_up_to_an_hour(base, attempt, bounds):
+    """The model's backoff doubles with each attempt, up to an hour, and jitter may halve it."""
     assert backoff(base, attempt) == bounds
 
 
 def test_a_retry_makes_pending_or_dead():
-    """With attempts left the job waits; without, it is dead with the error, or the standard one."""
+    """The model's `retry` delays a job that has attempts left, and dead-letters one
+    that has none.
+    """
     table = queues(job(1, max_attempts=2), job(2, max_attempts=1))
     table.claim(100, "work", "ann", 2)
     assert table.retry(100, (1, 1), "boom", 7)
@@ -147,8 +159,10 @@ def test_a_retry_makes_pending_or_dead():
     assert not table.retry(100, (2, 1), None, 7)
 
 
-def test_fail_buries_and_release_undoes():
-    """`fail` is at once, with the error or the standard one; `release` restores the attempt."""
+def test_fail_dead_letters_and_release_restores_the_attempt():
+    """The model's `fail` dead-letters a job at once, and `release` restores it as it was before the
+    claim.
+    """
     table = queues(job(1), job(2), job(3))
     table.claim(100, "work", "ann", 3)
     assert table.fail(100, (1, 1), None)
@@ -159,7 +173,9 @@ def test_fail_buries_and_release_undoes():
 
 
 def test_ack_by_id_is_fenced_by_worker_queue_and_deadline():
-    """Repeats and strangers do not count."""
+    """The model's `ack_ids` counts each job once, and only under that worker's live claim in that
+    queue.
+    """
     table = queues(job(1), job(2), job(3, queue="mail"), job(4))
     table.claim(100, "work", "ann", 1)
     table.claim(100, "work", "bob", 1)
@@ -169,8 +185,10 @@ def test_ack_by_id_is_fenced_by_worker_queue_and_deadline():
     assert ids(table.jobs("work")) == [2, 4]
 
 
-def test_a_sweep_buries_what_is_expired_and_forgets_what_is_old():
-    """In any state; retention is exceeded, not reached."""
+def test_sweep_dead_letters_expired_jobs_and_deletes_old_ones():
+    """The model's `sweep` dead-letters expired jobs, even claimed ones, and deletes dead jobs once
+    their retention is exceeded.
+    """
     kept = Stamps(retention=10)
     table = queues(job(1, expires=5, stamps=kept), job(2, expires=5), job(3, expires=6))
     table.claim(100, "work", "ann", 1)
@@ -189,7 +207,9 @@ def test_a_sweep_buries_what_is_expired_and_forgets_what_is_old():
 
 
 def test_a_redriven_job_is_a_fresh_one():
-    """New id, no attempts, due now, no expiry; payload, headers, priority and stamps stay."""
+    """The model's `redrive` makes a ready job with a new id, no attempts and no expiry, and keeps
+    the payload and other options.
+    """
     table = queues(job(1, priority=4, expires=50, headers={"a": "b"}, max_attempts=7))
     table.claim(100, "work", "ann", 1)
     table.fail(100, (1, 1), None)
@@ -201,7 +221,9 @@ def test_a_redriven_job_is_a_fresh_one():
 
 
 def test_each_job_is_counted_once():
-    """Under a live claim a job is processing, also past its expiry."""
+    """The model's `stats` puts each job in one state. A job under a live claim is processing, even
+    if expired.
+    """
     short = Stamps(visibility=10)
     table = queues(
         job(1, expires=5, stamps=short),
@@ -220,8 +242,10 @@ def test_each_job_is_counted_once():
     assert queues().stats(111, "work").oldest_ready_age_s is None
 
 
-def test_only_jobs_of_the_queue_are_seen_and_cancelled():
-    """Dead ones are seen too, and not cancelled."""
+def test_get_and_cancel_are_limited_to_one_queue():
+    """The model's `get` and `cancel` ignore other queues' jobs. A dead job can be read but not
+    cancelled.
+    """
     table = queues(job(1), job(2))
     table.claim(100, "work", "ann", 1)
     table.fail(100, (1, 1), None)

@@ -1,4 +1,4 @@
-"""A patch replaces one thing everywhere it matters, and it is put back."""
+"""The patches from which mutants are made: what each replaces, and that it is undone."""
 
 from __future__ import annotations
 
@@ -68,24 +68,26 @@ async def _job_of_a_transaction(store):
         (statement("ops.claims:BEST", lambda best: best.where(~true())), []),
     ],
 )
-def test_a_claim_is_sabotaged(patch, payloads):
-    """Each kind of patch reaches an auto-commit call."""
+def test_each_kind_of_patch_changes_a_claim(patch, payloads):
+    """Patches of results, arguments, primitives, operations, core and SQL each change
+    `claim_batch`.
+    """
     assert under(patch, _two_jobs) == payloads
 
 
 @pytest.mark.parametrize(("where", "stored"), [("all", 0), ("tx", 0), ("auto", 1)])
-def test_a_primitive_is_sabotaged_in_transactions(where, stored):
-    """In transactions as well, unless the patch is for auto-commit calls alone."""
+def test_where_selects_transactions_or_auto_commit(where, stored):
+    """A patched primitive affects calls in transactions, unless the patch has `where="auto"`."""
     assert under(nothing("insert_jobs", [1], where=where), _job_of_a_transaction) == stored
 
 
-def test_a_commit_can_be_sabotaged():
-    """The end of a transaction is a primitive too."""
+def test_commit_can_be_patched():
+    """If `commit` is patched to roll back, a committed transaction's job is not stored."""
     assert under(primitive("commit", lambda real: real.rollback()), _job_of_a_transaction) == 0
 
 
-def test_a_patch_knows_where_it_stands():
-    """`in_tx` tells auto-commit calls and transactions apart."""
+def test_a_patch_can_tell_whether_it_is_in_a_transaction():
+    """In a patch, `real.in_tx` is False for an auto-commit call and True inside a transaction."""
     asked = []
     patch = primitive(
         "insert_jobs", lambda real, *args, **wake: asked.append(real.in_tx) or [len(asked)]
@@ -100,8 +102,10 @@ def test_a_patch_knows_where_it_stands():
     assert asked == [False, True]
 
 
-def test_wakes_are_sabotaged():
-    """Subscriptions and signals are reached, so is the engine itself."""
+def test_subscriptions_signals_and_the_engine_can_be_patched():
+    """The `subscription`, `signals` and `engine` patches each intercept the method that
+    they name.
+    """
 
     async def wake(store):
         async with store.listen("bell") as receiver:
@@ -121,7 +125,9 @@ def test_wakes_are_sabotaged():
 
 
 def test_code_is_replaced_wherever_it_is_bound_and_put_back():
-    """Modules that imported the function by name have the fault as well, until the end."""
+    """A `core` patch also replaces a function in modules that imported it by name, until it is
+    removed.
+    """
     real = names.check_name
     patch = core("support.names:check_name", lambda real, kind, name: "same")
     with patch.installed():
@@ -130,7 +136,9 @@ def test_code_is_replaced_wherever_it_is_bound_and_put_back():
 
 
 def test_an_inherited_method_is_replaced_in_one_class():
-    """What the class inherits is replaced for it alone, and inherited again afterwards."""
+    """Patching an inherited method leaves the base class alone, and removing the patch restores
+    inheritance.
+    """
     before = queues.JobSource.sweep_expired, queues.Queue.sweep_expired
     with core("queues:Queue.sweep_expired", lambda real, self: 7).installed():
         assert queues.JobSource.sweep_expired is before[0]
@@ -139,8 +147,8 @@ def test_an_inherited_method_is_replaced_in_one_class():
     assert "sweep_expired" not in vars(queues.Queue)
 
 
-def test_what_was_remembered_does_not_hide_a_fault():
-    """Caches are emptied when a fault comes and when it goes."""
+def test_patching_clears_caches():
+    """Installing and removing a patch both clear caches, so that no stale result is returned."""
     assert names.check_name("queue", "known") == "known"
     with core("support.names:_legal", lambda real, kind, name: "changed").installed():
         assert names.check_name("queue", "known") == "changed"
@@ -148,15 +156,17 @@ def test_what_was_remembered_does_not_hide_a_fault():
 
 
 def test_a_constant_is_replaced_by_name_only():
-    """Equal small integers are one object: other constants of its value stay."""
+    """A `constant` patch changes the named constant for the code that reads it, and then restores
+    it.
+    """
     with constant("_policy.backoff:MAX_BACKOFF_S", 0).installed():
         assert backoff.MAX_BACKOFF_S == 0
         assert backoff.backoff_delay(5, 1) == 0
     assert backoff.MAX_BACKOFF_S == 3600
 
 
-def test_facts_and_the_harness_are_sabotaged():
-    """The harness says what the patch says, for all else what its base says."""
+def test_facts_and_harness_methods_can_be_patched():
+    """The `facts` and `harness` patches change what the harness reports."""
     bad = SabotagedHarness(Saboteur(facts(notify_limit=3)))
     assert bad.facts.notify_limit == 3
     bad = SabotagedHarness(Saboteur(harness("written", lambda real, address: ["a row"])))
@@ -173,13 +183,13 @@ def test_facts_and_the_harness_are_sabotaged():
     ],
 )
 def test_a_misspelt_target_is_refused(make):
-    """A patch of nothing is an error where it is written."""
+    """Creating a patch for an unknown primitive, fact or method raises `ValueError`."""
     with pytest.raises(ValueError, match="no "):
         make()
 
 
 def test_a_misspelt_function_is_refused():
-    """So is one of a function that does not exist, when it is to be installed."""
+    """Installing a `core` patch for a function that does not exist raises `AttributeError`."""
     with (
         pytest.raises(AttributeError, match="there is no alkstore_core"),
         core("support.names:clame", lambda real: None).installed(),
@@ -188,7 +198,7 @@ def test_a_misspelt_function_is_refused():
 
 
 def test_two_tables_cannot_name_one_property(tmp_path, monkeypatch):
-    """The second would hide the first."""
+    """`read_tables` raises if two modules define a mutant for the same property."""
     package = tmp_path / "twice"
     package.mkdir()
     for name in ("__init__", "first", "second"):

@@ -1,4 +1,4 @@
-"""How far a run is, as its reader sees it."""
+"""The progress output of a conformance run."""
 
 import io
 
@@ -24,16 +24,16 @@ def shown(*told, terminal=False, total=20):
     return file.getvalue()
 
 
-def test_lines():
-    """Without a terminal every tenth of the way is a line."""
+def test_without_a_terminal_progress_is_printed_in_tenths():
+    """Without a terminal, a progress line is printed after each tenth of the properties."""
     said = shown(*((f"a.p{n}", held(f"a.p{n}")) for n in range(20)))
     # Older releases of rich end with an empty line.
     lines = said.rstrip("\n").split("\n")
     assert [f"{n} of 20 run, 0 did not hold" for n in range(2, 22, 2)] == lines
 
 
-def test_bar():
-    """On a terminal there is a bar with the count and the last property, and it goes away."""
+def test_a_terminal_gets_a_progress_bar():
+    """On a terminal, a bar shows the count and the last property, and is erased at the end."""
     said = shown(("a.one", held("a.one")), terminal=True, total=2)
     assert "a.one" in said
     assert "1/2" in said
@@ -41,15 +41,15 @@ def test_bar():
     assert said.endswith("\x1b[2K")
 
 
-def test_long_trouble():
-    """What is told of a property is one line, which can be searched for."""
+def test_a_long_reason_is_not_wrapped():
+    """A missing property's reason is printed on one line, even if it is wider than the console."""
     why = " ".join(["because of this"] * 20)
     assert f"missing: a.one: {why}\n" in shown(("a.one", why))
 
 
 @pytest.mark.parametrize("terminal", [True, False])
-def test_trouble(terminal):
-    """What fails or is lost is told at once, with its reason."""
+def test_failed_and_missing_properties_are_printed(terminal):
+    """The progress output names each failed or missing property with its reason."""
     wrong = Outcome(id="a.one", digest="d", cases=0, seconds=0.0, error="T\nValueError: no\n")
     said = shown(("a.one", wrong), ("a.two", "its process ended: status 0"), terminal=terminal)
     assert "failed: a.one: ValueError: no" in said

@@ -1,4 +1,4 @@
-"""Properties: what is registered, and the digest of what would run."""
+"""Registering properties, and the digests that identify their source."""
 
 import functools
 import inspect
@@ -38,13 +38,13 @@ def made(function, cases=()):
 
 
 def test_digest_of_source():
-    """Another body, or other cases, make another digest."""
+    """Properties with different bodies or different cases have different digests."""
     digests = {made(real).digest, made(emptied).digest, made(real, (1,)).digest}
     assert 3 == len(digests)
 
 
 def test_digest_of_replaced_code():
-    """Code put into a function after its registration makes another digest."""
+    """Replacing a property function's `__code__` changes the property's digest."""
 
     async def victim(case):
         await case.store()
@@ -56,7 +56,7 @@ def test_digest_of_replaced_code():
 
 
 def test_digest_of_a_wrapper():
-    """A function that only says it is another one has a digest of its own."""
+    """A `functools.wraps` wrapper has a different digest than the function that it imitates."""
 
     @functools.wraps(real)
     async def wrapper(case):
@@ -66,7 +66,7 @@ def test_digest_of_a_wrapper():
 
 
 def test_digest_without_source():
-    """Code that was made at run time has a digest that no property of ours has."""
+    """A function made with `exec` gets a digest that matches none of the suite's properties."""
     namespace = {}
     exec("async def conjured(case): pass", namespace)
     assert made(namespace["conjured"]).digest not in {p.digest for p in manifest().values()}
@@ -91,8 +91,10 @@ def test_one_test_each():
     assert "test_names_empty" in tests
 
 
-def test_groups():
-    """Only properties of the group `model` run loops of their own."""
+def test_only_model_properties_are_synchronous():
+    """The properties in the group `model` are plain functions, and all others are coroutine
+    functions.
+    """
     loops = {i for i, p in manifest().items() if not inspect.iscoroutinefunction(p.function)}
     assert {i for i, p in manifest().items() if p.group == "model"} == loops
 
@@ -107,8 +109,10 @@ def test_groups():
         ("x.cases", "A sentence.", ()),
     ],
 )
-def test_refused(id_, sentence, cases):
-    """A property without a fit id of its own, a sentence and a case is refused."""
+def test_an_invalid_property_is_rejected(id_, sentence, cases):
+    """`prop` rejects a malformed or duplicate id, a docstring without a full stop, and
+    empty cases.
+    """
     assert manifest()
 
     async def function(case, value=None):
@@ -119,7 +123,7 @@ def test_refused(id_, sentence, cases):
         prop(id_, decided="Names", cases=cases)(function)
 
 
-def test_frozen():
-    """A property cannot be changed."""
+def test_a_property_is_immutable():
+    """Assigning to a registered property's `function` raises `FrozenInstanceError`."""
     with pytest.raises(attrs.exceptions.FrozenInstanceError):
         manifest()["names.empty"].function = emptied

@@ -1,4 +1,4 @@
-"""The suite under pytest: green only when every property was seen to hold, whatever pytest says."""
+"""The conformance suite under pytest: a session passes only if every property ran and held."""
 
 import pytest
 
@@ -19,7 +19,7 @@ class Engine(Engine):
     params=[(), pytest.param(("-n2",), marks=pytest.mark.repeat)], ids=["plain", "xdist"]
 )
 def workers(request):
-    """Return what to say for running in one process, and in several."""
+    """The pytest arguments for running in one process, and under xdist."""
     return request.param
 
 
@@ -40,13 +40,13 @@ def broken(place, *arguments, why, held=3):
 
 
 @pytest.mark.parametrize("workers", [(), ("-n2",)], ids=["plain", "xdist"])
-def test_conforms(place, workers):
-    """An engine that holds everything is green."""
+def test_a_correct_engine_conforms(place, workers):
+    """If every property holds, pytest exits with 0 and prints the verdict "conforms"."""
     assert CONFORMS in place.pytest(*workers, check=0)[1]
 
 
-def test_names(place):
-    """The tests are named after the properties, and say what is promised."""
+def test_tests_are_named_after_their_properties(place):
+    """Each generated test has its property's id in its name, and its sentence as the docstring."""
     _, said = place.pytest("-vv", check=0)
     assert "test_contract.py::test_fake_first PASSED" in said
     place.write(
@@ -55,8 +55,10 @@ def test_names(place):
     assert "The first holds. (fake.first)\n" == place.command("say", check=0)[1]
 
 
-def test_fails(place, workers):
-    """A property that does not hold fails its test, which shows id, sentence and reason."""
+def test_a_failing_property_is_reported(place, workers):
+    """A property that raises fails the session, and the output shows its id, sentence and
+    traceback.
+    """
     place.engine(FAILING)
     said = broken(place, *workers, why="failed: fake.second: ValueError: two is odd")
     assert "fake.second: The second holds three times." in said
@@ -66,38 +68,44 @@ def test_fails(place, workers):
 @pytest.mark.parametrize(
     "how", [("-k", "second or third or last"), ("--deselect", "test_contract.py::test_fake_first")]
 )
-def test_deselected(place, workers, how):
-    """A property that was deselected is missing."""
+def test_a_deselected_property_is_missing(place, workers, how):
+    """Deselecting a property with `-k` or `--deselect` makes the verdict "incomplete"."""
     incomplete(place, *workers, *how, why="missing: fake.first: it did not run")
 
 
-def test_all_deselected(place, workers):
-    """A session that deselected the whole suite and ran something else is not green."""
+def test_deselecting_the_whole_suite_is_incomplete(place, workers):
+    """A session that deselects every property fails as "incomplete", although its other test
+    passes.
+    """
     place.write("test_unrelated.py", "def test_unrelated(): pass")
     incomplete(place, *workers, "-k", "unrelated", why="exactly one engine", held=0)
 
 
-def test_one_by_name(place):
-    """A session of one test, asked for by its name, is not green."""
+def test_running_one_property_by_name_is_incomplete(place):
+    """A session that runs one property by its node id fails as "incomplete"."""
     incomplete(place, "test_contract.py::test_fake_first", why="missing: other.last", held=1)
 
 
-def test_others_by_name(place):
-    """Tests beside the suite can be run by their names, and no verdict is said."""
+def test_running_an_unrelated_test_by_name_gives_no_verdict(place):
+    """A user's own test in the suite's module can be run by its node id, and no verdict
+    is printed.
+    """
     place.write(
         "test_contract.py", "from alkstore_contract.conformance import *\ndef test_x(): pass"
     )
     assert "properties held" not in place.pytest("test_contract.py::test_x", check=0)[1]
 
 
-def test_stopped(place):
-    """After `-x` has stopped the session the rest is missing."""
+def test_stopping_before_the_suite_is_incomplete(place):
+    """If `-x` stops the session at an unrelated test, the properties are reported as missing."""
     place.write("test_a.py", "def test_fails(): assert False")
     incomplete(place, "-x", why="missing: fake.first: it did not run", held=0)
 
 
-def test_maximum_stopped_later(place):
-    """A failure that stops the session makes it not conform, and the rest missing."""
+def test_stopping_at_a_failed_property_does_not_conform(place):
+    """If `-x` stops at a failed property, the engine does not conform, and later properties are
+    missing.
+    """
     place.engine(FAILING)
     broken(place, "-x", why="missing: fake.third: it did not run", held=1)
 
@@ -110,42 +118,42 @@ test_fake_second = pytest.mark.{mark}(test_fake_second)
 
 
 @pytest.mark.parametrize("mark", ["skip", "skipif(True, reason='no')"])
-def test_skipped(place, workers, mark):
-    """A property that was skipped is missing."""
+def test_a_skipped_property_is_missing(place, workers, mark):
+    """Marking a property's test with `skip` or `skipif` makes the verdict "incomplete"."""
     place.write("test_contract.py", MARK.format(mark=mark))
     incomplete(place, *workers, why="missing: fake.second: it was skipped")
 
 
 @pytest.mark.parametrize("mark", ["xfail", "xfail(strict=True)"])
-def test_expected_failure(place, mark):
-    """A property that was expected to fail, and does, does not hold."""
+def test_xfail_does_not_excuse_a_failure(place, mark):
+    """A failing property that is marked `xfail` still gives "does-not-conform"."""
     place.engine(FAILING)
     place.write("test_contract.py", MARK.format(mark=mark))
     broken(place, why="failed: fake.second: ValueError: two is odd")
 
 
 @pytest.mark.parametrize("mark", ["xfail", "xfail(strict=True)"])
-def test_unexpected_pass(place, workers, mark):
-    """A property that was expected to fail, and passes, is an error."""
+def test_a_passing_xfail_property_counts_as_failed(place, workers, mark):
+    """A property that is marked `xfail` gives "does-not-conform" even if it passes."""
     place.write("test_contract.py", MARK.format(mark=mark))
     broken(place, *workers, why="failed: fake.second")
 
 
-def test_expected_failure_unrun(place):
-    """A property that was not even run for its mark is missing."""
+def test_an_unrun_xfail_property_is_missing(place):
+    """A property that is marked `xfail(run=False)` makes the verdict "incomplete"."""
     place.write("test_contract.py", MARK.format(mark="xfail(run=False)"))
     incomplete(place, why="missing: fake.second: it was marked as expected to fail")
 
 
-def test_redefined(place, workers):
-    """A test of the user's under the same name is not the property's."""
+def test_a_shadowed_test_is_missing(place, workers):
+    """If a user's test replaces a property's test by name, the property is reported as missing."""
     text = "from alkstore_contract.conformance import *\ndef test_fake_second(): pass"
     place.write("test_contract.py", text)
     incomplete(place, *workers, why="missing: fake.second: it did not run")
 
 
-def test_redefined_with_marking(place):
-    """A test that even says whose it is leaves no record of the kit's."""
+def test_a_shadowing_test_cannot_claim_a_property(place):
+    """A user's test that sets `alkstore_property` leaves no record, so the property is missing."""
     text = """
     from alkstore_contract.conformance import *
     def test_fake_second(): pass
@@ -164,8 +172,10 @@ def test_redefined_with_marking(place):
     ],
     ids=["code", "function", "wrapper"],
 )
-def test_emptied(place, how):
-    """A property whose body was replaced is not the kit's, though it passes."""
+def test_a_property_with_a_replaced_body_is_missing(place, how):
+    """If a conftest replaces a property's function with an empty one, the verdict is
+    "incomplete".
+    """
     place.write(
         "conftest.py",
         f"""
@@ -181,8 +191,8 @@ def test_emptied(place, how):
     incomplete(place, why="missing: fake.first: the test is not the suite's own")
 
 
-def test_fewer_cases(place):
-    """A property that was run with fewer cases is not the kit's."""
+def test_a_property_with_fewer_cases_is_missing(place):
+    """If a conftest removes one of a property's cases, the verdict is "incomplete"."""
     text = """
     from alkstore_contract import manifest
     object.__setattr__(manifest()["fake.second"], "cases", (1, 3))
@@ -191,8 +201,8 @@ def test_fewer_cases(place):
     incomplete(place, why="missing: fake.second: the test is not the suite's own")
 
 
-def test_ended_in_the_middle(place):
-    """A worker that ends in the middle, with a good status, loses its property."""
+def test_a_worker_that_exits_mid_test_is_incomplete(place):
+    """If an xdist worker exits with 0 during a property, that property is reported as missing."""
     place.engine("import os\n" + FAILING.replace('raise ValueError("two is odd")', "os._exit(0)"))
     _, said = place.pytest("-n2", check=1)
     assert "properties held: incomplete" in said
@@ -200,13 +210,13 @@ def test_ended_in_the_middle(place):
 
 
 def test_optimized(place):
-    """Under `-O` the suite cannot even be collected."""
+    """Under `python -O`, collecting the suite fails with an explanation."""
     _, said = place.pytest(options=("-O",), check=2)
     assert "cannot run under `python -O`" in said
 
 
-def test_delivered_twice(place):
-    """Reports that come twice, as each worker runs everything, count once."""
+def test_duplicate_reports_count_once(place):
+    """With `--dist=each`, every worker runs every property, and each property is counted once."""
     assert CONFORMS in place.pytest("-n2", "--dist=each", check=0)[1]
 
 
@@ -224,37 +234,37 @@ def around(request):
 
 
 def test_failing_fixture(place):
-    """A property whose set-up failed did not run."""
+    """A property whose fixture fails during setup is reported as missing."""
     text = FIXTURE.format(before="assert not here, 'no room'", after="pass")
     place.write("test_contract.py", text)
     incomplete(place, why="missing: fake.second: its set-up failed")
 
 
 def test_failing_teardown(place, workers):
-    """A property whose tear-down failed does not hold."""
+    """A property whose fixture fails during teardown is reported as failed."""
     place.write("test_contract.py", FIXTURE.format(before="pass", after="assert not here, 'left'"))
     broken(place, *workers, why="failed: fake.second: teardown: ")
 
 
-def test_missing_fact(place, workers):
-    """Without all facts nothing is tried."""
+def test_a_harness_without_facts_is_incomplete(place, workers):
+    """If the harness's `facts` is None, no property runs and the verdict is "incomplete"."""
     place.engine("Engine.facts = None")
     incomplete(place, *workers, why="have to be a Facts(", held=0)
 
 
 def test_no_harness(place):
-    """Without a harness nothing is tried, and the message says how to name it."""
+    """Without a harness, no property runs, and the output asks for the engine's harness."""
     incomplete(place, "--alkstore-harness", "", why="name the engine's harness", held=0)
 
 
 def test_harness_in_the_configuration(place):
-    """The configuration may name the harness."""
+    """The `alkstore_harness` setting in pytest.ini selects the harness."""
     place.write("pytest.ini", "[pytest]\nalkstore_harness = fake_engine:Engine")
     assert CONFORMS in place.pytest("--alkstore-harness", "", check=0)[1]
 
 
 def test_own_fixture(place):
-    """A fixture of the user's may give the harness."""
+    """A user's own `alkstore_harness` fixture can provide the harness."""
     place.write(
         "conftest.py",
         """
@@ -270,7 +280,7 @@ def test_own_fixture(place):
 
 @pytest.mark.parametrize("how", ["items[:] = items[1:]", "items.clear()"], ids=["one", "all"])
 def test_removed_by_a_hook(place, workers, how):
-    """A property that a hook took away from the collection is missing."""
+    """A property that `pytest_collection_modifyitems` removes is reported as missing."""
     place.write("conftest.py", f"def pytest_collection_modifyitems(items): {how}")
     status = 5 if "clear" in how else 1
     held = 0 if "clear" in how else 3
@@ -278,7 +288,7 @@ def test_removed_by_a_hook(place, workers, how):
 
 
 def test_collected_only(place):
-    """Collecting is not running."""
+    """With `--collect-only`, the session fails as "incomplete"."""
     incomplete(place, "--collect-only", why="exactly one engine", held=0)
 
 
@@ -293,8 +303,8 @@ def pytest_runtest_makereport(item, call):
 """
 
 
-def test_rewritten_outcome(place, workers):
-    """A hook that calls a failure a pass does not deceive: the kit's record says what was."""
+def test_a_hook_cannot_turn_a_failure_into_a_pass(place, workers):
+    """If a hook rewrites a failed report to "passed", the verdict is still "does-not-conform"."""
     place.engine(FAILING)
     change = "report.outcome, report.longrepr = 'passed', None"
     place.write("conftest.py", REWRITE.format(change=change))
@@ -304,23 +314,25 @@ def test_rewritten_outcome(place, workers):
     assert "properties held: does-not-conform" in said
 
 
-def test_dropped_record(place):
-    """A hook that takes the record away as well leaves nothing that could hold."""
+def test_a_hook_that_drops_records_is_incomplete(place):
+    """If a hook marks reports as passed and removes the suite's records, no property counts as
+    held.
+    """
     place.engine(FAILING)
     change = "report.outcome = 'passed'; report.user_properties = report.user_properties[:1]"
     place.write("conftest.py", REWRITE.format(change=change))
     incomplete(place, why="missing: fake.second: it left no record", held=0)
 
 
-def test_run_again(place):
-    """A property that held only when it was run again does not hold."""
+def test_a_rerun_property_is_missing(place):
+    """A property that pytest reports as "rerun" makes the verdict "incomplete"."""
     change = "if report.when == 'call' and 'first' in report.nodeid: report.outcome = 'rerun'"
     place.write("conftest.py", REWRITE.format(change=change))
     incomplete(place, why="missing: fake.first: pytest reported it as rerun")
 
 
-def test_run_again_unseen(place):
-    """Nor does it when nobody hears that it was run twice."""
+def test_a_silent_rerun_does_not_hide_a_failure(place):
+    """A property that fails and then passes on an unreported second run still counts as failed."""
     place.engine(
         FAILING.replace('== ("fake.second", 2)', '== ("fake.first", 0) and not self.was()')
     )
@@ -342,8 +354,10 @@ def test_run_again_unseen(place):
     broken(place, why="failed: fake.first: ValueError: two is odd")
 
 
-def test_made_green(place):
-    """A hook that makes the session green after the verdict does not."""
+def test_a_hook_cannot_reset_the_exit_status(place):
+    """An incomplete session exits with 1 even if a `pytest_sessionfinish` hook sets the status to
+    0.
+    """
     place.write(
         "conftest.py",
         """
@@ -358,7 +372,9 @@ def test_made_green(place):
 
 
 def test_without_the_plugin(place):
-    """Where the plugin is switched off, no test of the kit passes."""
+    """With `-p no:alkstore_contract`, the suite's tests fail and say that the plugin is
+    disabled.
+    """
     fixture = "@pytest.fixture\ndef alkstore_harness(): return fake_engine.Engine()"
     place.write("conftest.py", f"import fake_engine, pytest\n{fixture}")
     options = ("pytest", "-q", "-p", "no:alkstore_contract", "-k", "first")
@@ -368,27 +384,31 @@ def test_without_the_plugin(place):
 
 
 def test_failed_by_pytest(place):
-    """What pytest itself calls a failure is one, though the property held."""
+    """A property that held counts as failed if a hook marks its pytest report as failed."""
     change = "if report.when == 'call' and 'first' in report.nodeid: report.outcome = 'failed'"
     place.write("conftest.py", REWRITE.format(change=change))
     broken(place, why="failed: fake.first")
 
 
 def test_not_called(place):
-    """A hook that does not call the test leaves no record."""
+    """If a hook skips the call of a property's test function, the property is reported
+    as missing.
+    """
     text = "def pytest_pyfunc_call(pyfuncitem): return 'first' in pyfuncitem.name or None"
     place.write("conftest.py", text)
     incomplete(place, why="missing: fake.first: it left no record")
 
 
 def test_core_is_not_pinned(place):
-    """An engine that admits other cores is not certified, though everything held."""
+    """If the engine does not pin core's version, the verdict is "incomplete" although every
+    property held.
+    """
     place.engine(core="alkstore-core")
     incomplete(place, why="does not pin the contract", held=4)
 
 
-def test_inert(place):
-    """Where the suite is not used, the plugin says nothing, changes nothing, imports little."""
+def test_the_plugin_is_inert_without_the_suite(place):
+    """In a session without the suite, the plugin prints nothing and imports no heavy module."""
     place.write(
         "test_contract.py",
         """

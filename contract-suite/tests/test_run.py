@@ -1,4 +1,4 @@
-"""`alkstore-contract run`: only a whole run in which everything held is green."""
+"""`alkstore-contract run`: the verdict for failing, crashing and misconfigured engines."""
 
 import io
 import json
@@ -35,7 +35,7 @@ def states(report):
 
 
 def alive(pid):
-    """Say whether a process runs: one that was killed may wait for its parent to ask for it."""
+    """Return whether a process is running. A zombie does not count."""
     try:
         return psutil.Process(int(pid)).status() != psutil.STATUS_ZOMBIE
     except psutil.NoSuchProcess:
@@ -43,7 +43,7 @@ def alive(pid):
 
 
 def heed_interrupts():
-    """A shell's background jobs, and so a CI's, are begun with SIGINT ignored."""
+    """Restore SIGINT's default handler, which background jobs and CI start without."""
     signal.signal(signal.SIGINT, signal.SIG_DFL)
 
 
@@ -51,8 +51,10 @@ ALL_HELD = dict.fromkeys(IDS, "held")
 SECOND_LOST = ALL_HELD | {"fake.second": "missing"}
 
 
-def test_conforms(place):
-    """An engine that holds everything conforms; the report says of which code."""
+def test_a_correct_engine_conforms(place):
+    """If every property holds, `run` exits with 0, and its report identifies the suite and the
+    engine.
+    """
     _, said, report = place.run(check=0)
     assert "conforms: every property held" in said
     assert ALL_HELD == states(report)
@@ -67,16 +69,16 @@ def test_conforms(place):
     assert 3 == canonical["outcomes"]["fake.second"]["cases"]
 
 
-def test_repeatable(place):
-    """Two runs on the same code find the same, however many processes they use."""
+def test_reports_are_reproducible(place):
+    """Runs with one and with three processes give the same canonical report and seal."""
     first = place.run("--jobs", "1", check=0)[2]
     second = place.run("--jobs", "3", check=0)[2]
     assert first["canonical"] == second["canonical"]
     assert first["seal"] == second["seal"]
 
 
-def test_fails(place):
-    """A property that raises fails; its message and its sentence are shown."""
+def test_a_failing_property_is_reported(place):
+    """If a property raises, `run` exits with 1 and shows the error and the property's sentence."""
     place.engine(NAMED.format(then="raise ValueError('two is odd')"))
     _, said, report = place.run(check=1)
     assert "does-not-conform" == report["canonical"]["verdict"]
@@ -88,15 +90,17 @@ def test_fails(place):
 
 
 @pytest.mark.parametrize("error", ["SystemExit(0)", "asyncio.CancelledError"])
-def test_fails_by_what_is_no_exception(place, error):
-    """Leaving by what usually ends a program is a failure as any other."""
+def test_a_base_exception_fails_the_property(place, error):
+    """A property that raises `SystemExit` or `CancelledError` fails, and the others still hold."""
     place.engine("import asyncio\n" + NAMED.format(then=f"raise {error}"))
     _, _, report = place.run(check=1)
     assert ALL_HELD | {"fake.second": "failed"} == states(report)
 
 
-def test_takes_too_long(place):
-    """A case that does not end in its time fails, and says so."""
+def test_a_case_that_times_out_fails(place):
+    """A case that exceeds its time limit fails its property, with a message that gives
+    the limit.
+    """
     place.engine("import asyncio\n" + NAMED.format(then="await asyncio.Event().wait()"))
     _, said, report = place.run(check=1)
     assert "failed: fake.second" in said
@@ -115,8 +119,10 @@ def test_takes_too_long(place):
     ids=["exit 0", "exit 7", "kill", "last words"],
 )
 @pytest.mark.parametrize("jobs", ["1", "2"])
-def test_crashes(place, then, why, jobs):
-    """A process that ends in the middle loses its property, named, and no other."""
+def test_a_crash_loses_only_the_current_property(place, then, why, jobs):
+    """If a process dies during a property, only that property is missing, and `run`
+    exits with 3.
+    """
     place.engine("import os, signal, sys\n" + NAMED.format(then=then))
     _, said, report = place.run("--jobs", jobs, check=3)
     assert "incomplete" == report["canonical"]["verdict"]
@@ -125,8 +131,10 @@ def test_crashes(place, then, why, jobs):
     assert "missing: fake.second" in said
 
 
-def test_hangs(place, tmp_path):
-    """A process that blocks beyond all bounds is killed with what it started."""
+def test_a_blocked_process_is_killed_with_its_children(place, tmp_path):
+    """A process that stops responding is killed with its subprocesses, and its property
+    is missing.
+    """
     kit = install_kit(tmp_path / "impatient")
     parent = kit / "alkstore_contract/_runner/supervisor.py"
     source = parent.read_text()
@@ -144,8 +152,8 @@ def test_hangs(place, tmp_path):
     assert not alive(int(started.read_text()))
 
 
-def test_ends_badly(place):
-    """A process that fails after its last property keeps the run from being complete."""
+def test_a_bad_exit_after_the_last_property_is_incomplete(place):
+    """If a process exits with an error after all its properties held, `run` exits with 3."""
     place.engine("import atexit, os\natexit.register(os._exit, 5)")
     _, _, report = place.run("--jobs", "1", check=3)
     assert ["after its last property, its process ended: status 5"] == report["canonical"][
@@ -154,8 +162,8 @@ def test_ends_badly(place):
     assert ALL_HELD == states(report)
 
 
-def test_ids_are_whole(place):
-    """However narrow the table of what is wanting is, an id in it can be given to `explain`."""
+def test_a_narrow_table_keeps_property_ids_intact(place):
+    """At 40 columns, the table of failed properties still shows the complete property id."""
     place.engine(NAMED.format(then="raise ValueError('two is odd')"))
     place.run(check=1)
     sentences = {"fake.second": SimpleNamespace(sentence="The second holds three times.")}
@@ -164,15 +172,15 @@ def test_ids_are_whole(place):
     assert "fake.second" in console.file.getvalue()
 
 
-def test_long_reasons(place):
-    """A reason is not broken where a line would end: it may hold paths and tracebacks."""
+def test_a_long_reason_is_not_wrapped(place):
+    """`run` prints a long import error without inserting line breaks."""
     place.engine("raise ValueError('no import' * 30)")
     assert "no import" * 30 in place.run(check=3)[1]
 
 
 @pytest.mark.parametrize("code", ["import os; os._exit(0)", "raise ValueError('no import')"])
-def test_cannot_begin(place, code):
-    """An engine that cannot be loaded is incomplete: nothing of it was tried."""
+def test_an_engine_that_fails_to_load_is_incomplete(place, code):
+    """If importing the engine raises or exits, every property is missing and `run` exits with 3."""
     place.engine(code)
     _, _, report = place.run(check=3)
     assert {"missing"} == set(states(report).values())
@@ -189,8 +197,8 @@ def test_cannot_begin(place, code):
     ],
     ids=["missing", "unknown value", "none"],
 )
-def test_facts(place, old, new, why):
-    """Facts that are missing or make no sense keep a run from being complete."""
+def test_missing_or_invalid_facts_are_incomplete(place, old, new, why):
+    """If a harness's facts are missing or invalid, `run` names the problem and exits with 3."""
     package = place.engine_home / "fake_engine/__init__.py"
     assert old in ENGINE
     package.write_text(ENGINE.replace(old, new))
@@ -200,8 +208,10 @@ def test_facts(place, old, new, why):
     assert why in said
 
 
-def test_selected(place):
-    """A selection that holds is incomplete; one that fails does not conform."""
+def test_a_selection_never_conforms(place):
+    """With `--select`, `run` exits with 3 if the selected properties hold, and with 1
+    if one fails.
+    """
     _, said, report = place.run("--select", "fake", check=3)
     assert ALL_HELD | {"other.last": "missing"} == states(report)
     assert "only these were selected: fake" in said
@@ -210,44 +220,44 @@ def test_selected(place):
     place.run("--select", "fake.second", check=1)
 
 
-def test_selected_before_the_harness(place):
-    """A selection takes one name each time, so that it does not take the harness as well."""
+def test_select_does_not_consume_the_harness_argument(place):
+    """Each `-s` takes one value, so the harness can follow it on the command line."""
     options = ("-s", "fake.second", "-s", "other", "fake_engine:Engine", "--report", "report.json")
     place.cli("run", *options, check=3)
     outcomes = states(json.loads((place.work / "report.json").read_text()))
     assert {"fake.second", "other.last"} == {i for i, o in outcomes.items() if o == "held"}
 
 
-def test_selects_nothing(place):
-    """A selection of nothing is wrong usage, and names what there is."""
+def test_a_selection_that_matches_nothing_exits_with_2(place):
+    """A `--select` that matches no property lists the valid prefixes, and writes no report."""
     _, said, report = place.run("--select", "fak", check=2)
     assert "the mechanisms are fake, other" in said
     assert report is None
 
 
 def test_unknown_harness(place):
-    """A harness that does not exist is wrong usage, and no report is left."""
+    """If the harness cannot be imported, `run` exits with 2 and removes the old report."""
     (place.work / "report.json").write_text("old")
     _, said = place.cli("run", "fake_engine:Nobody", "--report", "report.json", check=2)
     assert "cannot be imported" in said
     assert not (place.work / "report.json").exists()
 
 
-def test_unknown_name(place):
-    """An unknown name is wrong usage, and says what is installed."""
+def test_an_unregistered_engine_name_exits_with_2(place):
+    """`run nobody` exits with 2 and says that no installed engine registers that harness."""
     _, said = place.cli("run", "nobody", check=2)
     assert "no installed engine registers a harness 'nobody'" in said
 
 
-def test_old_report(place):
-    """The report of an earlier run is gone as soon as another one begins."""
+def test_the_old_report_is_deleted_before_a_run(place):
+    """`run` deletes an earlier report before it imports the engine."""
     place.run(check=0)
     place.engine("import pathlib\nassert not pathlib.Path('report.json').exists()")
     place.run(check=0)
 
 
 def test_optimized(place):
-    """Under `-O` nothing is judged."""
+    """Under `python -O`, `run` exits with 2 and writes no report."""
     _, said, report = place.run(options=("-O",), check=2)
     assert "cannot run under `python -O`" in said
     assert report is None
@@ -266,7 +276,9 @@ def test_optimized(place):
     ],
 )
 def test_core_is_not_pinned(place, core):
-    """Only an engine that asks for just this contract's core is certified."""
+    """If the engine's requirement on core does not pin a supported contract, the run is
+    incomplete.
+    """
     place.engine(core=core)
     _, _, report = place.run(check=3)
     (reason,) = report["canonical"]["reasons"]
@@ -275,13 +287,13 @@ def test_core_is_not_pinned(place, core):
 
 @pytest.mark.parametrize("core", ["alkstore-core[sql]>=0.5.0,<0.6", "Alkstore_Core==0.5.*"])
 def test_core_is_pinned(place, core):
-    """Every way to ask for just this contract's core will do."""
+    """A requirement that pins core 0.5 is accepted with extras, a wildcard or another spelling."""
     place.engine(core=core)
     place.run(check=0)
 
 
-def test_editable(place):
-    """An engine that is installed from its tree can be tried; which code it was is not known."""
+def test_an_editable_engine_has_no_digest(place):
+    """An editable installation can conform, but its report has no engine digest."""
     (info,) = place.engine_home.glob("*.dist-info")
     (info / "direct_url.json").write_text('{"url": "file:///x", "dir_info": {"editable": true}}')
     _, said, report = place.run(check=0)
@@ -289,8 +301,8 @@ def test_editable(place):
     assert "editable installation" in said
 
 
-def test_shadowed(place):
-    """Code that hides what is installed is not taken for it."""
+def test_a_shadowed_engine_has_no_digest(place):
+    """If the engine is imported from outside its installation, the report has no engine digest."""
     shadow = place.path / "shadow/fake_engine"
     shadow.mkdir(parents=True)
     (shadow / "__init__.py").write_text(ENGINE)
@@ -301,8 +313,10 @@ def test_shadowed(place):
     assert "not from what is installed" in " ".join(said.split())
 
 
-def test_tampering(place):
-    """An engine that replaces what it is asked is found out: its parent knows better."""
+def test_a_replaced_property_is_missing(place):
+    """If the engine replaces a property's function, that property is missing because its source
+    differs.
+    """
     place.engine(
         """
         from alkstore_contract.properties import manifest
@@ -327,8 +341,8 @@ def test_tampering(place):
     ],
     ids=["what compares", "what opens stores", "what runs"],
 )
-def test_tampering_with_the_kit(place, code, why):
-    """An engine that changes what the properties stand on is not judged by them."""
+def test_patching_the_suite_is_incomplete(place, code, why):
+    """If the engine patches the suite's own functions, the verdict is "incomplete"."""
     place.engine(f"import sys, alkstore_contract\n{code}")
     _, said, report = place.run("--jobs", "1", check=3)
     assert "incomplete" == report["canonical"]["verdict"]
@@ -336,7 +350,9 @@ def test_tampering_with_the_kit(place, code, why):
 
 
 def test_facts_that_change(place):
-    """Facts that are others at the end than at the beginning are none."""
+    """If a harness changes its facts during the run, or computes them in a property, `run` exits
+    with 3.
+    """
     place.engine(
         """
         import attrs
@@ -354,16 +370,18 @@ def test_facts_that_change(place):
 
 
 @pytest.mark.parametrize("name", ["''", "5", "None"])
-def test_no_name(place, name):
-    """A harness that does not say of which distribution it is cannot be used."""
+def test_an_invalid_distribution_name_is_incomplete(place, name):
+    """If the harness's `distribution` is empty or not a string, `run` exits with 3 without a
+    traceback.
+    """
     place.engine(f"Engine.distribution = {name}")
     _, said, _ = place.run(check=3)
     assert f"not {name}" in said
     assert "Traceback" not in said
 
 
-def test_swallowed(place):
-    """A case that ends well but too late, because it swallows its cancellation, fails."""
+def test_a_case_that_swallows_its_timeout_fails(place):
+    """A case that suppresses the cancellation at its time limit and then returns still fails."""
     place.engine(
         """
         import asyncio, contextlib
@@ -380,16 +398,20 @@ def test_swallowed(place):
 
 
 @pytest.mark.parametrize("message", ["'x' * 70_000_000", r"'\udcff'"], ids=["huge", "surrogate"])
-def test_unspeakable(place, message):
-    """An error of any size, in any characters, is a failure like others."""
+def test_a_huge_or_unencodable_error_is_an_ordinary_failure(place, message):
+    """An error message of 70 MB, or with a lone surrogate, fails its property with
+    bounded output.
+    """
     place.engine(NAMED.format(then=f"raise ValueError({message})"))
     _, said, report = place.run("--jobs", "1", check=1)
     assert ALL_HELD | {"fake.second": "failed"} == states(report)
     assert len(said) < 200_000
 
 
-def test_code_of_another(place):
-    """A harness of elsewhere cannot lend its findings to a distribution."""
+def test_a_harness_defined_elsewhere_gives_no_digest(place):
+    """A harness subclass defined outside the engine's distribution gives a report without an engine
+    digest. A re-exported harness keeps the digest.
+    """
     place.write("mine.py", "from fake_engine import Engine")
     place.write("other.py", "import fake_engine\nclass Engine(fake_engine.Engine): pass")
     for module, why in (("mine", None), ("other", "other was tested but is not a module of")):
@@ -400,8 +422,10 @@ def test_code_of_another(place):
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGKILL])
-def test_ended_from_outside(place, number):
-    """Interrupted it judges what there is; however it ends, nothing of it is left running."""
+def test_a_signal_leaves_no_child_running(place, number):
+    """After SIGINT, `run` writes an incomplete report, and after SIGTERM or SIGKILL none. Its child
+    process always ends.
+    """
     started = place.work / "started"
     then = f"import time; print(os.getpid(), file=open({str(started)!r}, 'w', 1)); time.sleep(60)"
     place.engine("import os\n" + NAMED.format(then=then))
@@ -437,8 +461,8 @@ def test_ended_from_outside(place, number):
 
 @pytest.mark.parametrize("option", ["--report", "--markdown"])
 @pytest.mark.parametrize("where", [".", "/proc/none/x", "conftest.py/x"])
-def test_no_place_for_the_report(place, option, where):
-    """Before anything is tried it is clear that the report can be written."""
+def test_an_unwritable_report_path_exits_with_2(place, option, where):
+    """If `--report` or `--markdown` cannot be written, `run` exits with 2 without a traceback."""
     place.write("conftest.py", "")
     _, said = place.cli("run", "fake_engine:Engine", option, where, check=2)
     assert f"cannot write to {where!r}" in said
@@ -446,7 +470,7 @@ def test_no_place_for_the_report(place, option, where):
 
 
 def test_report_into_a_new_directory(place):
-    """The directories of a report are made."""
+    """`run` creates the missing parent directories of `--report` and `--markdown`."""
     options = ("--report", "a/r.json", "--markdown", "b/c/r.md", "-s", "other")
     place.cli("run", "fake_engine:Engine", *options, check=3)
     assert (place.work / "a/r.json").exists()
@@ -455,7 +479,7 @@ def test_report_into_a_new_directory(place):
 
 @pytest.mark.parametrize("arguments", [("list",), ("list", "--json"), ("explain", "fake.second")])
 def test_output_is_closed(place, arguments):
-    """A command that was started without an output says nothing, and ends well."""
+    """With stdout closed, `list` and `explain` exit with 0 and print no error."""
     command = shlex.join((sys.executable, "-m", "alkstore_contract.cli", *arguments))
     done = subprocess.run(
         f"{command} >&-",
@@ -469,7 +493,7 @@ def test_output_is_closed(place, arguments):
 
 
 def test_output_is_lost(place):
-    """A run whose output goes nowhere goes on; report and exit status say how it ended."""
+    """If stdout is a closed pipe or a full device, `run` still finishes and writes its report."""
     command = "-m alkstore_contract.cli run fake_engine:Engine --report report.json"
     for sink in ("| true", *(f">{full}" for full in ("/dev/full",) if Path(full).exists())):
         (place.work / "report.json").unlink(missing_ok=True)
@@ -483,21 +507,23 @@ def test_output_is_lost(place):
 
 
 @pytest.mark.parametrize("named", [":", "fake_engine:", ":Engine", ".fake_engine:Engine"])
-def test_no_name_of_a_harness(place, named):
-    """What is not of the form of a harness's name is wrong usage, and shown its form."""
+def test_a_malformed_harness_name_exits_with_2(place, named):
+    """For a malformed harness name, `run` exits with 2 and shows the form MODULE:HARNESS."""
     _, said = place.cli("run", named, check=2)
     assert f"{named!r} does not name a harness; use MODULE:HARNESS" in said
 
 
 @pytest.mark.parametrize("jobs", ["0", "-1", "many", "1.5"])
-def test_jobs(place, jobs):
-    """A number of processes is a number."""
+def test_an_invalid_jobs_value_exits_with_2(place, jobs):
+    """`run` exits with 2 unless `--jobs` is an integer of at least 1."""
     _, said = place.cli("run", "fake_engine:Engine", f"--jobs={jobs}", check=2)
     assert f"at least 1, not {jobs!r}" in said
 
 
-def test_printing(place):
-    """What an engine prints, reads or closes is not taken for what the kit says."""
+def test_an_engine_can_use_stdin_and_stdout(place):
+    """An engine that prints JSON or reads stdin does not disturb the suite's messages, and
+    conforms.
+    """
     place.engine(
         """
         import sys
@@ -514,13 +540,13 @@ def test_printing(place):
 
 
 def test_progress_in_a_log(place):
-    """Without a terminal the progress is lines."""
+    """Without a terminal, `run` prints its progress as plain lines."""
     _, said, _ = place.run(check=0)
     assert "4 of 4 run, 0 did not hold" in said
 
 
-def test_markdown(place):
-    """The report as a page says the verdict, the facts, and what was wanting."""
+def test_the_markdown_report_shows_the_results(place):
+    """The `--markdown` report has the verdict, the engine's facts and the failed properties."""
     place.engine(NAMED.format(then="raise ValueError('a | b')"))
     place.cli("run", "fake_engine:Engine", "--markdown", "page.md", check=1)
     page = (place.work / "page.md").read_text()
@@ -531,8 +557,8 @@ def test_markdown(place):
     assert f"| `fake.second` | The second holds three times. | {told} |" in page
 
 
-def test_list(place):
-    """The properties are listed for people, for the contract's page, and for programs."""
+def test_list_prints_the_properties(place):
+    """`list` prints the suite's properties as text, Markdown or JSON."""
     assert "The first holds." in place.cli("list", check=0)[1]
     rows = place.cli("list", "--markdown", check=0)[1].splitlines()
     assert "| `fake.first` | The first holds. | Names | 0.1 |" == rows[2]
@@ -540,22 +566,24 @@ def test_list(place):
     assert IDS == [entry["id"] for entry in listed]
 
 
-def test_explain(place):
-    """A property is explained by its sentence, where it was decided, its cases and its source."""
+def test_explain_describes_a_property(place):
+    """`explain` prints a property's sentence, origin, cases and source, and exits with 2 for an
+    unknown id.
+    """
     _, said = place.cli("explain", "fake.second", check=0)
     for part in ("The second holds three times.", "Names", "0.1", "1, 2, 3", "async def second"):
         assert part in said
     place.cli("explain", "fake.fourth", check=2)
 
 
-def test_bench(place):
-    """It has arguments of its own."""
+def test_bench_has_its_own_help(place):
+    """`alkstore-contract bench --help` lists the benchmark's own options."""
     _, said = place.cli("bench", "--help", check=0)
     assert "--quick" in said
 
 
 def test_warnings_are_errors(place, monkeypatch):
-    """Where warnings are errors, none of the kit's own is laid to the engine."""
+    """With PYTHONWARNINGS=error, a multi-process property still holds on the SQLite engine."""
     monkeypatch.setenv("PYTHONWARNINGS", "error")
     place.kit = place.engine_home
     place.cli("run", "sqlite", "--select", "processes.once", "--report", "r.json", check=3)
@@ -564,8 +592,8 @@ def test_warnings_are_errors(place, monkeypatch):
 
 
 @pytest.mark.parametrize("engine", ["mem", "sqlite"])
-def test_our_engines(place, engine):
-    """An installed engine is named by its entry point."""
+def test_an_installed_engine_is_found_by_its_entry_point(place, engine):
+    """`run mem` and `run sqlite` find the installed engines and test them."""
     command = ("run", engine, "--select", "names.empty", "--report", place.work / "r.json")
     place.kit = place.engine_home
     place.cli(*command, check=3)

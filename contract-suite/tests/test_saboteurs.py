@@ -1,4 +1,4 @@
-"""Every property would find what it is for: each has a saboteur that it catches."""
+"""Every property has a mutant (in `saboteurs/`) that it catches."""
 
 from __future__ import annotations
 
@@ -9,8 +9,10 @@ from matrix import Matrix
 pytestmark = pytest.mark.slow
 
 
-def test_the_tables_are_whole():
-    """Each property has a saboteur; half are stateful; reasons are given; none equal another."""
+def test_the_mutant_tables_are_complete():
+    """Every property has its own mutant, half the mutants are stateful, and each extra failure has
+    a reason.
+    """
     matrix = Matrix()
     faults = faults_of_tables(matrix.table, matrix.properties)
     assert not faults, "\n".join(faults)
@@ -30,8 +32,10 @@ def test_every_mutant_applies():
 
 @pytest.mark.alone
 @pytest.mark.timeout(600)
-def test_each_saboteur_fails_its_property_and_no_relative_unlisted():
-    """The whole matrix is the leg `saboteurs`; here every twentieth meets its own family."""
+def test_sampled_mutants_fail_exactly_the_listed_properties():
+    """Every twentieth mutant fails its own property, and no unlisted property of the same family.
+    The tox environment `saboteurs` runs them all.
+    """
     matrix = Matrix()
     _, faults = matrix.run(matrix.chosen([])[::20], full=False)
     assert not faults, "\n".join(faults)
@@ -40,7 +44,7 @@ def test_each_saboteur_fails_its_property_and_no_relative_unlisted():
 @pytest.mark.alone
 @pytest.mark.timeout(600)
 def test_the_model_finds_a_sample_of_the_stateful_ones():
-    """All of them are tried in the leg `saboteurs`; here every twentieth."""
+    """The model-based properties catch at least nine in ten of a sample of the stateful mutants."""
     matrix = Matrix()
     sample = matrix.stateful(every=20)
     assert sample

@@ -1,4 +1,4 @@
-"""`alkstore-contract verify` and `diff`: a report certifies what it was made on, nothing else."""
+"""`alkstore-contract verify` and `diff`: a report is valid only for the code that it tested."""
 
 import json
 import shutil
@@ -26,20 +26,22 @@ def edit(report, change):
 
 
 def refused(place, why, subject="report.json"):
-    """Verify, and expect to be refused for one reason alone."""
+    """Run `verify`, and check that it rejects the report for exactly one reason."""
     _, said = place.cli("verify", subject, check=1)
     first, *rest = said.strip().splitlines()
     assert why in first, said
     assert ["refused"] == rest, said
 
 
-def test_verified(place, report):
-    """A report certifies the code on which it was made."""
+def test_a_matching_report_is_verified(place, report):
+    """`verify` accepts a conforming report that was made on the installed engine."""
     assert "fake-engine 1.0, contract 0.5: verified" in place.cli("verify", report, check=0)[1]
 
 
-def test_proof_in_the_wheel(place, report):
-    """A report may be put into the package: the digest of the code stays the same."""
+def test_a_report_can_ship_inside_the_package(place, report):
+    """`verify` finds a report inside the engine's package, and adding it does not change the
+    digest.
+    """
     shutil.copy(report, place.engine_home / "fake_engine/contract-report.json")
     place.papers()
     assert "verified" in place.cli("verify", "fake-engine", check=0)[1]
@@ -47,21 +49,23 @@ def test_proof_in_the_wheel(place, report):
     assert json.loads(report.read_text())["canonical"] == again["canonical"]
 
 
-def test_no_proof(place):
-    """A distribution without a report, or that is not installed, is wrong usage."""
+def test_a_missing_report_or_distribution_exits_with_2(place):
+    """`verify` exits with 2 for a distribution that has no report or is not installed."""
     assert "without a contract-report.json" in place.cli("verify", "fake-engine", check=2)[1]
     for name in ("fake-nothing", ""):
         assert f"no distribution {name!r}" in place.cli("verify", name, check=2)[1]
 
 
-def test_other_code(place, report):
-    """Other code of the same version is refused."""
+def test_a_different_build_is_rejected(place, report):
+    """`verify` rejects a report if the engine's code has changed under the same version."""
     place.engine("# changed\n")
     refused(place, "a different build than the installed fake-engine")
 
 
-def test_other_code_beside_the_package(place):
-    """A module that lies beside the package is the engine's code as well."""
+def test_a_changed_top_level_module_is_rejected(place):
+    """`verify` rejects a report if a module that the engine installs beside its package has
+    changed.
+    """
     beside = place.engine_home / "fake_beside.py"
     beside.write_text("x = 1\n")
     place.papers()
@@ -73,7 +77,9 @@ def test_other_code_beside_the_package(place):
 
 @pytest.mark.parametrize("how", ["changed", "added", "removed", "bytecode", "link"])
 def test_changed_after_installation(place, report, how):
-    """Code that is not what the installer put there is refused, whatever the record says."""
+    """`verify` rejects a report if the engine's files were changed, added or removed after
+    installation.
+    """
     package = place.engine_home / "fake_engine"
     if how == "changed":
         with (package / "__init__.py").open("a") as file:
@@ -95,7 +101,7 @@ def test_changed_after_installation(place, report, how):
 
 
 def test_other_version(place, report):
-    """Another version of the engine is refused."""
+    """`verify` rejects a report that was made on another version of the engine."""
     (info,) = place.engine_home.glob("*.dist-info")
     shutil.rmtree(info)
     place.papers(version="1.1")
@@ -103,20 +109,22 @@ def test_other_version(place, report):
 
 
 def test_not_installed(place, report):
-    """A report on an engine that is not here is refused."""
+    """`verify` rejects a report whose engine is not installed."""
     shutil.rmtree(place.engine_home)
     refused(place, "no distribution 'fake-engine' is installed")
 
 
 def test_editable(place, report):
-    """An engine that is installed from its tree is refused."""
+    """`verify` rejects a report if the engine is now an editable installation."""
     (info,) = place.engine_home.glob("*.dist-info")
     (info / "direct_url.json").write_text('{"url": "file:///x", "dir_info": {"editable": true}}')
     refused(place, "editable installation")
 
 
 def test_made_on_editable(place):
-    """A report that was made on an editable installation is refused."""
+    """`verify` rejects a report that was made on an editable installation, since it has
+    no digest.
+    """
     (info,) = place.engine_home.glob("*.dist-info")
     mark = info / "direct_url.json"
     mark.write_text('{"url": "file:///x", "dir_info": {"editable": true}}')
@@ -126,52 +134,54 @@ def test_made_on_editable(place):
 
 
 def test_no_longer_pinned(place, report):
-    """An engine that has come to admit another core is refused."""
+    """`verify` rejects a report if the installed engine no longer pins core's version."""
     place.papers(core="alkstore-core")
     refused(place, "does not pin the contract")
 
 
 def test_other_contract(place, report):
-    """A report about another contract is refused."""
+    """`verify` rejects a report for another contract version than the engine implements."""
     edit(report, lambda r: r["canonical"].update(contract="0.6"))
     _, said = place.cli("verify", report, check=1)
     assert "The report is for contract 0.6; the installed engine implements contract 0.5." in said
 
 
 def test_other_suite(place, report, tmp_path):
-    """A report that another suite of the same version made is refused."""
+    """`verify` rejects a report that was made by a different build of the suite."""
     place.kit = install_kit(tmp_path / "other", SUITE + "\n# another\n")
     refused(place, "another suite than the installed alkstore-contract")
 
 
 def test_other_property(place, report, tmp_path):
-    """A report is refused by a kit whose property of that id is another one."""
+    """`verify` rejects a report if one of the suite's properties now has different cases."""
     place.kit = install_kit(tmp_path / "other", SUITE.replace("cases=(1, 2, 3)", "cases=(1, 2)"))
     assert "result of fake.second does not match" in place.cli("verify", report, check=1)[1]
 
 
 def test_missing_property(place, report, tmp_path):
-    """A report is refused by a kit that has a property more."""
+    """`verify` rejects a report that lacks one of the installed suite's properties."""
     more = '\n@prop("fake.new", decided="Names")\nasync def new(case):\n    """It is new."""\n'
     place.kit = install_kit(tmp_path / "other", SUITE + more)
     assert "The report lacks properties: fake.new." in place.cli("verify", report, check=1)[1]
 
 
 def test_unknown_property(place, report):
-    """A report with a property that the kit does not know is refused."""
+    """`verify` rejects a report with a property that the installed suite does not have."""
     wrong = {"state": "held", "cases": 1, "source": "0"}
     edit(report, lambda r: r["canonical"]["outcomes"].update({"fake.gone": wrong}))
     assert "does not know: fake.gone" in place.cli("verify", report, check=1)[1]
 
 
 def test_not_conforming(place):
-    """A report that says the engine does not conform certifies nothing."""
+    """`verify` rejects a report whose verdict is "incomplete"."""
     place.run("--select", "fake", check=3)
     refused(place, "The report's verdict is incomplete.")
 
 
 def test_edited_verdict(place):
-    """A verdict that was edited to `conforms` does not fit its outcomes."""
+    """`verify` rejects a report whose verdict was edited to "conforms", and names the missing
+    property.
+    """
     place.run("--select", "fake", check=3)
     report = place.work / "report.json"
     edit(report, lambda r: r["canonical"].update(verdict="conforms"))
@@ -181,7 +191,9 @@ def test_edited_verdict(place):
 
 
 def test_edited_outcome(place):
-    """An outcome that was edited, with all that depends on it, is seen by the seal."""
+    """`verify` detects by the seal that a report's outcomes and verdict were edited
+    consistently.
+    """
     place.run("--select", "fake", check=3)
     report = place.work / "report.json"
 
@@ -209,8 +221,10 @@ def test_edited_outcome(place):
         ('{"canonical": {"format": 1}, "seal": "", "run": []}', "canonical: an object with"),
     ],
 )
-def test_garbage(tmp_path, text, why):
-    """What is no report is told apart from one, with a reason."""
+def test_a_file_that_is_not_a_report_is_rejected(tmp_path, text, why):
+    """`read` raises `ReportError` with a reason for a missing file, bad JSON or another
+    structure.
+    """
     file = tmp_path / "x.json"
     file.write_text(text)
     with pytest.raises(ReportError, match=why):
@@ -233,8 +247,8 @@ def test_garbage(tmp_path, text, why):
         (("more",), 1, "canonical: "),
     ],
 )
-def test_misshapen(report, where, value, why):
-    """A report of which one part is not as it should be is refused, with the part named."""
+def test_a_malformed_report_field_is_named(report, where, value, why):
+    """`read` raises a `ReportError` that names a report's invalid field."""
 
     def break_it(whole):
         part = whole["canonical"]
@@ -247,8 +261,10 @@ def test_misshapen(report, where, value, why):
         read(report)
 
 
-def test_diff(place, report):
-    """Two reports of the same code are equal; what differs between others is named."""
+def test_diff_names_the_changed_fields(place, report):
+    """`diff` prints nothing for two reports on the same code, and otherwise names each changed
+    field.
+    """
     old = place.work / "old.json"
     shutil.copy(report, old)
     place.run("--jobs", "1", check=0)

@@ -1,4 +1,4 @@
-"""The matrix's processes, from the outside: hand them work, replace them when they hang."""
+"""Manage the mutation matrix's processes: send them work, and replace those that hang."""
 
 from __future__ import annotations
 

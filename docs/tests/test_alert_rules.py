@@ -123,7 +123,9 @@ async def scrape():
 
 
 def test_each_rule_fires_and_stays_quiet(promtool, tmp_path):
-    """Every rule has a case of each kind."""
+    """Under promtool, each documented alert fires for a bad series and stays quiet for a healthy
+    one.
+    """
     assert {case[0] for case in CASES} == set(re.findall(r"alert: (\w+)", RULES))
     tests = [
         {
@@ -140,12 +142,14 @@ def test_each_rule_fires_and_stays_quiet(promtool, tmp_path):
 
 
 def test_the_cases_use_real_series(scrape):
-    """A scrape has each series with exactly those labels, and the rules use no other metric."""
+    """Every metric in the alert rules is in a real scrape, with the labels that the
+    test cases use.
+    """
     used = {series(name, labels) for _, _, name, labels, *_ in CASES if name != "up"}
     assert used <= {line.rpartition(" ")[0] for line in scrape.splitlines()}
     assert set(re.findall(r"alkstore_\w+", RULES)) == {each.partition("{")[0] for each in used}
 
 
 def test_a_scrape_follows_the_conventions(promtool, scrape):
-    """`promtool check metrics` finds nothing."""
+    """`promtool check metrics` finds no problem in a real scrape."""
     promtool("check", "metrics", text=scrape)

@@ -35,8 +35,10 @@ def demo(tmp_path, *options, directory=CENSUS):
 
 # CI also runs `make demo`, which uses SQLite.
 @pytest.mark.parametrize("engine", [pytest.param("sqlite", marks=pytest.mark.repeat), "postgres"])
-async def test_demo(engine, tmp_path, request):
-    """The totals are right despite the kill, and the printed command and links show the run."""
+async def test_demo_counts_correctly_despite_a_killed_worker(engine, tmp_path, request):
+    """The census demo prints the right totals although its worker is killed, and its status-page
+    links show the jobs.
+    """
     options = ["--url", request.getfixturevalue("postgres_url")] if engine == "postgres" else []
     ran = demo(tmp_path, *options)
 

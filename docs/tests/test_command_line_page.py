@@ -1,4 +1,4 @@
-"""The page of the command line: what it shows works as it stands, and nothing is left out."""
+"""The command-line reference: its examples work, and it lists every command."""
 
 import re
 
@@ -11,8 +11,10 @@ from wheelhouse import ROOT
 PAGE = ROOT / "docs/reference/command-line.md"
 
 
-def test_walk(tmp_path):
-    """Whoever follows the page in one shell sees what it prints."""
+def test_the_pages_commands_print_what_it_shows(tmp_path):
+    """Run in order in one shell, the command-line page's examples print the output that
+    it shows.
+    """
     here = tmp_path / "newcomer"
     here.mkdir()
     environment = surroundings(tmp_path)
@@ -21,8 +23,8 @@ def test_walk(tmp_path):
     assert "Traceback" not in errors
 
 
-def test_every_command_is_on_it():
-    """The table lists exactly the commands and their subcommands."""
+def test_the_page_lists_every_command():
+    """The command-line page's table lists exactly the CLI's commands and subcommands."""
     table = PAGE.read_text().partition("| To | Commands |\n")[2].partition("\n\n")[0]
     listed = [re.split("[ /]", each) for each in re.findall("`(.+?)`", table)]
     assert {name: set(parts) for name, *parts in listed} == {

@@ -1,4 +1,4 @@
-"""The contract's page and the properties of the kit speak of the same."""
+"""The contract's pages agree with the properties of the conformance suite."""
 
 import re
 
@@ -25,15 +25,15 @@ def headings():
     return found
 
 
-def test_tables():
-    """The built page lists every property and every requirement of the specification."""
+def test_the_page_lists_every_property_and_requirement():
+    """The built properties page lists every property and every requirement of the specification."""
     text = with_tables(PAGE.read_text(encoding="utf-8"))
     assert [] == [id_ for id_ in manifest() if f"`{id_}`" not in text]
     assert [] == [item.wanted for item in BACKLOG if item.wanted not in text]
 
 
-def test_decided():
-    """Every property was decided in a section of the page, or in a decision that is on record."""
+def test_every_property_cites_an_existing_source():
+    """Each property's `decided` field names a section of the contract or a decision record."""
     decisions = {
         f"decision {path.name[:3]}"
         for path in (ROOT / "docs/internals/decisions").glob("[0-9]*.md")
@@ -43,17 +43,19 @@ def test_decided():
 
 
 @pytest.mark.parametrize("item", BACKLOG, ids=range(1, len(BACKLOG) + 1))
-def test_backlog(item):
-    """Each entry of the backlog is shown by properties that exist."""
+def test_each_backlog_entry_has_properties(item):
+    """Each requirement in the specification's backlog is covered by properties that exist."""
     assert ids_of(item, list(manifest()))
 
 
-def test_backlog_is_whole():
-    """The specification's backlog has 23 entries."""
+def test_the_backlog_is_complete():
+    """`BACKLOG` has all 23 distinct requirements of the specification."""
     assert 23 == len({item.wanted for item in BACKLOG})
 
 
-def test_backlog_names_properties():
-    """An entry that names a property that does not exist is an error."""
+def test_an_unknown_property_in_the_backlog_is_an_error():
+    """`ids_of` raises `LookupError` for a backlog entry that names a property that does
+    not exist.
+    """
     with pytest.raises(LookupError, match=r"no property 'queues\.gone'"):
         ids_of(Item(wanted="It is gone", shown_by=("queues.gone",)), list(manifest()))

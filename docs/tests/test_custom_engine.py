@@ -1,4 +1,4 @@
-"""An engine by a stranger: the guide is walked from `pip install` to a published report."""
+"""The guide to writing an engine works, from `pip install` to a conformance report."""
 
 import json
 import subprocess
@@ -37,8 +37,10 @@ def excerpts():
 
 
 @pytest.mark.timeout(600)
-def test_walk(tmp_path):
-    """Whoever follows the guide has an engine that conforms, and a wheel with a proof of it."""
+def test_following_the_guide_builds_a_conforming_engine(tmp_path):
+    """Running the guide's steps builds an engine whose report conforms and that imports no SQL
+    module.
+    """
     here = tmp_path / "newcomer"
     here.mkdir()
     environment = installing(tmp_path)
@@ -57,14 +59,16 @@ def test_walk(tmp_path):
 
 
 @pytest.mark.parametrize(("path", "body"), excerpts())
-def test_excerpt(path, body):
-    """What the guide shows of the example is in it, however it is indented there."""
+def test_each_excerpt_matches_the_example(path, body):
+    """Each code excerpt in the engine guide appears in the example's source, ignoring
+    indentation.
+    """
     shown, source = words(body), words((EXAMPLE / path).read_text(encoding="utf-8"))
     assert any(shown == source[at : at + len(shown)] for at in range(len(source)))
 
 
-def test_outside_the_workspace():
-    """The example is a distribution of its own and no member of the workspace."""
+def test_the_example_is_not_a_workspace_member():
+    """The example engine is a separate distribution, outside the uv workspace."""
     workspace = tomllib.loads((ROOT / "pyproject.toml").read_text())["tool"]["uv"]["workspace"]
     members = {path for pattern in workspace["members"] for path in ROOT.glob(pattern)}
     assert ROOT / "packages/core" in members

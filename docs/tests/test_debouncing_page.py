@@ -34,7 +34,7 @@ async def page(request):
 
 @pytest.mark.parametrize("page", [BOUNDED], ids=["bounded"], indirect=True)
 async def test_runs_every_minute(page):
-    """Under constant edits, each minute has one run, even if an edit comes before the worker."""
+    """With an edit every ten seconds, the guide's bounded example reindexes once a minute."""
     runs = []
     for second in range(0, 241, 10):
         await page.save(7, second)

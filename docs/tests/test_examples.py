@@ -74,8 +74,10 @@ def commands():
 
 
 @pytest.mark.parametrize(("page", "blocks"), examples())
-def test_example(page, blocks, tmp_path, request):
-    """An example runs as it stands, warns of nothing and leaves nothing open."""
+def test_example_runs_cleanly(page, blocks, tmp_path, request):
+    """Each Python example in the documentation runs without errors, warnings or leaked
+    resources.
+    """
     environment = {**os.environ}
     if any("DATABASE_URL" in source for _, source in blocks):
         environment["DATABASE_URL"] = request.getfixturevalue("postgres_url")

@@ -25,7 +25,7 @@ TIMEOUT_S = 60.0
 
 
 class Running(NamedTuple):
-    """What a test talks to."""
+    """The running example: its database URL, an HTTP client and its environment."""
 
     database: str
     client: httpx.Client
@@ -42,7 +42,7 @@ def database(request, tmp_path):
 
 @contextlib.contextmanager
 def process(environment, *command):
-    """A process of the example's that ends in order when it is told to."""
+    """Run one of the example's processes, and check that SIGTERM stops it cleanly."""
     started = subprocess.Popen(
         [sys.executable, "-W", "error", *command],
         env=environment,
@@ -64,7 +64,7 @@ def process(environment, *command):
 
 @pytest.fixture
 def running(database, webhook):
-    """The web process, answering."""
+    """The example's web server, once it accepts requests."""
     environment = {
         **os.environ,
         "ALKSTORE_URL": database,
@@ -107,7 +107,7 @@ class Webhook(http.server.ThreadingHTTPServer):
 
 
 class Answer(http.server.BaseHTTPRequestHandler):
-    """Takes a message."""
+    """A request handler that records each webhook call."""
 
     def do_POST(self):
         body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
@@ -131,7 +131,7 @@ def webhook():
 
 
 def until(condition):
-    """Wait for what other processes do; return it."""
+    """Poll a function until it returns a true value, and return that."""
     deadline = time.monotonic() + TIMEOUT_S
     while not (value := condition()):
         assert time.monotonic() < deadline
@@ -147,8 +147,8 @@ async def waiting(database):
         return jobs.ready, webhooks.ready
 
 
-async def test_order(running, webhook):
-    """An order waits for a worker; the worker confirms it and calls the webhook once."""
+async def test_a_worker_confirms_an_order(running, webhook):
+    """A posted order stays "placed" until a worker confirms it and calls the webhook once."""
     answer = running.client.post("/orders", json={"reference": "A-1", "item": "tea"})
     assert 201 == answer.status_code
     order = answer.json()["id"]
@@ -177,7 +177,7 @@ async def test_order(running, webhook):
 
 
 async def test_refused_order_leaves_nothing(running, webhook):
-    """An order that fails at its end leaves no row, no job and no event."""
+    """An order with a duplicate reference gets 409, and adds no job, event or webhook call."""
     first = running.client.post("/orders", json={"reference": "A-1", "item": "tea"})
     events = running.client.get("/events").json()
 

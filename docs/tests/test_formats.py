@@ -1,4 +1,4 @@
-"""The documents of the local stores' formats say what the code makes."""
+"""The pages on the local stores' file formats match the files that the code creates."""
 
 import contextlib
 import re
@@ -42,8 +42,8 @@ def documented(page) -> sqlite3.Connection:
 
 @each_format
 @pytest.mark.parametrize("adopted", [False, True])
-async def test_the_ddl_is_the_codes(format_, page, adopted, tmp_path):
-    """Tables, columns, types, defaults, keys, indexes and the marker are the same."""
+async def test_the_documented_ddl_matches_a_real_file(format_, page, adopted, tmp_path):
+    """A format page's DDL creates the same tables, indexes and marker as opening a store does."""
     path = tmp_path / format_.file
     if adopted:
         path.touch()
@@ -62,7 +62,7 @@ async def test_the_ddl_is_the_codes(format_, page, adopted, tmp_path):
 
 @each_format
 def test_a_page_names_its_format_and_file(format_, page):
-    """The title is the marker, and the file's name is in it."""
+    """Each format page has the format marker as its title, and mentions the file name."""
     text = (ROOT / "docs" / "reference" / page).read_text(encoding="utf-8")
     assert text.startswith(f"# {format_.marker}\n")
     assert format_.file in text

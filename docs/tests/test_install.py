@@ -19,8 +19,8 @@ COMMIT = "git init -q && git add . && git -c user.name=test -c user.email= commi
 @pytest.mark.parametrize(
     "source", [pytest.param("./packages/core", marks=pytest.mark.repeat), "git+"]
 )
-def test_install(source, tmp_path):
-    """A fresh environment gets core and an engine from a checkout or a git URL."""
+def test_the_readmes_install_commands_work(source, tmp_path):
+    """The README's commands install from a checkout or a git URL, and its example then runs."""
     if source == "git+" and shutil.which("git") is None:
         pytest.skip("installing from a git URL: install git to include it")
     install = next(body for _, _, body in fences(README, "bash") if source in body)

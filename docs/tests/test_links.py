@@ -33,8 +33,8 @@ def resolves(page, target):
 @pytest.mark.parametrize(
     "page", [ROOT / "CONTRIBUTING.md", *PAGES], ids=lambda page: page.relative_to(ROOT).as_posix()
 )
-def test_links(page):
-    """No link on the page is broken."""
+def test_relative_links_resolve(page):
+    """Every relative link on a page leads to an existing file and heading."""
     targets = LINK.findall(FENCED.sub("", page.read_text(encoding="utf-8")))
     broken = [target for target in targets if not resolves(page, target)]
     assert not broken, " ".join(broken)

@@ -1,4 +1,4 @@
-"""The shell commands of the local stores' pages are commands, and the binding shown is one."""
+"""The commands and the binding on the local stores' pages are valid."""
 
 import re
 import shlex
@@ -23,13 +23,13 @@ def commands():
 
 
 @pytest.mark.parametrize("line", commands())
-def test_command(line):
-    """The command line understands it."""
+def test_each_documented_command_parses(line):
+    """The CLI's parser accepts each `alkstore-localstores` command on the local stores' pages."""
     assert parser().parse_args(shlex.split(line, comments=True)).run
 
 
-def test_binding():
-    """What the guide exports by hand is read as the binding of the queue `jobs`."""
+def test_the_documented_binding_is_valid():
+    """`queue_binding` reads the guide's `export` line as the binding of the queue `jobs`."""
     (shown,) = re.findall(r"^export (\w+_BINDING=.+)$", GUIDE.read_text(), re.MULTILINE)
     (assignment,) = shlex.split(shown)
     name, _, value = assignment.partition("=")

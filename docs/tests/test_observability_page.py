@@ -28,7 +28,7 @@ def first_column(page, heading):
 
 
 def test_log_events():
-    """The page lists exactly the events that core logs."""
+    """The logs page lists exactly the events that core logs."""
     source = "\n".join(path.read_text(encoding="utf-8") for path in CORE.rglob("*.py"))
     logged = set(re.findall(r'(?:events?|\.warn|\.warn_once)\(\s*f?"([a-z_.{}]+)"', source))
     logged.remove("queue.{change}")
@@ -38,8 +38,8 @@ def test_log_events():
     assert logged == set(re.findall(r"`([\w.]+)`", " ".join(items)))
 
 
-async def test_metrics():
-    """Every metric of Prometheus' has a row."""
+async def test_the_metrics_page_lists_every_metric():
+    """The metrics page's table lists exactly the metrics that a scrape returns."""
     registry = CollectorRegistry()
     WorkerMetrics(registry=registry)
     async with MemStore() as store:
@@ -48,6 +48,6 @@ async def test_metrics():
     assert named == first_column(METRICS, "| Metric | Labels")
 
 
-def test_outcomes():
-    """Every outcome has a row."""
+def test_the_logs_page_lists_every_outcome():
+    """The logs page's table lists exactly the values of `Outcome`."""
     assert {str(outcome) for outcome in Outcome} == first_column(PAGE, "| Outcome | The job")

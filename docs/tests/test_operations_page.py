@@ -1,4 +1,4 @@
-"""The commands of pages that are not walked are commands, with these options."""
+"""The `alkstore` commands on pages that no other test runs are valid."""
 
 import re
 import shlex
@@ -20,8 +20,8 @@ COMMANDS = [
 
 
 @pytest.mark.parametrize("line", COMMANDS)
-def test_command(line):
-    """The command line understands it."""
+def test_each_documented_command_parses(line):
+    """The CLI's parser accepts each `alkstore` command that the documentation shows."""
     rest = shlex.split(line, comments=True)
     command, context = root, None
     while isinstance(command, click.Group) and rest:

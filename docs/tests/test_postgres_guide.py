@@ -1,4 +1,4 @@
-"""What the Postgres guides show in other languages than Python holds as well."""
+"""The SQL, shell commands and configuration in the Postgres guides are correct."""
 
 import configparser
 import os
@@ -23,14 +23,14 @@ ENGINE_TESTS = ROOT / "packages/postgres/tests"
 ROLES, *QUERIES = [body for page in (PAGE, OPERATIONS) for _, _, body in fences(page, "sql")]
 
 
-def test_roles():
-    """The grants that the page shows are those with which the engine's tests use everything."""
+def test_the_documented_grants_are_the_tested_ones():
+    """The Postgres guide's grants equal `roles.sql`, which the engine's tests use."""
     assert (ENGINE_TESTS / "roles.sql").read_text().strip() == ROLES.strip()
 
 
 @pytest.mark.parametrize("query", QUERIES, ids=range(1, len(QUERIES) + 1))
-async def test_query(postgres_url, query):
-    """A monitoring query runs on the tables that are there."""
+async def test_each_documented_query_runs(postgres_url, query):
+    """Each monitoring query in the Postgres guides runs without error on a real database."""
     async with PostgresStore(postgres_url) as store:
         await store.queue("emails").enqueue({})
     connection = await asyncpg.connect(postgres_url)
@@ -39,8 +39,8 @@ async def test_query(postgres_url, query):
     await connection.close()
 
 
-async def test_query_names_who_holds_a_stream_back(postgres_url):
-    """The query for open publishers shows the session, and nothing once it has ended."""
+async def test_query_finds_open_publishers(postgres_url):
+    """The guide's `pg_locks` query lists a session with an uncommitted publish until it commits."""
     (query,) = [query for query in QUERIES if "pg_locks" in query]
     connection = await asyncpg.connect(postgres_url)
     async with PostgresStore(postgres_url) as store:
@@ -69,7 +69,9 @@ async def test_query_copies_the_sequences(postgres_url):
 
 
 async def test_query_shows_sessions(postgres_url):
-    """The library's sessions bear its name: those of the pool, and the one that listens."""
+    """The guide's session query lists the pool's and the listener's connections by application
+    name.
+    """
     (query,) = [query for query in QUERIES if "'alkstore%'" in query]
     connection = await asyncpg.connect(postgres_url)
     async with PostgresStore(postgres_url) as store, store.listen("prices"):
@@ -78,8 +80,8 @@ async def test_query_shows_sessions(postgres_url):
     assert {"alkstore", "alkstore listener"} == {row["application_name"] for row in rows}
 
 
-def test_commands(postgres_url):
-    """Each `alkstore-postgres` command of the page runs, and ends as it should."""
+def test_each_documented_command_succeeds(postgres_url):
+    """Each `alkstore-postgres` command in the Postgres guide exits with 0."""
     environment = {
         **os.environ,
         "PATH": f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}",
@@ -100,7 +102,7 @@ def test_commands(postgres_url):
 
 
 def test_pgbouncer():
-    """PgBouncer is tried with the mode that the page shows."""
+    """The pooler guide's PgBouncer configuration has the pool mode that the engine's tests use."""
     (body,) = [body for _, _, body in fences(POOLERS, "ini")]
     shown = configparser.ConfigParser()
     shown.read_string(body)
@@ -110,8 +112,8 @@ def test_pgbouncer():
     assert {"pool_mode", "max_client_conn", "default_pool_size"} == set(shown["pgbouncer"])
 
 
-def test_options():
-    """The table of options names each of them, with its default."""
+def test_the_options_table_matches_postgres_opts():
+    """The Postgres guide's table lists every field of `PostgresOpts` with its default."""
     table = PAGE.read_text().split("## Options", 1)[1]
     (_, _), *rows = re.findall(r"^\| `(\w+)` \| (.+?) \|", table, flags=re.MULTILINE)
     shown = {name: default.strip("`").removesuffix(" s") for name, default in rows}

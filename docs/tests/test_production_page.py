@@ -20,7 +20,9 @@ def find(name, pattern):
 
 
 def test_the_files_agree():
-    """They run one command, probe its port, and allow `grace` plus 20 seconds to stop."""
+    """The Docker, systemd, Compose and Kubernetes examples agree on the worker's command, its
+    health port, and a stop timeout of `grace` plus 20 seconds.
+    """
     command = " ".join(json.loads(find("Dockerfile", r"^CMD (.+)")))
     assert command.startswith(find("shop-worker.service", r"^ExecStart=\S+/(.+)"))
     assert "--health-port " + find("deployment.yaml", r"containerPort: (\d+)") in command

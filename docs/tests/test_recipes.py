@@ -24,8 +24,8 @@ CHANGES = {
 
 
 @pytest.mark.parametrize(("line", "source"), [(at, body) for at, _, body in fences(PAGE, "python")])
-def test_on_postgres(line, source, postgres_url, tmp_path):
-    """Nothing else changes."""
+def test_each_recipe_runs_on_postgres(line, source, postgres_url, tmp_path):
+    """Each recipe runs on Postgres after changing only its store and its primary key type."""
     for old, new in CHANGES.items():
         source = source.replace(old, new)
     done = subprocess.run(

@@ -18,8 +18,10 @@ def enqueue(path):
     app.close_sync()
 
 
-def test_removal(tmp_path):
-    """Only the application's table remains, it can be renamed, and alkstore can be added again."""
+def test_the_removal_script_drops_only_alkstores_tables(tmp_path):
+    """After the guide's removal script, only the application's table remains. That table can be
+    renamed, and alkstore can be added again.
+    """
     path = tmp_path / "app.db"
     (script,) = [body for _, _, body in fences(PAGE, "sql")]
     enqueue(path)

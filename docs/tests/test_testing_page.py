@@ -14,7 +14,9 @@ PAGE = ROOT / "docs/testing/testing.md"
 
 @pytest.mark.parametrize(("name", "fewest"), [("testing.md", 6), ("eager.md", 1)])
 def test_the_pages_tests_pass(tmp_path, name, fewest):
-    """Each block with a test is a module of a suite with the configuration that is shown."""
+    """The tests shown in the testing guides pass under pytest, with the configuration that is
+    shown.
+    """
     (configuration,) = [body for _, _, body in fences(PAGE, "toml")]
     (tmp_path / "pyproject.toml").write_text(configuration)
     blocks = [body for _, _, body in fences(PAGE.with_name(name), "python") if "def test_" in body]

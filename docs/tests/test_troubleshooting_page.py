@@ -93,7 +93,9 @@ def worker(tmp_path, monkeypatch):
 
 
 def test_the_commands_answer_the_questions(worker, tmp_path):
-    """Every command block runs as it is written, and does what the page says."""
+    """Each command on the troubleshooting page runs against a real worker and does what the page
+    says.
+    """
     search, why, workflow, signal, schedules, run_now, redrive, drain = (
         body for _, _, body in fences(PAGE, "bash")
     )

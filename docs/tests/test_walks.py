@@ -1,4 +1,4 @@
-"""Tutorial and pages of the frameworks: whoever follows one gets what it shows."""
+"""The tutorial and the framework guides work when their steps are run in order."""
 
 import re
 import shlex
@@ -42,8 +42,10 @@ def free_port():
 
 
 @pytest.mark.timeout(600)
-def test_tutorial(tmp_path, request):
-    """From `pip install` on, in an empty directory and an environment of its own."""
+def test_the_tutorial_works_from_an_empty_directory(tmp_path, request):
+    """The tutorial's steps, from `pip install` on, run in a fresh environment and print what it
+    shows.
+    """
     here = tmp_path / "newcomer"
     here.mkdir()
     environment = postgres(TUTORIAL, installing(tmp_path), request)
@@ -57,8 +59,8 @@ def test_tutorial(tmp_path, request):
 
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("page", FRAMEWORKS, ids=lambda page: page.stem)
-def test_framework(page, tmp_path, request):
-    """A page's application is built, served, tested and worked for, as it stands."""
+def test_each_framework_guide_works(page, tmp_path, request):
+    """Each framework guide's steps run as written, without a traceback."""
     here = tmp_path / "newcomer"
     here.mkdir()
     environment = postgres(page, surroundings(tmp_path), request) | {
@@ -73,8 +75,8 @@ def test_framework(page, tmp_path, request):
     assert "Traceback" not in errors
 
 
-def test_a_walk_that_does_not_begin_says_why(tmp_path):
-    """What the shell said is told, also where no block has printed anything."""
+def test_a_shell_syntax_error_is_reported(tmp_path):
+    """If a page's shell block has a syntax error, `walk` fails with the shell's message."""
     page = tmp_path / "page.md"
     page.write_text("# A page\n\n```bash\nif true\n```\n")
     with pytest.raises(AssertionError, match="syntax error"):
@@ -83,7 +85,9 @@ def test_a_walk_that_does_not_begin_says_why(tmp_path):
 
 @pytest.mark.parametrize("page", INSTALLING, ids=lambda page: page.stem)
 def test_framework_installs(page):
-    """A page installs alkstore from a checkout, and only packages that its walk runs on."""
+    """Each framework guide installs alkstore from a checkout, and names only packages and extras
+    that the test environment has.
+    """
     lines = [
         line
         for _, language, _, body in blocks(page)

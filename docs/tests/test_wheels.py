@@ -1,4 +1,4 @@
-"""What is built holds what it should, and each wheel works alone."""
+"""The built distributions have the right contents, and each wheel works on its own."""
 
 import re
 import subprocess
@@ -132,8 +132,8 @@ def run(python, code):
 
 
 @each_distribution
-def test_wheel(house, name):
-    """A wheel holds its import package with py.typed, its licence, and no tests."""
+def test_wheel_has_its_package_and_licence(house, name):
+    """A wheel contains its import package with py.typed, its licence, and no tests."""
     package = name.replace("-", "_")
     with zipfile.ZipFile(wheel(house, name)) as archive:
         names = archive.namelist()
@@ -148,8 +148,8 @@ def test_wheel(house, name):
 
 
 @each_distribution
-def test_wheel_is_whole(house, name):
-    """A wheel holds all that its package is made of: templates and style sheets too."""
+def test_wheel_has_every_source_file(house, name):
+    """A wheel contains every file under its `src`, including templates and style sheets."""
     source = ROOT / next(m for m, p in PROJECTS.items() if p["name"] == name) / "src"
     files = {p.relative_to(source).as_posix() for p in source.rglob("*") if p.is_file()}
     with zipfile.ZipFile(wheel(house, name)) as archive:
@@ -170,8 +170,8 @@ def test_sdist(house, name):
 
 
 @each_distribution
-def test_alone(alone, name):
-    """A wheel installs alone, brings exactly what it declares, and imports without a warning."""
+def test_wheel_installs_alone(alone, name):
+    """A wheel installs with exactly the expected dependencies, and imports without a warning."""
     python = alone(name)
     uv("pip", "check", "--quiet", "--python", python)
     listing = "from importlib.metadata import distributions as d\nfor x in d(): print(x.name)"
@@ -187,14 +187,14 @@ def test_core_without_sqlalchemy(alone, name):
 
 
 @each_distribution
-def test_engines(alone, name):
-    """The entry points that a wheel declares can be loaded."""
+def test_engine_entry_points_load(alone, name):
+    """Every `alkstore.engines` entry point that a wheel declares can be loaded."""
     declared = MEMBERS[name].get("entry-points", {}).get("alkstore.engines", {})
     assert sorted(declared) == sorted(run(alone(name), LOAD_ENGINES))
 
 
 def test_command_without_its_extra(alone):
-    """The script of core is there without the extra, and says what to install."""
+    """Without the `cli` extra, the `alkstore` script exits with 2 and says what to install."""
     script = alone("alkstore-core").with_name("alkstore")
     done = subprocess.run([script, "status"], check=False, capture_output=True, text=True)
     assert done.returncode == 2

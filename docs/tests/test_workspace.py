@@ -55,8 +55,8 @@ def locked(python):
     return found
 
 
-def test_lockstep():
-    """All distributions of the contract carry one version."""
+def test_distributions_share_one_version():
+    """All distributions except alkstore-localstores have the same version."""
     versions = {p["name"]: p["version"] for p in PROJECTS.values() if p["name"] not in OWN_TRAIN}
     assert len(set(versions.values())) == 1, versions
 
@@ -84,8 +84,10 @@ def test_needs_core(member):
 
 
 @each_member
-def test_anatomy(member):
-    """A distribution has its papers, and one import package named after it."""
+def test_each_distribution_has_the_standard_layout(member):
+    """Each distribution has a README, changelog, licence, tests, metadata and one
+    import package.
+    """
     project = PROJECTS[member]
     package = member / "src" / project["name"].replace("-", "_")
     assert [package] == [p for p in (member / "src").iterdir() if p.suffix != ".egg-info"]
@@ -101,8 +103,8 @@ def test_anatomy(member):
 
 
 @each_member
-def test_fragments(member):
-    """A changelog fragment is named after its issue and one of the known kinds of change."""
+def test_changelog_fragments_have_valid_names(member):
+    """Each changelog fragment's name has an issue number or `+name`, and a known type of change."""
     kinds = "|".join(t["directory"] for t in ROOT_PROJECT["tool"]["towncrier"]["type"])
     for fragment in (member / "changelog.d").glob("[!.]*"):
         assert re.fullmatch(rf"(\d+|\+[\w-]+)\.({kinds})(\.\d+)?\.md", fragment.name)
@@ -134,7 +136,7 @@ def test_every_member_is_published():
 
 @each_python
 def test_lock_covers(python):
-    """Each declared requirement is locked, at a version that it admits."""
+    """Each declared requirement is in the lock file, at a version that satisfies it."""
     versions = locked(python)
     for requirement in declared():
         version = versions[canonicalize_name(requirement.name)]
@@ -145,7 +147,7 @@ def test_lock_covers(python):
 
 
 def test_lock_names_no_index():
-    """The lock holds names, versions, markers and hashes alone, and a hash for each pin."""
+    """The lock file contains no URL, path or workspace member, and has a hash for each pin."""
     text = LOCK.read_text()
     assert "/" not in text
     assert "@" not in text
@@ -167,8 +169,10 @@ def test_no_assertion_is_a_bare_conditional():
     assert not found, "put the conditional in parentheses and compare its value"
 
 
-def test_a_leg_that_failed_without_a_test_fails_the_total(tmp_path, monkeypatch, capsys):
-    """Whoever looks at the exit status alone hears of a lint that failed."""
+def test_a_failed_lint_environment_fails_the_total(tmp_path, monkeypatch, capsys):
+    """If a tox environment without tests fails, the CI summary exits with 1 although all tests
+    passed.
+    """
     leg, result = tmp_path / "core.xml", tmp_path / "result.json"
     leg.write_text('<testsuites><testsuite tests="3" failures="0" errors="0"/></testsuites>')
     monkeypatch.setattr(total, "RESULTS", tmp_path)
@@ -180,7 +184,7 @@ def test_a_leg_that_failed_without_a_test_fails_the_total(tmp_path, monkeypatch,
 
 
 def test_total_names_what_was_left_out(tmp_path, monkeypatch, capsys):
-    """Skipped tests and environments are listed, and do not fail the run."""
+    """The CI summary lists skipped tests and environments, and still exits with 0."""
     case = '<testcase><skipped message="install it"/></testcase>'
     (tmp_path / "a.xml").write_text(f'<testsuite tests="2" skipped="1">{case}</testsuite>')
     skipped = {"core-py314": {"result": {"success": True, "skipped": True}}}

@@ -39,7 +39,9 @@ def receive(connection, queue, count, *, prefetch=0):
 
 
 class Rig:
-    """Keyword arguments other than `settings` are transport options."""
+    """A Celery application with its store and worker processes. Keyword arguments other than
+    `settings` are transport options.
+    """
 
     def __init__(self, url, home, settings=None, **options):
         self.url, self.home, self.workers = url, home, []

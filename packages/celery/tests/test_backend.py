@@ -1,4 +1,4 @@
-"""Results and chords, without workers."""
+"""The result backend's task states and expiry, without workers."""
 
 import pickle
 import sqlite3
@@ -31,8 +31,10 @@ def bodies(rig):
     return [job.payload_as(dict)["headers"]["argsrepr"] for job in rig.queue.jobs()]
 
 
-def test_states(url, rigs):
-    """Binary values survive, a success is final, and `on_message` sees progress."""
+def test_the_backend_stores_states_and_results(url, rigs):
+    """`get` reports progress to `on_message` and returns a binary result. A later failure does not
+    overwrite a success, and `forget` deletes it.
+    """
     rig = rigs(url, settings={"result_serializer": "pickle"})
     backend, result, seen = rig.app.backend, rig.app.AsyncResult("é/ 1"), []
     backend.store_result(result.id, 50, "PROGRESS")
@@ -51,7 +53,9 @@ def test_states(url, rigs):
 
 @pytest.mark.parametrize("killed_in", [None, "add_part", "close"])
 def test_a_success_commits_with_its_chord(url, rigs, monkeypatch, killed_in):
-    """Celery does nothing more for a lost process's task if its success is stored."""
+    """If a process dies while recording a chord part, the task's success is not stored either.
+    Reporting the task again sends the body once.
+    """
     rig = rigs(url)
     backend, body = rig.app.backend, rig.sig("echo")
     first, last = (Context(id=f"t{n}", group="g", group_index=n, chord=body) for n in range(2))
@@ -73,7 +77,7 @@ def test_a_success_commits_with_its_chord(url, rigs, monkeypatch, killed_in):
 
 
 def test_a_group_after_a_failed_task_fails(rig):
-    """Its tasks are never sent, so waiting for them would hang."""
+    """If the task before a group in a chain fails, `get` on the group raises instead of hanging."""
     result = (rig.sig("fail") | group(rig.sig("echo"), rig.sig("echo"))).delay()
     rig.app.backend.mark_as_failure(result.parent.id, KeyError("stock"))
     with pytest.raises(KeyError, match="stock"):
@@ -81,7 +85,9 @@ def test_a_group_after_a_failed_task_fails(rig):
 
 
 def test_results_expire_with_another_broker(url, rigs):
-    """The backend needs nothing from the transport."""
+    """`result_expires` takes effect when only the result backend is alkstore, and not
+    the broker.
+    """
     rigs(url)
     app = Celery(broker="memory://", backend=f"alkstore+{url}", set_as_current=False)
     app.conf.result_expires = 1
@@ -90,7 +96,9 @@ def test_results_expire_with_another_broker(url, rigs):
 
 
 def test_a_chord_sends_its_body_once(rig):
-    """Header tasks may finish together, in any order and more than once."""
+    """The body is sent once, with ordered results, although header tasks finish concurrently, out
+    of order and repeatedly.
+    """
     rig.app.backend.set_chord_size("g", 7)
     rig.app.backend.add_to_chord("g", None)
     with ThreadPoolExecutor(4) as pool:
@@ -99,7 +107,9 @@ def test_a_chord_sends_its_body_once(rig):
 
 
 def test_a_publish_signal_needs_no_second_connection(postgres_url, rigs):
-    """A receiver that marks the body as sent must not wait for the pool's only connection."""
+    """With a pool of one connection, an `after_task_publish` receiver can use the backend while a
+    chord's body is being sent.
+    """
     rig = rigs(f"{postgres_url}?pool_size=1", settings={"result_backend_max_retries": 0})
     backend = rig.app.backend
 
@@ -119,7 +129,9 @@ def test_a_publish_signal_needs_no_second_connection(postgres_url, rigs):
 @pytest.mark.parametrize("broker", [{}, {"broker_url": "memory://"}])
 @pytest.mark.parametrize("fails", [False, True])
 def test_application_code_runs_without_the_write_lock(tmp_path, rigs, request, broker, fails):
-    """Receivers, routers, serializers and errbacks can write on a connection of their own."""
+    """While a chord completes, signal receivers, routers, serializers and errbacks run without
+    SQLite's write lock held.
+    """
     free, locked = set(), set()
 
     def probe(name, then=lambda *_, **__: None):
@@ -162,8 +174,10 @@ def test_application_code_runs_without_the_write_lock(tmp_path, rigs, request, b
     assert (set(), {"dumps", "loads", *last}) == (locked, free)
 
 
-def test_an_overtaken_sender_writes_nothing(rig):
-    """Neither its messages nor the state of a chord in its body are committed."""
+def test_only_one_of_two_racing_senders_commits_a_chord_body(rig):
+    """If a duplicate of the last header task sends the body first, the slower sender commits
+    neither its messages nor its nested chord's state.
+    """
     backend, overtaken = rig.app.backend, []
 
     def report(inner):
@@ -186,7 +200,9 @@ def test_an_overtaken_sender_writes_nothing(rig):
 
 
 def test_another_broker_gets_the_body_once(url, rigs, monkeypatch):
-    """A second run of the last task waits while the first is sending."""
+    """With a broker other than alkstore, two concurrent runs of a chord's last task send the body
+    once.
+    """
     rig = rigs(url, settings={"broker_url": "memory://"})
     both, lease, sent = threading.Barrier(2), type(rig.app.backend)._leasing, []
     monkeypatch.setattr(type(rig.app.backend), "_leasing", lambda *a: (both.wait(90), lease(*a))[1])
@@ -198,7 +214,9 @@ def test_another_broker_gets_the_body_once(url, rigs, monkeypatch):
 
 
 def test_a_nested_group_does_not_shrink_its_chord(rig):
-    """The body waits for the whole header."""
+    """If a smaller chord size is set after a larger one, the body still waits for all
+    header tasks.
+    """
     for size in (3, 2):
         rig.app.backend.set_chord_size("g", size)
     for index in range(3):
@@ -207,7 +225,7 @@ def test_a_nested_group_does_not_shrink_its_chord(rig):
 
 
 def test_a_crash_before_the_body_is_sent_loses_nothing(rig, monkeypatch):
-    """The redelivered last task sends it."""
+    """If a worker exits while sending a chord's body, the redelivered last task sends the body."""
     rig.app.backend.set_chord_size("g", 1)
     with monkeypatch.context() as patch:
         patch.setattr("alkstore_celery._uncommitted.mark", lambda _: exit_now())
@@ -224,7 +242,7 @@ def exit_now():
 
 
 def test_a_body_that_cannot_be_sent_fails(url, rigs):
-    """Its result holds the reason."""
+    """If a chord's body cannot be serialized, its result holds the `EncodeError`."""
     rig = rigs(url, settings={"result_serializer": "pickle"})
     rig.app.backend.set_chord_size("g", 1)
     finish(rig, 0, {1, 2})
@@ -232,7 +250,7 @@ def test_a_body_that_cannot_be_sent_fails(url, rigs):
 
 
 def test_a_slow_chord_keeps_its_parts(rig, monkeypatch):
-    """They are renewed while other header tasks keep finishing."""
+    """When a header task finishes a day after the others, their stored results are renewed."""
 
     def version():
         keys = _chords.values(rig.store.wrapped)

@@ -14,8 +14,10 @@ from alkstore_core.cli._root import root
 from alkstore_core.sync import SyncFleet
 
 
-def test_nested_canvases_get_a_note(rigs, tmp_path, capsys):
-    """A redrive has one if a chord waits for the task or its chain. A cancel also in any chain."""
+def test_cancel_and_redrive_warn_about_chains_and_chords(rigs, tmp_path, capsys):
+    """Cancelling a task in a chain or chord header prints a note about the canvas. A redrive needs
+    a note only if a chord waits for the task.
+    """
     shop = rigs(f"sqlite:///{tmp_path}/app.db")
 
     def task(name="add"):
@@ -47,8 +49,10 @@ def test_nested_canvases_get_a_note(rigs, tmp_path, capsys):
 
 
 @pytest.mark.slow
-def test_a_chord_error_tells_whether_the_body_runs(rigs, tmp_path, capsys):
-    """With Celery's database backend, a redrive saves a chord only if it has not failed yet."""
+def test_a_redrive_completes_a_chord_only_if_it_has_not_failed(rigs, tmp_path, capsys):
+    """With Celery's database backend, redriving a failed header task leads to the chord's body only
+    if the chord has no `ChordError` yet.
+    """
     settings = {"result_backend": f"db+sqlite:///{tmp_path}/results.db"}
     settings["result_chord_retry_interval"] = 0.1
     shop = rigs(f"sqlite:///{tmp_path}/app.db", settings=settings, keep_finished="1h")

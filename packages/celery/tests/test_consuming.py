@@ -1,4 +1,4 @@
-"""Requeues, dead messages, early acknowledgements, revokes and prefetching."""
+"""Consuming messages: requeues, dead messages, early acknowledgements and prefetching."""
 
 import os
 import signal
@@ -36,7 +36,7 @@ def use_deliveries(rig, *errors):
 
 
 def test_requeues_back_off(rig):
-    """The delay doubles with each delivery."""
+    """A message that is requeued on its eighth delivery waits 128 seconds, as the delay doubles."""
     rig.send("echo", 1)
     use_deliveries(rig, *[None] * 7)
     before = rig.store.now()
@@ -47,7 +47,9 @@ def test_requeues_back_off(rig):
 
 @pytest.mark.parametrize("crashed", [False, True])
 def test_a_last_delivery_is_alone_only_after_a_crash(url, rigs, monkeypatch, crashed):
-    """An earlier requeue does not hide the crash, and claiming resumes once the message is done."""
+    """If the previous delivery crashed, a consumer claims nothing else until the message's last
+    delivery is acknowledged. After a requeue, it keeps claiming.
+    """
     monkeypatch.setattr("alkstore_celery._feeder.ISOLATION_S", 10 * PATIENCE)
     rig, messages = rigs(url, max_deliveries=3), []
     rig.send("echo", "last")
@@ -67,7 +69,9 @@ def test_a_last_delivery_is_alone_only_after_a_crash(url, rigs, monkeypatch, cra
 
 @slow
 def test_dead_messages_fail_their_canvases(postgres_url, rigs):
-    """Each logs one error and calls its errback once, whether or not Celery has failed the task."""
+    """A crashed, requeued, unknown or rejected task that ends up dead fails its chain or chord,
+    logs one error, and calls its errback once.
+    """
     rig = rigs(postgres_url, max_deliveries=2)
 
     def doomed(name, task, **kwargs):
@@ -95,8 +99,10 @@ def test_dead_messages_fail_their_canvases(postgres_url, rigs):
         assert 1 == len(rig.runs(f"errback-{name}")), name
 
 
-def test_an_interrupted_report_is_finished(url, rigs, monkeypatch, caplog):
-    """A worker that is killed before it tells the chord leaves that to the next one."""
+def test_another_worker_finishes_an_interrupted_death_report(url, rigs, monkeypatch, caplog):
+    """If a worker dies while reporting a dead message, another fails the chord once the lock is
+    gone.
+    """
     rig = rigs(url, max_deliveries=1)
     result = chord([rig.sig("echo", 1)], rig.sig("echo")).delay()
     use_deliveries(rig, None)
@@ -124,7 +130,9 @@ def test_an_interrupted_report_is_finished(url, rigs, monkeypatch, caplog):
 
 @pytest.mark.parametrize(("error", "unreported"), [(KeyError, 0), (OperationalError, 1)])
 def test_errbacks_are_repeated_only_after_an_outage(rigs, tmp_path, monkeypatch, error, unreported):
-    """Before Celery 5.7, an errback's own exception reaches the code that reports the death."""
+    """If calling a dead message's errbacks raises `OperationalError`, the death stays unreported
+    for another try. After any other error, it counts as reported.
+    """
     rig = rigs(f"sqlite:///{tmp_path}/app.db", max_deliveries=1)
     result = rig.send("echo", 1, link_error=rig.sig("echo"))
     use_deliveries(rig, None)
@@ -144,7 +152,9 @@ def test_errbacks_are_repeated_only_after_an_outage(rigs, tmp_path, monkeypatch,
 
 @slow
 def test_a_requeue_at_shutdown_is_not_counted(postgres_url, rigs):
-    """The message is ready for the next worker, even if that was its last delivery."""
+    """A task that requeues itself during shutdown uses no delivery, even if that was
+    its last one.
+    """
     rig = rigs(postgres_url, max_deliveries=1)
     rig.app.send_task("refuse_later")
     worker = start(rig, "threads", "--loglevel=debug")
@@ -159,7 +169,7 @@ def test_a_requeue_at_shutdown_is_not_counted(postgres_url, rigs):
 @slow
 @pytest.mark.parametrize("pool", ["threads", "solo", "gevent"])
 def test_a_task_is_acknowledged_before_it_starts(postgres_url, rigs, pool):
-    """So it cannot be delivered again, even if no other thread runs from then on."""
+    """Without `acks_late`, a message is already deleted when its task freezes the whole worker."""
     rig = rigs(postgres_url)
     rig.app.send_task("freeze")
     worker = start(rig, pool)
@@ -169,7 +179,9 @@ def test_a_task_is_acknowledged_before_it_starts(postgres_url, rigs, pool):
 
 @slow
 def test_a_prefetched_task_that_was_lost_does_not_run(postgres_url, rigs):
-    """While a task held the GIL, another worker claimed the message that waited behind it."""
+    """If another worker claims a prefetched message while the first worker is frozen, the first
+    worker does not run it after resuming.
+    """
     rig = rigs(postgres_url, visibility_timeout=2)
     first = rig.app.send_task("freeze")
     for name in ("lost", "expired"):
@@ -187,7 +199,9 @@ def test_a_prefetched_task_that_was_lost_does_not_run(postgres_url, rigs):
 
 @slow
 def test_a_revoke_needs_no_running_worker(postgres_url, rigs):
-    """A worker that starts later discards the tasks, by id or by stamp, and fails their chord."""
+    """Tasks revoked by id or stamp while no worker runs are discarded by a later worker, which also
+    fails their chord.
+    """
     rig = rigs(postgres_url)
     header = rig.sig("note", "ran").set(countdown=1, task_id="header")
     whole = chord([header, rig.sig("echo", 1)], rig.sig("echo")).delay()
@@ -202,8 +216,8 @@ def test_a_revoke_needs_no_running_worker(postgres_url, rigs):
     assert [] == rig.runs("ran")
 
 
-def test_commands_are_sent_in_a_disabled_format(rig):
-    """`setup_security` disables JSON only for the messages that a process receives."""
+def test_a_revoke_is_stored_while_json_is_disabled(rig):
+    """`control.revoke` stores its revoke even if JSON is disabled, as `setup_security` does."""
     registry.disable("json")
     try:
         rig.app.control.revoke("x")
@@ -214,7 +228,9 @@ def test_commands_are_sent_in_a_disabled_format(rig):
 
 @slow
 def test_a_discarded_task_does_not_revoke_its_id_again(postgres_url, rigs, monkeypatch):
-    """A message that was sent after the revoke had ended still runs."""
+    """Discarding a revoked task does not renew the revoke, so a later message with the same id
+    runs.
+    """
     monkeypatch.setattr(_revokes, "LATER_MESSAGES_S", 0)
     rig = rigs(postgres_url)
     rig.send("note", "old", task_id="x")
@@ -227,15 +243,17 @@ def test_a_discarded_task_does_not_revoke_its_id_again(postgres_url, rigs, monke
     assert [0, 1] == [len(rig.runs(name)) for name in ("old", "new")]
 
 
-def test_commands_use_the_task_serializer(url, rigs):
-    """Kombu refuses to read every format but JSON, unless it is told to."""
+def test_a_revoke_is_stored_with_the_pickle_serializer(url, rigs):
+    """`control.revoke` stores its revoke when `task_serializer` is pickle."""
     rig = rigs(url, settings={"task_serializer": "pickle"})
     rig.app.control.revoke("x")
     assert 1 == len(rig.store.call(values(rig.store.wrapped).scan, "revoked/"))
 
 
 def test_a_revoke_stays_within_its_control_exchange(url, rigs):
-    """Two applications that share a database may use the same task ids and stamps."""
+    """A revoke applies only to workers with the same `control_exchange`, so applications can share
+    a database.
+    """
     rig = rigs(url, settings={"control_exchange": "other"})
     rig.send("echo", 1, task_id="x")
     rig.app.control.revoke("x")
@@ -248,7 +266,9 @@ def test_a_revoke_stays_within_its_control_exchange(url, rigs):
 
 
 def test_a_revoke_lasts_as_long_as_its_message(rig, monkeypatch):
-    """It is deleted afterwards, and does not cover a much later task with the same id."""
+    """A stored revoke is kept while its message is queued and pruned afterwards. It does not cover
+    a message that was sent much later.
+    """
     store = rig.store.wrapped
     rig.send("echo", 1, task_id="x", countdown=10**7)
     (job,) = rig.queue.jobs()
@@ -279,7 +299,7 @@ def test_a_revoke_lasts_as_long_as_its_message(rig, monkeypatch):
 @slow
 @pytest.mark.parametrize("pool", ["prefork", "gevent"])
 def test_disable_prefetch(postgres_url, rigs, pool):
-    """A worker claims a message only when it has a free slot."""
+    """With `worker_disable_prefetch`, a worker claims a message only when it has a free slot."""
     rig = rigs(postgres_url, settings={"worker_disable_prefetch": True})
     for name in "abcd":
         rig.app.send_task("occupy", (name,))
@@ -294,7 +314,9 @@ def test_disable_prefetch(postgres_url, rigs, pool):
 
 @slow
 def test_an_eta_in_the_worker_occupies_no_slot(postgres_url, rigs):
-    """An ETA without a time zone waits there, and not in the database."""
+    """With prefetching disabled, tasks that wait in the worker for a naive ETA do not block other
+    tasks.
+    """
     rig = rigs(postgres_url, settings={"worker_disable_prefetch": True})
     for _ in range(3):
         rig.send("echo", 1, eta=datetime.fromisoformat("2999-01-01"))

@@ -72,7 +72,9 @@ def test_an_application_runs_unchanged(request, tmp_path, rigs, database, pool):
 
 @slow
 def test_time_limits_beat_and_replaced_processes(postgres_url, rigs):
-    """Processes that are forked while the parent is connected store results, and beat sends."""
+    """On a prefork worker, time limits apply, replacement processes store results, and beat sends
+    tasks.
+    """
     schedule = {"tick": {"task": "note", "args": ["tick"], "schedule": 1}}
     rig = rigs(postgres_url, settings={"beat_schedule": schedule})
     rig.start("prefork", "--beat", "--max-tasks-per-child=2")
@@ -84,7 +86,7 @@ def test_time_limits_beat_and_replaced_processes(postgres_url, rigs):
 
 @slow
 def test_a_new_worker_learns_of_revoked_tasks(postgres_url, rigs):
-    """Workers synchronize at startup, as they do on Redis and RabbitMQ."""
+    """A worker that starts after a revoke learns the revoked id from a running worker."""
     rig = rigs(postgres_url)
     rig.start("threads")
     rig.send("echo", 1).get(PATIENCE)
@@ -101,7 +103,7 @@ def test_a_new_worker_learns_of_revoked_tasks(postgres_url, rigs):
 
 
 def test_prefork_on_sqlite_names_the_remedy(tmp_path, rigs, capfd):
-    """The worker exits before it takes a message."""
+    """A prefork worker on SQLite exits before it takes a message, and suggests `--pool=threads`."""
     rig = rigs(f"sqlite:///{tmp_path}/a.db")
     rig.send("echo", time.time())
     assert 1 == rig.start("prefork").wait(PATIENCE)

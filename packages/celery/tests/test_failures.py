@@ -1,4 +1,4 @@
-"""Real workers under long tasks, crashes and outages."""
+"""Real workers with long tasks, crashes and database restarts."""
 
 import time
 
@@ -16,7 +16,9 @@ each_pool = pytest.mark.parametrize("pool", ["prefork", "threads"])
 @each_pool
 @pytest.mark.realtime
 def test_long_tasks_and_countdowns_run_once(postgres_url, rigs, pool):
-    """Both outlast the visibility timeout, also while the worker is shutting down."""
+    """A task and a countdown that outlast the visibility timeout each run once, even if the worker
+    is shutting down while the task runs.
+    """
     rig = rigs(postgres_url, visibility_timeout=4)
     worker = rig.start(pool)
     long = rig.send("hold", "long")
@@ -38,7 +40,9 @@ def test_long_tasks_and_countdowns_run_once(postgres_url, rigs, pool):
 
 @each_pool
 def test_kill_loses_nothing(postgres_url, rigs, pool):
-    """Running and prefetched messages return within the visibility timeout."""
+    """After a worker is killed, another worker completes its running and prefetched `acks_late`
+    tasks.
+    """
     rig = rigs(postgres_url, visibility_timeout=3)
     results = [rig.send("hold", "a"), rig.send("hold", "b")]
     results += [rig.send("echo", n) for n in range(20)]
@@ -57,7 +61,9 @@ def test_kill_loses_nothing(postgres_url, rigs, pool):
 
 @each_pool
 def test_workers_survive_a_restart(own_server, rigs, pool):
-    """Tasks that end during or after an outage longer than their claims run once."""
+    """A worker survives a Postgres restart that outlasts its claims, and its running tasks run
+    once.
+    """
     rig = rigs(own_server.url, visibility_timeout=2)
     worker = rig.start(pool)
     during, after = rig.send("hold", "during"), rig.send("hold", "after")
@@ -76,7 +82,9 @@ def test_workers_survive_a_restart(own_server, rigs, pool):
 
 
 def test_a_task_that_kills_its_process_is_dead_lettered(postgres_url, rigs):
-    """Celery alone would requeue it forever under `reject_on_worker_lost`."""
+    """With `reject_on_worker_lost`, a task that always kills its process is dead after
+    `max_deliveries` runs.
+    """
     rig = rigs(postgres_url, max_deliveries=2)
     rig.start("prefork")
     with pytest.raises(DeadMessageError, match="process was lost"):
@@ -86,7 +94,9 @@ def test_a_task_that_kills_its_process_is_dead_lettered(postgres_url, rigs):
 
 
 def test_a_task_that_kills_the_worker_dies_alone(postgres_url, rigs):
-    """The messages that were prefetched with it still run."""
+    """If a task keeps killing its worker, only that task is dead-lettered. Messages prefetched with
+    it run.
+    """
     rig = rigs(postgres_url, visibility_timeout=3, max_deliveries=2)
     crash = rig.send("crash")
     others = [rig.send("note", "other") for _ in range(3)]

@@ -1,4 +1,4 @@
-"""Operator tools find, show and control Celery's tasks."""
+"""Operator actions on Celery's tasks: cancel, run now, redrive and rerun."""
 
 import asyncio
 import contextlib
@@ -96,7 +96,7 @@ def acknowledged(rig):
 
 
 def keep(rig, job, ref, state="failed", error="declined"):
-    """Store a task's outcome."""
+    """Store a task's outcome as a finished job."""
     (worker := reporter(rig)).ended(job, state, ref=ref, error=error)
     rig.store.call(worker._write)
 
@@ -130,7 +130,9 @@ def test_arguments_are_real_unless_redacted_or_pickled(shop):
 
 
 def test_a_redacted_argument_is_neither_printed_nor_matched(shop, command):
-    """No view has the message's body, which also has the arguments of linked tasks."""
+    """`alkstore search` and `alkstore jobs` neither print nor match a redacted argument or the
+    encoded message body.
+    """
     sent = shop.app.send_task("pay", ["secret"], {"order": 4711}, argsrepr="(***)")
     body = json.loads(shop.queue.jobs()[0].payload)["body"]
     for words in ("search --arg order=4711", "jobs celery", f"jobs celery --id {sent.id}"):
@@ -141,7 +143,9 @@ def test_a_redacted_argument_is_neither_printed_nor_matched(shop, command):
 
 
 def test_json_output_has_the_stored_message(shop, command):
-    """Scripts read it, so the decoded call is a separate field."""
+    """`alkstore jobs --json` has the stored Celery message in `payload`, and the decoded call in
+    `call`.
+    """
     sent = shop.app.send_task("pay", [1], countdown=3600)
     (job,) = json.loads(command(shop, "jobs celery --json"))["jobs"]
     assert json.loads(shop.queue.jobs()[0].payload) == job["payload"]
@@ -152,7 +156,9 @@ def test_json_output_has_the_stored_message(shop, command):
 
 
 def test_actions_that_cannot_work_say_why(shop, command, monkeypatch):
-    """A refusal changes nothing."""
+    """Rerunning a pickled task with links, pausing a single task, and acting without
+    alkstore-celery installed each fail with an explanation.
+    """
     fleet = SyncFleet(shop.store)
     alone = shop.send("echo", 1, serializer="pickle")
     shop.send("echo", 2, serializer="pickle", link=shop.sig("echo"))
@@ -170,8 +176,10 @@ def test_actions_that_cannot_work_say_why(shop, command, monkeypatch):
     assert ([job], {}) == (shop.queue.jobs(), fleet.paused())
 
 
-def test_a_redrive_outlives_a_cancel_and_an_expiry(rig, command):
-    """Otherwise a worker would discard the redriven task."""
+def test_a_redrive_clears_an_earlier_revoke_and_expiry(rig, command):
+    """A redriven task keeps its id, but is no longer revoked or expiring. A new revoke applies to
+    it.
+    """
     fleet, sent = SyncFleet(rig.store), rig.send("echo", 1, expires=60)
     handle = rig.queue.claim_one("w")
     assert "was revoked, but may still run" in command(rig, f"cancel celery {sent.id}")
@@ -188,7 +196,7 @@ def test_a_redrive_outlives_a_cancel_and_an_expiry(rig, command):
 
 @pytest.mark.parametrize("clock", ["fast redrive", "slow cancel"])
 def test_a_revoke_after_a_redrive_allows_for_an_operators_clock(shop, monkeypatch, clock):
-    """Otherwise it would count as an earlier revoke, and the task would run."""
+    """A revoke that follows a redrive applies even if the operator's clock is ten minutes off."""
     keep(shop, *acknowledged(shop))
     fleet, now = SyncFleet(shop.store), shop.store.now()
     monkeypatch.setattr(_operator, "time", Mock(time=lambda: now + 600.0 * ("fast" in clock)))
@@ -205,7 +213,9 @@ def test_a_revoke_after_a_redrive_allows_for_an_operators_clock(shop, monkeypatc
 
 @pytest.mark.parametrize("state", ["pending", None])
 def test_a_cancel_of_pending_tasks_spares_retries(rig, state):
-    """A task that looks prefetched may have started."""
+    """`cancel_matching(state="pending")` revokes a prefetched message but not its later retry.
+    Without `state`, it revokes both.
+    """
     as_worker(rig, "put_records", [])
     sent, held = rig.send("echo", 1), rig.queue.claim_one(WORKER).job
     assert 1 == SyncFleet(rig.store).cancel_matching(task="echo", state=state).running
@@ -216,7 +226,7 @@ def test_a_cancel_of_pending_tasks_spares_retries(rig, state):
 
 
 def test_a_worker_skips_any_number_of_revoked_tasks():
-    """Each frees its slot for the next, which must not exhaust the stack."""
+    """Skipping more revoked tasks than the recursion limit in a row does not overflow the stack."""
     slots, started = LaxBoundedSemaphore(1), []
     release = _worker._without_recursion(slots.release)
     slots.acquire(started.append, "first")
@@ -229,7 +239,9 @@ def test_a_worker_skips_any_number_of_revoked_tasks():
 
 
 def test_actions_allow_for_older_workers(rig):
-    """They obey only the message itself, so a cancel refuses and run now rewrites it."""
+    """For workers of an older release, run-now removes the ETA from the message itself, and
+    cancelling a claimed message raises with advice.
+    """
     fleet, records = SyncFleet(rig.store), Records(rig.store.wrapped)
     rig.send("echo", 1, countdown=3600)
     assert 1 == fleet.run_now_matching(task="echo").done
@@ -243,8 +255,10 @@ def test_actions_allow_for_older_workers(rig):
     assert not is_revoked(rig, listed)
 
 
-def test_a_redrive_finds_an_old_failure(shop, command):
-    """The `dead` commands cover kept failures. No row has a message's body as its arguments."""
+def test_dead_commands_cover_kept_failures(shop, command):
+    """`alkstore dead list`, `show` and `redrive` work on failed Celery tasks kept by
+    `keep_finished`.
+    """
     shop.send("echo", 1)
     (handle := shop.queue.claim_one(WORKER)).ack()
     jobs = [evolve(handle.job, id=n, headers={"alkstore-ref": f"{n:032}"}) for n in range(5, 10)]
@@ -263,8 +277,10 @@ def test_a_redrive_finds_an_old_failure(shop, command):
         assert "keep_finished" in command(shop, words)
 
 
-def test_actions_tell_apart_jobs_with_one_number(shop, command):
-    """A copy of a store keeps the numbers of finished jobs, and gives them to new jobs too."""
+def test_actions_distinguish_jobs_with_the_same_id(shop, command):
+    """If kept failures and a new job share a job id, as after a copy, actions by ref affect only
+    that job, and an ambiguous id is rejected.
+    """
     old = [acknowledged(shop) for _ in range(2)]
     sent = shop.send("echo", 2)
     (new,) = shop.queue.jobs()
@@ -287,7 +303,9 @@ def test_actions_tell_apart_jobs_with_one_number(shop, command):
 
 @pytest.mark.parametrize("fate", ["succeeded", "running", "retried"])
 def test_a_lost_task_that_turns_up_is_not_redriven(shop, fate):
-    """Its worker can come back while an operator reads the confirmation."""
+    """If a task that was reported lost succeeds, runs or retries before an action is confirmed, the
+    action skips it.
+    """
     job, ref = acknowledged(shop)
     keep(shop, job, ref, error=external.LOST)
     plans, store = [plan(shop, "redrive")], shop.store.wrapped
@@ -304,7 +322,7 @@ def test_a_lost_task_that_turns_up_is_not_redriven(shop, fate):
 
 
 def test_concurrent_actions_leave_one_message(rig):
-    """Of several redrives or run-nows of a task, one takes effect."""
+    """Of several concurrent redrives or run-nows of one task, only one takes effect."""
     keep(rig, *acknowledged(rig))
     rig.send("echo", 2, countdown=3600)
     redrive, (delayed,) = plan(rig, "redrive"), rig.queue.jobs()
@@ -320,7 +338,9 @@ def test_concurrent_actions_leave_one_message(rig):
 
 
 def test_counts_do_not_load_held_messages(rig):
-    """Only started tasks, and the messages of older workers, count as running."""
+    """`Fleet.stats` counts prefetched messages as ready and started ones as processing, without
+    loading all their payloads.
+    """
     for _ in range(30):
         rig.send("echo", "x" * 100_000)
     fleet, held = SyncFleet(rig.store), [rig.queue.claim_one(WORKER) for _ in range(29)]
@@ -346,7 +366,9 @@ def test_counts_do_not_load_held_messages(rig):
 
 
 def test_a_delayed_report_of_a_lost_task_keeps_its_real_outcome(rig, monkeypatch):
-    """An outage can separate the check for lost tasks from the worker's next write."""
+    """If a task succeeds after another worker has found it lost, but before that is saved, the
+    stored outcome is the success.
+    """
     monkeypatch.setattr(external, "RENEW_S", 0)
     as_worker(rig, "put_records", [])
     ref = _calls.ref_of_task(rig.sig("echo", 1).delay().id)
@@ -368,7 +390,9 @@ def test_a_delayed_report_of_a_lost_task_keeps_its_real_outcome(rig, monkeypatch
 
 
 def test_the_task_of_a_killed_worker_becomes_dead(rig, command, monkeypatch):
-    """Only if it was acknowledged, and has neither a live worker nor an outcome."""
+    """A killed worker's acknowledged task without an outcome is kept as failed, and can be
+    redriven. Unacknowledged, finished and live tasks are not.
+    """
     monkeypatch.setattr(external, "RENEW_S", 0)
     as_worker(rig, "put_records", [])
     chord([rig.sig("echo", n) for n in range(4)], rig.sig("echo")).delay()
@@ -401,7 +425,9 @@ def test_the_task_of_a_killed_worker_becomes_dead(rig, command, monkeypatch):
 @pytest.mark.parametrize("is_lost", [False, True])
 @pytest.mark.parametrize("tool", ["search --task echo --redrive --yes", "dead redrive celery 1"])
 def test_a_redriven_task_counts_once_for_its_chord(shop, command, tool, is_lost):
-    """A lost task's chord still waits for it. Only a failed one's chord may have failed."""
+    """A redriven lost task stays in its chord. A redriven failed task leaves the chord, with a
+    note.
+    """
     chord([shop.sig("echo", 1)], shop.sig("echo")).delay()
     job, _ = acknowledged(shop)
     ref = _calls.ref_of_task(frameworks.call_in(job.payload).id)
@@ -410,8 +436,10 @@ def test_a_redriven_task_counts_once_for_its_chord(shop, command, tool, is_lost)
     assert is_lost == bool(shop.queue.jobs()[-1].payload_as(dict)["headers"]["group"])
 
 
-def test_only_shared_checks_that_can_write_find_lost_tasks(shop, monkeypatch):
-    """Neither an outage of writes nor the number of workers shortens a worker's time to report."""
+def test_a_task_is_lost_after_four_spaced_writable_checks(shop, monkeypatch):
+    """A task is declared lost on the fourth check. Checks that cannot write, or that come too soon
+    after another, do not count.
+    """
     job, records = acknowledged(shop)[0], Records(shop.store.wrapped)
     as_worker(shop, "put_records", [started_record(job)._replace(ttl=3600)])
     with monkeypatch.context() as patch:
@@ -424,7 +452,9 @@ def test_only_shared_checks_that_can_write_find_lost_tasks(shop, monkeypatch):
 
 
 def test_workers_shows_task_names_and_silence(shop, command, monkeypatch):
-    """A killed worker stays listed for a while, and must not look alive."""
+    """`alkstore workers` shows a Celery worker's task names, and "may have died" once
+    it is silent.
+    """
     (worker := reporter(shop)).started(acknowledged(shop)[0])
     monkeypatch.setenv("COLUMNS", "200")
 
@@ -442,7 +472,9 @@ def test_workers_shows_task_names_and_silence(shop, command, monkeypatch):
 
 
 def test_unsaved_outcomes_are_bounded(shop, monkeypatch, caplog):
-    """A worker drops what does not fit, and keeps tasks again once it has caught up."""
+    """A worker drops and logs outcomes beyond `MAX_UNSAVED_BYTES`, and keeps new ones after a
+    write.
+    """
     monkeypatch.setattr(external, "MAX_UNSAVED_BYTES", 0)
     shop.send("echo", 1)
     (handle := shop.queue.claim_one(WORKER)).ack()
@@ -457,7 +489,9 @@ def test_unsaved_outcomes_are_bounded(shop, monkeypatch, caplog):
 
 
 def test_retries_stay_redacted(shop):
-    """Even a retry with other arguments reveals none. Its own redaction wins."""
+    """The retry of a redacted task hides its arguments, even new ones. The retry's own `argsrepr`
+    wins.
+    """
     task, hidden = shop.app.tasks["echo"], "(changed by a retry)"
     for text, options, expected in (
         ("(***)", {}, "(***)"),
@@ -474,7 +508,9 @@ def test_retries_stay_redacted(shop):
 
 
 def test_a_retry_shows_its_attempts_and_error(shop, command):
-    """A retry is a new job, whose row has neither."""
+    """The job that `task.retry` sends shows the earlier attempts and the error that caused the
+    retry.
+    """
     task = shop.app.tasks["echo"]
     task.push_request(id="x", args=[1], kwargs={}, retries=1, called_directly=False)
     task.retry(exc=OSError("HTTP 503\0"), countdown=3600, throw=False)
@@ -484,7 +520,9 @@ def test_a_retry_shows_its_attempts_and_error(shop, command):
 
 
 def test_deliveries_and_retries_are_counted_apart(shop, command, monkeypatch):
-    """The third retry, requeued once, has had one delivery. So it is shown, also once kept."""
+    """A third retry that was delivered once shows 3 retries and 1 delivery, while queued and once
+    kept.
+    """
     monkeypatch.setenv("COLUMNS", "250")
     fleet, sent = SyncFleet(shop.store), shop.send("echo", 1, retries=3)
     (handle := shop.queue.claim_one(WORKER)).retry("requeued", 3600)
@@ -511,7 +549,7 @@ def test_deliveries_and_retries_are_counted_apart(shop, command, monkeypatch):
 
 @pytest.mark.parametrize("state", ["succeeded", "failed"])
 def test_retries_are_not_shown_as_crashes(shop, state):
-    """The timeline must not suggest that a worker died halfway through the task."""
+    """`Fleet.timeline` shows the attempts that Celery retried as failed, and not as crashed."""
     task = shop.app.tasks["echo"]
     task.push_request(id="x", args=[1], kwargs={}, retries=1, called_directly=False)
     task.retry(exc=OSError("HTTP 503"), countdown=0, throw=False)
@@ -522,7 +560,9 @@ def test_retries_are_not_shown_as_crashes(shop, state):
 
 
 def test_reading_a_call_runs_no_decoder_of_the_application(shop, monkeypatch):
-    """A decoder may query a database, and workers read calls on the loop that renews claims."""
+    """Reading a message's arguments for display does not call the application's custom JSON
+    decoders.
+    """
     monkeypatch.setitem(kombu_json._encoders, Card, ("card", lambda _: 1))
     monkeypatch.setitem(kombu_json._decoders, "card", lambda _: pytest.fail("decoded"))
     shop.send("echo", Card())
@@ -531,7 +571,7 @@ def test_reading_a_call_runs_no_decoder_of_the_application(shop, monkeypatch):
 
 @pytest.mark.slow
 def test_other_jobs_do_not_import_celery(shop):
-    """The entry point is loaded only for a Celery message."""
+    """`alkstore search` does not import kombu if no job is a Celery message."""
     shop.queue.enqueue({"delivery_info": 1})
     code = "import atexit, sys; from alkstore_core.cli import main; "
     code += "atexit.register(lambda: print('kombu' in sys.modules)); main()"
@@ -541,7 +581,9 @@ def test_other_jobs_do_not_import_celery(shop):
 
 @pytest.mark.slow
 def test_an_operator_controls_the_tasks_of_a_real_worker(url, rigs, command):
-    """States are true, a cancel is a revoke, and run now, redrive and rerun make a task run."""
+    """With a real worker, `Fleet.search` shows each task's state, a cancel revokes the task, and
+    run-now, redrive and rerun make it run.
+    """
     rig = rigs(url, keep_finished="1h")
     fleet, sig = SyncFleet(rig.store), rig.sig
 

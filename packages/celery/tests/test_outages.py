@@ -1,4 +1,4 @@
-"""Who waits while the database refuses connections, and who gives up."""
+"""Workers wait out a database outage, while other processes get an error."""
 
 import contextvars
 import signal
@@ -70,7 +70,9 @@ def run(rig, function, **request):
 
 @pytest.mark.parametrize("then", ["chord", "chain"])
 def test_a_finished_task_waits(postgres_url, rigs, allow, pauses, then):
-    """Its result is stored and what follows it is sent, even after its soft time limit."""
+    """If the database is down when a task ends, the worker waits, even past the soft time limit,
+    then stores the result and sends the next task.
+    """
     rig = rigs(postgres_url)
     rig.app.backend.set_chord_size("g", 1)
     request = {"chain": [rig.sig("echo")]}
@@ -81,7 +83,9 @@ def test_a_finished_task_waits(postgres_url, rigs, allow, pauses, then):
 
 
 def test_a_soft_time_limit_does_not_repeat_a_send(postgres_url, rigs, monkeypatch):
-    """The limit passes when the chain's next task has been stored, before the reply arrives."""
+    """If the soft time limit fires just after a chain's next task is stored, that task is not sent
+    again.
+    """
     rig, patiently, signals = rigs(postgres_url), Database._patiently, [signal.SIGUSR1]
 
     def interrupted(database, function):
@@ -103,7 +107,9 @@ def test_a_soft_time_limit_does_not_repeat_a_send(postgres_url, rigs, monkeypatc
 
 
 def test_a_running_task_waits_until_its_time_limit(postgres_url, rigs, allow, pauses):
-    """A message that a task sends outlasts Celery's own retries."""
+    """A send inside a task waits through an outage until the soft time limit or the database's
+    return.
+    """
     rig = rigs(postgres_url)
 
     def send():
@@ -117,7 +123,9 @@ def test_a_running_task_waits_until_its_time_limit(postgres_url, rigs, allow, pa
 
 
 def test_only_workers_wait(postgres_url, rigs, allow, pauses):
-    """A web process gets an error. A worker's consumer waits, to report a lost task."""
+    """During an outage, a backend call raises in a web process, but waits in a worker's
+    consumer.
+    """
     backend = rigs(postgres_url).app.backend
     allow(False)
     with pytest.raises(DatabaseError):
@@ -142,7 +150,9 @@ def test_only_workers_wait(postgres_url, rigs, allow, pauses):
     ],
 )
 def test_retry_settings_apply(postgres_url, rigs, allow, pauses, settings):
-    """A limit that the user has set holds in workers too."""
+    """With explicit result-backend retry settings, a task's write raises during an outage instead
+    of waiting.
+    """
     rig = rigs(postgres_url, settings=settings)
 
     def store():
@@ -156,7 +166,9 @@ def test_retry_settings_apply(postgres_url, rigs, allow, pauses, settings):
 
 
 def test_events_outlast_an_outage(postgres_url, rigs, allow, monkeypatch):
-    """Their sender never waits. They keep their order, and only a limited number is kept."""
+    """Events sent during an outage do not block the sender, and are stored in order later, up to a
+    limit.
+    """
     monkeypatch.setattr(_backlog, "LIMIT", 3)
     rig = rigs(postgres_url)
     with rig.app.events.default_dispatcher() as events:
@@ -178,7 +190,9 @@ def test_events_outlast_an_outage(postgres_url, rigs, allow, monkeypatch):
 @pytest.mark.slow
 @pytest.mark.parametrize("pool", ["prefork", "threads"])
 def test_a_cold_shutdown_ends_the_wait(postgres_url, rigs, allow, pool):
-    """The worker exits, and the task is not recorded as a failure."""
+    """SIGQUIT stops a worker that waits to store a result, and the task is not recorded
+    as failed.
+    """
     rig = rigs(postgres_url)
     worker, result = rig.start(pool, "--without-mingle", *DEBUG_LOG), rig.send("hold", "a")
     until(lambda: rig.runs("a"))
@@ -193,7 +207,9 @@ def test_a_cold_shutdown_ends_the_wait(postgres_url, rigs, allow, pool):
 
 @pytest.mark.slow
 def test_a_time_limit_starts_with_its_task(postgres_url, rigs, allow):
-    """In the gevent pool, it does not count the wait for the acknowledgement."""
+    """In the gevent pool, waiting through an outage to acknowledge a task does not use its time
+    limit.
+    """
     rig = rigs(postgres_url)
     rig.app.send_task("occupy", ("a",), ignore_result=True)
     waits = rig.app.send_task("occupy", ("b",), time_limit=1)
@@ -209,7 +225,9 @@ def test_a_time_limit_starts_with_its_task(postgres_url, rigs, allow):
 
 @pytest.mark.slow
 def test_a_cold_shutdown_ends_the_wait_for_an_ack(postgres_url, rigs, allow):
-    """The worker exits, and the prefetched task stays in its queue."""
+    """SIGQUIT stops a worker that waits to acknowledge a task, and the task stays queued without
+    running.
+    """
     rig = rigs(postgres_url)
     rig.app.send_task("occupy", ("a",), ignore_result=True)
     waits = rig.app.send_task("occupy", ("b",), ignore_result=True)

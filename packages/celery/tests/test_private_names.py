@@ -39,7 +39,9 @@ NAMES = {
 
 
 def test_private_names():
-    """Each still exists, and Celery still calls the methods that this package replaces."""
+    """The private names that this package uses still exist, and Celery still calls the methods that
+    the package replaces.
+    """
     owners = [(resolve_name(path), names) for path, names in NAMES.items()]
     connection = ConnectionHandler({"default": {"ENGINE": "django.db.backends.sqlite3"}})["default"]
     owners.append((connection, ["in_atomic_block", "is_in_memory_db", "needs_rollback"]))

@@ -38,8 +38,10 @@ def last_call(shop):
     return call_in(shop.queue.jobs()[-1].payload)
 
 
-def test_values_that_json_changes_hide_no_other_argument(shop, monkeypatch):
-    """Celery's text differs from the stored values, but nobody has redacted it."""
+def test_arguments_changed_by_json_are_not_treated_as_redacted(shop, monkeypatch):
+    """A datetime, an integer key or a custom object among the arguments leaves the others
+    searchable.
+    """
     monkeypatch.setitem(kombu_json._encoders, Pin, ("pin", lambda _: "secret"))
     fleet, booking = SyncFleet(shop.store), uuid.uuid4()
     cases = [
@@ -57,8 +59,10 @@ def test_values_that_json_changes_hide_no_other_argument(shop, monkeypatch):
             assert ("<Pin>" in str(shown)) == last_call(shop).may_hide
 
 
-def test_a_subclass_of_a_plain_type_keeps_its_text(shop):
-    """JSON has the real value of each, and only the enum shows it."""
+def test_a_subclass_of_a_number_is_shown_by_its_repr(shop):
+    """An `int` or `Decimal` subclass with its own repr is shown as that repr, and an enum as its
+    value.
+    """
     hidden = [type("Hidden", (Pin, base), {"__str__": Pin.__repr__})(7) for base in (int, Decimal)]
     shop.app.send_task("pay", [*hidden, HTTPStatus.OK])
     call = last_call(shop)
@@ -67,7 +71,9 @@ def test_a_subclass_of_a_plain_type_keeps_its_text(shop):
 
 @pytest.mark.parametrize("sender", ["current", "0.5"])
 def test_each_way_to_redact_hides_the_arguments(shop, monkeypatch, sender):
-    """That holds without the sender's property too, and for a text that equals Celery's own."""
+    """However a sender redacts arguments, `Fleet.search` neither shows nor matches them, also for
+    messages from release 0.5.
+    """
     if sender == "0.5":
         monkeypatch.setattr(_channel, "note_unredacted", lambda _: None)
     deep = {"a": {"b": {"c": {"pin": "secret"}}}}
@@ -99,7 +105,9 @@ def test_each_way_to_redact_hides_the_arguments(shop, monkeypatch, sender):
 
 @pytest.mark.parametrize("way", [None, "option", "object"])
 def test_a_retry_is_redacted_only_if_its_task_was(shop, monkeypatch, way):
-    """The worker has only the decoded arguments, so it goes by what the message says."""
+    """Repeated retries show the same arguments as the first message: hidden if it was redacted, and
+    complete otherwise.
+    """
     shop.app.conf.task_repr_maxlevels = 5
     task, args = shop.app.tasks["echo"], [[LOCAL, LONG, "pin"]]
     monkeypatch.setitem(kombu_json._encoders, Pin, ("pin", lambda _: "pin"))
@@ -115,8 +123,10 @@ def test_a_retry_is_redacted_only_if_its_task_was(shop, monkeypatch, way):
         assert {"args": expected[way]} == last_call(shop).arguments
 
 
-def test_a_retry_hides_an_object_beyond_celerys_text(shop, monkeypatch):
-    """The object arrives as its plain value, too deep for the text to show that it has changed."""
+def test_a_retry_hides_a_deeply_nested_custom_object(shop, monkeypatch):
+    """A custom object nested too deeply for Celery's `argsrepr` stays hidden after a retry,
+    although the worker has only its decoded value.
+    """
     task = shop.app.tasks["echo"]
     monkeypatch.setitem(kombu_json._encoders, Pin, (None, lambda _: "secret"))
     monkeypatch.setattr("alkstore_celery._redaction.current_task", task)

@@ -28,7 +28,9 @@ def kept(rig):
 
 @pytest.mark.parametrize("pool", ["prefork", "threads", "solo", "gevent"])
 def test_tasks_are_reported(postgres_url, rigs, pool):  # noqa: PLR0915 - workers start slowly.
-    """Only started tasks are running, and each outcome is kept, without a backend or events."""
+    """Without a result backend or events, a worker on each pool stores which tasks have started,
+    and the outcome of each finished task.
+    """
     rig = rigs(postgres_url, keep_finished="7d", settings={"result_backend": None})
     fleet, expected = SyncFleet(rig.store), {}
 

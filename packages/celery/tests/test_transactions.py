@@ -55,8 +55,10 @@ async def session(url):
 
 
 @pytest.mark.parametrize(("end", "jobs"), [("commit", 6), ("rollback", 0)])
-def test_calls_share_the_outcome(rig, tx, end, jobs):
-    """Tasks and canvases are invisible until the commit, and waiting for them raises."""
+def test_sends_commit_or_roll_back_with_the_transaction(rig, tx, end, jobs):
+    """Tasks and canvases sent in `using(tx=...)` are queued only if the transaction commits.
+    Calling `get` before the commit raises.
+    """
     echo = rig.sig("echo", 1)
     with using(tx=tx):
         results = [
@@ -79,7 +81,9 @@ def test_calls_share_the_outcome(rig, tx, end, jobs):
 
 
 def test_other_results_can_be_awaited(rig, tx):
-    """Only the transaction's own tasks raise, and control commands do not wait for its lock."""
+    """Inside `using(tx=...)`, `get` on an unrelated task waits normally, and `revoke` does not
+    block.
+    """
     with using(tx=tx):
         (rig.sig("echo", 1) | rig.sig("add", {"task_id": "earlier"})).delay()
         with pytest.raises(ResultTimeoutError):
@@ -87,8 +91,10 @@ def test_other_results_can_be_awaited(rig, tx):
         rig.app.control.revoke("another")
 
 
-def test_none_sends_at_once(postgres_url, rigs):
-    """An inner block can leave the transaction."""
+def test_tx_none_sends_outside_the_transaction(postgres_url, rigs):
+    """A task sent in a nested `using(tx=None)` is queued even though the outer transaction rolls
+    back.
+    """
     rig = rigs(postgres_url)
     with rig.store.begin_tx() as tx, using(tx=tx), using(tx=None):
         rig.send("echo", 1)
@@ -96,7 +102,9 @@ def test_none_sends_at_once(postgres_url, rigs):
 
 
 def test_retries_and_replacements_survive_the_rollback(postgres_url, rigs):
-    """The exception that ends the task rolls back only its other calls."""
+    """`retry` and `replace` inside a transaction are sent, although their exception rolls back the
+    task's other sends.
+    """
     rig = rigs(postgres_url)
 
     @rig.app.task(bind=True, shared=False)
@@ -113,7 +121,9 @@ def test_retries_and_replacements_survive_the_rollback(postgres_url, rigs):
 
 
 def test_a_failed_transaction_is_not_bypassed(postgres_url, rigs):
-    """Celery's publish retries do not send the message on another connection."""
+    """Sending in an aborted transaction raises, and Celery's retries do not use another
+    connection.
+    """
     rig = rigs(postgres_url)
     with closing(psycopg.connect(postgres_url)) as connection, using(tx=connection):
         with pytest.raises(psycopg.Error):
@@ -125,7 +135,7 @@ def test_a_failed_transaction_is_not_bypassed(postgres_url, rigs):
 
 @pytest.mark.parametrize(("end", "jobs"), [("commit", 2), ("rollback", 0)])
 async def test_async_transaction(rig, session, end, jobs):
-    """The messages are written when the block ends."""
+    """Tasks sent in `async with using(tx=session)` are queued only if the session commits."""
     async with using(tx=session):
         result = chord([rig.sig("echo", 1), rig.sig("echo", 2)], rig.sig("echo")).delay()
         with pytest.raises(UncommittedTaskError):
@@ -136,7 +146,9 @@ async def test_async_transaction(rig, session, end, jobs):
 
 
 async def test_async_misuse_is_reported(rig, session):
-    """Neither a plain `with` nor a commit inside the block loses a task silently."""
+    """With an async session, a plain `with using(...)` or a commit inside the block raises
+    `InvalidArgument`.
+    """
     with pytest.raises(InvalidArgument, match="async with"), using(tx=session):
         rig.send("echo", 1)
     with pytest.raises(InvalidArgument, match="commit after the block"):  # noqa: PT012
@@ -149,7 +161,9 @@ async def test_async_misuse_is_reported(rig, session):
 
 
 async def test_async_savepoint(rig, session):
-    """A task whose savepoint ends inside the block is not sent, and the block says so."""
+    """If a savepoint is rolled back inside `async with using(...)`, its task is not sent and the
+    block raises.
+    """
     with pytest.raises(InvalidArgument, match="inside the savepoint"):  # noqa: PT012
         async with using(tx=session):
             savepoint = await session.begin_nested()
@@ -160,12 +174,16 @@ async def test_async_savepoint(rig, session):
 
 
 def test_django(url):
-    """`alkstore+django://` joins `atomic` and its savepoints."""
+    """With `alkstore+django://`, tasks commit or roll back with `atomic` blocks and their
+    savepoints.
+    """
     run_django(url)
 
 
 def test_django_in_memory():
-    """It also works on the database that Django's test runner makes for SQLite."""
+    """`alkstore+django://` follows `atomic` blocks on an in-memory SQLite database, as in Django's
+    tests.
+    """
     run_django("sqlite:///:memory:")
 
 

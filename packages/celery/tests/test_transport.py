@@ -25,7 +25,7 @@ def arguments(messages):
 
 @pytest.mark.parametrize(("lowest_first", "order"), [(False, [9, 5, 0]), (True, [0, 5, 9])])
 def test_priorities(url, rigs, lowest_first, order):
-    """The order is RabbitMQ's by default, and Redis's on request."""
+    """Higher priorities are delivered first, or lower ones with `lowest_priority_first`."""
     rig = rigs(url, lowest_priority_first=lowest_first)
     for priority in (5, 0, 9):
         rig.send("echo", priority, priority=priority)
@@ -33,8 +33,10 @@ def test_priorities(url, rigs, lowest_first, order):
         assert order == arguments(receive(connection, CELERY, 3))
 
 
-def test_outcomes(rig):
-    """Closing saves acknowledgements and rejections, and returns the rest without a penalty."""
+def test_closing_a_connection_saves_outcomes(rig):
+    """Closing a connection saves acks, rejects and requeues, and releases other messages without
+    using a delivery.
+    """
     for number in range(5):
         rig.send("echo", number)
     with rig.app.connection() as connection:
@@ -48,7 +50,9 @@ def test_outcomes(rig):
 
 
 def test_a_late_acknowledgement_prevents_a_second_delivery(rig):
-    """After an outage, a channel can claim a message again while it is acknowledging it."""
+    """If a channel claims a message again while its earlier ack is being saved, the message is
+    deleted and not delivered twice.
+    """
     rig.send("echo", 1)
     background = Background(rig.store, lambda: None)
     queue = background.store.queue("celery")
@@ -71,7 +75,9 @@ def test_a_late_acknowledgement_prevents_a_second_delivery(rig):
 
 @pytest.mark.parametrize("not_written", [True, False])
 def test_a_message_vanishes_during_a_failed_acknowledgement(rig, monkeypatch, not_written):
-    """The worker runs it only if its own acknowledgement may have deleted it."""
+    """If an early ack fails and the message is then gone, the worker runs the task only if that ack
+    may have been written.
+    """
     rig.send("echo", 1)
     background, ack = Background(rig.store, lambda: None), JobHandle.ack
     queue = background.store.queue("celery")
@@ -95,7 +101,9 @@ def test_a_message_vanishes_during_a_failed_acknowledgement(rig, monkeypatch, no
 
 
 def test_countdown_waits_in_the_database(rig):
-    """It is a delayed job, which `purge` deletes with the ready ones."""
+    """A task with a countdown is stored as a delayed job, which `purge` deletes with the ready
+    ones.
+    """
     rig.send("echo", 1, countdown=3600)
     rig.send("echo", 2)
     stats = rig.queue.stats()
@@ -106,8 +114,10 @@ def test_countdown_waits_in_the_database(rig):
     assert rig.is_idle()
 
 
-def test_pause(rig):
-    """A paused queue waits while the consumer's other queues go on."""
+def test_a_paused_queue_delivers_nothing_until_resumed(rig):
+    """A consumer gets no message from a paused queue until `resume`, but still gets those of other
+    queues.
+    """
     fleet, messages = SyncFleet(rig.store), []
     fleet.pause("celery")
     rig.send("echo", "paused")
@@ -124,7 +134,7 @@ def test_pause(rig):
 
 
 def test_the_workers_timeout_applies(url, rigs):
-    """A claim does not keep the sender's visibility timeout."""
+    """A claim uses the consumer's `visibility_timeout`, not the sender's."""
     rigs(url, visibility_timeout=9000).send("echo", 1)
     rig = rigs(url, visibility_timeout=100)
     with rig.app.connection() as connection:
@@ -150,7 +160,9 @@ def test_routing_across_connections(rig, caplog):
 
 
 def test_a_foreign_job_is_dead_lettered(rig):
-    """It does not stop the consumer, and headers that a store rejects still arrive."""
+    """A job that is not a Celery message is dead-lettered, and the next message arrives with its
+    unusual headers intact.
+    """
     rig.queue.enqueue({"order": 7})
     rig.send("echo", 1, headers={"odd": "\ud800", "big": math.inf, "nul": "\0"}, unknown=object())
     with rig.app.connection() as connection:
@@ -174,7 +186,9 @@ def test_prefix_separates_applications(url, rigs):
 
 
 def test_senders_trim_broadcasts(url, rigs):
-    """Commands do not pile up while no worker runs."""
+    """Sending control commands deletes those older than `broadcast_retention`, even if no worker
+    runs.
+    """
     rig = rigs(url, broadcast_retention=1)
     stream = rig.store.stream("kombu:celery.pidbox")
     rig.app.control.revoke("first")
@@ -183,7 +197,9 @@ def test_senders_trim_broadcasts(url, rigs):
 
 
 def test_passwords_are_hidden():
-    """Logs and `inspect stats` do not show them, and copies of a connection keep them."""
+    """`as_uri` and `info` mask the URL's passwords, while a cloned connection keeps the
+    real ones.
+    """
     url = "alkstore+postgresql://ada:s%40cret@db/shop?sslpassword=key"
     connection = Connection(url)
     assert "alkstore+postgresql://ada:**@db/shop?sslpassword=**" == connection.as_uri()
@@ -194,7 +210,9 @@ def test_passwords_are_hidden():
 
 @pytest.mark.parametrize("query", ["", "?keepalives=1", "?sslpassword=key&keepalives=1"])
 def test_copies_of_a_connection(query):
-    """A copy from JSON, or one with a new password, never uses the masked URL."""
+    """A connection rebuilt from `info()` has the real URL. Cloning it with a new password works, or
+    raises if the query has a masked secret.
+    """
     connection = Connection(url := f"alkstore+postgresql://ada:old@db/shop{query}")
     copy = Connection(**json.loads(json.dumps(connection.info())))
     assert url == copy.as_uri(include_password=True)
@@ -207,7 +225,7 @@ def test_copies_of_a_connection(query):
 
 @pytest.mark.slow
 def test_a_worker_shows_no_password(rigs, postgres_url, capfd):
-    """Those in the URL's parameters are not in its log or its statistics either."""
+    """Passwords in the URL's query appear neither in a worker's log nor in `inspect stats`."""
     url = f"{postgres_url}?sslpassword=Marked"
     rig = rigs(f"{url}&listen_url={quote(url, safe='')}")
     rig.start("solo", "--loglevel=debug", "--without-mingle")
@@ -220,7 +238,7 @@ def test_a_worker_shows_no_password(rigs, postgres_url, capfd):
 
 @pytest.mark.parametrize(("given", "used"), [("a@b", "a@b:setting"), ("a@b:own", "a@b:own")])
 def test_the_password_setting(given, used):
-    """`broker_password` completes a URL that has none."""
+    """`broker_password` is used only if the broker URL has no password of its own."""
     connection = Connection(f"alkstore+postgresql://{given}@db/shop", password="setting").clone()
     assert f"alkstore+postgresql://{used}@db/shop" == connection.as_uri(include_password=True)
 
@@ -235,6 +253,8 @@ def test_the_password_setting(given, used):
     ],
 )
 def test_bad_settings(url, options, message):
-    """The error names the value, and is not retried as a lost connection."""
+    """An invalid broker URL or transport option raises `InvalidArgument` instead of
+    being retried.
+    """
     with pytest.raises(InvalidArgument, match=message):
         Connection(url, transport_options=options).ensure_connection()

@@ -1,4 +1,4 @@
-"""Both drivers, clocks, stores and other processes for the tests of the local stores."""
+"""Fixtures for the local stores: both drivers, a manual clock, stores and child processes."""
 
 import asyncio
 import io
@@ -20,7 +20,7 @@ from alkstore_localstores.owner.server import serving
 
 PROCS = Path(__file__).parent / "procs"
 
-# Where writing bytecode is turned off, a child would spend seconds of a core on its imports.
+# Without a bytecode cache, each child process would spend seconds on its imports.
 PYCACHE = Path(tempfile.gettempdir()) / f"alkstore-pycache-{os.getuid()}"
 COMPILED = (
     {"PYTHONPYCACHEPREFIX": str(PYCACHE), "PYTHONDONTWRITEBYTECODE": ""}
@@ -29,12 +29,12 @@ COMPILED = (
 )
 
 
-class Refused(Exception):  # noqa: N818 - what an actor says, not what went wrong here
-    """What an actor was told instead of a result."""
+class Refused(Exception):  # noqa: N818 - a child's reply, not a failure of the test
+    """The error that a child process reported instead of a result."""
 
 
 class Actor:
-    """A process that does what it is told, one line of JSON for each order and each answer."""
+    """A child process that runs commands. Each command and each reply is one line of JSON."""
 
     def __init__(self, stderr, script, arguments) -> None:
         self._stderr = stderr
@@ -49,12 +49,12 @@ class Actor:
             )
 
     def order(self, *order) -> None:
-        """Tell it something, and do not wait."""
+        """Send a command without waiting for its reply."""
         self.process.stdin.write(f"{json.dumps(order)}\n")
         self.process.stdin.flush()
 
     def answer(self):
-        """Its next answer."""
+        """Return the next reply, or raise `Refused` if the reply is an error."""
         line = self.process.stdout.readline()
         assert line, f"it ended; its stderr:\n{self._stderr.read_text(errors='replace')}"
         kind, value = json.loads(line)
@@ -63,22 +63,22 @@ class Actor:
         return value
 
     def do(self, *order):
-        """Tell it something and return its answer."""
+        """Send a command and return its reply."""
         self.order(*order)
         return self.answer()
 
     def kill(self) -> None:
-        """End it between two instructions of its own choice."""
+        """Kill the process with SIGKILL."""
         self.process.kill()
         self.process.wait()
 
     def stop(self) -> None:
-        """Let it come to its end."""
+        """Close the process's input, and wait for a clean exit."""
         self.process.stdin.close()
         assert self.process.wait(60) == 0, self._stderr.read_text(errors="replace")
 
     def discard(self) -> None:
-        """Leave nothing of it behind."""
+        """Kill the process and close its pipes."""
         self.kill()
         if not self.process.stdin.closed:
             self.process.stdin.close()
@@ -87,7 +87,7 @@ class Actor:
 
 @pytest.fixture
 def spawn(tmp_path_factory):
-    """Start a script of `procs/`; whatever the test does, none outlives it."""
+    """A function that starts a script of `procs/`. The processes are killed after the test."""
     actors = []
     home = tmp_path_factory.mktemp("actors")
 
@@ -107,12 +107,12 @@ def runners() -> set[int | None]:
 
 @pytest.fixture(params=["sqlite3", "turso"])
 def driver(request):
-    """Both engines: what holds on one holds on the other."""
+    """The name of each database driver in turn."""
     return request.param
 
 
 class Milliseconds:
-    """A clock that stands until a test moves it."""
+    """A clock in milliseconds that moves only when a test sets `now`."""
 
     def __init__(self) -> None:
         self.now = 1_000_000
@@ -123,20 +123,20 @@ class Milliseconds:
 
 @pytest.fixture
 def clock():
-    """Unix milliseconds, which stand at 1,000,000."""
+    """A manual clock that starts at 1,000,000 Unix milliseconds."""
     return Milliseconds()
 
 
 @pytest_asyncio.fixture
 async def kv(tmp_path, driver, clock):
-    """An open key-value store whose time stands still."""
+    """An open key-value store on the manual clock."""
     async with LocalKv(tmp_path / "kv", driver=driver, clock=clock) as store:
         yield store
 
 
 @pytest_asyncio.fixture
 async def owner(tmp_path, driver, clock):
-    """A started owner whose time stands still."""
+    """A started `QueueOwner` on the manual clock."""
     async with QueueOwner(tmp_path / "state", driver=driver, clock=clock) as owner:
         yield owner
 
@@ -154,13 +154,13 @@ class Served:
         self.token = token
 
     def head(self, length, *lines, method="POST", path=None) -> bytes:
-        """The head of a request with the right token."""
+        """Return the request line and headers of a request that has the queue's token."""
         lines = (f"Authorization: Bearer {self.token}", f"Content-Length: {length}", *lines)
         start = f"{method} {path or self.path} HTTP/1.1"
         return "\r\n".join([start, "Host: queues", *lines, "", ""]).encode()
 
     async def ask(self, operation, *, token=None, **fields):
-        """One operation over a connection of its own; the status and the JSON of the answer."""
+        """Send one operation on a new connection, and return the status and the JSON body."""
         headers = {"Authorization": f"Bearer {token or self.token}"}
         body = io.BytesIO(json.dumps({"operation": operation, **fields}).encode())
         async with (
@@ -170,7 +170,9 @@ class Served:
             return answer.status, await answer.json()
 
     async def talk(self, *parts: bytes, end=False) -> bytes:
-        """Send bytes as they are, with `end` no more ever; what comes back until it is closed."""
+        """Send raw bytes, and return all that the server sends until it closes the connection. With
+        `end`, close the sending side first.
+        """
         reader, writer = await asyncio.open_connection(self.host, self.port)
         try:
             for part in parts:
@@ -193,7 +195,7 @@ async def served(owner):
 
 @pytest.fixture
 def snapshot():
-    """Every file below a directory with its bytes; lock files have none to speak of."""
+    """A function that returns the name and content of every file below a directory."""
 
     def take(directory) -> dict[str, bytes]:
         found = sorted(Path(directory).rglob("*"))
@@ -206,7 +208,7 @@ def snapshot():
 
 @pytest.fixture
 def synced(monkeypatch):
-    """The paths that were made durable, in order."""
+    """The paths on which `os.fsync` was called, in order."""
     found = []
     fsync = os.fsync
 

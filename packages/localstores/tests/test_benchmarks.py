@@ -18,7 +18,7 @@ def _bench(*arguments):
 
 @pytest.mark.timeout(300)
 def test_every_workload_is_measured(tmp_path):
-    """Each workload reports a figure."""
+    """Run at a tiny scale, the benchmark command reports a figure for each workload."""
     names = {line.split()[0] for line in _bench("--list").splitlines()}
     output = tmp_path / "bench.json"
 

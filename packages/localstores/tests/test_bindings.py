@@ -1,4 +1,4 @@
-"""What the environment says about stores, and what is said about that."""
+"""Bindings: reading a store's configuration from environment variables."""
 
 import json
 import traceback
@@ -20,41 +20,41 @@ def environ(**bindings):
     }
 
 
-def test_a_binding_is_found_by_its_name():
-    """In capitals, with underscores."""
+def test_the_variable_name_is_derived_from_the_binding_name():
+    """A binding's environment variable has its name in capitals, with underscores for hyphens."""
     assert "ALIEN_MY_FIRST_QUEUE_BINDING" == variable("my-first_Queue")
 
 
-def test_a_queue_binding_is_read():
-    """Whatever else it has."""
+def test_queue_binding_returns_endpoint_and_token():
+    """`queue_binding` ignores unknown fields, and the result's repr shows no credentials."""
     found = queue_binding("jobs", environ(jobs=QUEUE | {"region": "here"}))
     assert ("http://127.0.0.1:1/q", "secret") == tuple(found)
     assert "secret" not in repr(found)
     assert "secret" not in repr(found._replace(endpoint="http://me:secret@127.0.0.1/q?key=secret"))
 
 
-def test_a_client_comes_from_its_binding(monkeypatch):
-    """From the environment of the process, when no other is given."""
+def test_from_binding_reads_the_process_environment(monkeypatch):
+    """`LocalHttpQueue.from_binding` takes its endpoint from `os.environ` by default."""
     for name, value in environ(jobs=QUEUE).items():
         monkeypatch.setenv(name, value)
     assert "http://127.0.0.1:1/q" == LocalHttpQueue.from_binding("jobs").endpoint
 
 
-async def test_a_kv_store_comes_from_its_binding(tmp_path):
-    """It lies in the directory that the binding names."""
+async def test_kv_from_binding_uses_the_data_dir(tmp_path):
+    """`LocalKv.from_binding` creates its file in the directory that the binding names."""
     async with LocalKv.from_binding("cache", environ(cache=KV | {"dataDir": str(tmp_path)})) as kv:
         await kv.put("k", b"v")
         assert str(tmp_path) == kv.data_dir
     assert (tmp_path / "localkv.sqlite").is_file()
 
 
-def test_a_kv_binding_is_read():
-    """Its directory is what there is to know."""
+def test_kv_binding_returns_the_data_dir():
+    """`kv_binding` returns the `dataDir` of a valid key-value binding."""
     assert "/data" == kv_binding("cache", environ(cache=KV))
 
 
-def test_what_is_not_set_is_not_configured():
-    """Which variable to set is said."""
+def test_a_missing_binding_raises_not_configured():
+    """Reading an unset binding raises BINDING_NOT_CONFIGURED, which names the variable."""
     for read in (queue_binding, kv_binding):
         with pytest.raises(LocalStoreError, match="ALIEN_JOBS_BINDING") as caught:
             read("jobs", {})
@@ -62,7 +62,7 @@ def test_what_is_not_set_is_not_configured():
 
 
 def without(field):
-    """A queue's binding that lacks one thing."""
+    """Return the queue binding without one field."""
     return {name: value for name, value in QUEUE.items() if name != field}
 
 
@@ -97,7 +97,9 @@ def without(field):
     ids=lambda binding: repr(binding)[:50],
 )
 def test_a_malformed_queue_binding_is_invalid(binding):
-    """Nothing of it is repeated: what is in the wrong place may be a credential."""
+    """A malformed queue binding raises BINDING_CONFIG_INVALID. The error quotes none of the
+    binding, which may contain a credential.
+    """
     given = environ(jobs=binding, good=QUEUE)
     with pytest.raises(LocalStoreError, match="ALIEN_JOBS_BINDING") as caught:
         LocalHttpQueue.from_binding("jobs", given)
@@ -112,14 +114,14 @@ def test_a_malformed_queue_binding_is_invalid(binding):
 
 @pytest.mark.parametrize("binding", ["", "{", KV | {"dataDir": ""}, {"service": "local-kv"}, QUEUE])
 def test_a_malformed_kv_binding_is_invalid(binding):
-    """As a queue's."""
+    """A malformed key-value binding raises BINDING_CONFIG_INVALID."""
     with pytest.raises(LocalStoreError) as caught:
         kv_binding("cache", environ(cache=binding))
     assert "BINDING_CONFIG_INVALID" == caught.value.code
 
 
-def test_a_binding_of_an_older_release_makes_nothing(tmp_path):
-    """Neither file nor directory: whoever has that file open must not get company."""
+def test_a_legacy_queue_binding_is_rejected(tmp_path):
+    """An older release's `local-queue` binding raises an error and creates no file."""
     legacy = {"service": "local-queue", "queuePath": str(tmp_path / "queue")}
     with pytest.raises(LocalStoreError, match="no longer supported") as caught:
         LocalHttpQueue.from_binding("jobs", environ(jobs=legacy))

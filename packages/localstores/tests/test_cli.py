@@ -1,4 +1,4 @@
-"""The command line: tables for people, JSON for scripts, and its exit status."""
+"""The `kv`, `inspect` and `migrate-legacy` commands: tables, JSON and exit status."""
 
 import argparse
 import contextlib
@@ -15,7 +15,7 @@ from alkstore_localstores import cli
 
 @pytest.fixture
 def run(capfdbinary, monkeypatch):
-    """Run a command in this process; returns its status, its output and its complaints."""
+    """A function that runs a command in this process and returns status, stdout and stderr."""
 
     def command(*arguments, given=b""):
         monkeypatch.setattr(sys, "stdin", io.TextIOWrapper(io.BytesIO(given)))
@@ -37,7 +37,7 @@ def parsers(parser, name=""):
 
 
 def test_help_explains_every_argument():
-    """Whoever asks a command for help is told what each of its arguments is."""
+    """Every argument of every command has a help text."""
     found = dict(parsers(cli.parser()))
     assert {"serve", "kv put", "inspect", "migrate-legacy"} <= {*found}
     bare = [
@@ -50,7 +50,9 @@ def test_help_explains_every_argument():
 
 
 def test_put_get_and_scan(run, tmp_path, driver):
-    """What is put is printed, byte for byte or in base64."""
+    """`kv get` prints the exact bytes that `kv put` stored. `kv scan` prints them escaped in a
+    table, or as base64 in JSON.
+    """
     where = ("--data-dir", tmp_path, "--driver", driver)
     assert run("kv", "put", *where, "k:1", "tea")[0] == 0
     assert run("kv", "put", *where, "k:2", "-", given=b"\x00\xff\n")[0] == 0
@@ -69,8 +71,10 @@ def test_put_get_and_scan(run, tmp_path, driver):
     assert changed == (0, b'{"applied": true}\n', "")
 
 
-def test_what_is_not_there_and_what_was_not_written(run, tmp_path):
-    """Status 1, with a word on the error stream."""
+def test_a_missing_key_or_failed_condition_exits_with_1(run, tmp_path):
+    """`kv get` of a missing key and `kv put --if-absent` of an existing one exit with 1 and explain
+    why on stderr.
+    """
     where = ("--data-dir", tmp_path)
     status, out, complaint = run("kv", "get", *where, "k")
     assert (status, out) == (1, b"")
@@ -82,8 +86,8 @@ def test_what_is_not_there_and_what_was_not_written(run, tmp_path):
     assert "condition" in complaint
 
 
-def test_errors(run, tmp_path):
-    """The error's text, or its envelope for scripts."""
+def test_errors_are_printed_as_text_or_json(run, tmp_path):
+    """An invalid key exits with 1 and prints the error on stderr, as JSON with `--json`."""
     status, _, complaint = run("kv", "get", "--data-dir", tmp_path, "a/b")
     assert status == 1
     assert complaint.startswith("error: INVALID_INPUT: ")
@@ -91,8 +95,8 @@ def test_errors(run, tmp_path):
     assert (status, json.loads(complaint)["code"]) == (1, "INVALID_INPUT")
 
 
-def test_inspect(run, tmp_path):
-    """Its counts, format and log; a damaged store is status 1."""
+def test_inspect_reports_format_counts_and_damage(run, tmp_path):
+    """`inspect` prints a store's format and row counts, and exits with 1 for a damaged file."""
     path = tmp_path / "localkv.sqlite"
     run("kv", "put", "--data-dir", tmp_path, "k", "v")
     status, out, _ = run("inspect", path)
@@ -109,16 +113,16 @@ def test_inspect(run, tmp_path):
     assert run("inspect", path)[0] == 1
 
 
-def test_migrate_legacy_refuses_what_is_not_there(run, tmp_path):
-    """The command is the function, with its errors."""
+def test_migrate_legacy_fails_without_a_legacy_queue(run, tmp_path):
+    """`migrate-legacy` exits with 1 and says so if there is no queue to move."""
     status, _, complaint = run("migrate-legacy", "--state-dir", tmp_path, "jobs")
     assert status == 1
     assert "no queue to move" in complaint
 
 
 @pytest.mark.slow
-def test_the_module_is_the_command(tmp_path):
-    """`python -m alkstore_localstores.cli` does the same."""
+def test_the_cli_runs_as_a_module(tmp_path):
+    """`python -m alkstore_localstores.cli` runs a command and exits with its status."""
     done = subprocess.run(
         [sys.executable, "-m", "alkstore_localstores.cli", "inspect", tmp_path / "no"],
         check=False,
@@ -131,13 +135,15 @@ def test_the_module_is_the_command(tmp_path):
 
 @pytest.mark.parametrize("value", [b"", b"\xef\xbb\xbf{}\r\n", "é\r\n".encode("utf-16")])
 def test_windows_files_are_stored_unchanged(run, tmp_path, value):
-    """Values are bytes, so no encoding or line ending is converted."""
+    """`kv put` stores stdin as bytes, without converting its encoding or line endings."""
     assert 0 == run("kv", "put", "--data-dir", tmp_path, "k", "-", given=value)[0]
     assert (0, value, "") == run("kv", "get", "--data-dir", tmp_path, "k")
 
 
 def test_an_oversized_value_is_not_read_to_its_end(run, tmp_path):
-    """The largest value is stored, and reading stops one byte after it."""
+    """`kv put` stores the largest allowed value from stdin. With more input, it stops reading one
+    byte past the limit and fails.
+    """
     put = ("kv", "put", "--data-dir", tmp_path, "k", "-")
     assert 0 == run(*put, given=bytes(24_576))[0]
     status, _, error = run(*put, given=bytes(30_000))
@@ -146,7 +152,7 @@ def test_an_oversized_value_is_not_read_to_its_end(run, tmp_path):
 
 
 def test_a_script_with_crlf_creates_no_second_store(run, tmp_path):
-    """The error names the carriage return."""
+    """A `--data-dir` that ends in a carriage return is rejected, and nothing is created."""
     status, _, error = run("kv", "put", "k", "v", "--data-dir", f"{tmp_path}/data\r")
     assert 1 == status
     assert "carriage return" in error
@@ -154,7 +160,7 @@ def test_a_script_with_crlf_creates_no_second_store(run, tmp_path):
 
 
 def test_output_survives_a_legacy_encoding(run, tmp_path, monkeypatch):
-    """Tables escape what the encoding lacks, and JSON stays valid."""
+    """On a cp1252 stdout, tables escape unsupported characters and JSON stays valid."""
     folder = tmp_path / "😀"
     run("kv", "put", "--data-dir", folder, "k", "☃")
     out = io.BytesIO()
@@ -169,7 +175,7 @@ def test_output_survives_a_legacy_encoding(run, tmp_path, monkeypatch):
 
 @pytest.mark.slow
 def test_a_closed_pipe_ends_quietly(tmp_path):
-    """Piping into `head` prints no traceback."""
+    """If stdout is a closed pipe, as with `head`, a command exits with 141 and no traceback."""
     command = [sys.executable, "-m", cli.__name__, "kv", "scan", "--data-dir", tmp_path, "k"]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as child:
         child.stdout.close()

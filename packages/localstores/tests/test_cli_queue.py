@@ -18,7 +18,7 @@ COMMAND = [sys.executable, "-m", "alkstore_localstores.cli"]
 
 
 def run(capsys, *arguments):
-    """The exit status, and what was printed to both ends."""
+    """Run a command, and return its exit status, stdout and stderr."""
     status = main([str(argument) for argument in arguments])
     out, err = capsys.readouterr()
     return status, out, err
@@ -26,7 +26,7 @@ def run(capsys, *arguments):
 
 @contextlib.contextmanager
 def served(state, *options):
-    """An owner in a process of its own; gives it and its address."""
+    """Run `serve` in a child process, and yield the process and its address."""
     command = [*COMMAND, "serve", "--state-dir", state, "--port", "0", "--json", *options]
     with subprocess.Popen(
         command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
@@ -38,13 +38,15 @@ def served(state, *options):
 
 
 async def send(endpoint, token) -> None:
-    """One message, over HTTP."""
+    """Send one message over HTTP."""
     async with LocalHttpQueue(endpoint, token) as queue:
         await queue.send({"n": 1})
 
 
-def test_queues_are_made_counted_and_deleted_without_an_owner(tmp_path, capsys):
-    """The command is the owner for a moment; tables for people, JSON for scripts."""
+def test_queue_commands_work_without_a_server(tmp_path, capsys):
+    """`create-queue`, `stats` and `delete-queue` work while no server runs, and print tables or
+    JSON.
+    """
     status, out, _ = run(capsys, "create-queue", "jobs", "--state-dir", tmp_path, "--json")
     made = json.loads(out)
     assert (0, "jobs", None) == (status, made["resource"], made["endpoint"])
@@ -64,15 +66,17 @@ def test_queues_are_made_counted_and_deleted_without_an_owner(tmp_path, capsys):
 
 
 @pytest.mark.parametrize("command", ["delete-queue", "stats"])
-def test_a_queue_that_is_not_there_is_an_error(tmp_path, capsys, command):
-    """Told to standard error, with a status that scripts see."""
+def test_an_unknown_queue_exits_with_1(tmp_path, capsys, command):
+    """`delete-queue` and `stats` print INVALID_INPUT on stderr for a queue that does not exist."""
     status, out, err = run(capsys, command, "jobs", "--state-dir", tmp_path, "--json")
     assert (1, "") == (status, out)
     assert "INVALID_INPUT" == json.loads(err)["code"]
 
 
-def test_a_queue_that_cannot_be_opened_is_counted_out(tmp_path, capsys):
-    """The others are counted, and the status tells."""
+def test_stats_reports_a_queue_that_cannot_be_opened(tmp_path, capsys):
+    """If one queue cannot be opened, `stats` lists the others, prints the error and
+    exits with 1.
+    """
     for resource in ("good", "bad"):
         run(capsys, "create-queue", resource, "--state-dir", tmp_path)
     (tmp_path / "queue" / "bad").mkdir(parents=True)
@@ -83,8 +87,10 @@ def test_a_queue_that_cannot_be_opened_is_counted_out(tmp_path, capsys):
 
 
 @pytest.mark.slow
-def test_a_served_queue_is_used_and_outlives_its_owner(tmp_path, capsys, driver):
-    """SIGTERM ends it in good order; what it has taken is there afterwards."""
+def test_serve_keeps_messages_after_sigterm(tmp_path, capsys, driver):
+    """`serve` accepts a message over HTTP and keeps a second server out of its directory. After
+    SIGTERM it exits cleanly, and the message is still stored.
+    """
     with served(tmp_path, "--driver", driver) as (process, address):
         _, out, _ = run(capsys, "create-queue", "jobs", "--state-dir", tmp_path, "--json")
         made = json.loads(out)
@@ -105,7 +111,7 @@ def test_a_served_queue_is_used_and_outlives_its_owner(tmp_path, capsys, driver)
         assert 0 == process.wait(30)
     assert made["token"] not in log
     assert not (tmp_path / "owner.sock").exists()
-    # Nothing of a log or a lock is left beside the file.
+    # No lock file is left beside the database.
     left = {path.name for path in (tmp_path / "queue-owned" / "jobs").iterdir()}
     assert "localqueue.sqlite" in left
     assert not any(name.endswith("-tshm") for name in left)
@@ -113,8 +119,8 @@ def test_a_served_queue_is_used_and_outlives_its_owner(tmp_path, capsys, driver)
     assert 1 == json.loads(out)[0]["visible"]
 
 
-def test_a_client_without_the_extra_names_it(monkeypatch):
-    """Which one to install, and which module is missing."""
+def test_the_http_client_names_its_missing_extra(monkeypatch):
+    """Without aiohttp, using `LocalHttpQueue` raises an error that names the `http` extra."""
     monkeypatch.delitem(sys.modules, "alkstore_localstores.client", raising=False)
     monkeypatch.setitem(sys.modules, "aiohttp", None)
     with pytest.raises(
@@ -124,8 +130,8 @@ def test_a_client_without_the_extra_names_it(monkeypatch):
     assert "aiohttp" == caught.value.name
 
 
-def test_serving_without_the_extra_names_it(tmp_path, capsys, monkeypatch):
-    """Which one to install."""
+def test_serve_names_its_missing_extra(tmp_path, capsys, monkeypatch):
+    """Without the `http` extra, `serve` exits with 1, names the extra and creates no directory."""
     monkeypatch.setitem(sys.modules, "alkstore_localstores.owner.server", None)
     status, _, err = run(capsys, "serve", "--state-dir", tmp_path / "state", "--port", "0")
     assert 1 == status

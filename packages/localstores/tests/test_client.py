@@ -1,4 +1,4 @@
-"""`LocalHttpQueue`: one request for each call, whatever happens to it."""
+"""`LocalHttpQueue`, the queue's HTTP client. It never repeats a request."""
 
 import asyncio
 import contextlib
@@ -20,12 +20,12 @@ TOKEN = "secret-token"
 
 @pytest.fixture
 def driver():
-    """One will do: the client does not know of them."""
+    """Only the sqlite3 driver, because the client does not depend on the driver."""
     return "sqlite3"
 
 
 class Wire:
-    """A TCP server that counts requests and does with each what a test says."""
+    """A TCP server that records requests and answers each with the next step of `script`."""
 
     def __init__(self) -> None:
         self.requests = []
@@ -50,7 +50,7 @@ class Wire:
 
 
 def reply(body=b"null", status="200 OK", head=b"", length=None):
-    """A whole answer, or one that says it is longer than it is."""
+    """Return a step that sends a response. `length` overrides its Content-Length."""
 
     async def send(writer) -> bool:
         size = len(body) if length is None else length
@@ -64,7 +64,7 @@ def reply(body=b"null", status="200 OK", head=b"", length=None):
 
 
 def then(first, last):
-    """One thing after the other, and the end of the connection."""
+    """Return a step that runs two steps in order and then closes the connection."""
 
     async def both(writer) -> bool:
         if first is not None:
@@ -86,7 +86,7 @@ async def _close(writer) -> None:
 
 
 def raw(content):
-    """These bytes."""
+    """Return a step that sends raw bytes."""
 
     async def send(writer) -> bool:
         writer.write(content)
@@ -133,19 +133,21 @@ async def wire():
 
 @pytest_asyncio.fixture
 async def queue(wire):
-    """A client of that server."""
+    """A client of the scripted server."""
     async with LocalHttpQueue(wire.address, TOKEN) as queue:
         yield queue
 
 
 @pytest.mark.parametrize("fresh", [True, False], ids=["new connection", "kept connection"])
 @pytest.mark.parametrize("fault", FAULTS)
-async def test_a_fault_is_one_request_and_an_unknown_outcome(wire, queue, fault, fresh):
-    """Never a second try: the message may be there already."""
+async def test_a_failed_send_is_not_retried_and_its_outcome_is_unknown(wire, queue, fault, fresh):
+    """After a broken or unexpected response, `send` raises with acceptance "unknown". It makes no
+    second request, since the message may have been stored.
+    """
     if not fresh:
         wire.script.append(reply())
         await queue.send("first")
-    # Anything sent again would find this answer, and be taken for the truth.
+    # A retry would get the second, successful response, and the call would not raise.
     wire.script += [FAULTS[fault], reply()]
     before = len(wire.requests)
     with pytest.raises(LocalStoreError, match="unknown") as caught:
@@ -158,8 +160,8 @@ async def test_a_fault_is_one_request_and_an_unknown_outcome(wire, queue, fault,
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-async def test_every_operation_asks_once(wire, queue, fault):
-    """Those that could be repeated without harm as well."""
+async def test_no_operation_is_retried(wire, queue, fault):
+    """After a broken response, every operation raises without retrying, even an idempotent one."""
     calls = (
         queue.receive,
         lambda: queue.ack("1:x"),
@@ -177,8 +179,10 @@ async def test_every_operation_asks_once(wire, queue, fault):
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-async def test_a_failed_request_of_a_batch_marks_its_own_items(wire, queue, fault):
-    """Unknown or failed, and the requests after it go out."""
+async def test_a_failed_batch_request_affects_only_its_own_items(wire, queue, fault):
+    """When one request of a large batch fails, its items are "unknown" or "failed", and the later
+    requests are still sent.
+    """
     ten, five = (b"[%s]" % b",".join([b'{"status":"sent"}'] * count) for count in (10, 5))
     wire.script += [reply(ten), FAULTS[fault], reply(five)]
     outcomes = await queue.send_batch(range(25))
@@ -206,8 +210,10 @@ async def test_a_failed_request_of_a_batch_marks_its_own_items(wire, queue, faul
         b'{"status":"sent"}',
     ],
 )
-async def test_a_batch_answer_that_does_not_fit_says_nothing(wire, queue, answer):
-    """Nobody can tell which outcome is whose."""
+async def test_a_malformed_batch_response_affects_every_item(wire, queue, answer):
+    """If a batch's response has the wrong length or shape, every item's outcome has the code
+    QUEUE_BATCH_RESPONSE_INVALID.
+    """
     wire.script.append(reply(answer))
     outcomes = await queue.send_batch([1, 2])
     assert [("unknown", "QUEUE_BATCH_RESPONSE_INVALID")] * 2 == [
@@ -220,8 +226,8 @@ async def test_a_batch_answer_that_does_not_fit_says_nothing(wire, queue, answer
     ]
 
 
-async def test_a_reset_after_the_reply_is_no_reason_to_ask_again(wire):
-    """The reply is read, or lost with the connection; there is one request either way."""
+async def test_a_reset_after_the_response_causes_no_retry(wire):
+    """If the server resets the connection right after responding, `send` makes only one request."""
     for number in range(10):
         wire.script[:] = [then(reply(), _reset), reply()]
         async with LocalHttpQueue(wire.address, TOKEN) as queue:
@@ -230,8 +236,8 @@ async def test_a_reset_after_the_reply_is_no_reason_to_ask_again(wire):
         assert number + 1 == len(wire.requests)
 
 
-async def test_a_call_that_was_cancelled_leaves_no_answer_behind(wire, queue):
-    """The next call does not take the answer that was meant for it."""
+async def test_a_cancelled_calls_response_does_not_reach_the_next_call(wire, queue):
+    """After a `send` is cancelled, the next `send` reads its own response, not the late one."""
     asked = asyncio.Event()
 
     async def late(writer) -> bool:
@@ -249,8 +255,8 @@ async def test_a_call_that_was_cancelled_leaves_no_answer_behind(wire, queue):
     assert 2 == len(wire.requests)
 
 
-async def test_a_silent_owner_is_given_up(wire):
-    """After the whole time, which a drip of bytes does not prolong."""
+async def test_the_timeout_covers_the_whole_response(wire):
+    """A response that trickles in byte by byte still times out, with an unknown outcome."""
     async with LocalHttpQueue(wire.address, TOKEN, timeout=0.3) as queue:
 
         async def drip(writer) -> bool:
@@ -268,8 +274,10 @@ async def test_a_silent_owner_is_given_up(wire):
         assert 1 == len(wire.requests)
 
 
-async def test_nobody_there_is_an_unknown_outcome_too(unused_tcp_port):
-    """The caller cannot tell this from a proxy that has taken it."""
+async def test_a_refused_connection_is_an_unknown_outcome(unused_tcp_port):
+    """If no server listens, `send` raises QUEUE_OPERATION_FAILED and suggests checking
+    the server.
+    """
     async with LocalHttpQueue(f"http://127.0.0.1:{unused_tcp_port}/queues/x", TOKEN) as queue:
         with pytest.raises(LocalStoreError, match="unknown") as caught:
             await queue.send("x")
@@ -278,7 +286,7 @@ async def test_nobody_there_is_an_unknown_outcome_too(unused_tcp_port):
 
 
 async def test_a_connection_that_was_closed_while_idle_is_not_used(wire, queue):
-    """The next call opens another, and nothing is lost or sent twice."""
+    """If the server closes an idle connection, the next call opens a new one and is sent once."""
     wire.script += [then(reply(), _close), reply()]
     await queue.send("x")
     await asyncio.sleep(0.05)
@@ -286,16 +294,16 @@ async def test_a_connection_that_was_closed_while_idle_is_not_used(wire, queue):
     assert (2, 2) == (len(wire.requests), wire.connections)
 
 
-async def test_a_connection_is_kept(wire, queue):
-    """Calls one after the other share it."""
+async def test_consecutive_calls_share_a_connection(wire, queue):
+    """Five `send` calls in a row use one TCP connection."""
     wire.script += [reply()] * 5
     for n in range(5):
         await queue.send(n)
     assert (5, 1) == (len(wire.requests), wire.connections)
 
 
-async def test_a_request_is_as_documented(wire, queue):
-    """To the endpoint as it was given, with the token and JSON."""
+async def test_send_posts_the_documented_request(wire, queue):
+    """`send` and `send_text` POST the documented JSON to the endpoint, with a bearer token."""
     wire.script += [reply()] * 2
     await queue.send({"b": 1, "a": "é"})
     await queue.send_text('"')
@@ -307,8 +315,8 @@ async def test_a_request_is_as_documented(wire, queue):
     assert {"operation": "send", "message": {"type": "text", "data": '"'}} == json.loads(text)
 
 
-async def test_an_endpoint_is_used_as_it_is(wire):
-    """No slash is added, and no escape is changed."""
+async def test_the_endpoint_url_is_not_normalized(wire):
+    """The request has the endpoint's exact path and query, with slashes and escapes unchanged."""
     endpoint = wire.address.replace("/queues/jobs", "/a%2Fb/%7e//c/?x=%20")
     async with LocalHttpQueue(endpoint, TOKEN) as queue:
         wire.script.append(reply())
@@ -316,8 +324,8 @@ async def test_an_endpoint_is_used_as_it_is(wire):
     assert wire.requests[0][0].startswith(b"POST /a%2Fb/%7e//c/?x=%20 HTTP/1.1\r\n")
 
 
-async def test_the_environment_has_no_say(wire, monkeypatch, tmp_path):
-    """Neither proxies nor stored logins: the binding says all."""
+async def test_proxy_variables_and_netrc_are_ignored(wire, monkeypatch, tmp_path):
+    """With HTTP_PROXY and NETRC set, the client still connects directly and sends its own token."""
     monkeypatch.setenv("HTTP_PROXY", "http://127.0.0.1:1")
     monkeypatch.setenv("ALL_PROXY", "http://127.0.0.1:1")
     (tmp_path / "netrc").write_text("machine 127.0.0.1 login me password other\n")
@@ -328,8 +336,8 @@ async def test_the_environment_has_no_say(wire, monkeypatch, tmp_path):
     assert f"Bearer {TOKEN}".encode() in wire.requests[0][0]
 
 
-async def test_what_cannot_be_sent_is_not(wire, queue):
-    """The owner's limits are told without asking it."""
+async def test_invalid_arguments_are_rejected_without_a_request(wire, queue):
+    """The client rejects oversized messages and invalid arguments without contacting the server."""
     for call, code in (
         (queue.send("x" * 65_535), "BINDING_SETUP_FAILED"),
         (queue.send(float("nan")), "INVALID_INPUT"),
@@ -346,8 +354,8 @@ async def test_what_cannot_be_sent_is_not(wire, queue):
     assert [] == wire.requests
 
 
-async def test_an_owners_error_arrives_as_it_is(wire, queue):
-    """With all its fields."""
+async def test_a_server_error_is_raised_with_all_its_fields(wire, queue):
+    """An error envelope in a response is raised as a `LocalStoreError` with the same fields."""
     sent = LocalStoreError(
         "QUEUE_OPERATION_FAILED", "stale", hint="h", context={"a": 1}, retryable=False
     )
@@ -358,7 +366,7 @@ async def test_an_owners_error_arrives_as_it_is(wire, queue):
 
 
 async def test_a_closed_client_sends_nothing(wire):
-    """And says so."""
+    """Before the client is opened and after it is closed, `send` raises without connecting."""
     queue = LocalHttpQueue(wire.address, TOKEN)
     with pytest.raises(LocalStoreError, match="nothing was sent"):
         await queue.send(1)
@@ -370,8 +378,10 @@ async def test_a_closed_client_sends_nothing(wire):
     assert 0 == wire.connections
 
 
-async def test_it_is_a_queue_like_the_local_one(served, clock):
-    """Everything the owner says arrives as values."""
+async def test_every_operation_works_against_a_real_server(served, clock):
+    """Against a real server, the client sends, receives, renews, acks, nacks and purges as a local
+    queue does. A wrong token raises LOCAL_QUEUE_UNAUTHORIZED.
+    """
     async with LocalHttpQueue(served.endpoint, served.token) as queue:
         await queue.send({"a": [1, "é"]})
         await queue.send_text("x")
@@ -403,15 +413,17 @@ async def test_it_is_a_queue_like_the_local_one(served, clock):
 
 
 @pytest.mark.parametrize("endpoint", ["http://[::1]x/", "http://h\\x/"])
-def test_an_address_that_cannot_be_taken_apart_is_refused(endpoint):
-    """Whoever notices, the error is ours."""
+def test_an_unparsable_endpoint_is_rejected(endpoint):
+    """An endpoint that is not a valid URL raises BINDING_CONFIG_INVALID."""
     with pytest.raises(LocalStoreError) as caught:
         LocalHttpQueue(endpoint, TOKEN)
     assert caught.value.code == "BINDING_CONFIG_INVALID"
 
 
-async def test_closing_cancels_nobody(wire):
-    """Who waits for a connection then hears it by an error, as a cancellation would be lost."""
+async def test_close_fails_pending_calls_with_an_error(wire):
+    """Calls that are pending when the client closes raise `LocalStoreError`, not
+    `CancelledError`.
+    """
     queue = LocalHttpQueue(wire.address, TOKEN)
     await queue.open()
     asked = asyncio.Event()
@@ -429,8 +441,8 @@ async def test_closing_cancels_nobody(wire):
         assert outcome.context == {"operation": "purge", "acceptance": "unknown"}
 
 
-async def test_a_cancelled_call_is_cancelled(wire, queue):
-    """Our own cancellation is not taken for that of the connection."""
+async def test_cancelling_a_call_raises_cancelled_error(wire, queue):
+    """A call whose task is cancelled raises `CancelledError`, not a connection error."""
     asked = asyncio.Event()
 
     async def hold(_) -> bool:
@@ -445,8 +457,8 @@ async def test_a_cancelled_call_is_cancelled(wire, queue):
         await call
 
 
-async def test_another_loop_is_told_so(wire, queue):
-    """And nothing is sent."""
+async def test_a_call_from_another_event_loop_is_rejected(wire, queue):
+    """Using the client from another event loop raises QUEUE_OPERATION_FAILED and sends nothing."""
 
     async def purge():
         await queue.purge()

@@ -1,4 +1,4 @@
-"""The error: its fields, its envelope and its codes."""
+"""`LocalStoreError`: its codes, its JSON envelope and pickling."""
 
 import pickle
 
@@ -22,8 +22,8 @@ from alkstore_localstores import LocalStoreError, errors
         (errors.LOCAL_QUEUE_OWNER_NOT_READY, 503, True),
     ],
 )
-def test_codes(code, status, retryable):
-    """A code carries its HTTP status and whether the call may be made again."""
+def test_each_code_has_a_status_and_a_retryable_flag(code, status, retryable):
+    """An error's code determines its HTTP status and whether the call may be retried."""
     error = LocalStoreError(code, "no")
     assert (status, retryable, False) == (
         error.http_status_code,
@@ -32,8 +32,10 @@ def test_codes(code, status, retryable):
     )
 
 
-def test_envelope():
-    """The envelope is camelCase, holds what is there, and nests the source."""
+def test_the_envelope_round_trips():
+    """`envelope()` returns the fields that are set, in camelCase, with the source error nested.
+    `from_envelope` restores the error.
+    """
     source = LocalStoreError(errors.LOCAL_FILESYSTEM_ERROR, "disk", internal=True)
     error = LocalStoreError(
         errors.INVALID_INPUT, "bad key", context={"key": "/"}, hint="choose another", source=source
@@ -68,14 +70,14 @@ def test_envelope():
         {"code": "X", "message": "m", "source": "s"},
     ],
 )
-def test_bad_envelope(envelope):
-    """What is no envelope is refused, not guessed at."""
+def test_a_malformed_envelope_is_rejected(envelope):
+    """`from_envelope` raises `ValueError` if a field is missing or has the wrong type."""
     with pytest.raises(ValueError, match="error envelope"):
         LocalStoreError.from_envelope(envelope)
 
 
-def test_pickling():
-    """An error survives a process boundary with all it says."""
+def test_an_error_survives_pickling():
+    """A `LocalStoreError` has the same fields and text after pickling."""
     error = LocalStoreError("A", "m", context={"n": 1}, hint="h", retryable=True, internal=True)
     again = pickle.loads(pickle.dumps(error))
     assert (error.envelope(), str(error)) == (again.envelope(), str(again))

@@ -1,4 +1,4 @@
-"""What a store says when its file, its disk or its neighbours fail."""
+"""A store's file while it is in use: closing, cancellation, locks, full disks and forks."""
 
 import asyncio
 import contextlib
@@ -22,8 +22,8 @@ from alkstore_localstores._storage.formats import QUEUE
 from alkstore_localstores._storage.opening import Opener
 
 
-async def test_a_closed_store_says_so(tmp_path, driver):
-    """Before it is opened and after it is closed."""
+async def test_a_closed_store_rejects_calls(tmp_path, driver):
+    """`get` raises KV_OPERATION_FAILED before the store is opened and after it is closed."""
     kv = LocalKv(tmp_path, driver=driver)
     for _ in range(2):
         with pytest.raises(LocalStoreError, match="closed") as caught:
@@ -33,8 +33,8 @@ async def test_a_closed_store_says_so(tmp_path, driver):
             await kv.put("k", b"v")
 
 
-async def test_a_close_finishes_what_was_accepted(tmp_path, driver):
-    """Every put that was begun before it is in the file."""
+async def test_close_finishes_pending_puts(tmp_path, driver):
+    """Every `put` that started before `close` succeeds and is in the file."""
     kv = LocalKv(tmp_path, driver=driver)
     await kv.open()
     puts = [asyncio.create_task(kv.put(f"k{n}", b"v")) for n in range(50)]
@@ -46,8 +46,8 @@ async def test_a_close_finishes_what_was_accepted(tmp_path, driver):
 
 
 @pytest.mark.parametrize("how", ["delete", "replace"])
-async def test_a_file_that_is_gone_is_an_error(tmp_path, driver, how):
-    """No write goes to a file that nobody will find, and none is made anew behind our back."""
+async def test_a_deleted_or_replaced_file_is_an_error(tmp_path, driver, how):
+    """If an open store's file is removed or replaced, calls raise and no new file is created."""
     async with LocalKv(tmp_path, driver=driver) as kv:
         await kv.put("k", b"v")
         path = tmp_path / "localkv.sqlite"
@@ -61,8 +61,10 @@ async def test_a_file_that_is_gone_is_an_error(tmp_path, driver, how):
     assert path.exists() == (how == "replace")
 
 
-async def test_a_lock_that_lasts_is_an_error(tmp_path, monkeypatch):
-    """Nothing was done; reads go on, and so do writes when the lock is gone."""
+async def test_a_write_times_out_on_a_held_lock(tmp_path, monkeypatch):
+    """While another connection holds the write lock, `put` raises a retryable error and `get`
+    works. Writes succeed again once the lock is released.
+    """
     monkeypatch.setattr(files, "BUSY_SECONDS", 0.2)
     async with LocalKv(tmp_path) as kv:
         await kv.put("k", b"v")
@@ -79,7 +81,7 @@ async def test_a_lock_that_lasts_is_an_error(tmp_path, monkeypatch):
 
 
 async def test_a_cancelled_open_leaves_nothing_open(tmp_path, driver):
-    """Whatever it had come to, the next store has the directory for itself."""
+    """After `open` is cancelled at any stage, the other driver can open the same directory."""
     for pause in (0, 0.001, 0.005, 0.02):
         kv = LocalKv(tmp_path, driver=driver)
         opening = asyncio.create_task(kv.open())
@@ -93,14 +95,14 @@ async def test_a_cancelled_open_leaves_nothing_open(tmp_path, driver):
 
 
 class Held:
-    """Something that stops a store's thread until it is let go."""
+    """A gate that blocks a store's thread until the test opens it."""
 
     def __init__(self) -> None:
         self.reached = threading.Event()
         self._gone_on = threading.Event()
 
     def wait(self) -> None:
-        """Where the thread stops."""
+        """Block the calling thread until `let_go` is called."""
         self.reached.set()
         assert self._gone_on.wait(60)
 
@@ -115,8 +117,10 @@ async def turns() -> None:
         await asyncio.sleep(0)
 
 
-async def test_a_cancelled_close_ends_first(tmp_path):
-    """So does another one, and nobody can open the store before."""
+async def test_a_cancelled_close_still_waits_for_running_writes(tmp_path):
+    """Cancelled and concurrent `close` calls all wait for a running write, and the store cannot be
+    reopened until they finish.
+    """
     before = runners()
     held = Held()
 
@@ -150,7 +154,7 @@ async def test_a_cancelled_close_ends_first(tmp_path):
 
 
 async def test_an_open_that_is_cancelled_twice_leaves_no_thread(tmp_path, monkeypatch):
-    """It goes on when what it has begun is undone."""
+    """An `open` that is cancelled twice waits for its thread to stop before it raises."""
     before = runners()
     held = Held()
     connect = Opener.connect
@@ -178,8 +182,8 @@ async def test_an_open_that_is_cancelled_twice_leaves_no_thread(tmp_path, monkey
     assert runners() == before
 
 
-async def test_a_close_during_an_open_closes_what_that_opened(tmp_path, monkeypatch):
-    """No half of it stays open."""
+async def test_close_during_open_leaves_the_store_closed(tmp_path, monkeypatch):
+    """If `close` is called while `open` is connecting, the store ends up closed, with no thread."""
     before = runners()
     held = Held()
     connect = Opener.connect
@@ -205,7 +209,9 @@ async def test_a_close_during_an_open_closes_what_that_opened(tmp_path, monkeypa
 
 @pytest.mark.slow
 def test_a_full_disk_loses_nothing_that_was_acknowledged(tmp_path, driver, spawn):
-    """Puts fail, reads go on, and with room on the disk so do puts."""
+    """On a full disk, puts fail and reads work. Puts succeed again once there is space, and every
+    successful put survives a kill.
+    """
     actor = spawn("actor.py", "kv", driver, tmp_path)
     actor.do("open")
     actor.do("put", "first", "v")
@@ -230,8 +236,8 @@ def test_a_full_disk_loses_nothing_that_was_acknowledged(tmp_path, driver, spawn
 
 
 @pytest.mark.slow
-def test_a_disk_that_is_full_from_the_start_leaves_nothing(tmp_path, driver, spawn):
-    """Without room for the file there is no half a file."""
+def test_open_on_a_full_disk_leaves_no_partial_file(tmp_path, driver, spawn):
+    """If there is no space to create the file, `open` raises and the directory stays empty."""
     actor = spawn("actor.py", "kv", driver, tmp_path / "kv")
     actor.do("limit_files", 8192)
     with pytest.raises(Refused, match="LOCAL_FILESYSTEM_ERROR"):
@@ -244,7 +250,7 @@ def test_a_disk_that_is_full_from_the_start_leaves_nothing(tmp_path, driver, spa
 
 @pytest.mark.slow
 def test_a_read_only_file_is_refused(tmp_path, driver, spawn, snapshot):
-    """By an open, not by the first write; nothing is changed, and rights make it whole."""
+    """`open` rejects a read-only file without changing it, and succeeds once it is writable."""
     ours = spawn("actor.py", "kv", driver, tmp_path)
     ours.do("open")
     ours.do("put", "k", "v")
@@ -266,7 +272,7 @@ def test_a_read_only_file_is_refused(tmp_path, driver, spawn, snapshot):
 
 @pytest.mark.slow
 def test_a_read_only_directory_is_refused(tmp_path, driver, spawn):
-    """As the system says it."""
+    """`open` in a read-only directory raises LOCAL_FILESYSTEM_ERROR and creates nothing."""
     home = tmp_path / "kv"
     home.mkdir()
     home.chmod(0o555)
@@ -306,8 +312,10 @@ sys.exit(asyncio.run(main(*sys.argv[1:])))
 
 
 @pytest.mark.slow
-def test_a_forked_child_does_not_join_its_parents_file(tmp_path, driver):
-    """The parent's locks are not the child's: it is refused, and the parent goes on."""
+def test_a_forked_child_cannot_open_its_parents_file(tmp_path, driver):
+    """A forked child gets an error if it opens a file that its parent has open, and the parent's
+    store keeps working.
+    """
     done = subprocess.run(
         [sys.executable, "-c", FORKS, driver, tmp_path],
         check=False,
@@ -321,7 +329,7 @@ def test_a_forked_child_does_not_join_its_parents_file(tmp_path, driver):
 
 @pytest.mark.slow
 async def test_a_scan_of_a_large_table_reads_a_page_at_a_time(tmp_path, driver):
-    """The memory of a scan does not grow with what lies behind its page."""
+    """`scan` over 5,000 entries uses less memory than holding all of them would."""
     async with LocalKv(tmp_path, driver=driver) as kv:
         await asyncio.gather(*(kv.put(f"k:{n:05}", b"x" * 2000) for n in range(5000)))
         tracemalloc.start()

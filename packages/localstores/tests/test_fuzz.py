@@ -1,4 +1,4 @@
-"""The owner's surface, fuzzed by its own OpenAPI document."""
+"""The queue server's HTTP API, fuzzed with requests generated from its OpenAPI document."""
 
 import asyncio
 import collections
@@ -28,7 +28,7 @@ CHECKS = [
 
 @pytest.fixture(scope="module")
 def address(tmp_path_factory):
-    """An owner in a thread of its own, and the token of its queue."""
+    """The URL of a server that runs in a thread, and the token of its queue."""
     state = tmp_path_factory.mktemp("fuzz")
     found = []
     ready, ended = threading.Event(), threading.Event()
@@ -58,7 +58,7 @@ def document(address):
 
 
 def fuzz(address, document, mode, examples, statuses, **given_parts):
-    """Make calls of the document's one operation, and hold each answer to the document."""
+    """Send generated requests, check each response against the document, and count statuses."""
     url, token = address
     operation = schemathesis.openapi.from_dict(document)["/queues/{resource}"]["POST"]
     cases = operation.as_strategy(generation_mode=mode, **given_parts)
@@ -86,8 +86,8 @@ def fuzz(address, document, mode, examples, statuses, **given_parts):
     return seen
 
 
-def test_what_the_document_allows_is_done(address, document):
-    """All that its schema describes is carried out, or refused for the receipt it names."""
+def test_valid_requests_get_documented_responses(address, document):
+    """Requests generated from the OpenAPI schema get documented responses, and many succeed."""
     seen = fuzz(
         address,
         document,
@@ -100,14 +100,16 @@ def test_what_the_document_allows_is_done(address, document):
     assert seen[200] > sum(seen.values()) / 3
 
 
-def test_what_the_document_forbids_is_refused(address, document):
-    """With an answer that it knows; nothing is done that it does not describe."""
+def test_invalid_requests_get_documented_errors(address, document):
+    """Requests that violate the OpenAPI schema get documented responses, and no invalid body is
+    executed.
+    """
     seen = fuzz(
         address,
         document,
         GenerationMode.NEGATIVE,
         120,
-        # Not the body alone is made wrong: what is left of a request may be right.
+        # The generator may corrupt only parts other than the body, so 200 is possible.
         {200, 400, 401, 502},
         path_parameters={"resource": "jobs"},
         headers={},
@@ -115,8 +117,8 @@ def test_what_the_document_forbids_is_refused(address, document):
     assert seen[400] > 10
 
 
-def test_no_made_up_queue_is_served(address, document):
-    """Whatever its name, with a good request: it is not known."""
+def test_generated_queue_names_get_401(address, document):
+    """A valid request for a queue with a random name is answered with 401."""
     body = {"operation": "stats"}
     seen = fuzz(address, document, GenerationMode.POSITIVE, 40, {401}, body=body)
     assert seen[401] > 0
@@ -124,8 +126,8 @@ def test_no_made_up_queue_is_served(address, document):
 
 @given(body=st.binary(max_size=200))
 @settings(max_examples=60, deadline=None, database=None)
-def test_bytes_are_refused_as_documented(address, document, body):
-    """What is no JSON at all gets the envelope that the document promises."""
+def test_random_bytes_get_400(address, document, body):
+    """A body of random bytes is answered with 400 and the documented error envelope."""
     url, token = address
     answer = requests.post(
         f"{url}/queues/jobs", data=body, headers={"Authorization": f"Bearer {token}"}, timeout=10

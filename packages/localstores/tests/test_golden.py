@@ -1,4 +1,4 @@
-"""The SQL behind the expressions, where a reviewer can read it in a diff, and what it reads.
+"""The local stores' SQL matches its golden files, and key lookups use the index.
 
 `ALKSTORE_UPDATE_GOLDEN=1` rewrites the files.
 """
@@ -28,7 +28,7 @@ def statements(module):
 
 
 def check(name, content):
-    """Compare with the file, or write it."""
+    """Compare text with its golden file, after rewriting the file if that was requested."""
     path = GOLDEN / f"{name}.sql"
     if os.environ.get("ALKSTORE_UPDATE_GOLDEN"):
         path.parent.mkdir(parents=True, exist_ok=True)
@@ -50,8 +50,8 @@ def text(sql):
         ("formats", "_storage.formats"),
     ],
 )
-def test_statements(golden, module):
-    """The statements of each module compile to what is written in its file."""
+def test_statements_match_their_golden_files(golden, module):
+    """The statements of each module compile to the SQL in its golden file."""
     dialect = sqlite.dialect(paramstyle="named")
     found = statements(module)
     assert found
@@ -62,8 +62,8 @@ def test_statements(golden, module):
 
 
 @pytest.mark.parametrize("format_", [KV, QUEUE], ids=["kv", "queue"])
-def test_ddl(format_):
-    """And so do the tables."""
+def test_ddl_matches_its_golden_file(format_):
+    """Each file format's CREATE statements equal the SQL in its golden file."""
     check(format_.marker, "\n".join(text(ddl) for ddl in format_.ddl()))
 
 
@@ -79,8 +79,8 @@ def test_ddl(format_):
         (kv_ops.DELETE_IF_VERSION, "SEARCH kv USING INDEX sqlite_autoindex_kv_1 (key=?)"),
     ],
 )
-def test_plans(statement, expected):
-    """A page is a range that ends where the prefix does; all else finds its one row."""
+def test_kv_statements_use_the_key_index(statement, expected):
+    """SQLite plans page scans as bounded index ranges, and other statements as key lookups."""
     names = {"name", "since", "until", "count", "now", "content", "expiry", "fresh", "expected"}
     request = COMPILER.request(statement, dict.fromkeys(names, 1))
     with contextlib.closing(sqlite3.connect(":memory:", isolation_level=None)) as connection:

@@ -1,4 +1,4 @@
-"""Plain SQLite and Turso's multi-process mode are never on one file at the same time."""
+"""File locks keep sqlite3 and Turso from having the same file open at the same time."""
 
 import concurrent.futures
 import contextlib
@@ -14,7 +14,7 @@ from alkstore_localstores._storage.formats import QUEUE
 from alkstore_localstores._storage.guard import Guard, _lock, is_live, is_locked
 from alkstore_localstores._storage.holders import refuse_live
 
-# Files and locks, whichever interpreter it is.
+# File locking does not depend on the Python version.
 pytestmark = pytest.mark.slow
 
 DRIVERS = ("sqlite3", "turso")
@@ -28,7 +28,7 @@ def path(tmp_path):
 
 
 def opened(spawn, *arguments):
-    """An actor that has opened its file."""
+    """Start a child process, and have it open its file."""
     actor = spawn("actor.py", *arguments)
     actor.do("open")
     return actor
@@ -36,8 +36,10 @@ def opened(spawn, *arguments):
 
 @pytest.mark.parametrize("ends", ["stop", "kill"])
 @pytest.mark.parametrize("other", ["ours", "raw"])
-def test_a_live_turso_is_not_joined(tmp_path, path, spawn, other, ends):
-    """We are refused while Turso is there, and welcome when it is not; nothing is lost."""
+def test_sqlite_cannot_open_a_file_that_turso_has_open(tmp_path, path, spawn, other, ends):
+    """The sqlite3 driver is rejected while a Turso process has the file open. After that process
+    exits or is killed, the driver reads all its commits.
+    """
     turso = opened(spawn, "kv", "turso", tmp_path)
     turso.do("put", "k", "before")
     if other == "raw":
@@ -59,8 +61,10 @@ def test_a_live_turso_is_not_joined(tmp_path, path, spawn, other, ends):
 
 @pytest.mark.parametrize("ends", ["stop", "kill"])
 @pytest.mark.parametrize("other", ["ours", "raw"])
-def test_a_live_store_of_ours_is_not_joined_by_turso(tmp_path, path, spawn, other, ends):
-    """Turso is refused while we are there, and welcome when we are not; nothing is lost."""
+def test_turso_cannot_open_a_file_that_sqlite_has_open(tmp_path, path, spawn, other, ends):
+    """Turso is rejected while a store on sqlite3 has the file open. After that store's process
+    exits or is killed, Turso reads its last commit.
+    """
     ours = opened(spawn, "kv", "sqlite3", tmp_path)
     ours.do("put", "k", "before")
     arguments = ("turso-multi", path) if other == "raw" else ("kv", "turso", tmp_path)
@@ -81,8 +85,10 @@ def test_a_live_store_of_ours_is_not_joined_by_turso(tmp_path, path, spawn, othe
     "names", [("real", "link"), pytest.param(("link", "real"), marks=pytest.mark.repeat)]
 )
 @pytest.mark.parametrize("order", [("sqlite3", "turso"), ("turso", "sqlite3")])
-def test_a_link_in_place_of_the_file_hides_nobody(tmp_path, spawn, names, order):
-    """Logs and guards lie beside the file itself: else both would be let in, and rows vanish."""
+def test_drivers_exclude_each_other_through_a_symlink(tmp_path, spawn, names, order):
+    """If one driver opens the file through a symlink and the other directly, the second is rejected
+    until the first exits, and no row is lost.
+    """
     (tmp_path / "link").mkdir()
     (tmp_path / "link" / "localkv.sqlite").symlink_to(tmp_path / "real" / "localkv.sqlite")
     made = opened(spawn, "kv", "sqlite3", tmp_path / "real")
@@ -103,8 +109,10 @@ def test_a_link_in_place_of_the_file_hides_nobody(tmp_path, spawn, names, order)
     assert [path.name for path in (tmp_path / "link").iterdir()] == ["localkv.sqlite"]
 
 
-def test_turso_that_opens_second_and_leaves_first_takes_nothing_along(tmp_path, path, spawn):
-    """The order in which rows were lost: SQLite opens, Turso comes and goes, SQLite writes."""
+def test_rejected_turso_opens_lose_no_rows(tmp_path, path, spawn):
+    """Turso's failed attempts to open a file lose none of the rows that sqlite3 writes
+    meanwhile.
+    """
     ours = opened(spawn, "kv", "sqlite3", tmp_path)
     turso = spawn("actor.py", "turso-multi", path)
     for number in range(20):
@@ -116,8 +124,8 @@ def test_turso_that_opens_second_and_leaves_first_takes_nothing_along(tmp_path, 
     assert turso.do("sql", "SELECT count(*) FROM kv") == [[20]]
 
 
-def test_a_reader_of_ours_keeps_turso_out_to_its_end(tmp_path, path, spawn):
-    """Of two stores the second to close opens the door."""
+def test_turso_is_rejected_until_the_last_sqlite_store_ends(tmp_path, path, spawn):
+    """With two sqlite3 stores on a file, Turso can open the file only after both have ended."""
     first, second = (opened(spawn, "kv", "sqlite3", tmp_path) for _ in range(2))
     turso = spawn("actor.py", "turso-multi", path)
     for ends in (first.stop, second.kill):
@@ -127,8 +135,10 @@ def test_a_reader_of_ours_keeps_turso_out_to_its_end(tmp_path, path, spawn):
     turso.do("open")
 
 
-def test_a_turso_that_has_the_file_for_itself_is_not_joined(tmp_path, path, spawn, driver):
-    """Single-process mode locks the file as such; an open ends in an error, not in two worlds."""
+def test_single_process_turso_excludes_both_drivers(tmp_path, path, spawn, driver):
+    """Opening a file that Turso holds in single-process mode raises BINDING_SETUP_FAILED, and
+    succeeds after that process is killed.
+    """
     opened(spawn, "kv", driver, tmp_path).stop()
     turso = opened(spawn, "turso-single", path)
     ours = spawn("actor.py", "kv", driver, tmp_path)
@@ -141,8 +151,10 @@ def test_a_turso_that_has_the_file_for_itself_is_not_joined(tmp_path, path, spaw
 
 
 @pytest.mark.timeout(300)
-def test_three_hundred_opens_at_once(tmp_path, path, spawn):
-    """Both drivers and Turso itself rush a stale file; whoever gets in keeps every row."""
+def test_racing_opens_on_mixed_drivers_lose_no_rows(tmp_path, path, spawn):
+    """When twelve processes on sqlite3 and Turso repeatedly race to open one file, every successful
+    write is kept.
+    """
     opened(spawn, "kv", "turso", tmp_path).kill()
     ours = [spawn("actor.py", "kv", DRIVERS[n % 2], tmp_path) for n in range(9)]
     turso = [spawn("actor.py", "turso-multi", path) for _ in range(3)]
@@ -164,7 +176,7 @@ def test_three_hundred_opens_at_once(tmp_path, path, spawn):
 
 
 def _was_put(actor) -> bool:
-    """Whether the second of an actor's three orders was carried out."""
+    """Read the replies to open, put and close, and return whether the put succeeded."""
     outcomes = []
     for _ in range(3):
         try:
@@ -174,14 +186,14 @@ def _was_put(actor) -> bool:
         else:
             outcomes.append(None)
     is_open, is_put, _ = outcomes
-    # A store of ours that was refused says why; one that was opened does what it is told.
+    # A rejected open has the code BINDING_SETUP_FAILED, and every open store's put succeeds.
     assert is_open is None or "LocalStoreError" not in is_open or "BINDING_SETUP" in is_open
     assert (is_open is None) == (is_put is None), outcomes
     return is_put is None
 
 
-def test_the_lock_file_is_there_as_long_as_somebody_needs_it(tmp_path):
-    """Empty, locked by each, and gone with the last; a stale one is emptied."""
+def test_the_lock_file_exists_until_the_last_guard_is_released(tmp_path):
+    """A `Guard` empties a stale `-tshm` file and locks it. Releasing the last guard deletes it."""
     database = str(tmp_path / "db")
     shared = tmp_path / "db-tshm"
     shared.write_bytes(b"x" * 4096)
@@ -196,8 +208,10 @@ def test_the_lock_file_is_there_as_long_as_somebody_needs_it(tmp_path):
     assert not shared.exists()
 
 
-def test_the_guard_waits_for_whoever_is_about_to_find_out(tmp_path):
-    """A lock for writing is held for a moment; one that lasts is an error that names the file."""
+def test_a_guard_waits_for_a_write_lock_until_its_timeout(tmp_path):
+    """While the lock file is write-locked, `Guard` waits for the lock, and names the file in its
+    error if it times out.
+    """
     database = str(tmp_path / "db")
     descriptor = os.open(f"{database}-tshm", os.O_RDWR | os.O_CREAT)
     try:
@@ -216,8 +230,8 @@ def test_the_guard_waits_for_whoever_is_about_to_find_out(tmp_path):
         os.close(descriptor)
 
 
-def test_a_lock_file_that_is_replaced_meanwhile_is_not_taken_for_the_lock(tmp_path, monkeypatch):
-    """Between the open and the lock another store may have unlinked the file."""
+def test_a_guard_recreates_a_lock_file_deleted_while_opening(tmp_path, monkeypatch):
+    """If the lock file is deleted between opening and locking it, `Guard` locks a new one."""
     database = str(tmp_path / "db")
     unlinked = []
     real = os.open
@@ -237,7 +251,7 @@ def test_a_lock_file_that_is_replaced_meanwhile_is_not_taken_for_the_lock(tmp_pa
 
 @pytest.mark.parametrize("engine", ["turso-single", "turso-multi"])
 async def test_a_queue_on_sqlite_keeps_turso_out(tmp_path, spawn, engine):
-    """From its first look on, and in either mode; when it has closed Turso is welcome."""
+    """Turso, in either mode, cannot open a queue's file until the sqlite3 driver has closed it."""
     turso = spawn("actor.py", engine, tmp_path / "localqueue.sqlite")
     async with StoreFile(tmp_path, QUEUE):
         with pytest.raises(Refused):
@@ -248,7 +262,7 @@ async def test_a_queue_on_sqlite_keeps_turso_out(tmp_path, spawn, engine):
 
 @pytest.mark.parametrize("engine", ["sqlite", "turso-single"])
 async def test_a_queue_on_turso_keeps_others_out(tmp_path, spawn, engine):
-    """It has its file for itself."""
+    """No other process can read a queue's file until the Turso driver has closed it."""
     other = spawn("actor.py", engine, tmp_path / "localqueue.sqlite")
     async with StoreFile(tmp_path, QUEUE, driver="turso"):
         # SQLite finds out with its first statement only.
@@ -261,8 +275,8 @@ async def test_a_queue_on_turso_keeps_others_out(tmp_path, spawn, engine):
 
 
 @pytest.mark.parametrize("engine", ["sqlite", "turso-single", "turso-multi"])
-async def test_a_queue_on_turso_joins_nobody(tmp_path, spawn, engine):
-    """Whoever has the file open already."""
+async def test_a_queue_on_turso_rejects_a_file_in_use(tmp_path, spawn, engine):
+    """The Turso driver cannot open a queue's file while another process has the file open."""
     async with StoreFile(tmp_path, QUEUE, driver="turso"):
         pass
     other = spawn("actor.py", engine, tmp_path / "localqueue.sqlite")
@@ -276,8 +290,8 @@ async def test_a_queue_on_turso_joins_nobody(tmp_path, spawn, engine):
         pass
 
 
-async def test_what_a_link_leads_to_is_not_emptied(tmp_path, driver):
-    """The guard's file is emptied, and somebody may have put a link in its place."""
+async def test_a_symlinked_lock_file_is_not_truncated(tmp_path, driver):
+    """If the `-tshm` lock file is a symlink, opening the store does not empty the link's target."""
     other = tmp_path / "other"
     other.write_bytes(b"precious")
     (tmp_path / "kv").mkdir()
@@ -288,8 +302,10 @@ async def test_what_a_link_leads_to_is_not_emptied(tmp_path, driver):
     assert other.read_bytes().startswith(b"precious")
 
 
-async def test_a_lock_file_that_cannot_be_read_is_not_taken_for_free(tmp_path, path, driver):
-    """Whoever cannot tell whether somebody is there must not open, move or inspect anything."""
+async def test_an_unreadable_lock_file_is_an_error(tmp_path, path, driver):
+    """If the lock file cannot be read, lock checks and `open` raise instead of assuming that the
+    store is unused.
+    """
     async with LocalKv(tmp_path, driver=driver):
         pass
     lock = tmp_path / "localkv.sqlite-tshm"
@@ -310,8 +326,8 @@ async def test_a_lock_file_that_cannot_be_read_is_not_taken_for_free(tmp_path, p
 
 
 @pytest.mark.parametrize("suffix", ["-tshm", "-shm"])
-def test_a_pipe_in_place_of_a_lock_file_holds_nobody_up(path, suffix):
-    """It has no writer, and never will."""
+def test_a_fifo_as_lock_file_does_not_block(path, suffix):
+    """If a lock file is a named pipe, lock checks report no lock instead of blocking."""
     os.mkfifo(f"{path}{suffix}")
     assert not is_locked(f"{path}{suffix}")
     assert not is_live(str(path))

@@ -1,4 +1,4 @@
-"""The owner's HTTP surface: what it answers, and to whom."""
+"""The queue server's HTTP API: validation, authentication, limits and connection handling."""
 
 import asyncio
 import json
@@ -22,7 +22,7 @@ TEXT = {"type": "text", "data": "x"}
 
 @pytest.fixture
 def driver():
-    """One will do: what is asked over HTTP is the same on both."""
+    """Only the sqlite3 driver, because the HTTP API does not depend on the driver."""
     return "sqlite3"
 
 
@@ -66,8 +66,8 @@ BAD = [
 
 
 @pytest.mark.parametrize("body", BAD, ids=lambda body: repr(body[:60]))
-async def test_a_bad_request_is_told_so(served, body):
-    """400 with the library's code; nothing is done."""
+async def test_an_invalid_body_gets_400(served, body):
+    """A malformed or invalid request body gets 400 with an error envelope, and stores nothing."""
     reply = await served.talk(served.head(len(body), "Connection: close") + body)
     head, _, content = reply.partition(b"\r\n\r\n")
     assert head.startswith(b"HTTP/1.1 400 ")
@@ -77,15 +77,15 @@ async def test_a_bad_request_is_told_so(served, body):
     assert 0 == (await served.ask("stats"))[1]["total"]
 
 
-async def test_limits_keep_their_codes(served):
-    """Too large a message and too many at once are what they are in the library."""
+async def test_limit_errors_have_the_librarys_code(served):
+    """Over HTTP too, an oversized message and `maxMessages=11` give BINDING_SETUP_FAILED."""
     large = {"type": "json", "data": "x" * 65_535}
     assert "BINDING_SETUP_FAILED" == (await served.ask("send", message=large))[1]["code"]
     assert "BINDING_SETUP_FAILED" == (await served.ask("receive", maxMessages=11))[1]["code"]
 
 
 async def test_ten_of_the_largest_messages_fit_in_one_request(served):
-    """Also when each of their bytes takes six in JSON."""
+    """A batch of ten maximum-size messages is accepted even if JSON escapes every byte."""
     messages = [{"type": "text", "data": "\x01" * 65_536}] * 10
     body = json.dumps({"operation": "sendBatch", "messages": messages}).encode()
     assert 3_900_000 < len(body) < BODY_LIMIT
@@ -96,7 +96,7 @@ async def test_ten_of_the_largest_messages_fit_in_one_request(served):
 
 
 async def unauthorized(served, headers, endpoint=None, body=b'{"operation":"stats"}'):
-    """The answer to these headers, which must be a refusal; without what varies."""
+    """Check that a request gets 401, and return the response's body and headers without Date."""
     async with (
         aiohttp.ClientSession() as session,
         session.post(endpoint or served.endpoint, data=body, headers=headers) as answer,
@@ -109,7 +109,9 @@ async def unauthorized(served, headers, endpoint=None, body=b'{"operation":"stat
 
 
 async def test_only_the_queues_own_token_is_accepted(served):
-    """Wrong, missing, another queue's, truncated, lengthened: one and the same answer."""
+    """A missing, wrong or altered token, another queue's token, and an unknown queue all get the
+    same 401 response.
+    """
     other = await served.owner.create("other")
     tokens = ["", "x", other, served.token[:-1], served.token + "x", served.token.swapcase(), "é"]
     headers = [{"Authorization": f"Bearer {token}"} for token in tokens]
@@ -121,15 +123,15 @@ async def test_only_the_queues_own_token_is_accepted(served):
     assert all(answer == answers[0] for answer in answers)
 
 
-async def test_two_tokens_are_none(served):
-    """Whoever looks at the first of them, or the last, cannot be played off against each other."""
+async def test_duplicate_authorization_headers_get_401(served):
+    """A request with two Authorization headers gets 401, even if both have the right token."""
     extra = f"Authorization: Bearer {served.token}"
     reply = await served.talk(served.head(2, extra, "Connection: close") + b"{}")
     assert reply.startswith(b"HTTP/1.1 401 ")
 
 
-async def test_the_scheme_may_be_spelled_as_one_likes(served):
-    """As HTTP has it."""
+async def test_the_bearer_scheme_is_case_insensitive(served):
+    """An Authorization header is accepted with `Bearer` in any case and with extra spaces."""
     async with aiohttp.ClientSession() as session:
         headers = {"Authorization": f"bEARER  {served.token} "}
         async with session.post(
@@ -160,8 +162,10 @@ async def test_the_scheme_may_be_spelled_as_one_likes(served):
         "/queues/jobs;x",
     ],
 )
-async def test_no_other_path_leads_anywhere(served, tmp_path, path, snapshot):
-    """Not found, or unknown as a queue; nothing is made of a name."""
+async def test_other_paths_get_401_or_404(served, tmp_path, path, snapshot):
+    """A path that is not exactly a queue's gets a JSON error with 401 or 404, and
+    creates no file.
+    """
     before = snapshot(tmp_path)
     body = b'{"operation":"stats"}'
     request = served.head(len(body), "Connection: close", path=path) + body
@@ -173,23 +177,23 @@ async def test_no_other_path_leads_anywhere(served, tmp_path, path, snapshot):
 
 
 async def test_a_path_may_be_percent_encoded(served):
-    """It names the same queue."""
+    """A queue's name is recognized when the path has it percent-encoded."""
     body = b'{"operation":"stats"}'
     request = served.head(len(body), "Connection: close", path="/queues/%6aobs") + body
     assert (await served.talk(request)).startswith(b"HTTP/1.1 200 ")
 
 
 @pytest.mark.parametrize("method", ["GET", "PUT", "DELETE", "HEAD", "OPTIONS", "PATCH", "TRACE"])
-async def test_queues_take_post_alone(served, method):
-    """405, which says so; no redirect and no page."""
+async def test_methods_other_than_post_get_405(served, method):
+    """Any method but POST on a queue's path gets 405 with `Allow: POST`."""
     request = served.head(0, "Connection: close", method=method)
     reply = await served.talk(request)
     assert reply.startswith(b"HTTP/1.1 405 ")
     assert b"\r\nallow: post\r\n" in reply.lower()
 
 
-async def test_a_body_over_the_cap_is_refused(served):
-    """With its length told or not, and its sender gets to read why."""
+async def test_a_body_over_the_limit_gets_413(served):
+    """A body over the size limit gets 413, whether it has a Content-Length or is chunked."""
     for size in (BODY_LIMIT + 1, 2 * BODY_LIMIT):
         body = b"x" * size
         reply = await served.talk(served.head(size), body)
@@ -203,23 +207,23 @@ async def test_a_body_over_the_cap_is_refused(served):
         assert reply.startswith(b"HTTP/1.1 413 ")
 
 
-async def test_a_huge_body_is_refused_unread(served):
-    """By what it says of itself."""
+async def test_a_huge_content_length_gets_413_at_once(served):
+    """A request that declares a huge Content-Length gets 413 before any of its body is sent."""
     reply = await served.talk(served.head(10**12))
     assert reply.startswith(b"HTTP/1.1 413 ")
     assert "INVALID_INPUT" == json.loads(reply.partition(b"\r\n\r\n")[2])["code"]
 
 
-async def test_a_body_at_the_cap_is_read(served):
-    """It is JSON that is too much space, and fine."""
+async def test_a_body_at_the_limit_is_accepted(served):
+    """A valid body that is padded to exactly the size limit gets 200."""
     body = b'{"operation":"stats"}'.ljust(BODY_LIMIT)
     reply = await served.talk(served.head(len(body), "Connection: close"), body)
     assert reply.startswith(b"HTTP/1.1 200 ")
 
 
 @pytest.mark.parametrize("part", [b"P", b"POST /queues/jobs HTTP/1.1\r\nHost: x\r\n", None])
-async def test_a_slow_request_is_given_up(served, part):
-    """408, and the connection with it: whoever sends a byte in a while holds none for ever."""
+async def test_a_stalled_request_gets_408(served, part):
+    """A request that stalls in its headers or body gets 408, and the connection is closed."""
     reply = await served.talk(served.head(100) + b"{" if part is None else part)
     assert reply.startswith(b"HTTP/1.1 408 ")
     head, _, content = reply.partition(b"\r\n\r\n")
@@ -227,14 +231,16 @@ async def test_a_slow_request_is_given_up(served, part):
     assert "INVALID_INPUT" == json.loads(content)["code"]
 
 
-async def test_a_slow_second_request_is_given_up(served):
-    """Its beginning does not get away with the end of the first."""
+async def test_a_stalled_pipelined_request_gets_408(served):
+    """An incomplete request that follows a complete one on the same connection gets 408."""
     reply = await served.talk(served.head(2) + b"{}" + b"POST /")
     assert [b"400", b"408"] == [part[:3] for part in reply.split(b"HTTP/1.1 ")[1:]]
 
 
-async def test_a_request_behind_a_long_one_is_not_answered_before_it(served, monkeypatch):
-    """Being late does not take the other one's answer away."""
+async def test_a_408_waits_for_the_previous_response(served, monkeypatch):
+    """If a pipelined request stalls while the previous one is running, the previous response is
+    sent before the 408.
+    """
     going = asyncio.Event()
 
     async def wait(*_):
@@ -253,12 +259,12 @@ async def test_a_request_behind_a_long_one_is_not_answered_before_it(served, mon
 
 
 async def test_a_silent_connection_is_closed(served):
-    """Without a word."""
+    """The server closes a connection that never sends a byte, without a response."""
     assert b"" == await served.talk()
 
 
 async def test_an_idle_connection_is_kept(served):
-    """Waiting between two requests is not being late."""
+    """A connection stays open between requests for longer than the request timeout."""
     body = b'{"operation":"stats"}'
     request = served.head(len(body)) + body
     reader, writer = await asyncio.open_connection(served.host, served.port)
@@ -272,16 +278,18 @@ async def test_an_idle_connection_is_kept(served):
 
 
 @pytest.mark.parametrize("endless", [b"x" * 70_000, b"X: y\r\n" * 12_000], ids=["one", "many"])
-async def test_an_endless_head_is_cut_off(served, endless):
-    """Before anybody has shown a token, little is kept of what they send."""
+async def test_oversized_headers_get_431(served, endless):
+    """A request with one huge header, or with very many headers, gets 431."""
     start = served.head(0)[:-2]
     reply = await served.talk(start, endless, endless, endless)
     assert reply.startswith(b"HTTP/1.1 431 ")
     assert "INVALID_INPUT" == json.loads(reply.partition(b"\r\n\r\n")[2])["code"]
 
 
-async def test_who_asks_before_sending_a_body_is_told_to(served):
-    """And is refused without one where the token is wrong."""
+async def test_expect_100_continue_depends_on_the_token(served):
+    """A request with `Expect: 100-continue` gets 100 with a valid token, and 401 with a
+    wrong one.
+    """
     body = b'{"operation":"stats"}'
     head = served.head(len(body), "Expect: 100-continue", "Connection: close")
     reader, writer = await asyncio.open_connection(served.host, served.port)
@@ -295,8 +303,8 @@ async def test_who_asks_before_sending_a_body_is_told_to(served):
     assert reply.startswith(b"HTTP/1.1 401 ")
 
 
-async def test_a_request_that_is_cut_off_does_nothing(served):
-    """It is no request before its last byte."""
+async def test_a_truncated_send_stores_nothing(served):
+    """If the client disconnects before the last byte of a `send` request, nothing is stored."""
     body = write_request("send", message=TEXT)
     for cut in (0, 1, len(body) // 2, len(body) - 1):
         assert b"" == await served.talk(served.head(len(body)) + body[:cut], end=True)
@@ -305,8 +313,8 @@ async def test_a_request_that_is_cut_off_does_nothing(served):
     assert 0 == (await served.ask("stats"))[1]["total"]
 
 
-async def test_a_sender_who_does_not_wait_has_sent(served):
-    """Who leaves after the last byte has a message in the queue, or would have been told."""
+async def test_a_complete_send_is_stored_after_a_disconnect(served):
+    """A complete `send` request is executed even if the client does not wait for the response."""
     body = write_request("send", message=TEXT)
     _, writer = await asyncio.open_connection(served.host, served.port)
     writer.write(served.head(len(body)) + body)
@@ -331,8 +339,8 @@ async def test_a_sender_who_does_not_wait_has_sent(served):
     ],
     ids=lambda junk: repr(junk[:40]),
 )
-async def test_what_is_no_request_is_refused_in_json(served, junk):
-    """Like everything else that cannot be read; and the next one is served."""
+async def test_malformed_http_gets_a_json_error(served, junk):
+    """Bytes that are not a valid HTTP request get a JSON error, and the server keeps serving."""
     reply = await served.talk(junk)
     head, _, content = reply.partition(b"\r\n\r\n")
     assert int(head.split()[1]) in {400, 401, 404}
@@ -341,16 +349,16 @@ async def test_what_is_no_request_is_refused_in_json(served, junk):
     assert 200 == (await served.ask("stats"))[0]
 
 
-async def test_an_upgrade_is_not_taken_up(served):
-    """The request is answered as if nothing had been offered."""
+async def test_a_websocket_upgrade_is_not_accepted(served):
+    """A request that offers a WebSocket upgrade gets an ordinary 200 or 400, never 101."""
     body = b'{"operation":"stats"}'
     offer = ("Upgrade: websocket", "Connection: Upgrade", "Sec-WebSocket-Key: x")
     reply = await served.talk(served.head(len(body), *offer) + body)
     assert int(reply.split()[1]) in {200, 400}
 
 
-async def test_requests_on_one_connection_are_answered_in_order(served):
-    """Also when they do not wait for each other."""
+async def test_pipelined_requests_run_in_order(served):
+    """Requests that are pipelined on one connection are all executed and answered in order."""
     bodies = [write_request("send", message={"type": "json", "data": n}) for n in range(20)]
     bodies.append(write_request("receive", maxMessages=10))
     requests = [served.head(len(body)) + body for body in bodies[:-1]]
@@ -361,8 +369,8 @@ async def test_requests_on_one_connection_are_answered_in_order(served):
     assert list(range(10)) == [message["payload"]["data"] for message in received]
 
 
-async def test_two_hundred_clients_at_once(served):
-    """Each is served; each message goes to one of them."""
+async def test_concurrent_clients_receive_each_message_once(served):
+    """With 200 clients sending and receiving at once, each message is delivered exactly once."""
 
     async def work(n):
         async with LocalHttpQueue(served.endpoint, served.token) as queue:
@@ -382,7 +390,7 @@ async def test_two_hundred_clients_at_once(served):
 
 
 async def test_no_token_is_logged(served, caplog):
-    """Whatever goes wrong, at whatever level."""
+    """Even at DEBUG level, no log record contains a token, whether requests succeed or fail."""
     with caplog.at_level(logging.DEBUG):
         await served.ask("stats")
         await served.ask("stats", token="other-secret")
@@ -399,8 +407,8 @@ async def test_no_token_is_logged(served, caplog):
         assert "other-secret" not in text
 
 
-async def test_the_document_is_for_holders_of_a_token(served):
-    """Any queue's; nobody else learns what is served here."""
+async def test_the_openapi_document_needs_a_token(served):
+    """`/openapi.json` gets 401 without a token, and is served with a queue's token."""
     url = f"{served.address}/openapi.json"
     async with aiohttp.ClientSession() as session:
         async with session.get(url) as answer:
@@ -412,8 +420,10 @@ async def test_the_document_is_for_holders_of_a_token(served):
     assert {"/queues/{resource}", "/openapi.json"} == set(document["paths"])
 
 
-async def test_a_defect_is_told_without_its_text(served, monkeypatch, caplog):
-    """What it was is in the log; the caller learns that the outcome is unknown."""
+async def test_an_unexpected_exception_gets_500_without_its_text(served, monkeypatch, caplog):
+    """An unexpected exception gives a 500 response. Its text is logged, and not sent to
+    the client.
+    """
 
     async def fail(*_):
         raise ZeroDivisionError("secrets of the house")
@@ -425,8 +435,10 @@ async def test_a_defect_is_told_without_its_text(served, monkeypatch, caplog):
     assert "secrets of the house" in caplog.text
 
 
-async def test_a_queue_that_cannot_be_opened_is_not_ready(tmp_path, served):
-    """503 with the reason, until it can be; other queues are served meanwhile."""
+async def test_a_queue_that_cannot_be_opened_gets_503(tmp_path, served):
+    """A queue that is blocked by a legacy directory gets 503 with the reason, until the directory
+    is removed.
+    """
     await served.owner.close()
     legacy = tmp_path / "state" / "queue" / "jobs"
     legacy.mkdir(parents=True)
@@ -439,16 +451,18 @@ async def test_a_queue_that_cannot_be_opened_is_not_ready(tmp_path, served):
     assert 200 == (await served.ask("stats"))[0]
 
 
-async def test_a_length_with_many_zeros_is_a_length(served):
-    """More digits than Python turns into an integer are still no defect of ours."""
+async def test_a_zero_padded_content_length_is_accepted(served):
+    """A Content-Length with 5,000 leading zeros, too long for `int()`, is still read correctly."""
     body = b'{"operation":"stats"}'
     lines = f"Content-Length: {'0' * 5000}{len(body)}"
     head = served.head(0, "Connection: close").replace(b"Content-Length: 0", lines.encode())
     assert (await served.talk(head + body)).startswith(b"HTTP/1.1 200 ")
 
 
-async def test_a_token_ends_with_its_queue_even_in_the_middle_of_a_request(served):
-    """What began before a deletion does nothing to the queue that has the name afterwards."""
+async def test_deleting_a_queue_revokes_its_token_mid_request(served):
+    """If a queue is deleted and recreated while a `purge` request is arriving, the request gets 401
+    and the new queue keeps its message.
+    """
     body = write_request("purge")
     reader, writer = await asyncio.open_connection(served.host, served.port)
     writer.write(served.head(len(body), "Connection: close") + body[:-1])
@@ -466,8 +480,8 @@ async def test_a_token_ends_with_its_queue_even_in_the_middle_of_a_request(serve
     assert (await served.owner.stats("jobs")).total == 1
 
 
-async def test_who_takes_no_answer_does_not_keep_the_owner_from_ending(tmp_path):
-    """Its connection is cut off, like one that sends no request."""
+async def test_a_client_that_stops_reading_does_not_block_shutdown(tmp_path):
+    """The server shuts down even while a client has stopped reading its responses."""
     async with QueueOwner(tmp_path / "state") as owner:
         token = await owner.create("jobs")
         async with owner.use("jobs") as queue:
@@ -486,15 +500,15 @@ async def test_who_takes_no_answer_does_not_keep_the_owner_from_ending(tmp_path)
 
 
 @pytest.mark.parametrize("line", [b"X: y\r\n", b"yyyyyy"])
-async def test_what_follows_a_body_has_an_end(served, line):
-    """Trailers are kept by nobody, whether as lines or as one that does not end."""
+async def test_endless_trailers_close_the_connection(served, line):
+    """The server drops a connection whose chunked body is followed by megabytes of trailers."""
     head = served.head(0).replace(b"Content-Length: 0", b"Transfer-Encoding: chunked")
     with pytest.raises(ConnectionError):
         await served.talk(head, b"0\r\nX: ", *[line * 100_000] * 60)
 
 
-async def test_what_follows_a_body_lets_nobody_in(served):
-    """A token in a trailer is none, and one there takes nothing from that in the head."""
+async def test_a_token_in_a_trailer_is_ignored(served):
+    """An Authorization trailer neither authenticates a request nor conflicts with its header."""
     body = b'{"operation":"stats"}'
     chunks = b"%x\r\n%s\r\n0\r\nAuthorization: Bearer %s\r\n\r\n"
     chunks = chunks % (len(body), body, served.token.encode())
@@ -505,8 +519,8 @@ async def test_what_follows_a_body_lets_nobody_in(served):
     assert (await served.talk(head + chunks)).startswith(b"HTTP/1.1 401 ")
 
 
-async def test_a_request_for_another_protocol_is_told_so(served):
-    """Its body cannot be read, and what comes after it neither."""
+async def test_an_h2c_upgrade_gets_400(served):
+    """A request that asks to upgrade to HTTP/2 gets 400, with advice to send it without Upgrade."""
     body = write_request("purge")
     upgrade = ("Connection: Upgrade, HTTP2-Settings", "Upgrade: h2c", "HTTP2-Settings: AAMAAABk")
     answer = await served.talk(served.head(len(body), *upgrade) + body)
@@ -514,8 +528,10 @@ async def test_a_request_for_another_protocol_is_told_so(served):
     assert b"without Upgrade" in answer
 
 
-async def test_what_cannot_be_read_takes_no_other_requests_answer(served):
-    """Behind a request that is carried out, garbage is not answered in its place."""
+async def test_garbage_after_a_request_does_not_replace_its_response(served):
+    """A valid `send` that is followed by garbage bytes is stored, and its 200 is the
+    only response.
+    """
     body = write_request("send", message=text_payload("x"))
     answer = await served.talk(served.head(len(body)) + body + b"\x00\x01\r\n\r\n")
     assert answer.startswith(b"HTTP/1.1 200 ")

@@ -1,4 +1,4 @@
-"""Looking into stopped stores, and into nothing else."""
+"""`inspect_file`: reporting on the file of a stopped store without changing it."""
 
 import asyncio
 import contextlib
@@ -22,8 +22,10 @@ async def fill(home, driver):
         await kv.put("c", b"3", ttl=0)
 
 
-async def test_a_key_value_store(tmp_path, driver, snapshot):
-    """Its format and its rows by state; nothing is changed."""
+async def test_a_kv_file_is_reported_without_changes(tmp_path, driver, snapshot):
+    """`inspect_file` reports a key-value file's format and its live and expired rows, and changes
+    no file.
+    """
     await fill(tmp_path, driver)
     before = snapshot(tmp_path)
     found = inspect_file(tmp_path / "localkv.sqlite")
@@ -35,8 +37,8 @@ async def test_a_key_value_store(tmp_path, driver, snapshot):
     assert found.wal_frames == 0
 
 
-async def test_a_queue(tmp_path, driver):
-    """Due, leased and delayed messages are told apart."""
+async def test_a_queue_file_is_counted_by_state(tmp_path, driver):
+    """`inspect_file` counts a queue's visible, in-flight and delayed messages."""
     async with StoreFile(tmp_path, QUEUE, driver=driver):
         pass
     with contextlib.closing(sqlite3.connect(tmp_path / "localqueue.sqlite")) as connection:
@@ -53,8 +55,10 @@ async def test_a_queue(tmp_path, driver):
 
 
 @pytest.mark.parametrize("index", [True, False])
-async def test_a_log_is_read_and_kept(tmp_path, snapshot, index):
-    """What only the log has is counted, and the log stays as it is."""
+async def test_the_wal_is_read_but_not_changed(tmp_path, snapshot, index):
+    """`inspect_file` counts rows that are only in the write-ahead log, and leaves the
+    log as it is.
+    """
     home, copy = tmp_path / "kv", tmp_path / "copy"
     async with LocalKv(home) as kv:
         await kv.put("a", b"1")
@@ -71,8 +75,10 @@ async def test_a_log_is_read_and_kept(tmp_path, snapshot, index):
 
 
 @pytest.mark.slow
-async def test_a_live_store_is_refused(tmp_path, driver, spawn):
-    """Of this process and of another one, which is named."""
+async def test_an_open_store_is_rejected(tmp_path, driver, spawn):
+    """`inspect_file` rejects a file that this or another process has open, and names the other
+    process.
+    """
     path = tmp_path / "localkv.sqlite"
     async with LocalKv(tmp_path, driver=driver):
         with pytest.raises(LocalStoreError, match="in use") as caught:
@@ -87,8 +93,8 @@ async def test_a_live_store_is_refused(tmp_path, driver, spawn):
 
 
 @pytest.mark.parametrize("engine", ["sqlite", "turso-single", "turso-multi"])
-async def test_other_engines_keep_a_store_live(tmp_path, spawn, engine):
-    """Whoever has the file open, guarded or not."""
+async def test_a_file_open_in_a_plain_connection_is_rejected(tmp_path, spawn, engine):
+    """`inspect_file` rejects a file while another program has it open with sqlite3 or Turso."""
     await fill(tmp_path, "sqlite3")
     other = spawn("actor.py", engine, tmp_path / "localkv.sqlite")
     other.do("open")
@@ -98,8 +104,8 @@ async def test_other_engines_keep_a_store_live(tmp_path, spawn, engine):
     assert inspect_file(tmp_path / "localkv.sqlite").counts["total"] == 3
 
 
-async def test_what_is_no_store_is_refused(tmp_path):
-    """A missing file, garbage, another format, no format."""
+async def test_a_file_that_is_not_a_store_is_rejected(tmp_path):
+    """`inspect_file` raises for a missing file, garbage, and a missing or unsupported format."""
     path = tmp_path / "file"
     for content in (None, b"garbage" * 1000):
         if content:
@@ -119,15 +125,15 @@ async def test_what_is_no_store_is_refused(tmp_path):
         inspect_file(path)
 
 
-async def test_a_directory_is_no_store(tmp_path, driver):
-    """Which file to name instead is said."""
+async def test_a_directory_is_rejected(tmp_path, driver):
+    """Given a directory, `inspect_file` raises an error that names the files to pass instead."""
     await fill(tmp_path, driver)
     with pytest.raises(LocalStoreError, match=r"localkv\.sqlite or localqueue\.sqlite"):
         inspect_file(tmp_path)
 
 
-async def test_damage_is_found(tmp_path):
-    """A page that belongs to nothing is told with SQLite's words."""
+async def test_an_orphaned_page_is_reported(tmp_path):
+    """`inspect_file` reports a file with an orphaned page as damaged, and lists the problems."""
     async with LocalKv(tmp_path) as kv:
         await asyncio.gather(*(kv.put(f"k:{n:03}", b"x" * 100) for n in range(300)))
     path = tmp_path / "localkv.sqlite"

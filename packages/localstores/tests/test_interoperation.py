@@ -12,7 +12,7 @@ from alkstore_localstores import LocalKv
 from alkstore_localstores._storage.files import StoreFile
 from alkstore_localstores._storage.formats import KV, QUEUE
 
-# Files and locks, whichever interpreter it is.
+# File locking does not depend on the Python version.
 pytestmark = pytest.mark.slow
 
 INSERT = "INSERT INTO kv (key, value, expires_at, version) VALUES (?, CAST(? AS BLOB), NULL, 'v')"
@@ -38,15 +38,19 @@ def path(tmp_path):
 
 
 def intact(path) -> bool:
-    """Whether SQLite finds nothing to complain about."""
+    """Return whether the file passes SQLite's integrity check."""
     with contextlib.closing(sqlite3.connect(path)) as connection:
         return connection.execute("PRAGMA integrity_check").fetchall() == [("ok",)]
 
 
 @engines
 @pytest.mark.parametrize("ends", ["stop", "kill"])
-async def test_what_the_other_engine_wrote_is_read(tmp_path, path, driver, spawn, engine, ends):
-    """A file the other engine made, whether it was closed or left with a log full of commits."""
+async def test_a_store_reads_files_written_by_plain_connections(
+    tmp_path, path, driver, spawn, engine, ends
+):
+    """`LocalKv` reads and updates a file that plain sqlite3 or Turso wrote, whether that process
+    exited or was killed.
+    """
     other = spawn("actor.py", engine, path)
     other.do("open")
     for statement in MAKE_KV:
@@ -59,7 +63,7 @@ async def test_what_the_other_engine_wrote_is_read(tmp_path, path, driver, spawn
         assert (await kv.get("k99")).value == b"v99"
         entry = await kv.get("k7")
         assert await kv.put("k7", b"ours", if_version=entry.version)
-    # And on it goes.
+    # The other engine can continue with the file.
     other = spawn("actor.py", engine, path)
     other.do("open")
     assert other.do("sql", "SELECT value FROM kv WHERE key = 'k7'") == [["ours"]]
@@ -73,8 +77,12 @@ async def test_what_the_other_engine_wrote_is_read(tmp_path, path, driver, spawn
 
 @engines
 @pytest.mark.parametrize("ends", [pytest.param("stop", marks=pytest.mark.repeat), "kill"])
-def test_what_we_wrote_is_read_by_the_other_engine(tmp_path, path, driver, spawn, engine, ends):
-    """A file of ours, whether it was closed or left with a log full of commits."""
+def test_plain_connections_read_files_written_by_a_store(
+    tmp_path, path, driver, spawn, engine, ends
+):
+    """Plain sqlite3 and Turso read and extend a file that `LocalKv` wrote, whether the store's
+    process exited or was killed.
+    """
     ours = spawn("actor.py", "kv", driver, tmp_path)
     ours.do("open")
     for number in range(100):
@@ -94,8 +102,8 @@ def test_what_we_wrote_is_read_by_the_other_engine(tmp_path, path, driver, spawn
     assert intact(path)
 
 
-def test_kills_in_turn_lose_nothing(tmp_path, path, spawn):
-    """Both drivers in turn, each killed in full flight: what was acknowledged is there."""
+def test_kills_on_alternating_drivers_lose_nothing(tmp_path, path, spawn):
+    """When writers on alternating drivers are killed mid-write, every confirmed put is kept."""
     last = -1
     for turn in range(6):
         ours = spawn("actor.py", "kv", ("sqlite3", "turso")[turn % 2], tmp_path)
@@ -109,8 +117,10 @@ def test_kills_in_turn_lose_nothing(tmp_path, path, spawn):
     assert intact(path)
 
 
-def test_a_store_turso_had_checkpointed_and_we_then_used_opens_there(tmp_path, path, spawn):
-    """Coordination data that Turso left behind is gone before it could mislead Turso."""
+def test_turso_sees_sqlite_writes_after_its_own_checkpoint(tmp_path, path, spawn):
+    """After Turso checkpoints a file and the sqlite3 driver writes to it, Turso reads the new rows.
+    Its stale `-tshm` file does not hide them.
+    """
     turso = spawn("actor.py", "turso-multi", path)
     turso.do("open")
     for statement in MAKE_KV:
@@ -133,7 +143,7 @@ def test_a_store_turso_had_checkpointed_and_we_then_used_opens_there(tmp_path, p
 
 @pytest.mark.parametrize("engine", ["turso-single", "sqlite"])
 async def test_ids_of_a_queue_are_never_used_again(tmp_path, driver, spawn, engine):
-    """Whoever deletes the last message: the next one has a higher id, on either engine."""
+    """After all messages are deleted, the next one gets a higher id, on sqlite3 and on Turso."""
     path = tmp_path / "localqueue.sqlite"
     async with StoreFile(tmp_path, QUEUE, driver=driver):
         pass
@@ -152,8 +162,8 @@ async def test_ids_of_a_queue_are_never_used_again(tmp_path, driver, spawn, engi
     assert intact(path)
 
 
-async def test_a_file_of_ours_is_the_same_from_both_drivers(tmp_path):
-    """Which driver made it cannot be told."""
+async def test_both_drivers_create_identical_files(tmp_path):
+    """A new key-value file has the same bytes whether sqlite3 or Turso created it."""
     made = {}
     for driver in ("sqlite3", "turso"):
         async with StoreFile(tmp_path / driver, KV, driver=driver):

@@ -1,4 +1,4 @@
-"""Stored JSON is the same text whoever writes it."""
+"""Canonical JSON: every implementation of the file format stores a value as the same text."""
 
 import json
 import math
@@ -23,7 +23,7 @@ NUMBER = re.compile(r"(-?)(\d)(?:\.(\d+))?e([+-])(\d+)")
 
 
 def number(found):
-    """A number with an exponent."""
+    """Rewrite a matched number that has an exponent in the format's notation."""
     sign, first, rest, direction, exponent = found.groups()
     if direction == "-" and int(exponent) == 5:
         return f"{sign}0.0000{first}{rest or ''}"
@@ -32,7 +32,7 @@ def number(found):
 
 
 def rewritten(value):
-    """The rules of the format, applied to what `json.dumps` writes: floats stand apart."""
+    """Return a value's canonical text, computed independently from `json.dumps`."""
     if isinstance(value, bool) or value is None or isinstance(value, str):
         return json.dumps(value, ensure_ascii=False)
     if isinstance(value, int) and -(2**63) <= value <= 2**64 - 1:
@@ -50,8 +50,10 @@ def rewritten(value):
 @example([0.00001, 1e-6, -1.5e-7, 1e16, 1e-4, -1e-5, 1.25e-5, 5e-324, 1.7976931348623157e308])
 @example([2**63, 2**64 - 1, 2**64, -(2**63), -(2**63) - 1, 10**300])
 @example({"\U0001f600": 1, "\uffff": 2, "z": 3, "Z": 4, "": 5, "\x00": 6, "\x7f\u2028/": 7})
-def test_text_follows_the_rules(value):
-    """Compact, keys in order, non-ASCII raw, numbers as the other implementation writes them."""
+def test_dumps_writes_canonical_json(value):
+    """For any value, `dumps` writes compact JSON with sorted keys, unescaped non-ASCII characters
+    and the format's number notation.
+    """
     assert rewritten(value) == dumps(value)
 
 
@@ -59,8 +61,8 @@ def test_text_follows_the_rules(value):
 @given(values)
 @example([0.00001, 1e-6, "e-", {"b": -0.0, "a": 2**64}])
 @example({"b": [[[]]], "a": "\x00\u2028"})
-def test_what_was_parsed_is_written_the_same_faster(value):
-    """Two ways, one text."""
+def test_rewrite_agrees_with_dumps(value):
+    """For any parsed value, the faster `rewrite` returns the same text as `dumps`."""
     parsed = parse(json.dumps(value))
     assert dumps(parsed) == rewrite(parsed)
 
@@ -92,15 +94,15 @@ def test_what_was_parsed_is_written_the_same_faster(value):
         ((1, (2,)), "[1,[2]]"),
     ],
 )
-def test_text_of_a_value(value, text):
-    """These very texts were seen in a store of the other implementation, or follow from them."""
+def test_dumps_writes_known_texts(value, text):
+    """`dumps` writes the exact texts that the format requires for edge-case numbers and strings."""
     assert text == dumps(value)
 
 
 @pytest.mark.slow
 @given(values)
-def test_values_come_back(value):
-    """What was written reads as the same value; integers beyond 64 bits as the nearest float."""
+def test_values_round_trip(value):
+    """`loads(dumps(value))` equals the value, except that integers beyond 64 bits become floats."""
 
     def kept(value):
         if isinstance(value, list):
@@ -114,7 +116,7 @@ def test_values_come_back(value):
 
 
 def sorted_keys(value):
-    """The value as it comes back from where keys are sorted."""
+    """Return a value with the keys of all its dicts sorted."""
     if isinstance(value, list):
         return [sorted_keys(item) for item in value]
     if isinstance(value, dict):
@@ -140,23 +142,23 @@ def sorted_keys(value):
         object(),
     ],
 )
-def test_what_is_no_json_is_refused(value):
-    """Nothing is stored that would read as something else, or not at all."""
+def test_dumps_rejects_values_that_json_cannot_hold(value):
+    """NaN, bytes, sets, non-string keys, lone surrogates and the like raise INVALID_INPUT."""
     with pytest.raises(LocalStoreError) as caught:
         dumps(value)
     assert "INVALID_INPUT" == caught.value.code
 
 
 def nested(depth):
-    """So many arrays in each other."""
+    """Return `depth` nested lists."""
     value = 0
     for _ in range(depth):
         value = [value]
     return value
 
 
-def test_depth_is_bounded():
-    """The other implementation could not read what is nested deeper."""
+def test_writing_rejects_excessive_nesting():
+    """`dumps` and `rewrite` accept nesting up to `DEPTH_LIMIT`, and raise beyond it."""
     assert "[" * DEPTH_LIMIT in dumps(nested(DEPTH_LIMIT))
     assert dumps(nested(DEPTH_LIMIT)) == rewrite(nested(DEPTH_LIMIT))
     for write in (dumps, rewrite):
@@ -165,8 +167,8 @@ def test_depth_is_bounded():
                 write(nested(depth))
 
 
-def test_a_value_that_holds_itself_is_refused():
-    """It has no end, so no text."""
+def test_a_circular_value_is_rejected():
+    """`dumps` raises `LocalStoreError` for a dict that contains itself."""
     value = {}
     value["again"] = value
     with pytest.raises(LocalStoreError, match="nested"):
@@ -188,19 +190,19 @@ def test_a_value_that_holds_itself_is_refused():
         "'x'",
     ],
 )
-def test_broken_text_is_an_error(text):
-    """A reader is told, whatever is wrong."""
+def test_loads_rejects_invalid_json(text):
+    """`loads` raises `ValueError` for malformed JSON, non-finite numbers and lone surrogates."""
     with pytest.raises(ValueError):  # noqa: PT011 - the words are the json module's
         loads(text)
 
 
-def test_negative_zero_stays():
-    """An integer zero with a sign is the float, as the other implementation reads it."""
+def test_negative_zero_is_read_as_a_float():
+    """`loads("-0")` returns the float -0.0, so that the sign is kept."""
     assert "-0.0" == repr(loads("-0"))
 
 
 def test_large_integers_read_as_floats():
-    """As the other implementation reads them; beyond all floats they are an error."""
+    """`loads` reads an integer beyond 64 bits as a float, and raises if no float can hold it."""
     assert [1.8446744073709552e19, 2**64 - 1] == loads(
         "[18446744073709551616,18446744073709551615]"
     )
@@ -208,8 +210,8 @@ def test_large_integers_read_as_floats():
         loads("9" * 400)
 
 
-def test_stored_depth_is_bounded_on_reading_too():
-    """What could not be sent on is not handed out: brackets in texts do not count."""
+def test_loads_rejects_excessive_nesting():
+    """`loads` raises for nesting beyond `DEPTH_LIMIT`. Brackets inside strings do not count."""
     assert nested(DEPTH_LIMIT) == loads("[" * DEPTH_LIMIT + "0" + "]" * DEPTH_LIMIT)
     empty = "[" * DEPTH_LIMIT + "]" * DEPTH_LIMIT
     assert empty == dumps(loads(empty))
@@ -230,8 +232,8 @@ def test_stored_depth_is_bounded_on_reading_too():
     ],
     ids=["key", "resource", "driver"],
 )
-def test_an_integer_too_long_to_be_shown_is_still_our_error(call):
-    """Python writes no integer of more than 4,300 digits."""
+def test_an_unprintable_integer_raises_invalid_input(call):
+    """An invalid argument with more digits than Python can print still raises INVALID_INPUT."""
     with pytest.raises(LocalStoreError, match="too large to be shown") as caught:
         call(10**5000)
     assert caught.value.code == "INVALID_INPUT"

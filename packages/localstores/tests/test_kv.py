@@ -1,4 +1,4 @@
-"""What a key-value store promises, on both drivers."""
+"""`LocalKv` on both drivers: values, TTLs, conditional writes and scans."""
 
 import asyncio
 from datetime import timedelta
@@ -18,7 +18,7 @@ def code(caught):
 
 
 async def test_a_value_is_read_as_it_was_put(kv):
-    """Any bytes of up to 24,576 come back, under keys of all allowed characters."""
+    """`get` returns the bytes that were put, from empty to 24,576 bytes, under any valid key."""
     values = {"A-Z_a.z:09": bytes(range(256)), "k" * 512: b"\x00" * 24_576, "e": b""}
     for key, value in values.items():
         assert await kv.put(key, value) is True
@@ -30,16 +30,16 @@ async def test_a_value_is_read_as_it_was_put(kv):
     assert await kv.len() == 3
 
 
-async def test_what_is_not_there_is_none(kv):
-    """A missing key is a value, not an error."""
+async def test_a_missing_key_returns_none(kv):
+    """For a missing key, `get` returns None and `exists` returns False."""
     assert await kv.get("nothing") is None
     assert await kv.exists("nothing") is False
     assert await kv.keys() == []
 
 
 @pytest.mark.parametrize("key", ["", "k" * 513, "a/b", "ä", "a b", "a\n", "a\0", None, 7, b"k"])
-async def test_a_key_out_of_its_rules_is_refused(kv, key):
-    """Every method refuses it, as key and as prefix."""
+async def test_an_invalid_key_is_rejected(kv, key):
+    """Every method raises INVALID_INPUT for an invalid key or prefix."""
     calls = (kv.get, kv.exists, kv.delete, kv.scan_prefix)
     for call in (*calls, lambda key: kv.put(key, b"")):
         with pytest.raises(LocalStoreError) as caught:
@@ -48,8 +48,8 @@ async def test_a_key_out_of_its_rules_is_refused(kv, key):
     assert await kv.len() == 0
 
 
-async def test_a_value_out_of_its_rules_is_refused(kv):
-    """A byte too many, or no bytes at all; what was there stays."""
+async def test_an_invalid_value_is_rejected(kv):
+    """`put` rejects an oversized or non-bytes value, and the old value stays."""
     await kv.put("k", b"before")
     for value in (b"x" * 24_577, "text", None, bytearray(b"x")):
         with pytest.raises(LocalStoreError) as caught:
@@ -58,8 +58,10 @@ async def test_a_value_out_of_its_rules_is_refused(kv):
     assert (await kv.get("k")).value == b"before"
 
 
-async def test_checks_go_key_value_version(kv):
-    """Of several faults the key's is told first, then the value's."""
+async def test_put_validates_key_then_value_then_version(kv):
+    """With several invalid arguments, `put` reports the key first, then the value, then
+    the token.
+    """
     with pytest.raises(LocalStoreError, match="the key"):
         await kv.put("/", "no bytes", if_version="no token")
     with pytest.raises(LocalStoreError, match="the value"):
@@ -80,8 +82,8 @@ async def test_a_ttl_ends_to_the_millisecond(kv, clock):
 
 
 @pytest.mark.parametrize("ttl", [0, 0.0, timedelta(0), 0.0004])
-async def test_a_ttl_of_nothing_is_stored_and_absent(kv, ttl, rows):
-    """The row is there until somebody meets it; no reader sees it."""
+async def test_a_zero_ttl_expires_at_once(kv, ttl, rows):
+    """`put` with a TTL of zero writes a row, which the next `get` treats as absent and deletes."""
     assert await kv.put("k", b"v", ttl=ttl) is True
     assert len(await rows()) == 1
     assert await kv.get("k") is None
@@ -89,32 +91,32 @@ async def test_a_ttl_of_nothing_is_stored_and_absent(kv, ttl, rows):
 
 
 @pytest.mark.parametrize("ttl", [float("inf"), 1e300, 2**70, timedelta.max])
-async def test_a_ttl_beyond_all_time_saturates(kv, ttl, clock):
-    """It lives to the last millisecond there is."""
+async def test_a_huge_ttl_is_accepted(kv, ttl, clock):
+    """An entry with an infinite or enormous TTL is still live decades later."""
     await kv.put("k", b"v", ttl=ttl)
     clock.now = 2**40
     assert (await kv.get("k")).value == b"v"
 
 
 @pytest.mark.parametrize("ttl", [-1, -0.001, float("-inf"), float("nan"), "1", True, timedelta(-1)])
-async def test_a_ttl_out_of_its_rules_is_refused(kv, ttl):
-    """Nothing is written."""
+async def test_an_invalid_ttl_is_rejected(kv, ttl):
+    """A negative, NaN or non-numeric TTL raises INVALID_INPUT, and nothing is written."""
     with pytest.raises(LocalStoreError) as caught:
         await kv.put("k", b"v", ttl=ttl)
     assert code(caught) == "INVALID_INPUT"
     assert await kv.get("k") is None
 
 
-async def test_a_put_without_a_ttl_takes_the_ttl_away(kv, clock):
-    """The last put says how long an entry lives."""
+async def test_a_put_without_a_ttl_removes_the_old_ttl(kv, clock):
+    """Overwriting an expiring entry without a TTL makes the entry permanent."""
     await kv.put("k", b"1", ttl=1)
     await kv.put("k", b"2")
     clock.now += 1_000_000
     assert (await kv.get("k")).value == b"2"
 
 
-async def test_reads_delete_what_they_find_expired_and_scans_do_not(kv, clock, rows):
-    """`get` and `exists` delete the row they meet; a scan leaves all where they are."""
+async def test_reads_delete_expired_rows_and_scans_do_not(kv, clock, rows):
+    """`get` and `exists` delete the expired row that they find. Scans only skip expired rows."""
     for key in ("k:1", "k:2", "k:3"):
         await kv.put(key, b"v", ttl=1)
     clock.now += 1000
@@ -127,8 +129,8 @@ async def test_reads_delete_what_they_find_expired_and_scans_do_not(kv, clock, r
     assert [key for key, *_ in await rows()] == ["k:3"]
 
 
-async def test_if_absent_writes_only_where_nothing_lives(kv, clock):
-    """A live entry stays; an expired one is taken over."""
+async def test_if_absent_writes_only_a_missing_or_expired_key(kv, clock):
+    """`put(if_absent=True)` returns False for a live entry, and replaces an expired one."""
     assert await kv.put("k", b"1", if_absent=True, ttl=1) is True
     assert await kv.put("k", b"2", if_absent=True) is False
     assert (await kv.get("k")).value == b"1"
@@ -137,8 +139,10 @@ async def test_if_absent_writes_only_where_nothing_lives(kv, clock):
     assert (await kv.get("k")).value == b"3"
 
 
-async def test_if_version_writes_only_over_what_was_read(kv, clock):
-    """Each applied put makes the versions before it stale, even with the same value."""
+async def test_if_version_needs_the_current_version(kv, clock):
+    """`put(if_version=...)` returns False once the entry has expired or has been rewritten, even
+    with the same value.
+    """
     await kv.put("k", b"1")
     first = (await kv.get("k")).version
     assert await kv.put("k", b"1", if_version=first) is True
@@ -154,7 +158,9 @@ async def test_if_version_writes_only_over_what_was_read(kv, clock):
 
 
 async def test_a_version_does_not_outlive_its_entry(kv):
-    """A key that was deleted and put again has another version."""
+    """After a key is deleted, its old version token matches nothing, even if the key is
+    put again.
+    """
     await kv.put("k", b"1")
     version = (await kv.get("k")).version
     await kv.delete("k")
@@ -165,8 +171,8 @@ async def test_a_version_does_not_outlive_its_entry(kv):
     assert (await kv.get("k")).value == b"1"
 
 
-async def test_a_put_has_one_condition(kv):
-    """Two conditions are a mistake, not a choice."""
+async def test_if_absent_and_if_version_are_exclusive(kv):
+    """`put` with both `if_absent` and `if_version` raises INVALID_INPUT."""
     await kv.put("k", b"1")
     version = (await kv.get("k")).version
     with pytest.raises(LocalStoreError) as caught:
@@ -174,8 +180,10 @@ async def test_a_put_has_one_condition(kv):
     assert code(caught) == "INVALID_INPUT"
 
 
-async def test_delete(kv, clock):
-    """Without a condition it is always true; with one only for what is live and unchanged."""
+async def test_delete_checks_the_version_only_if_given(kv, clock):
+    """A plain `delete` always returns True. With `if_version`, it deletes only a live, unchanged
+    entry.
+    """
     assert await kv.delete("k") is True
     await kv.put("k", b"1")
     version = (await kv.get("k")).version
@@ -189,8 +197,8 @@ async def test_delete(kv, clock):
     assert await kv.get("k") is None
 
 
-async def test_clear(kv):
-    """Nothing is left, and the store goes on."""
+async def test_clear_deletes_every_entry(kv):
+    """After `clear`, the store is empty and accepts new entries."""
     for number in range(10):
         await kv.put(f"k{number}", b"v")
     await kv.clear()
@@ -199,19 +207,21 @@ async def test_clear(kv):
     assert await kv.keys() == ["k"]
 
 
-async def test_a_token_whose_time_has_passed_needs_no_database(tmp_path, driver, clock):
-    """It is false without a look: the row may say something else by now."""
+async def test_an_expired_version_token_fails_without_a_query(tmp_path, driver, clock):
+    """A conditional `put` or `delete` with an expired entry's token returns False without reading
+    the database.
+    """
     async with LocalKv(tmp_path, driver=driver, clock=clock) as kv:
         await kv.put("k", b"v", ttl=1)
         version = (await kv.get("k")).version
     clock.now += 1000
-    # The store is closed: whatever asked the database would fail.
+    # The store is closed, so any query would fail.
     assert await kv.put("k", b"w", if_version=version) is False
     assert await kv.delete("k", if_version=version) is False
 
 
-async def test_a_scan_gives_the_prefix_by_key(kv):
-    """Literally and by case; neighbours of the prefix are left out."""
+async def test_scan_prefix_returns_matching_keys_in_order(kv):
+    """`scan_prefix` matches the prefix literally and case-sensitively, and sorts by key."""
     for key in ("a", "a-", "a.b", "a:", "a:1", "a:10", "a:2", "a_", "aB", "ab", "A:1", "b:1"):
         await kv.put(key, key.encode())
     page = await kv.scan_prefix("a:")
@@ -224,8 +234,10 @@ async def test_a_scan_gives_the_prefix_by_key(kv):
     assert await kv.put("a:1", b"new", if_version=entry.version) is True
 
 
-async def test_pages_are_exact_while_keys_come_and_go(kv):
-    """A key that is there all the time is seen once, whatever happens around it."""
+async def test_paging_is_stable_under_concurrent_changes(kv):
+    """Paging returns each original key once, although keys behind the cursor are added
+    and deleted.
+    """
     for number in range(100, 200, 2):
         await kv.put(f"k:{number}", b"v")
     seen, cursor = [], None
@@ -235,14 +247,16 @@ async def test_pages_are_exact_while_keys_come_and_go(kv):
         cursor = page.next_cursor
         if cursor is None:
             break
-        # Behind the cursor, and the very key it stands on.
+        # Add a key behind the cursor, and delete the cursor's own key.
         await kv.put(f"k:{int(page.items[0].key[2:]) + 1}", b"late")
         await kv.delete(page.items[-1].key)
     assert seen == [f"k:{number}" for number in range(100, 200, 2)]
 
 
 async def test_expired_rows_do_not_count_for_a_page(kv, clock):
-    """A page is filled with live rows, and a cursor is given only if another one follows."""
+    """`scan_prefix` fills a page with live rows, and returns a cursor only if another live row
+    follows.
+    """
     for number in range(20):
         await kv.put(f"k{number:02}", b"v", ttl=1 if number % 2 else None)
     clock.now += 1000
@@ -255,7 +269,7 @@ async def test_expired_rows_do_not_count_for_a_page(kv, clock):
 
 
 async def test_a_cursor_belongs_to_its_prefix(kv):
-    """Another prefix's cursor and what is no cursor are refused, even for an empty page."""
+    """`scan_prefix` rejects another prefix's cursor and a malformed one, even with `limit=0`."""
     for number in range(3):
         await kv.put(f"k:{number}", b"v")
     cursor = (await kv.scan_prefix("k:", limit=1)).next_cursor
@@ -266,8 +280,10 @@ async def test_a_cursor_belongs_to_its_prefix(kv):
             assert code(caught) == "INVALID_INPUT"
 
 
-async def test_limits(kv):
-    """1000 by default, none at most; 0 gives an empty page and the cursor back."""
+async def test_scan_prefix_limit(kv):
+    """`limit` defaults to 1,000 and has no maximum. 0 returns an empty page and the same cursor,
+    and invalid values are rejected.
+    """
     await asyncio.gather(*(kv.put(f"k:{n:04}", b"") for n in range(1100)))
     page = await kv.scan_prefix("k:")
     assert (1000, "k:0999") == (len(page.items), page.items[-1].key)
@@ -281,8 +297,8 @@ async def test_limits(kv):
         assert code(caught) == "INVALID_INPUT"
 
 
-async def test_scan_pages_by_itself(kv):
-    """The iterator gives every live entry of the prefix, over any number of pages."""
+async def test_scan_iterates_over_all_pages(kv):
+    """`scan` yields every entry with the prefix, across several pages."""
     await asyncio.gather(*(kv.put(f"k:{n:04}", b"%d" % n) for n in range(2500)))
     await kv.put("l", b"")
     found = [entry async for entry in kv.scan("k:")]
@@ -300,8 +316,10 @@ async def test_scan_pages_by_itself(kv):
         ("version", b"x"),
     ],
 )
-async def test_a_row_of_other_types_is_an_error(kv, column, value, rows):
-    """What another program has put there is told, not guessed at; the key can be put anew."""
+async def test_a_row_with_a_wrong_column_type_is_an_error(kv, column, value, rows):
+    """If another program stored a value of the wrong type, reads raise until `put` replaces the
+    row.
+    """
     await kv.put("k", b"v")
     await rows(f"UPDATE kv SET {column} = ?", value)
     with pytest.raises(LocalStoreError, match=column) as caught:
@@ -316,7 +334,7 @@ async def test_a_row_of_other_types_is_an_error(kv, column, value, rows):
 
 @pytest.fixture
 def rows(kv):
-    """The rows of the store's table as they are stored, or after a statement on them."""
+    """A function that runs SQL on the store's file. By default it returns all stored rows."""
 
     async def read(sql="SELECT key, value, expires_at, version FROM kv ORDER BY key", *arguments):
         names = {f"p{place}": value for place, value in enumerate(arguments)}
@@ -334,8 +352,10 @@ def rows(kv):
 
 
 @pytest.mark.parametrize("ttl", [10**400, 10**5000], ids=["400", "5000"])
-async def test_a_lifetime_beyond_all_floats_lasts(kv, ttl):
-    """As any other that is beyond 64 bits; and below zero the error is ours, whatever its size."""
+async def test_integers_too_large_for_a_float_are_handled(kv, ttl):
+    """A TTL too large for a float is accepted. An equally large negative TTL or limit raises
+    INVALID_INPUT.
+    """
     assert await kv.put("a", b"1", ttl=ttl) is True
     assert (await kv.get("a")).value == b"1"
     for call in (kv.put("a", b"2", ttl=-ttl), kv.scan_prefix("a", limit=-ttl)):
@@ -344,8 +364,8 @@ async def test_a_lifetime_beyond_all_floats_lasts(kv, ttl):
         assert code(caught) == "INVALID_INPUT"
 
 
-async def test_another_loop_is_told_so(kv):
-    """The caller of another loop gets our error, and nothing is written behind its back."""
+async def test_a_call_from_another_event_loop_is_rejected(kv):
+    """A `put` from another event loop raises KV_OPERATION_FAILED and writes nothing."""
 
     async def put():
         await kv.put("a", b"1")

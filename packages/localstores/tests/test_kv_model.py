@@ -1,4 +1,4 @@
-"""A store does, over any run of calls, what a dictionary and a clock would."""
+"""`LocalKv`, compared with a model (a dictionary and a clock) on random sequences of calls."""
 
 import asyncio
 import itertools
@@ -60,13 +60,13 @@ class Model:
         return None if gone else entry
 
     def put(self, key, value, ttl):
-        """Write."""
+        """Store an entry with a new version."""
         expires_at = None if ttl is None else self.now + int(ttl * 1000)
         self.entries[key] = Entry(value, expires_at, next(self.numbers))
 
 
 class Run:
-    """One run of calls on both."""
+    """Makes each call on both the store and the model, and compares the results."""
 
     def __init__(self, directory, driver) -> None:
         self.model = Model()
@@ -146,8 +146,10 @@ class Run:
 @pytest.mark.slow
 @settings(max_examples=60, deadline=None, suppress_health_check=list(HealthCheck))
 @given(run=st.lists(calls, min_size=10, max_size=40))
-def test_a_store_is_a_dictionary_with_a_clock(driver, run):
-    """Whatever is called in whichever order, each answer is the model's."""
+def test_random_calls_match_the_model(driver, run):
+    """For any sequence of calls, `LocalKv` returns the same results as a dictionary
+    with a clock.
+    """
 
     async def play() -> None:
         with tempfile.TemporaryDirectory() as directory:

@@ -12,7 +12,7 @@ from alkstore_localstores import LocalKv, LocalStoreError
 
 @pytest.mark.parametrize("driver", ["sqlite3", "turso"])
 async def test_both_modes_use_one_format(tmp_path, driver):
-    """Each mode reads what the other wrote."""
+    """A store reads the same entries whether it is reopened with or without `multiprocess`."""
     for count, multiprocess in enumerate((True, False, True, False), 1):
         async with LocalKv(tmp_path, driver=driver, multiprocess=multiprocess) as kv:
             await kv.put(f"k{count}", b"v")
@@ -21,7 +21,7 @@ async def test_both_modes_use_one_format(tmp_path, driver):
 
 @pytest.mark.parametrize("multiprocess", [True, False])
 async def test_turso_modes_never_share_a_file(tmp_path, multiprocess):
-    """The store that opens second is rejected."""
+    """On Turso, opening a file in one process mode fails while it is open in the other mode."""
     async with LocalKv(tmp_path, driver="turso", multiprocess=multiprocess):
         with pytest.raises(LocalStoreError, match="single-process"):
             await LocalKv(tmp_path, driver="turso", multiprocess=not multiprocess).open()
@@ -29,7 +29,7 @@ async def test_turso_modes_never_share_a_file(tmp_path, multiprocess):
 
 @pytest.mark.slow
 async def test_single_process_turso_excludes_other_processes(tmp_path):
-    """Another process cannot write."""
+    """While Turso has a file open with `multiprocess=False`, another process cannot write to it."""
     async with LocalKv(tmp_path, driver="turso", multiprocess=False) as kv:
         child = await asyncio.create_subprocess_exec(
             *(sys.executable, "-m", "alkstore_localstores.cli", "kv", "put", "k", "v"),
@@ -41,7 +41,9 @@ async def test_single_process_turso_excludes_other_processes(tmp_path):
 
 
 async def test_the_store_checkpoints_its_own_log(tmp_path, monkeypatch):
-    """The log stays small on a SQLite whose automatic checkpoints are unsafe."""
+    """On a SQLite version whose automatic checkpoints are unsafe, the write-ahead log
+    stays small.
+    """
     monkeypatch.setattr(sqlite3, "sqlite_version_info", (3, 40, 1))
     monkeypatch.setattr(_sqlite_wal, "CHECKPOINT_BYTES", 100_000)
     monkeypatch.setattr(_sqlite_wal, "_CHECK_SECONDS", 0)

@@ -1,4 +1,4 @@
-"""Version tokens and cursors: their exact bytes, and what is taken for one."""
+"""The encoding and validation of `LocalKv`'s version tokens and scan cursors."""
 
 import base64
 import contextlib
@@ -23,18 +23,18 @@ KEYS = st.text("abcXYZ019-_:.", min_size=1, max_size=30)
 
 
 def encode(content) -> str:
-    """Unpadded base64url of a text, or of something's JSON."""
+    """Return bytes, or a value's JSON, as unpadded base64url."""
     text = content if isinstance(content, bytes) else json.dumps(content).encode()
     return base64.urlsafe_b64encode(text).rstrip(b"=").decode()
 
 
 def decode(token) -> str:
-    """The text within."""
+    """Return the text that a token encodes."""
     return base64.urlsafe_b64decode(token + "=" * (-len(token) % 4)).decode()
 
 
-def test_a_version_token_is_what_the_format_says():
-    """Compact JSON, its fields in the order of the format, in unpadded base64url."""
+def test_a_version_token_has_the_documented_encoding():
+    """A version token is compact JSON with its fields in a fixed order, in unpadded base64url."""
     expected = '{"format":1,"key":"a:b","backendVersion":"0f","expiresAtMillis":null}'
     assert expected == decode(version_token("a:b", "0f", None))
     expected = '{"format":1,"key":"a:b","backendVersion":"0f","expiresAtMillis":12}'
@@ -42,27 +42,29 @@ def test_a_version_token_is_what_the_format_says():
     assert "=" not in version_token("a", "0f", None) + version_token("ab", "0f", None)
 
 
-def test_a_cursor_is_what_the_format_says():
-    """As the token."""
+def test_a_cursor_has_the_documented_encoding():
+    """A cursor encodes compact JSON with a version, the prefix and the last key."""
     assert decode(cursor_after("a:", "a:b")) == '{"version":1,"prefix":"a:","last_key":"a:b"}'
 
 
 @pytest.mark.slow
 @given(KEYS, st.text(), st.none() | st.integers(-(2**63), I64_MAX))
-def test_a_version_token_comes_back(key, backend, expires_at):
-    """What is written is read, whatever a foreign writer has taken for a version."""
+def test_a_version_token_round_trips(key, backend, expires_at):
+    """`read_version` returns the version and expiry that a token was made from, for any text."""
     assert read_version(version_token(key, backend, expires_at), key) == (backend, expires_at)
 
 
 @given(KEYS, KEYS)
-def test_a_cursor_comes_back(prefix, last_key):
-    """What is written is read."""
+def test_a_cursor_round_trips(prefix, last_key):
+    """`read_cursor` returns the last key that a cursor was made from."""
     assert prefix + last_key == read_cursor(cursor_after(prefix, prefix + last_key), prefix)
 
 
 @given(KEYS, st.integers(0), st.characters())
 def test_a_changed_token_is_refused_or_still_of_this_key(key, place, char):
-    """One changed character never makes a token of another key, and never raises anything else."""
+    """With one character changed, a token either raises `LocalStoreError` or still
+    names its key.
+    """
     token = version_token(key, "0f" * 16, None)
     place %= len(token)
     changed = token[:place] + char + token[place + 1 :]
@@ -79,8 +81,8 @@ def test_a_changed_token_is_refused_or_still_of_this_key(key, place, char):
         {"format": 1, "key": "k", "backendVersion": "v", "expiresAtMillis": None, "new": [1]},
     ],
 )
-def test_fields_may_come_in_any_order_with_more_or_without_an_expiry(fields):
-    """What later writers add does not hurt."""
+def test_a_token_may_have_reordered_extra_or_optional_fields(fields):
+    """`read_version` accepts fields in any order, unknown fields, and a missing expiry."""
     assert read_version(encode(fields), "k") == ("v", None)
 
 
@@ -126,8 +128,10 @@ GOOD = {"format": 1, "key": "k", "backendVersion": "v", "expiresAtMillis": None}
         f"{encode(GOOD)}\n",
     ],
 )
-def test_what_is_no_version_token_is_refused(token):
-    """Padding, broken JSON, another format and another key among others."""
+def test_a_malformed_version_token_is_rejected(token):
+    """Bad base64, bad JSON, wrong field types, another format or another key raise
+    INVALID_INPUT.
+    """
     with pytest.raises(LocalStoreError) as caught:
         read_version(token, "k")
     assert caught.value.code == "INVALID_INPUT"
@@ -147,15 +151,15 @@ def test_what_is_no_version_token_is_refused(token):
         version_token("a", "v", None),
     ],
 )
-def test_what_is_no_cursor_is_refused(token):
-    """Another version and another prefix among others."""
+def test_a_malformed_cursor_is_rejected(token):
+    """A cursor with a missing field, another version or another prefix raises INVALID_INPUT."""
     with pytest.raises(LocalStoreError) as caught:
         read_cursor(token, "a")
     assert caught.value.code == "INVALID_INPUT"
 
 
-def test_bits_that_mean_nothing_are_refused():
-    """Two texts of base64 that hold the same bytes are not the same token."""
+def test_non_canonical_base64_is_rejected():
+    """A token whose unused trailing bits are set is rejected, although it decodes to valid JSON."""
     content = b'{"format":1,"key":"k","backendVersion":"v"} '
     token = encode(content)
     assert len(content) % 3 == 2
@@ -174,8 +178,8 @@ def test_bits_that_mean_nothing_are_refused():
         (lambda t: read_version(t, "a"), b'{"format":1,"key":"a","backendVersion":"\\udfff"}'),
     ],
 )
-def test_half_a_surrogate_pair_is_refused(read, text):
-    """It would reach the database otherwise, which fails over it."""
+def test_a_lone_surrogate_is_rejected(read, text):
+    """A token or cursor that contains a lone surrogate raises INVALID_INPUT."""
     with pytest.raises(LocalStoreError) as caught:
         read(encode(text))
     assert caught.value.code == "INVALID_INPUT"
@@ -183,6 +187,6 @@ def test_half_a_surrogate_pair_is_refused(read, text):
 
 @pytest.mark.parametrize("last_key", ["", "a", "user", "zebra"])
 def test_a_cursor_outside_its_prefix_is_rejected(last_key):
-    """It would restart the scan or end it early."""
+    """A cursor whose last key does not start with its prefix raises INVALID_INPUT."""
     with pytest.raises(LocalStoreError, match=r"INVALID_INPUT.*outside the prefix"):
         read_cursor(cursor_after("user:", last_key), "user:")

@@ -1,4 +1,4 @@
-"""Moving a queue of an older release: all checks first, a backup, then one rename."""
+"""`migrate_legacy`: moving an older release's queue, with checks, a backup and one rename."""
 
 import contextlib
 import errno
@@ -18,7 +18,7 @@ from alkstore_localstores.owner._state import OwnerLock, StateDirectory
 
 
 def send(path, *texts) -> None:
-    """Put messages into a queue's file as any client did."""
+    """Insert text messages directly into a queue's file."""
     with contextlib.closing(sqlite3.connect(path)) as connection:
         for text in texts:
             connection.execute(
@@ -30,14 +30,14 @@ def send(path, *texts) -> None:
 
 
 def texts(path) -> list[str]:
-    """What is in a queue's file."""
+    """Return the payloads in a queue's file."""
     with contextlib.closing(sqlite3.connect(path)) as connection:
         return [text for (text,) in connection.execute("SELECT payload_data FROM messages")]
 
 
 @pytest.fixture
 async def state(tmp_path):
-    """A state directory with a queue of an older release, its log and a file of somebody else."""
+    """A state directory with a legacy queue, its write-ahead log and an unrelated file."""
     home = tmp_path / "state" / "queue" / "jobs"
     async with StoreFile(tmp_path / "made", QUEUE):
         send(tmp_path / "made" / "localqueue.sqlite", "a", "b")
@@ -51,7 +51,7 @@ async def state(tmp_path):
 
 @pytest.fixture
 def refuses(state, snapshot):
-    """It is refused, and all that matters is where and as it was."""
+    """A function that checks that `migrate_legacy` raises and changes no legacy file."""
 
     def check(resource="jobs", code="BINDING_SETUP_FAILED", *, match=None):
         before = snapshot(state / "queue")
@@ -63,8 +63,10 @@ def refuses(state, snapshot):
     return check
 
 
-async def test_a_queue_is_moved_whole(state, snapshot):
-    """Every file with every byte, and the messages are read where the owner looks for them."""
+async def test_a_queue_is_moved_and_backed_up(state, snapshot):
+    """`migrate_legacy` moves every file unchanged to `queue-owned`, and keeps an
+    identical backup.
+    """
     before = snapshot(state / "queue" / "jobs")
     done = migrate_legacy(state, "jobs")
     assert done.destination == state / "queue-owned" / "jobs"
@@ -76,15 +78,15 @@ async def test_a_queue_is_moved_whole(state, snapshot):
     assert snapshot(done.backup) == before
 
 
-def test_it_is_done_once(state, refuses):
-    """The second time there is nothing to move."""
+def test_a_second_migration_is_rejected(state, refuses):
+    """Migrating the same queue again raises, because there is no queue left to move."""
     migrate_legacy(state, "jobs")
     refuses(match="no queue to move")
 
 
 @pytest.mark.parametrize("kind", ["full", "empty", "file", "dangling link"])
 def test_an_existing_destination_is_refused(state, refuses, snapshot, kind):
-    """Whatever it is; it is not touched."""
+    """If anything exists at the destination, `migrate_legacy` raises and does not touch it."""
     destination = state / "queue-owned" / "jobs"
     destination.parent.mkdir()
     if kind == "file":
@@ -102,7 +104,9 @@ def test_an_existing_destination_is_refused(state, refuses, snapshot, kind):
 
 @pytest.mark.parametrize("engine", ["sqlite", "turso-single"])
 def test_a_queue_in_use_is_refused(state, refuses, spawn, engine):
-    """By whichever engine; when it has gone the queue is moved with what that one wrote."""
+    """`migrate_legacy` raises while another process has the queue open. After that process is
+    killed, the queue is moved with its changes.
+    """
     path = state / "queue" / "jobs" / "localqueue.sqlite"
     other = spawn("actor.py", engine, path)
     other.do("open")
@@ -114,26 +118,28 @@ def test_a_queue_in_use_is_refused(state, refuses, spawn, engine):
 
 
 @pytest.mark.parametrize("suffix", ["-wal", "-shm"])
-def test_a_process_that_holds_a_sidecar_is_refused(state, refuses, suffix):
-    """Without any lock: its descriptor is enough."""
+def test_an_open_wal_or_shm_file_blocks_migration(state, refuses, suffix):
+    """`migrate_legacy` raises if a process has the `-wal` or `-shm` file open, even
+    without a lock.
+    """
     with (state / "queue" / "jobs" / f"localqueue.sqlite{suffix}").open("rb"):
         refuses(match=f"in use by process.*{os.getpid()}")
 
 
 def test_a_running_owner_is_refused(state, refuses):
-    """Its lock on the state directory is asked for."""
+    """`migrate_legacy` raises while a queue owner holds the state directory's lock."""
     with OwnerLock(StateDirectory(state)):
         refuses(match="already owned")
 
 
 @pytest.mark.parametrize("resource", ["../jobs", "", "a/b", "j" * 65, ".", "jobs\n", None])
-def test_no_path_gets_out(refuses, resource):
-    """A resource id is checked before a path is made of it."""
+def test_an_invalid_queue_name_is_rejected(refuses, resource):
+    """`migrate_legacy` raises INVALID_INPUT for a queue name such as `../jobs`."""
     refuses(resource, "INVALID_INPUT")
 
 
 def test_another_format_is_refused(state, refuses):
-    """What is in the file is looked at, not its name."""
+    """`migrate_legacy` rejects a file with an unsupported format marker, and names both formats."""
     with contextlib.closing(
         sqlite3.connect(state / "queue" / "jobs" / "localqueue.sqlite")
     ) as connection:
@@ -142,8 +148,8 @@ def test_another_format_is_refused(state, refuses):
     refuses(match=r"localqueue\.v0.*localqueue\.v1")
 
 
-def test_what_is_no_queue_is_refused(state, refuses):
-    """No directory, one without a database, and one that is only linked."""
+def test_a_source_that_is_not_a_queue_is_rejected(state, refuses):
+    """`migrate_legacy` rejects a missing directory, one without a database, and a symlink."""
     refuses("other", match="not a directory")
     (state / "queue" / "other").mkdir()
     refuses("other", match=r"does not contain localqueue\.sqlite")
@@ -151,8 +157,8 @@ def test_what_is_no_queue_is_refused(state, refuses):
     refuses("linked", match="not a directory")
 
 
-def test_a_backup_that_differs_stops_it(state, refuses, monkeypatch):
-    """The copy is compared before anything is moved."""
+def test_a_mismatching_backup_stops_the_migration(state, refuses, monkeypatch):
+    """If the backup differs from the original, `migrate_legacy` raises and moves nothing."""
     copy = shutil.copytree
 
     def lossy(source, target, **options):
@@ -164,7 +170,9 @@ def test_a_backup_that_differs_stops_it(state, refuses, monkeypatch):
 
 
 def test_the_backup_is_durable_before_anything_is_moved(state, refuses, synced, monkeypatch):
-    """With the directories above it."""
+    """Every file of the backup, and its parent directories, are fsynced before the queue is
+    renamed.
+    """
     rename = Path.rename
 
     def refuse(path, target):
@@ -185,8 +193,10 @@ def test_the_backup_is_durable_before_anything_is_moved(state, refuses, synced, 
     assert copies <= set(synced)
 
 
-def test_half_a_backup_does_not_look_like_one(state, refuses, monkeypatch):
-    """It is copied under another name, and is gone after a failure."""
+def test_a_failed_backup_is_removed(state, refuses, monkeypatch):
+    """If the disk fills during the backup, the partial copy is deleted and the queue is
+    not moved.
+    """
 
     def full(source, target, **_):
         target.mkdir()
@@ -199,8 +209,10 @@ def test_half_a_backup_does_not_look_like_one(state, refuses, monkeypatch):
     assert list((state / "queue-backups").iterdir()) == []
 
 
-def test_a_move_that_may_not_last_says_that_it_was_made(state, monkeypatch):
-    """Whoever believes that nothing was moved would go on at the old place."""
+def test_a_failed_sync_after_the_move_reports_the_move(state, monkeypatch):
+    """If fsync fails after the rename, the error says that the queue was moved, and is not
+    retryable.
+    """
     sync = migration.sync_directory
 
     def fail(directory):
@@ -218,8 +230,8 @@ def test_a_move_that_may_not_last_says_that_it_was_made(state, monkeypatch):
     assert texts(f"{caught.value.context['backup']}/localqueue.sqlite") == ["a", "b"]
 
 
-def test_nobody_can_open_the_queue_meanwhile(state, monkeypatch, spawn):
-    """From the backup to the rename both engines are locked out."""
+def test_the_queue_is_locked_during_migration(state, monkeypatch, spawn):
+    """While `migrate_legacy` makes its backup, neither sqlite3 nor Turso can change the queue."""
     path = state / "queue" / "jobs" / "localqueue.sqlite"
     actors = [spawn("actor.py", engine, path) for engine in ("sqlite", "turso-single")]
     copy = shutil.copytree

@@ -1,4 +1,4 @@
-"""What a store opens, what it makes, and what it refuses without changing a byte."""
+"""Opening a store: creating its file, adopting a database, and rejecting unusable files."""
 
 import asyncio
 import contextlib
@@ -30,7 +30,7 @@ HUNDRED_ROWS = (
 
 
 def make(path, *statements) -> None:
-    """A database, closed."""
+    """Create a database by running statements, and close it."""
     path.parent.mkdir(parents=True, exist_ok=True)
     with contextlib.closing(sqlite3.connect(path, isolation_level=None)) as connection:
         for statement in statements:
@@ -38,13 +38,13 @@ def make(path, *statements) -> None:
 
 
 def marked(marker) -> tuple[str, ...]:
-    """What makes a file of a format."""
+    """Return the statements that give a database a format marker."""
     return META, f"INSERT INTO meta VALUES ('format', {marker!r})"
 
 
 @pytest.fixture
 def home(tmp_path):
-    """A data directory that is there."""
+    """An existing, empty data directory."""
     home = tmp_path / "kv"
     home.mkdir()
     return home
@@ -52,13 +52,13 @@ def home(tmp_path):
 
 @pytest.fixture
 def path(home):
-    """Where the database is, or would be."""
+    """The path of the key-value file, which does not exist yet."""
     return home / "localkv.sqlite"
 
 
 @pytest.fixture
 def refuses(home, driver, snapshot):
-    """Opening is refused with a code, and every byte of every file is as before."""
+    """A function that checks that `open` raises an error code and changes no file."""
 
     async def check(code="BINDING_SETUP_FAILED", *, match=None):
         before = snapshot(home)
@@ -71,8 +71,10 @@ def refuses(home, driver, snapshot):
     return check
 
 
-async def test_everything_is_made(tmp_path, driver):
-    """The directory, the file, its tables and its marker; the file keeps a log."""
+async def test_open_creates_the_directory_and_file(tmp_path, driver):
+    """Opening a new store creates its directories and a WAL-mode file with tables and format
+    marker.
+    """
     home = tmp_path / "a" / "b" / "c"
     async with LocalKv(home, driver=driver) as kv:
         assert str(home) == kv.data_dir
@@ -86,7 +88,7 @@ async def test_everything_is_made(tmp_path, driver):
 
 
 async def test_a_new_file_obeys_the_umask(tmp_path, driver):
-    """Others may read what the umask lets them."""
+    """With the umask 027, a new store's file has the mode 640."""
     before = os.umask(0o027)
     try:
         async with LocalKv(tmp_path, driver=driver):
@@ -95,8 +97,8 @@ async def test_a_new_file_obeys_the_umask(tmp_path, driver):
         os.umask(before)
 
 
-async def test_nothing_else_is_left_behind(home, path):
-    """On SQLite a closed store is one file."""
+async def test_a_closed_store_is_one_file(home, path):
+    """After a store on sqlite3 is closed, only the database file is left in its directory."""
     async with LocalKv(home) as kv:
         await kv.put("k", b"v")
         assert (home / "localkv.sqlite-tshm").stat().st_size == 0
@@ -104,7 +106,7 @@ async def test_nothing_else_is_left_behind(home, path):
 
 
 async def test_reopening_writes_nothing(home, path, driver):
-    """A file that has everything is not written to."""
+    """Opening an existing store and reading from it leaves the file's bytes unchanged."""
     async with LocalKv(home, driver=driver) as kv:
         await kv.put("k", b"v")
     before = path.read_bytes()
@@ -116,7 +118,9 @@ async def test_reopening_writes_nothing(home, path, driver):
 @pytest.mark.parametrize("marker", ["localkv.v1", "localkv.v3", "localqueue.v1", "other", ""])
 @pytest.mark.parametrize("mode", ["delete", "wal"])
 async def test_another_format_is_refused(path, refuses, marker, mode):
-    """The error names what was found and what is supported."""
+    """`open` rejects a file with another format marker, and names the found and
+    supported formats.
+    """
     make(path, f"PRAGMA journal_mode={mode}", *marked(marker), "CREATE TABLE t (a)")
     error = await refuses()
     assert repr(marker) in error.message
@@ -124,8 +128,10 @@ async def test_another_format_is_refused(path, refuses, marker, mode):
 
 
 @pytest.mark.parametrize("index", [True, False], ids=["with its index", "alone"])
-async def test_another_format_in_a_log_is_refused(home, path, refuses, index, tmp_path):
-    """A marker that only the log has counts, and the log is kept."""
+async def test_another_format_in_the_wal_is_refused(home, path, refuses, index, tmp_path):
+    """`open` rejects a wrong format marker that is only in the write-ahead log, and
+    keeps the log.
+    """
     make(tmp_path / "other" / "db", "PRAGMA journal_mode=wal")
     with contextlib.closing(
         sqlite3.connect(tmp_path / "other" / "db", isolation_level=None)
@@ -139,8 +145,10 @@ async def test_another_format_in_a_log_is_refused(home, path, refuses, index, tm
     assert names == {entry.name for entry in home.iterdir()}
 
 
-async def test_an_uncommitted_change_does_not_make_the_format(path, refuses, tmp_path):
-    """What a crash left in the file and in a rollback journal is read as it was before."""
+async def test_an_uncommitted_format_marker_is_ignored(path, refuses, tmp_path):
+    """If a crash left an uncommitted marker and a rollback journal, `open` goes by the committed
+    marker and rejects the file.
+    """
     source = tmp_path / "db"
     make(source, *marked("localkv.v1"), "CREATE TABLE t (a)")
     with contextlib.closing(sqlite3.connect(source, isolation_level=None)) as connection:
@@ -155,8 +163,10 @@ async def test_an_uncommitted_change_does_not_make_the_format(path, refuses, tmp
     await refuses(match=r"localkv\.v1")
 
 
-async def test_a_half_done_change_is_undone(home, path, driver, tmp_path):
-    """A store with a rollback journal, from before it kept a log, is opened as it was."""
+async def test_open_rolls_back_a_hot_journal(home, path, driver, tmp_path):
+    """A file that crashed mid-transaction in rollback-journal mode opens with its
+    committed rows.
+    """
     source = tmp_path / "db"
     make(source, *marked("localkv.v2"), TABLE, "INSERT INTO kv VALUES ('k', x'01', NULL, 'v')")
     with contextlib.closing(sqlite3.connect(source, isolation_level=None)) as connection:
@@ -173,15 +183,15 @@ async def test_a_half_done_change_is_undone(home, path, driver, tmp_path):
 
 
 async def test_garbage_is_refused(path, refuses):
-    """What is no database is not touched."""
+    """`open` rejects a file that is not a database, and leaves it unchanged."""
     path.write_bytes(random.Random(1).randbytes(20_000))
     await refuses()
     path.write_bytes(b"hello")
     await refuses()
 
 
-async def test_a_directory_in_its_place_is_refused(path, refuses):
-    """And so is what is no file at all."""
+async def test_a_directory_or_fifo_as_the_file_is_refused(path, refuses):
+    """`open` raises if the database path is a directory or a named pipe."""
     path.mkdir()
     await refuses(match="directory")
     path.rmdir()
@@ -192,7 +202,7 @@ async def test_a_directory_in_its_place_is_refused(path, refuses):
 
 @pytest.mark.parametrize("page", [0, 1, 2, 3, 4, 20])
 async def test_a_damaged_page_is_refused(path, refuses, page):
-    """Whichever page it is: the schema's, the marker's, a root, or one of the rows."""
+    """`open` rejects a file with a corrupted schema, root or data page, and leaves it unchanged."""
     make(path, *marked("localkv.v2"), TABLE, HUNDRED_ROWS)
     content = bytearray(path.read_bytes())
     start = page * 4096 + (100 if page == 0 else 0)
@@ -203,20 +213,20 @@ async def test_a_damaged_page_is_refused(path, refuses, page):
 
 @pytest.mark.parametrize("size", [50, 100, 512, 4096, 5000, 12_288, 40_000])
 async def test_a_truncated_file_is_refused(path, refuses, size):
-    """Wherever it was cut."""
+    """`open` rejects a file that was cut off at any point, and leaves it unchanged."""
     make(path, *marked("localkv.v2"), TABLE, HUNDRED_ROWS)
     os.truncate(path, size)
     await refuses()
 
 
 async def test_utf_16_is_refused(path, refuses):
-    """Turso could not read it."""
+    """`open` rejects a UTF-16 database, which Turso could not read."""
     make(path, "PRAGMA encoding='UTF-16le'", *marked("localkv.v2"))
     await refuses(match="UTF-16le")
 
 
 async def test_auto_vacuum_is_refused(path, refuses):
-    """Turso could not write it."""
+    """`open` rejects a database with `auto_vacuum` on, which Turso could not write."""
     make(path, "PRAGMA auto_vacuum=1", *marked("localkv.v2"))
     await refuses(match="auto_vacuum")
 
@@ -232,8 +242,8 @@ async def test_auto_vacuum_is_refused(path, refuses):
         [META, "INSERT INTO meta VALUES ('format', x'00')"],
     ],
 )
-async def test_another_shape_is_refused(path, refuses, statements):
-    """A table of our name that is not ours belongs to another program."""
+async def test_a_conflicting_schema_is_refused(path, refuses, statements):
+    """`open` rejects a database whose `meta` or `kv` table does not match the format."""
     make(path, *statements)
     await refuses()
 
@@ -250,7 +260,7 @@ async def test_another_shape_is_refused(path, refuses, statements):
     ],
 )
 async def test_a_database_without_a_format_is_adopted(home, path, driver, statements):
-    """What is in it already stays."""
+    """`open` adds its marker and tables to a database that lacks them, and keeps other tables."""
     if statements:
         make(path, *statements)
     else:
@@ -267,8 +277,10 @@ async def test_a_database_without_a_format_is_adopted(home, path, driver, statem
 
 
 @pytest.mark.parametrize("there", [True, False], ids=["empty", "missing"])
-async def test_a_log_without_its_database_is_refused(home, path, refuses, there):
-    """SQLite would delete it, and with it what was committed."""
+async def test_a_wal_without_its_database_is_refused(home, path, refuses, there):
+    """`open` raises if the database is missing or empty but its write-ahead log has commits, which
+    SQLite would delete.
+    """
     make(path, "PRAGMA journal_mode=wal")
     with contextlib.closing(sqlite3.connect(path, isolation_level=None)) as connection:
         connection.execute("CREATE TABLE t (a)")
@@ -281,7 +293,9 @@ async def test_a_log_without_its_database_is_refused(home, path, refuses, there)
 
 
 async def test_a_data_dir_below_a_file_is_a_filesystem_error(tmp_path, driver, snapshot):
-    """The system's words are in the error, and the call may be made again."""
+    """If a regular file is in the data directory's path, `open` raises a retryable
+    LOCAL_FILESYSTEM_ERROR.
+    """
     (tmp_path / "file").write_text("x")
     before = snapshot(tmp_path)
     for place in ("file", "file/below", "file/far/below"):
@@ -292,22 +306,22 @@ async def test_a_data_dir_below_a_file_is_a_filesystem_error(tmp_path, driver, s
 
 
 @pytest.mark.parametrize("given", [None, 7, [], object()])
-def test_what_is_no_path_is_refused(given, driver):
-    """Before anything is touched."""
+def test_a_data_dir_that_is_not_a_path_is_refused(given, driver):
+    """`LocalKv` raises INVALID_INPUT for a data directory such as None or 7."""
     with pytest.raises(LocalStoreError) as caught:
         LocalKv(given, driver=driver)
     assert caught.value.code == "INVALID_INPUT"
 
 
 def test_an_unknown_driver_is_refused(tmp_path):
-    """It names those there are."""
+    """An unknown driver name raises INVALID_INPUT, which lists the known drivers."""
     with pytest.raises(LocalStoreError, match="sqlite3") as caught:
         LocalKv(tmp_path, driver="postgres")
     assert caught.value.code == "INVALID_INPUT"
 
 
 def test_a_driver_that_is_not_installed_is_refused(tmp_path, monkeypatch):
-    """It names the extra to install."""
+    """Without pyturso, `driver="turso"` raises an error that names the extra to install."""
     monkeypatch.setitem(sys.modules, "turso", None)
     monkeypatch.delitem(sys.modules, "alkstore_localstores._storage.turso_driver", raising=False)
     with pytest.raises(LocalStoreError, match=r"alkstore-localstores\[turso\]") as caught:
@@ -316,7 +330,7 @@ def test_a_driver_that_is_not_installed_is_refused(tmp_path, monkeypatch):
 
 
 async def test_many_stores_of_one_process_may_open_at_once(tmp_path, driver):
-    """A new directory opened fifty times in one turn: all succeed, and share the data."""
+    """Fifty stores that open one new directory concurrently all succeed and share their data."""
     stores = [LocalKv(tmp_path / "kv", driver=driver) for _ in range(50)]
     await asyncio.gather(*(store.open() for store in stores))
     try:
@@ -326,8 +340,8 @@ async def test_many_stores_of_one_process_may_open_at_once(tmp_path, driver):
         await asyncio.gather(*(store.close() for store in stores))
 
 
-async def test_a_process_has_a_file_open_on_one_driver(tmp_path):
-    """The other driver is refused until the last store is closed."""
+async def test_one_process_cannot_open_a_file_on_both_drivers(tmp_path):
+    """While a file is open on one driver, opening it on the other in the same process raises."""
     async with LocalKv(tmp_path, driver="sqlite3") as kv:
         await kv.put("k", b"v")
         with pytest.raises(LocalStoreError, match="sqlite3") as caught:
@@ -342,8 +356,8 @@ async def test_a_process_has_a_file_open_on_one_driver(tmp_path):
         assert (await kv.get("k")).value == b"v"
 
 
-async def test_a_store_opens_again(tmp_path, driver):
-    """The same object, after a close and after a refusal; twice at once is an error."""
+async def test_a_store_object_can_be_reopened(tmp_path, driver):
+    """A `LocalKv` can be opened after `close` or a failed `open`, but not while it is open."""
     kv = LocalKv(tmp_path, driver=driver)
     make(tmp_path / "localkv.sqlite", *marked("localkv.v1"))
     with pytest.raises(LocalStoreError):
@@ -360,15 +374,15 @@ async def test_a_store_opens_again(tmp_path, driver):
         assert await kv.keys() == ["k0", "k1"]
 
 
-async def test_both_formats_live_in_one_directory(tmp_path, driver):
-    """Each in its own file."""
+async def test_a_kv_store_and_a_queue_can_share_a_directory(tmp_path, driver):
+    """A key-value store and a queue can be open in one directory, each with its own file."""
     async with LocalKv(tmp_path, driver=driver), StoreFile(tmp_path, QUEUE, driver=driver):
         assert (tmp_path / "localkv.sqlite").exists()
         assert (tmp_path / "localqueue.sqlite").exists()
 
 
-async def test_a_queue_is_no_key_value_store(home, path, refuses, driver):
-    """A file of the other format under this one's name is refused, and so the other way round."""
+async def test_a_renamed_queue_file_is_refused(home, path, refuses, driver):
+    """`LocalKv` rejects a queue's file that was renamed to `localkv.sqlite`."""
     async with StoreFile(home, QUEUE, driver=driver):
         pass
     for entry in home.iterdir():
@@ -376,8 +390,8 @@ async def test_a_queue_is_no_key_value_store(home, path, refuses, driver):
     await refuses(match=r"localqueue\.v1")
 
 
-async def test_a_symbolic_link_is_followed(tmp_path, driver):
-    """To the database, and to the directory."""
+async def test_a_symlinked_data_dir_is_followed(tmp_path, driver):
+    """A store that is opened through a symlink to its directory has the same entries."""
     async with LocalKv(tmp_path / "real", driver=driver) as kv:
         await kv.put("k", b"v")
     (tmp_path / "link").symlink_to(tmp_path / "real")
@@ -387,7 +401,7 @@ async def test_a_symbolic_link_is_followed(tmp_path, driver):
 
 @pytest.fixture
 def no_links(monkeypatch):
-    """A file system that gives a file one name only."""
+    """Make `os.link` fail, as on a file system without hard links, and record its calls."""
     asked = []
 
     def link(source, _name):
@@ -398,8 +412,8 @@ def no_links(monkeypatch):
     return asked
 
 
-async def test_a_file_is_made_where_there_are_no_links(home, path, driver, no_links):
-    """Then the engine makes it in its place."""
+async def test_a_store_is_created_without_hard_links(home, path, driver, no_links):
+    """On a file system without hard links, a new store can be created and reopened."""
     async with LocalKv(home, driver=driver) as kv:
         await kv.put("k", b"v")
     assert no_links
@@ -408,8 +422,8 @@ async def test_a_file_is_made_where_there_are_no_links(home, path, driver, no_li
     assert path.exists()
 
 
-async def test_a_log_is_read_where_there_are_no_links(path, refuses, tmp_path, no_links):
-    """From a copy; nothing is changed."""
+async def test_the_wal_is_checked_without_hard_links(path, refuses, tmp_path, no_links):
+    """Without hard links, `open` still rejects a wrong format marker in the write-ahead log."""
     source = tmp_path / "other" / "db"
     make(source, "PRAGMA journal_mode=wal")
     with contextlib.closing(sqlite3.connect(source, isolation_level=None)) as connection:
@@ -421,8 +435,10 @@ async def test_a_log_is_read_where_there_are_no_links(path, refuses, tmp_path, n
     assert no_links
 
 
-async def test_a_file_that_is_locked_for_good_is_refused(home, path, driver, monkeypatch, spawn):
-    """After a while, with what to do; nothing waits for ever."""
+async def test_open_times_out_on_an_exclusive_lock(home, path, driver, monkeypatch, spawn):
+    """While another process holds an exclusive lock, `open` raises after its timeout. It succeeds
+    once that process is killed.
+    """
     monkeypatch.setattr("alkstore_localstores._storage.probe.BUSY_SECONDS", 0.2)
     monkeypatch.setattr("alkstore_localstores._storage.drivers.BUSY_SECONDS", 0.2)
     make(path, "PRAGMA journal_mode=wal", *marked("localkv.v2"), TABLE)
@@ -438,14 +454,16 @@ async def test_a_file_that_is_locked_for_good_is_refused(home, path, driver, mon
         assert (await kv.get("k")).value == b"A"
 
 
-def test_the_formats_name_their_files():
-    """As the contract has it."""
+def test_formats_have_the_documented_markers_and_file_names():
+    """The key-value and queue formats keep the markers and file names of their specifications."""
     assert (KV.marker, KV.file) == ("localkv.v2", "localkv.sqlite")
     assert (QUEUE.marker, QUEUE.file) == ("localqueue.v1", "localqueue.sqlite")
 
 
 async def test_the_directories_of_a_store_are_durable(tmp_path, driver, synced):
-    """A power cut must not take a directory with what was acknowledged in it."""
+    """`open` fsyncs the parent of each directory that it creates, so that a power cut
+    loses none.
+    """
     async with LocalKv(tmp_path / "a" / "b", driver=driver):
         assert synced[:2] == [tmp_path, tmp_path / "a"]
         synced.clear()
@@ -454,7 +472,7 @@ async def test_the_directories_of_a_store_are_durable(tmp_path, driver, synced):
 
 
 def test_the_directories_of_an_owner_are_durable(tmp_path, synced):
-    """That of the state, and that of the credentials, which is for their owner alone."""
+    """New state and token directories are fsynced, and only the token directory is private."""
     with OwnerLock(StateDirectory(tmp_path / "a" / "b")):
         assert synced == [tmp_path, tmp_path / "a"]
     synced.clear()
@@ -465,10 +483,10 @@ def test_the_directories_of_an_owner_are_durable(tmp_path, synced):
     assert tokens.parent.stat().st_mode & 0o055
 
 
-def test_a_directory_that_another_process_makes_meanwhile_is_durable_too(
-    tmp_path, synced, monkeypatch
-):
-    """That one may not have come to it; a file is no directory."""
+def test_a_concurrently_created_directory_is_synced(tmp_path, synced, monkeypatch):
+    """`make_directory` fsyncs the parent even if another process created the directory first. It
+    raises if the path is a file.
+    """
     mkdir = os.mkdir
 
     def late(path, mode) -> None:
@@ -483,8 +501,8 @@ def test_a_directory_that_another_process_makes_meanwhile_is_durable_too(
         make_directory(str(tmp_path / "file"))
 
 
-def test_a_revocation_is_durable_when_the_file_is_gone_already(tmp_path, synced):
-    """Whoever deleted it may have failed before that."""
+def test_revoke_syncs_even_if_the_token_file_is_gone(tmp_path, synced):
+    """`Tokens.revoke` fsyncs the directory even if the token's file was already deleted."""
     tokens = Tokens(tmp_path)
     tokens.issue("jobs")
     (tmp_path / "jobs").unlink()

@@ -1,4 +1,4 @@
-"""The owner of a state directory: creating, serving, revoking and deleting queues."""
+"""`QueueOwner`: creating and deleting queues, starting and closing."""
 
 import asyncio
 import errno
@@ -22,7 +22,7 @@ TEXT = {"type": "text", "data": "x"}
 
 
 async def code_of(awaitable):
-    """The code of the error it must end with."""
+    """Return the code of the `LocalStoreError` that an awaitable must raise."""
     with pytest.raises(LocalStoreError) as caught:
         await awaitable
     return caught.value.code
@@ -35,7 +35,9 @@ async def turns() -> None:
 
 
 async def test_every_operation_answers_as_documented(served, clock):
-    """The very JSON of the protocol."""
+    """Each queue operation over HTTP returns exactly the status and JSON that the
+    protocol defines.
+    """
     assert (200, None) == await served.ask("send", message={"type": "json", "data": {"b": 1}})
     sent = await served.ask("sendBatch", messages=[TEXT, {"type": "text", "data": ""}])
     assert 200 == sent[0]
@@ -65,8 +67,10 @@ async def test_every_operation_answers_as_documented(served, clock):
     assert (200, []) == await served.ask("ackBatch", receipts=[])
 
 
-async def test_a_queue_lies_under_its_resource(owner, tmp_path):
-    """`queue-owned/<resource>`, beside a token that is for its owner's eyes alone."""
+async def test_create_makes_the_queue_file_and_a_private_token(owner, tmp_path):
+    """`create` puts the queue in `queue-owned/<name>`, and its token in a file with the
+    mode 600.
+    """
     token = await owner.create("jobs-1_A")
     assert (tmp_path / "state" / "queue-owned" / "jobs-1_A" / "localqueue.sqlite").is_file()
     file = tmp_path / "state" / "queue-tokens" / "jobs-1_A"
@@ -79,8 +83,8 @@ async def test_a_queue_lies_under_its_resource(owner, tmp_path):
 @pytest.mark.parametrize(
     "resource", ["", ".", "..", "a/b", "../x", "a" * 65, "é", "a b", "a\x00", "a\n", None, 1]
 )
-async def test_a_resource_id_is_a_plain_name(owner, tmp_path, snapshot, resource):
-    """Whatever else it might mean to a file system, it is refused."""
+async def test_an_invalid_queue_name_is_rejected(owner, tmp_path, snapshot, resource):
+    """`create` and `delete` raise INVALID_INPUT for names such as `../x`, and create no file."""
     before = snapshot(tmp_path)
     assert "INVALID_INPUT" == await code_of(owner.create(resource))
     assert "INVALID_INPUT" == await code_of(owner.delete(resource))
@@ -89,7 +93,7 @@ async def test_a_resource_id_is_a_plain_name(owner, tmp_path, snapshot, resource
 
 
 async def test_a_token_survives_restarts(tmp_path, driver):
-    """Bindings that were handed out stay good, and messages where they were."""
+    """After the owner restarts, a queue has the same token and still has its message."""
     async with QueueOwner(tmp_path, driver=driver) as owner:
         token = await owner.create("jobs")
         async with owner.use("jobs") as queue:
@@ -101,8 +105,8 @@ async def test_a_token_survives_restarts(tmp_path, driver):
         assert QueueStats(1, 1, 0, 0) == await owner.stats("jobs")
 
 
-async def test_tokens_are_their_queues_alone(owner):
-    """No two are alike, and none opens another queue."""
+async def test_a_token_is_valid_only_for_its_own_queue(owner):
+    """Each queue gets a different token, which no other queue accepts."""
     first, second = await owner.create("a"), await owner.create("b")
     assert first != second
     assert 43 == len(first)
@@ -118,7 +122,7 @@ async def test_tokens_are_their_queues_alone(owner):
 
 @pytest.mark.parametrize("content", ["", "short\n", "x" * 200, "\x00" * 43])
 def test_a_damaged_token_file_is_an_error(tmp_path, content):
-    """An empty token would let everybody in."""
+    """An empty or malformed token file raises LOCAL_FILESYSTEM_ERROR instead of being used."""
     path = tmp_path / "jobs"
     path.touch(0o600)
     path.write_text(content)
@@ -128,7 +132,7 @@ def test_a_damaged_token_file_is_an_error(tmp_path, content):
 
 
 def test_a_token_file_that_others_can_read_is_an_error(tmp_path):
-    """It may have been read; and the error does not repeat it."""
+    """A group-readable token file raises an error that shows its mode, but not the token."""
     token = Tokens(tmp_path).issue("jobs")
     (tmp_path / "jobs").chmod(0o640)
     with pytest.raises(LocalStoreError, match="640") as caught:
@@ -136,16 +140,18 @@ def test_a_token_file_that_others_can_read_is_an_error(tmp_path):
     assert token not in str(caught.value)
 
 
-def test_a_token_file_that_leads_elsewhere_is_an_error(tmp_path):
-    """No link decides which file is read."""
+def test_a_symlinked_token_file_is_an_error(tmp_path):
+    """`Tokens.issue` raises if a queue's token file is a symlink."""
     Tokens(tmp_path).issue("jobs")
     (tmp_path / "other").symlink_to(tmp_path / "jobs")
     with pytest.raises(LocalStoreError):
         Tokens(tmp_path).issue("other")
 
 
-async def test_one_queue_without_a_usable_token_keeps_no_other_away(tmp_path, caplog):
-    """Nobody gets in over HTTP and the log says why; its messages are still counted."""
+async def test_an_unusable_token_blocks_only_http_access_to_its_queue(tmp_path, caplog):
+    """With a world-readable token file, the owner still starts and counts the queue's messages. It
+    logs why and answers 401 until the mode is fixed.
+    """
     async with QueueOwner(tmp_path) as owner:
         await owner.create("good")
         token = await owner.create("open")
@@ -171,7 +177,9 @@ async def test_one_queue_without_a_usable_token_keeps_no_other_away(tmp_path, ca
 
 
 async def test_a_queue_without_a_token_gets_one(tmp_path):
-    """As one that was moved here from an older release."""
+    """A queue directory without a token, such as a migrated one, gets a token and keeps its
+    messages.
+    """
     async with LocalQueue(tmp_path / "queue-owned" / "moved") as queue:
         await queue.send("kept")
     async with QueueOwner(tmp_path) as owner:
@@ -180,8 +188,10 @@ async def test_a_queue_without_a_token_gets_one(tmp_path):
         assert 1 == (await owner.stats("moved")).total
 
 
-async def test_a_directory_of_an_older_release_blocks(tmp_path, driver, snapshot):
-    """Whether there is an owned one or not; nothing is made or changed."""
+async def test_a_legacy_directory_blocks_its_queue(tmp_path, driver, snapshot):
+    """While `queue/<name>` from an older release exists, that queue cannot be created or used, and
+    its files stay unchanged.
+    """
     (tmp_path / "queue" / "new").mkdir(parents=True)
     async with QueueOwner(tmp_path, driver=driver) as owner:
         await owner.create("old")
@@ -198,8 +208,8 @@ async def test_a_directory_of_an_older_release_blocks(tmp_path, driver, snapshot
     assert not (tmp_path / "queue-owned" / "new").exists()
 
 
-async def test_a_link_of_an_older_release_blocks_as_well(tmp_path):
-    """Even one that leads nowhere now."""
+async def test_a_dangling_legacy_symlink_blocks_its_queue(tmp_path):
+    """`create` raises if `queue/<name>` from an older release is a dangling symlink."""
     (tmp_path / "queue").mkdir()
     (tmp_path / "queue" / "jobs").symlink_to(tmp_path / "gone")
     async with QueueOwner(tmp_path) as owner:
@@ -207,7 +217,9 @@ async def test_a_link_of_an_older_release_blocks_as_well(tmp_path):
 
 
 async def test_a_state_directory_has_one_owner(tmp_path):
-    """A second one is told which process it is, and everything is as before."""
+    """A second owner fails to start, with the first one's process id, and the first
+    keeps working.
+    """
     async with QueueOwner(tmp_path) as owner:
         await owner.create("jobs")
         with pytest.raises(LocalStoreError, match=str(os.getpid())) as caught:
@@ -219,14 +231,16 @@ async def test_a_state_directory_has_one_owner(tmp_path):
         assert ["jobs"] == owner.resources
 
 
-async def test_a_state_directory_that_cannot_be_used_says_so(tmp_path):
-    """A file is none."""
+async def test_a_state_directory_below_a_file_is_an_error(tmp_path):
+    """`start` raises LOCAL_FILESYSTEM_ERROR if a regular file is in the state directory's path."""
     (tmp_path / "file").touch()
     assert "LOCAL_FILESYSTEM_ERROR" == await code_of(QueueOwner(tmp_path / "file" / "x").start())
 
 
 async def test_a_deleted_queue_is_gone(owner, tmp_path):
-    """With its token and its directory; another of its name is another."""
+    """`delete` removes a queue's directory and token. A new queue of that name is empty and has a
+    new token.
+    """
     token = await owner.create("jobs")
     async with owner.use("jobs") as queue:
         await queue.send("x")
@@ -241,8 +255,10 @@ async def test_a_deleted_queue_is_gone(owner, tmp_path):
     assert 0 == (await owner.stats("jobs")).total
 
 
-async def test_a_deletion_waits_for_what_is_running(owner, tmp_path):
-    """Who is inside ends as usual; who comes later finds nothing."""
+async def test_delete_waits_for_running_operations(owner, tmp_path):
+    """`delete` rejects new users of a queue at once, and removes it only after current users
+    finish.
+    """
     token = await owner.create("jobs")
     async with owner.use("jobs") as queue:
         deletion = asyncio.create_task(owner.delete("jobs"))
@@ -257,8 +273,8 @@ async def test_a_deletion_waits_for_what_is_running(owner, tmp_path):
     assert not (tmp_path / "state" / "queue-owned" / "jobs").exists()
 
 
-async def test_a_queue_that_is_being_deleted_answers_as_an_unknown_one(served):
-    """401, with its own token."""
+async def test_a_queue_that_is_being_deleted_gets_401(served):
+    """During and after a deletion, HTTP requests with the queue's own token get 401."""
     async with served.owner.use("jobs"):
         deletion = asyncio.create_task(served.owner.delete("jobs"))
         await turns()
@@ -269,8 +285,8 @@ async def test_a_queue_that_is_being_deleted_answers_as_an_unknown_one(served):
     assert 401 == (await served.ask("stats"))[0]
 
 
-async def test_a_deletion_that_was_cut_short_is_finished(tmp_path):
-    """At the next start: neither half a directory nor a token without a queue is left."""
+async def test_start_finishes_an_interrupted_deletion(tmp_path):
+    """The next start removes the directory and token that an interrupted deletion left behind."""
     async with QueueOwner(tmp_path) as owner:
         await owner.create("jobs")
         await owner.create("kept")
@@ -282,8 +298,10 @@ async def test_a_deletion_that_was_cut_short_is_finished(tmp_path):
     assert ["kept"] == [path.name for path in (tmp_path / "queue-tokens").iterdir()]
 
 
-async def test_a_directory_that_cannot_be_deleted_is_no_queue_any_more(tmp_path, monkeypatch):
-    """Its token is revoked all the same, and the rest goes at the next start."""
+async def test_a_failed_directory_removal_still_deletes_the_queue(tmp_path, monkeypatch):
+    """If `delete` cannot remove the files, it raises but revokes the token. The next start removes
+    the leftovers.
+    """
 
     def refuse(path) -> None:
         raise PermissionError(13, "Permission denied", str(path))
@@ -302,8 +320,10 @@ async def test_a_directory_that_cannot_be_deleted_is_no_queue_any_more(tmp_path,
         assert ["jobs"] == [path.name for path in (tmp_path / "queue-tokens").iterdir()]
 
 
-async def test_a_token_that_was_not_revoked_opens_no_new_queue(tmp_path, monkeypatch):
-    """Neither while revoking fails nor after it, and not after a restart between the two."""
+async def test_an_unrevoked_token_is_not_reused_after_a_restart(tmp_path, monkeypatch):
+    """If `delete` fails to revoke a token, a new queue of that name does not accept the old token,
+    even after a restart.
+    """
 
     def refuse(_, resource) -> None:
         raise LocalStoreError("LOCAL_FILESYSTEM_ERROR", f"{resource} stays")
@@ -329,7 +349,7 @@ async def test_a_token_that_was_not_revoked_opens_no_new_queue(tmp_path, monkeyp
 
 
 async def test_a_new_queue_after_a_failed_revocation_has_a_new_token(tmp_path, monkeypatch):
-    """In the same process."""
+    """If `delete` fails to revoke a token, the same owner recreates the queue with a new token."""
 
     def refuse(*_) -> None:
         raise LocalStoreError("LOCAL_FILESYSTEM_ERROR", "it stays")
@@ -345,8 +365,10 @@ async def test_a_new_queue_after_a_failed_revocation_has_a_new_token(tmp_path, m
         assert new == await owner.create("jobs")
 
 
-async def test_a_link_is_deleted_and_not_what_it_leads_to(tmp_path):
-    """Whoever put it there has the directory elsewhere, for reasons of their own."""
+async def test_deleting_a_symlinked_queue_keeps_its_target(tmp_path):
+    """If a queue's directory is a symlink, `delete` removes the link and keeps the
+    target's files.
+    """
     elsewhere = tmp_path / "elsewhere"
     async with LocalQueue(elsewhere) as queue:
         await queue.send("kept")
@@ -360,8 +382,8 @@ async def test_a_link_is_deleted_and_not_what_it_leads_to(tmp_path):
     assert (elsewhere / "localqueue.sqlite").is_file()
 
 
-async def test_a_token_outlives_the_absence_of_its_directory(tmp_path):
-    """A disk that was not mounted at one start takes no credential away."""
+async def test_a_token_survives_a_temporarily_missing_directory(tmp_path):
+    """If the queues' directory is missing at one start, their tokens work again when it returns."""
     async with QueueOwner(tmp_path) as owner:
         token = await owner.create("jobs")
     (tmp_path / "queue-owned").rename(tmp_path / "unmounted")
@@ -373,8 +395,8 @@ async def test_a_token_outlives_the_absence_of_its_directory(tmp_path):
         assert owner.tokens.accepts("jobs", token.encode())
 
 
-async def test_closing_waits_for_what_is_running(tmp_path, driver):
-    """And nobody gets in any more."""
+async def test_close_waits_for_running_operations(tmp_path, driver):
+    """`close` rejects new operations, waits for running ones, and releases the directory's lock."""
     owner = QueueOwner(tmp_path, driver=driver)
     await owner.start()
     await owner.create("jobs")
@@ -391,13 +413,15 @@ async def test_closing_waits_for_what_is_running(tmp_path, driver):
 
 
 async def test_concurrent_creations_make_one_queue(owner):
-    """With one token for all."""
+    """Ten concurrent `create` calls for one name all return the same token."""
     tokens = await asyncio.gather(*(owner.create("jobs") for _ in range(10)))
     assert 1 == len(set(tokens))
 
 
-async def test_the_command_line_asks_the_running_owner(tmp_path, driver):
-    """Over a socket for its user alone; without one it is the owner for a moment."""
+async def test_admin_commands_work_with_and_without_a_server(tmp_path, driver):
+    """Admin commands go through a running server's private Unix socket, and open the state
+    directory themselves if no server runs.
+    """
     state = tmp_path / "state"
     made = await asyncio.to_thread(ask, state, {"command": "create", "resource": "before"})
     assert made["endpoint"] is None
@@ -420,8 +444,10 @@ async def test_the_command_line_asks_the_running_owner(tmp_path, driver):
     assert ["before"] == [row["resource"] for row in found]
 
 
-async def test_endpoints_are_where_clients_find_them(tmp_path):
-    """Not always where the owner listens."""
+async def test_endpoints_use_the_public_url(tmp_path):
+    """With `serving(url=...)`, a new queue's endpoint has that URL instead of the listening
+    address.
+    """
     async with (
         QueueOwner(tmp_path) as owner,
         serving(owner, url="http://queues.internal:8071/") as address,
@@ -432,15 +458,17 @@ async def test_endpoints_are_where_clients_find_them(tmp_path):
 
 
 async def test_a_long_path_of_the_socket_works(tmp_path):
-    """The system's limit for it is shorter than that of directories."""
+    """The admin socket works in a state directory whose path exceeds the limit for socket paths."""
     state = tmp_path / ("d" * 100) / ("e" * 100)
     async with QueueOwner(state) as owner, serving(owner):
         made = await asyncio.to_thread(ask, state, {"command": "create", "resource": "jobs"})
         assert made["endpoint"]
 
 
-async def test_a_socket_that_a_killed_owner_left_is_no_obstacle(tmp_path):
-    """Neither for the command line nor for the next owner."""
+async def test_a_stale_admin_socket_is_ignored(tmp_path):
+    """A socket file that a killed server left behind blocks neither commands nor the
+    next server.
+    """
     async with QueueOwner(tmp_path) as owner, serving(owner):
         os.link(tmp_path / "owner.sock", tmp_path / "left")
     (tmp_path / "left").rename(tmp_path / "owner.sock")
@@ -451,8 +479,10 @@ async def test_a_socket_that_a_killed_owner_left_is_no_obstacle(tmp_path):
         assert made["endpoint"]
 
 
-async def test_a_missing_state_directory_is_not_made_by_asking(tmp_path):
-    """A typing error must not look like an empty owner."""
+async def test_stats_and_delete_do_not_create_a_state_directory(tmp_path):
+    """The `stats` and `delete` commands raise for a missing state directory, and do not
+    create it.
+    """
     for request in ({"command": "stats"}, {"command": "delete", "resource": "jobs"}):
         with pytest.raises(LocalStoreError, match="not a state directory"):
             await asyncio.to_thread(ask, tmp_path / "typo", request)
@@ -460,7 +490,7 @@ async def test_a_missing_state_directory_is_not_made_by_asking(tmp_path):
 
 
 async def test_a_port_in_use_is_an_error(served, tmp_path):
-    """And its owner lets the directory go."""
+    """`serving` on a port that is in use raises an error that names the port."""
     async with QueueOwner(tmp_path / "other") as other:
         with pytest.raises(LocalStoreError, match=str(served.port)) as caught:
             async with serving(other, port=served.port):
@@ -473,8 +503,8 @@ def descriptors() -> int:
     return len(list(Path("/proc/self/fd").iterdir()))
 
 
-async def test_a_queue_without_a_usable_token_is_not_left_open(owner):
-    """Each try would leave a thread and its files behind."""
+async def test_a_failed_create_leaks_no_descriptors(owner):
+    """If `create` fails because the token cannot be read, it closes the queue that it opened."""
     owner.state.tokens.mkdir(mode=0o700, exist_ok=True)
     token = owner.state.tokens / "jobs"
     token.mkdir()
@@ -486,8 +516,8 @@ async def test_a_queue_without_a_usable_token_is_not_left_open(owner):
     assert await owner.create("jobs")
 
 
-async def test_bytes_in_place_of_a_token_stop_nobody_else(tmp_path, driver):
-    """What is no text is no token, and one queue's matter."""
+async def test_a_binary_token_file_affects_only_its_queue(tmp_path, driver):
+    """If one token file is not text, the owner still starts and accepts other queues' tokens."""
     async with QueueOwner(tmp_path, driver=driver) as owner:
         token = await owner.create("good")
         await owner.create("odd")
@@ -499,7 +529,7 @@ async def test_bytes_in_place_of_a_token_stop_nobody_else(tmp_path, driver):
 
 
 async def cancel_twice(task, reached) -> None:
-    """Cancel it where it is held, and see that it waits for its end."""
+    """Cancel a blocked task twice, and check that it keeps running."""
     await reached.wait()
     for _ in range(2):
         task.cancel()
@@ -508,7 +538,7 @@ async def cancel_twice(task, reached) -> None:
 
 
 async def test_a_cancelled_deletion_is_not_left_half_done(tmp_path):
-    """It ends, then the cancellation goes on, and the owner's end waits for both."""
+    """A cancelled `delete` removes the queue and its token before it raises `CancelledError`."""
     before = runners()
     owner = QueueOwner(tmp_path)
     await owner.start()
@@ -529,7 +559,9 @@ async def test_a_cancelled_deletion_is_not_left_half_done(tmp_path):
 
 
 async def test_a_cancelled_creation_is_not_left_half_done(owner, monkeypatch):
-    """There is one queue on the file, and whoever asks again gets it."""
+    """A cancelled `create` still registers the queue, and a later `create` does not
+    open it again.
+    """
     opened = []
     reached, go_on = asyncio.Event(), asyncio.Event()
     open_ = LocalQueue.open
@@ -553,8 +585,8 @@ async def test_a_cancelled_creation_is_not_left_half_done(owner, monkeypatch):
     assert len(opened) == 1
 
 
-async def test_a_cancelled_end_closes_every_queue(tmp_path):
-    """Only then does it let another owner in."""
+async def test_a_cancelled_close_closes_every_queue(tmp_path):
+    """A cancelled `close` keeps the directory's lock until every queue is closed."""
     before = runners()
     owner = QueueOwner(tmp_path)
     await owner.start()
@@ -574,8 +606,8 @@ async def test_a_cancelled_end_closes_every_queue(tmp_path):
 
 
 @pytest.mark.parametrize("late", [False, True])
-async def test_a_cancelled_start_gives_the_directory_up(tmp_path, monkeypatch, late):
-    """Whether it is cancelled at its beginning or as it opens queues, another owner can start."""
+async def test_a_cancelled_start_releases_the_directory(tmp_path, monkeypatch, late):
+    """After `start` is cancelled, early or while it opens queues, another owner can start."""
     async with QueueOwner(tmp_path) as owner:
         await owner.create("jobs")
     opening = asyncio.Event()
@@ -596,7 +628,9 @@ async def test_a_cancelled_start_gives_the_directory_up(tmp_path, monkeypatch, l
 
 
 async def test_a_full_disk_lets_an_owner_start(tmp_path, monkeypatch):
-    """The note of who it is takes room, and is not needed."""
+    """An owner starts and holds its lock even if it cannot write its process id to the
+    lock file.
+    """
 
     def full(*_):
         raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
@@ -609,8 +643,10 @@ async def test_a_full_disk_lets_an_owner_start(tmp_path, monkeypatch):
         pass
 
 
-async def test_a_directory_of_queues_that_cannot_be_read_says_so(tmp_path, monkeypatch):
-    """When an owner starts and when a queue is deleted: never as if there were none."""
+async def test_an_unreadable_queues_directory_is_an_error(tmp_path, monkeypatch):
+    """If the queues' directory cannot be listed, `start`, `create` and `delete` raise instead of
+    assuming that it is empty.
+    """
 
     def refuse(path):
         raise OSError(errno.EIO, os.strerror(errno.EIO), str(path))
@@ -630,8 +666,10 @@ async def test_a_directory_of_queues_that_cannot_be_read_says_so(tmp_path, monke
     assert await code_of(QueueOwner(tmp_path).start()) == "LOCAL_FILESYSTEM_ERROR"
 
 
-async def test_the_socket_answers_when_the_owner_fails(served, monkeypatch, caplog):
-    """With what it was, and the connection ends; the next command is carried out."""
+async def test_the_admin_socket_reports_an_unexpected_exception(served, monkeypatch, caplog):
+    """If a command raises unexpectedly, the caller gets an internal error, and the next command
+    works.
+    """
 
     async def fail(*_):
         raise RuntimeError("a defect")
@@ -647,16 +685,16 @@ async def test_the_socket_answers_when_the_owner_fails(served, monkeypatch, capl
 
 
 @pytest.mark.parametrize("path", ["a\0b", 5, None])
-def test_a_state_directory_is_a_path(path):
-    """Else the error is ours."""
+def test_a_state_directory_that_is_not_a_path_is_rejected(path):
+    """`QueueOwner` raises INVALID_INPUT for None, a number, or a path with a NUL character."""
     with pytest.raises(LocalStoreError) as caught:
         QueueOwner(path)
     assert caught.value.code == "INVALID_INPUT"
 
 
 @pytest.mark.parametrize("line", [b"[" * 100_000, b"\xff", b"{"], ids=["deep", "bytes", "half"])
-async def test_the_socket_answers_whatever_is_said(served, line):
-    """An error, not silence."""
+async def test_the_admin_socket_rejects_malformed_json(served, line):
+    """A line of malformed JSON on the admin socket is answered with INVALID_INPUT."""
     reader, writer = await asyncio.open_unix_connection(str(served.owner.state.socket))
     writer.write(line + b"\n")
     answer = await reader.read()

@@ -1,4 +1,4 @@
-"""Owners that are killed under load or out of room, counted from outside."""
+"""The queue server loses no confirmed operation when it is killed or its disk is full."""
 
 import asyncio
 import collections
@@ -22,7 +22,7 @@ pytestmark = pytest.mark.slow
 
 
 class Ledger:
-    """What clients were told, and what they must not be told later."""
+    """The sends, deliveries and acks that clients have seen, checked for consistency."""
 
     def __init__(self) -> None:
         self.sent = set()
@@ -36,12 +36,12 @@ class Ledger:
         self.kill = None
 
     def aim(self, kind, count, kill) -> None:
-        """Kill at the moment when so many of a kind have been confirmed."""
+        """Arrange to call `kill` once `count` operations of a kind have been confirmed."""
         self.countdown = {kind: count}
         self.kill = kill
 
     def confirmed(self, kind, name) -> None:
-        """One more promise, `sent` or `acked`. A kill comes before it could be kept belatedly."""
+        """Record a confirmed send or ack. Any kill comes at once, before a late commit could."""
         if kind in self.countdown:
             self.countdown[kind] -= 1
             if not self.countdown[kind]:
@@ -49,7 +49,7 @@ class Ledger:
         getattr(self, kind).add(name)
 
     def delivered(self, message) -> None:
-        """One more delivery, which must be allowed."""
+        """Record a delivery, and check that the message was eligible for it."""
         name = message.payload
         assert name in self.sent | self.maybe_sent, f"{name} was never sent"
         assert name not in self.acked, f"{name} came back after its ack"
@@ -103,9 +103,9 @@ async def consume(queue, ledger, chance) -> None:
     ],
     ids=["sqlite3", "turso", "in turn"],
 )
-async def test_a_killed_owner_keeps_its_word(tmp_path, drivers, spawn):
-    """An acknowledged send is never lost, an acknowledged ack never comes back, and each message
-    is with one receiver at a time; what was in flight comes back after its lease.
+async def test_a_killed_server_loses_no_confirmed_operation(tmp_path, drivers, spawn):
+    """When the server is repeatedly killed under load, no confirmed send is lost, no acked message
+    returns, and no message has two receivers at once.
     """
     turns = itertools.cycle(drivers)
     chance = random.Random()
@@ -145,7 +145,9 @@ async def test_a_killed_owner_keeps_its_word(tmp_path, drivers, spawn):
 
 
 async def test_a_full_disk_loses_nothing_that_was_acknowledged(tmp_path, driver, spawn):
-    """Sends fail, receives may as well, and with room on the disk all goes on."""
+    """On a full disk the server fails sends with 502. Once there is space, it delivers every
+    confirmed message in order.
+    """
     made = await asyncio.to_thread(ask, tmp_path, {"command": "create", "resource": "jobs"})
     actor = spawn("owner.py", tmp_path, 0, driver, 0)
     address = await asyncio.to_thread(actor.answer)
@@ -164,7 +166,7 @@ async def test_a_full_disk_loses_nothing_that_was_acknowledged(tmp_path, driver,
                 sent.append(len(sent))
         assert sent
         assert ("QUEUE_OPERATION_FAILED", 502) == (refused.code, refused.http_status_code)
-        # A failed commit may have made room; then this one is a promise like the others.
+        # The failed commit may have freed space, in which case this send succeeds.
         (outcome,) = await queue.send_batch([["batch", "x" * 20_000]])
         assert outcome.status in {"unknown", "sent"}
         sent += ["batch"] * (outcome.status == "sent")
@@ -174,6 +176,6 @@ async def test_a_full_disk_loses_nothing_that_was_acknowledged(tmp_path, driver,
         while messages := await queue.receive(10):
             found += [message.payload[0] for message in messages]
             await queue.ack_batch([message.receipt_handle for message in messages])
-    # What failed may be there all the same: nobody was told that it is not.
+    # A send with an unknown outcome may have been stored too.
     assert sent == [name for name in found if name in sent]
     assert "last" == found[-1]

@@ -1,4 +1,4 @@
-"""Both sides of the protocol agree: what one writes the other reads."""
+"""The queue's wire protocol: requests and responses read back as they were written."""
 
 import json
 
@@ -45,7 +45,7 @@ payloads = values.map(json_payload) | texts.map(text_payload)
 
 
 def nested(depth):
-    """So many arrays in each other."""
+    """Return `depth` nested lists."""
     value = 0
     for _ in range(depth):
         value = [value]
@@ -54,15 +54,15 @@ def nested(depth):
 
 @pytest.mark.slow
 @given(payloads, st.lists(payloads, max_size=10))
-def test_messages_arrive_as_they_were_sent(payload, many):
-    """The stored text is the same on either way into the queue."""
+def test_send_requests_round_trip(payload, many):
+    """Any payload in a `send` or `sendBatch` request is read back with the same stored text."""
     assert Request("send", (payload,)) == read_request(write_request("send", message=payload))
     assert Request("sendBatch", (many,)) == read_request(write_request("sendBatch", messages=many))
 
 
 @given(texts, st.lists(texts, max_size=10), st.integers(1, 10), st.integers(1, 600))
-def test_other_requests_arrive_as_they_were_sent(receipt, receipts, count, seconds):
-    """Receipts are any text."""
+def test_other_requests_round_trip(receipt, receipts, count, seconds):
+    """Ack, nack, receive, renew, purge and stats requests are read back with the same arguments."""
     for operation in ("ack", "nack"):
         written = write_request(operation, receipt=receipt)
         assert Request(operation, (receipt,)) == read_request(written)
@@ -78,8 +78,8 @@ def test_other_requests_arrive_as_they_were_sent(receipt, receipts, count, secon
 
 @given(st.lists(st.builds(QueueMessage, st.just("json"), values, texts, st.integers(1, 2**63))))
 @pytest.mark.slow
-def test_answers_arrive_as_they_were_given(messages):
-    """Payloads keep their values, to the last digit."""
+def test_received_messages_round_trip(messages):
+    """Messages in a `receive` response are read back with the same payload, receipt and attempt."""
     found = read_messages(parse(write_messages(messages)))
     assert [(m.payload_type, m.receipt_handle, m.attempt) for m in messages] == [
         (m.payload_type, m.receipt_handle, m.attempt) for m in found
@@ -88,8 +88,8 @@ def test_answers_arrive_as_they_were_given(messages):
     assert expected == [json_payload(message.payload) for message in found]
 
 
-def test_the_deepest_message_passes():
-    """What may be stored may be sent and received: the envelope does not count."""
+def test_a_message_at_the_depth_limit_round_trips():
+    """The deepest allowed payload can be sent and received, although the envelope adds nesting."""
     deepest = nested(127)
     payload = json_payload(deepest)
     assert Request("send", (payload,)) == read_request(write_request("send", message=payload))
@@ -97,8 +97,8 @@ def test_the_deepest_message_passes():
     assert [message] == read_messages(parse(write_messages([message])))
 
 
-def test_outcomes_and_counts_arrive_as_they_were_given():
-    """With codes and messages where there are some."""
+def test_batch_outcomes_and_stats_round_trip():
+    """Batch outcomes, with their error codes, and queue statistics are read back unchanged."""
     sent = [SENT, SendOutcome("rejected", "C", "m"), SendOutcome("unknown", "C", "m")]
     assert sent == read_sent(parse(write_outcomes(sent)))
     acked = [ACKNOWLEDGED, AckOutcome("failed", "C", "m")]
@@ -140,20 +140,20 @@ def test_outcomes_and_counts_arrive_as_they_were_given():
         (read_stats, None),
     ],
 )
-def test_an_answer_of_another_shape_is_an_error(read, answer):
-    """Nothing is made up where something is missing."""
+def test_a_malformed_response_is_rejected(read, answer):
+    """Reading a response with a missing field or a wrong type raises `ValueError`."""
     with pytest.raises(ValueError, match=r"^expected "):
         read(answer)
 
 
 def test_ten_of_the_largest_messages_fit_under_the_cap():
-    """In this very writing of them."""
+    """A `sendBatch` request with ten maximum-size, fully escaped messages is below `BODY_LIMIT`."""
     payload = text_payload("\x01" * 65_536)
     assert len(write_request("sendBatch", messages=[payload] * 10)) < BODY_LIMIT
 
 
-def test_the_document_names_every_operation():
-    """And no other."""
+def test_the_openapi_document_lists_every_operation():
+    """The OpenAPI document describes exactly the protocol's nine operations."""
     schemas = document()["components"]["schemas"]
     described = {
         option["properties"]["operation"]["const"] for option in schemas["Request"]["oneOf"]

@@ -1,4 +1,4 @@
-"""What a queue promises, on both drivers."""
+"""`LocalQueue` on both drivers: sending, receiving, leases and receipts."""
 
 import asyncio
 import json
@@ -23,13 +23,13 @@ LEASE = 30_000
 
 @pytest_asyncio.fixture
 async def queue(tmp_path, driver, clock):
-    """An open queue whose time stands still."""
+    """An open queue on the manual clock."""
     async with LocalQueue(tmp_path / "queue", driver=driver, clock=clock) as queue:
         yield queue
 
 
 async def rows(queue, sql, **parameters):
-    """What a statement gives, in a transaction of the queue's own connection."""
+    """Run SQL on the queue's own connection, and return the rows."""
 
     def op():
         return (yield text(sql), parameters).rows
@@ -38,7 +38,7 @@ async def rows(queue, sql, **parameters):
 
 
 async def change(queue, sql, **parameters):
-    """Execute a statement as a foreign writer would."""
+    """Change the queue's file with raw SQL, as another program might."""
 
     def op():
         return (yield text(sql), parameters).count
@@ -47,19 +47,19 @@ async def change(queue, sql, **parameters):
 
 
 async def code_of(awaitable):
-    """The code of the error it must end with."""
+    """Return the code of the `LocalStoreError` that an awaitable must raise."""
     with pytest.raises(LocalStoreError) as caught:
         await awaitable
     return caught.value.code
 
 
 def payloads(messages):
-    """What was sent."""
+    """Return the payloads of messages."""
     return [message.payload for message in messages]
 
 
 async def test_a_value_comes_back_as_it_was_sent(queue):
-    """JSON and text keep their kinds, and the first delivery is attempt 1."""
+    """`receive` returns JSON and text messages with their payload types, as attempt 1."""
     value = {"b": [1, 2.5, None, True], "a": "é\x00😀"}
     await queue.send(value)
     await queue.send_text("null")
@@ -69,7 +69,7 @@ async def test_a_value_comes_back_as_it_was_sent(queue):
 
 
 async def test_stored_text_is_canonical(queue):
-    """Compact, keys in order, non-ASCII raw; a text is stored as it is."""
+    """`send` stores compact JSON with sorted keys, and `send_text` stores its text unchanged."""
     await queue.send({"b": 1e-6, "a": ["é", 0.00001, 2**64]})
     await queue.send_text(' {"x" : 1} ')
     found = await rows(queue, "SELECT payload_type, payload_data FROM messages ORDER BY id")
@@ -80,7 +80,9 @@ async def test_stored_text_is_canonical(queue):
 
 
 async def test_a_sent_row_is_due_at_once(queue, clock):
-    """Both times are now, in milliseconds; no attempt and no receipt yet."""
+    """A new message's row is enqueued and visible at the current time, with no attempt
+    or receipt.
+    """
     await queue.send(1)
     found = await rows(
         queue, "SELECT enqueued_at, visible_at, attempt, receipt_handle FROM messages"
@@ -89,7 +91,7 @@ async def test_a_sent_row_is_due_at_once(queue, clock):
 
 
 async def test_messages_come_in_the_order_they_were_sent(queue, clock):
-    """By the time they were sent, and within a millisecond by their ids."""
+    """`receive` orders messages by send time, and by id within one millisecond."""
     for step in range(3):
         await asyncio.gather(*(queue.send([step, n]) for n in range(4)))
         clock.now += 1
@@ -99,8 +101,8 @@ async def test_messages_come_in_the_order_they_were_sent(queue, clock):
     assert [[2, 2], [2, 3]] == payloads(await queue.receive(10))
 
 
-async def test_what_was_sent_earlier_comes_first_whatever_its_id(queue, clock):
-    """A clock that was set back reorders by time."""
+async def test_send_time_takes_precedence_over_id(queue, clock):
+    """If the clock is set back between two sends, the message with the earlier time comes first."""
     await queue.send("later")
     clock.now -= 1000
     await queue.send("earlier")
@@ -109,7 +111,7 @@ async def test_what_was_sent_earlier_comes_first_whatever_its_id(queue, clock):
 
 
 async def test_a_redelivered_message_keeps_its_place(queue, clock):
-    """It goes before what was sent after it."""
+    """A nacked message is delivered before messages that were sent after it."""
     await queue.send("first")
     (first,) = await queue.receive()
     clock.now += 1
@@ -119,7 +121,7 @@ async def test_a_redelivered_message_keeps_its_place(queue, clock):
 
 
 async def test_a_leased_message_is_hidden_for_thirty_seconds(queue, clock):
-    """Not a millisecond less, and then it is delivered again with a new receipt."""
+    """A received message is delivered again after exactly 30 seconds, with a new receipt."""
     await queue.send("x")
     (first,) = await queue.receive()
     clock.now += LEASE - 1
@@ -131,7 +133,7 @@ async def test_a_leased_message_is_hidden_for_thirty_seconds(queue, clock):
 
 
 async def test_a_receipt_is_the_id_and_the_uuid_of_the_row(queue):
-    """Other readers of the file correlate them so."""
+    """A receipt is `<row id>:<UUID>`, where the UUID is stored in the message's row."""
     await queue.send("x")
     (message,) = await queue.receive()
     ((id_, stored),) = await rows(queue, "SELECT id, receipt_handle FROM messages")
@@ -140,7 +142,9 @@ async def test_a_receipt_is_the_id_and_the_uuid_of_the_row(queue):
 
 
 async def test_receive_takes_one_to_ten(queue):
-    """Anything else is refused before a message is touched."""
+    """`receive` returns one message by default and up to ten on request, and rejects
+    other counts.
+    """
     for n in range(12):
         await queue.send(n)
     for count in (0, 11, -1, 1.0, True, "1", None):
@@ -151,8 +155,8 @@ async def test_receive_takes_one_to_ten(queue):
     assert [] == await queue.receive(10)
 
 
-async def test_ack_deletes(queue, clock):
-    """Nobody is given it again."""
+async def test_ack_deletes_the_message(queue, clock):
+    """An acknowledged message is not delivered again after its lease would have ended."""
     await queue.send("x")
     (message,) = await queue.receive()
     await queue.ack(message.receipt_handle)
@@ -162,7 +166,7 @@ async def test_ack_deletes(queue, clock):
 
 
 async def test_ack_is_idempotent(queue):
-    """Who acknowledges again, for want of an answer, is told that it is done."""
+    """A second `ack`, or a `nack`, of an acknowledged message raises no error."""
     await queue.send("x")
     (message,) = await queue.receive()
     await queue.ack(message.receipt_handle)
@@ -170,8 +174,8 @@ async def test_ack_is_idempotent(queue):
     await queue.nack(message.receipt_handle)
 
 
-async def test_ack_after_the_lease_succeeds_when_nobody_took_it(queue, clock):
-    """The receipt counts, not the time; unlike the claims of job queues."""
+async def test_a_late_ack_succeeds_until_redelivery(queue, clock):
+    """`ack` still deletes a message after its lease has expired, if it was not delivered again."""
     await queue.send("x")
     (message,) = await queue.receive()
     clock.now += 10 * LEASE
@@ -181,7 +185,9 @@ async def test_ack_after_the_lease_succeeds_when_nobody_took_it(queue, clock):
 
 @pytest.mark.parametrize("operation", ["ack", "nack"])
 async def test_a_stale_receipt_is_refused(queue, clock, operation):
-    """A slow consumer cannot take away what another one has now."""
+    """After a redelivery, `ack` and `nack` with the old receipt raise and leave the new lease
+    alone.
+    """
     await queue.send("x")
     (old,) = await queue.receive()
     clock.now += LEASE
@@ -192,8 +198,10 @@ async def test_a_stale_receipt_is_refused(queue, clock, operation):
 
 
 @pytest.mark.parametrize("operation", ["ack", "nack"])
-async def test_a_foreign_uuid_on_an_existing_row_is_refused(queue, operation):
-    """Also when the row was never delivered."""
+async def test_a_receipt_with_a_wrong_uuid_is_refused(queue, operation):
+    """`ack` and `nack` raise for an existing id with a wrong UUID, whether or not it
+    was delivered.
+    """
     await queue.send("x")
     handle = f"1:{uuid.uuid4()}"
     assert "QUEUE_OPERATION_FAILED" == await code_of(getattr(queue, operation)(handle))
@@ -202,7 +210,7 @@ async def test_a_foreign_uuid_on_an_existing_row_is_refused(queue, operation):
     await queue.ack(message.receipt_handle)
 
 
-# Random ones would give each worker of xdist other cases.
+# A random UUID would give each xdist worker different test ids.
 SOME_UUID = "6b8f2c52-8f0e-4a58-9d0e-0a6c4c1f7a11"
 
 
@@ -224,8 +232,8 @@ SOME_UUID = "6b8f2c52-8f0e-4a58-9d0e-0a6c4c1f7a11"
         "é",
     ],
 )
-async def test_what_no_queue_has_issued_is_nothing_to_do(queue, handle):
-    """It names no message, so there is none left of it."""
+async def test_a_malformed_receipt_is_ignored_by_ack_and_nack(queue, handle):
+    """`ack` and `nack` do nothing for a string that is not a receipt, while `renew` raises."""
     await queue.send("x")
     await queue.ack(handle)
     await queue.nack(handle)
@@ -234,16 +242,18 @@ async def test_what_no_queue_has_issued_is_nothing_to_do(queue, handle):
     assert QueueStats(1, 1, 0, 0) == await queue.stats()
 
 
-async def test_a_receipt_is_text(queue):
-    """Anything else is the caller's mistake."""
+async def test_a_non_string_receipt_is_rejected(queue):
+    """`ack`, `nack` and `renew` raise INVALID_INPUT for a receipt that is not a string."""
     for handle in (None, 1, b"1:x"):
         assert "INVALID_INPUT" == await code_of(queue.ack(handle))
         assert "INVALID_INPUT" == await code_of(queue.nack(handle))
         assert "INVALID_INPUT" == await code_of(queue.renew(handle, 1))
 
 
-async def test_nack_makes_due_now(queue):
-    """With the attempts it has, and under the receipt it has until the next delivery."""
+async def test_nack_makes_a_message_visible_at_once(queue):
+    """A nacked message is visible at once, keeps its attempt count, and can still be
+    acknowledged.
+    """
     await queue.send("x")
     (first,) = await queue.receive()
     await queue.nack(first.receipt_handle)
@@ -256,7 +266,7 @@ async def test_nack_makes_due_now(queue):
 
 
 async def test_renew_counts_from_now(queue, clock):
-    """It may lengthen a lease, and shorten it as well."""
+    """`renew` sets the lease to end that many seconds from now, which can also shorten it."""
     await queue.send("x")
     (message,) = await queue.receive()
     clock.now += LEASE - 1
@@ -271,7 +281,9 @@ async def test_renew_counts_from_now(queue, clock):
 
 
 async def test_renew_needs_a_lease(queue, clock):
-    """An ended one, an old one and none at all are refused."""
+    """`renew` raises for an unknown or stale receipt, an expired lease, and after
+    `nack` or `ack`.
+    """
     await queue.send("x")
     assert "QUEUE_OPERATION_FAILED" == await code_of(queue.renew(f"1:{uuid.uuid4()}", 1))
     (old,) = await queue.receive()
@@ -287,7 +299,7 @@ async def test_renew_needs_a_lease(queue, clock):
 
 
 async def test_renewals_are_one_to_six_hundred_seconds(queue, clock):
-    """Whole ones."""
+    """`renew` rejects anything but a whole number from 1 to 600, and leaves the lease unchanged."""
     await queue.send("x")
     (message,) = await queue.receive()
     for seconds in (0, 601, -1, 1.5, True, "1", None):
@@ -297,7 +309,7 @@ async def test_renewals_are_one_to_six_hundred_seconds(queue, clock):
 
 
 async def test_purge_deletes_all(queue):
-    """Leased messages too, and their receipts are nothing to do afterwards."""
+    """`purge` deletes visible and leased messages. A later `ack` of one of them raises no error."""
     for n in range(3):
         await queue.send(n)
     (message,) = await queue.receive()
@@ -307,7 +319,7 @@ async def test_purge_deletes_all(queue):
 
 
 async def test_ids_are_never_used_again(queue):
-    """A receipt of before a purge cannot hit a message of after it."""
+    """A message sent after `purge` has a higher id, so an older receipt cannot acknowledge it."""
     await queue.send("before")
     (message,) = await queue.receive()
     await queue.purge()
@@ -317,8 +329,10 @@ async def test_ids_are_never_used_again(queue):
     assert int(message.receipt_handle.split(":")[0]) < int(after.receipt_handle.split(":")[0])
 
 
-async def test_stats_tell_states_apart(queue, clock):
-    """Due, leased, and put off by a foreign writer."""
+async def test_stats_counts_messages_by_state(queue, clock):
+    """`stats` counts visible, in-flight and delayed messages. An expired lease counts
+    as visible.
+    """
     for n in range(3):
         await queue.send(n)
     await queue.receive()
@@ -334,7 +348,7 @@ async def test_stats_tell_states_apart(queue, clock):
 
 
 async def test_the_largest_message_fits(queue):
-    """65,536 bytes of stored text, counted in UTF-8, and not one more."""
+    """A message of 65,536 stored UTF-8 bytes is accepted, and a larger one is rejected."""
     await queue.send("x" * 65_534)
     await queue.send_text("é" * 32_768)
     assert "BINDING_SETUP_FAILED" == await code_of(queue.send("x" * 65_535))
@@ -343,8 +357,10 @@ async def test_the_largest_message_fits(queue):
     assert ["x" * 65_534, "é" * 32_768] == payloads(await queue.receive(10))
 
 
-async def test_what_cannot_be_stored_is_refused(queue):
-    """Nothing of it is stored."""
+async def test_an_unencodable_payload_is_rejected(queue):
+    """`send` and `send_text` raise INVALID_INPUT for values they cannot encode, and
+    store nothing.
+    """
     for value in (float("nan"), object(), {1: 2}, "\ud800"):
         assert "INVALID_INPUT" == await code_of(queue.send(value))
     for value in (1, None, b"x", "\ud800"):
@@ -352,14 +368,16 @@ async def test_what_cannot_be_stored_is_refused(queue):
     assert QueueStats(0, 0, 0, 0) == await queue.stats()
 
 
-async def test_an_empty_text_can_be_sent_alone(queue):
-    """Batches refuse it, single sends do not."""
+async def test_send_text_accepts_an_empty_string(queue):
+    """An empty string that is sent with `send_text` is delivered."""
     await queue.send_text("")
     assert [""] == payloads(await queue.receive())
 
 
 async def test_a_batch_has_an_outcome_for_each_input(queue):
-    """In their order, whatever the length; what is rejected is surely not stored."""
+    """`send_batch` returns one outcome for each input, in order, and stores only the
+    valid inputs.
+    """
     values = [*range(23), float("nan"), "x" * 70_000, 23]
     outcomes = await queue.send_batch(iter(values))
     assert ["sent"] * 23 + ["rejected"] * 2 + ["sent"] == [outcome.status for outcome in outcomes]
@@ -372,22 +390,22 @@ async def test_a_batch_has_an_outcome_for_each_input(queue):
     assert list(range(24)) == found
 
 
-async def test_batches_of_texts_take_one_byte_to_the_limit(queue):
-    """An empty text is of the wrong size there."""
+async def test_send_batch_text_rejects_empty_and_oversized_texts(queue):
+    """`send_batch_text` accepts texts of 1 to 65,536 bytes, and marks the others as rejected."""
     outcomes = await queue.send_batch_text(["", "x", "x" * 65_536, "x" * 65_537])
     assert ["rejected", "sent", "sent", "rejected"] == [outcome.status for outcome in outcomes]
     assert "QUEUE_MESSAGE_SIZE_INVALID" == outcomes[0].code == outcomes[3].code
 
 
-async def test_an_empty_batch_is_nothing(queue):
-    """No outcome, and nothing stored."""
+async def test_an_empty_batch_returns_no_outcomes(queue):
+    """`send_batch`, `send_batch_text` and `ack_batch` return an empty list for empty input."""
     assert [] == await queue.send_batch([])
     assert [] == await queue.send_batch_text([])
     assert [] == await queue.ack_batch([])
 
 
-async def test_receipts_of_a_batch_fail_one_by_one(queue, clock):
-    """Stale ones fail; acknowledged, unknown and repeated ones do not."""
+async def test_ack_batch_fails_only_stale_receipts(queue, clock):
+    """In `ack_batch`, a stale receipt fails, while current, repeated and unknown ones succeed."""
     await queue.send_batch(range(12))
     stale = (await queue.receive())[0].receipt_handle
     clock.now += LEASE
@@ -415,7 +433,9 @@ FOREIGN = [
 
 @pytest.mark.parametrize(("kind", "data"), FOREIGN)
 async def test_a_row_that_cannot_be_decoded_blocks_nothing(queue, caplog, kind, data):
-    """It is stepped over, stays as it is, and is logged once; others are delivered."""
+    """`receive` skips rows that it cannot decode, leaves them unchanged, logs each once, and
+    delivers the other messages.
+    """
     insert = (
         "INSERT INTO messages (payload_type, payload_data, enqueued_at, visible_at)"
         " VALUES (:kind, :data, 0, 0)"
@@ -438,8 +458,10 @@ async def test_a_row_that_cannot_be_decoded_blocks_nothing(queue, caplog, kind, 
 
 
 @pytest.mark.parametrize("attempt", [1.5, "many", -1, 2**63 - 1])
-async def test_a_row_whose_attempts_cannot_be_counted_blocks_nothing(queue, attempt):
-    """It is as broken as one without a payload."""
+async def test_a_row_with_an_invalid_attempt_blocks_nothing(queue, attempt):
+    """`receive` skips a row whose `attempt` is not a usable integer, and delivers the
+    next message.
+    """
     await change(
         queue,
         "INSERT INTO messages (payload_type, payload_data, enqueued_at, visible_at, attempt)"
@@ -452,7 +474,7 @@ async def test_a_row_whose_attempts_cannot_be_counted_blocks_nothing(queue, atte
 
 
 async def test_many_broken_rows_leave_room_for_a_full_receive(queue):
-    """However many of them are in front."""
+    """`receive(10)` still returns ten messages when 35 undecodable rows come before them."""
     insert = (
         "INSERT INTO messages (payload_type, payload_data, enqueued_at, visible_at)"
         " VALUES ('json', '?', 0, 0)"
@@ -464,8 +486,8 @@ async def test_many_broken_rows_leave_room_for_a_full_receive(queue):
         assert list(expected) == payloads(await queue.receive(10))
 
 
-async def test_text_that_is_no_utf8_blocks_nothing(tmp_path, clock):
-    """A row whose text no driver can decode is a broken row like others."""
+async def test_a_row_with_invalid_utf8_blocks_nothing(tmp_path, clock):
+    """`receive` skips rows that contain invalid UTF-8, and delivers the next message."""
     async with LocalQueue(tmp_path, clock=clock) as queue:
         columns = "payload_type, payload_data, enqueued_at, visible_at, attempt"
         for values in (
@@ -479,8 +501,8 @@ async def test_text_that_is_no_utf8_blocks_nothing(tmp_path, clock):
         assert ["good"] == payloads(await queue.receive(10))
 
 
-async def test_json_of_others_is_read_as_json(queue):
-    """However it is written."""
+async def test_non_canonical_stored_json_is_delivered(queue):
+    """JSON that another program stored with spaces and unsorted keys is decoded and delivered."""
     await change(
         queue,
         "INSERT INTO messages (payload_type, payload_data, enqueued_at, visible_at)"
@@ -492,7 +514,7 @@ async def test_json_of_others_is_read_as_json(queue):
 
 
 async def test_a_failed_receive_leases_nothing(queue):
-    """All or none of a receive's claims."""
+    """If leasing one message fails, `receive` raises and all messages stay visible."""
     await queue.send_batch(range(3))
     await change(
         queue,
@@ -505,8 +527,8 @@ async def test_a_failed_receive_leases_nothing(queue):
     assert [0, 1, 2] == payloads(await queue.receive(10))
 
 
-async def test_one_refused_send_does_not_take_others_along(queue):
-    """Those that share its turn, and so its transaction, are stored."""
+async def test_a_failed_send_does_not_affect_concurrent_sends(queue):
+    """If one of several sends that share a transaction fails, the others are stored."""
     await change(
         queue,
         "CREATE TRIGGER refuse BEFORE INSERT ON messages WHEN new.payload_data = '3'"
@@ -519,8 +541,8 @@ async def test_one_refused_send_does_not_take_others_along(queue):
     assert [0, 1, 2, 4, 5] == payloads(await queue.receive(10))
 
 
-async def test_a_batch_request_that_fails_is_unknown_alone(queue):
-    """The other requests of the batch are sent, those after it as well."""
+async def test_a_failed_chunk_of_a_batch_affects_only_its_own_items(queue):
+    """If one chunk of ten in `send_batch` fails, its items are "unknown" and the rest are sent."""
     await change(
         queue,
         "CREATE TRIGGER refuse BEFORE INSERT ON messages WHEN new.payload_data = '15'"
@@ -532,8 +554,8 @@ async def test_a_batch_request_that_fails_is_unknown_alone(queue):
     assert QueueStats(15, 15, 0, 0) == await queue.stats()
 
 
-async def test_everything_is_there_after_reopening(tmp_path, driver, clock):
-    """Leases, attempts and ids as well."""
+async def test_messages_and_leases_survive_reopening(tmp_path, driver, clock):
+    """After a queue is reopened, its messages, leases and attempt counts are unchanged."""
     async with LocalQueue(tmp_path, driver=driver, clock=clock) as queue:
         await queue.send_batch(["a", "b"])
         (leased,) = await queue.receive()
@@ -545,8 +567,10 @@ async def test_everything_is_there_after_reopening(tmp_path, driver, clock):
         assert "QUEUE_OPERATION_FAILED" == await code_of(queue.ack(leased.receipt_handle))
 
 
-async def test_the_other_driver_goes_on_with_the_file(tmp_path, driver, clock):
-    """Messages, leases, receipts and ids are the same to both."""
+async def test_a_queue_can_switch_drivers(tmp_path, driver, clock):
+    """Messages, leases, receipts and ids stay valid when a queue is reopened on the
+    other driver.
+    """
     other = {"sqlite3": "turso", "turso": "sqlite3"}[driver]
     async with LocalQueue(tmp_path, driver=driver, clock=clock) as queue:
         await queue.send({"a": "é\x00😀"})
@@ -565,8 +589,8 @@ async def test_the_other_driver_goes_on_with_the_file(tmp_path, driver, clock):
         assert "4" == last.receipt_handle.split(":")[0]
 
 
-async def test_a_closed_queue_says_so(tmp_path, driver):
-    """And closing it again is nothing."""
+async def test_a_closed_queue_rejects_calls(tmp_path, driver):
+    """Calls on a closed queue raise QUEUE_OPERATION_FAILED, but a second `close` does not."""
     queue = LocalQueue(tmp_path, driver=driver)
     async with queue:
         await queue.send(1)
@@ -578,7 +602,9 @@ async def test_a_closed_queue_says_so(tmp_path, driver):
 
 
 async def test_each_message_goes_to_one_of_many_handles(tmp_path, driver, clock):
-    """Ten handles, and tasks of each, take all messages, each of them once."""
+    """When ten `LocalQueue` objects receive from one file at once, each message is
+    delivered once.
+    """
     handles = [LocalQueue(tmp_path, driver=driver, clock=clock) for _ in range(10)]
     for handle in handles:
         await handle.open()
@@ -602,8 +628,10 @@ async def test_each_message_goes_to_one_of_many_handles(tmp_path, driver, clock)
             await handle.close()
 
 
-async def test_an_abandoned_receive_leases_all_or_nothing(queue, clock):
-    """A cancelled call that had started runs to its end: its messages come back after the lease."""
+async def test_a_cancelled_receive_leases_all_or_nothing(queue, clock):
+    """A cancelled `receive` leases all its messages or none, and all are visible after
+    the lease.
+    """
     await queue.send_batch(range(5))
     task = asyncio.create_task(queue.receive(5))
     await asyncio.sleep(0)
@@ -617,7 +645,7 @@ async def test_an_abandoned_receive_leases_all_or_nothing(queue, clock):
 
 
 async def test_messages_are_plain_values(queue):
-    """They compare by what they hold, and print as that."""
+    """A `QueueMessage` compares by its fields, and its repr shows the payload."""
     await queue.send({"a": 1})
     (message,) = await queue.receive()
     assert QueueMessage("json", {"a": 1}, message.receipt_handle, 1) == message
@@ -625,7 +653,7 @@ async def test_messages_are_plain_values(queue):
 
 
 class Growing(set):
-    """Known ids that become more after they have been counted."""
+    """A set of ids that grows right after its length has been taken."""
 
     def __len__(self) -> int:
         found = super().__len__()
@@ -633,8 +661,10 @@ class Growing(set):
         return found
 
 
-async def test_rows_found_broken_meanwhile_hide_nothing(queue):
-    """A receive may begin before it is known what another has just found."""
+async def test_concurrently_found_broken_rows_hide_no_message(queue):
+    """`receive` still finds the valid message if the set of known broken rows grows
+    while it runs.
+    """
     await queue.send_batch(range(6))
     await change(queue, "UPDATE messages SET payload_type = 'odd' WHERE id < 6")
     found = await queue._file.run(Mode.WRITE, queue_ops.receive, 1, Growing())
@@ -642,14 +672,14 @@ async def test_rows_found_broken_meanwhile_hide_nothing(queue):
 
 
 @pytest.mark.parametrize("huge", [10**5000, -(10**5000)], ids=["above", "below"])
-async def test_huge_numbers_are_refused_as_others(queue, huge):
-    """Python does not even write them."""
+async def test_unprintable_integers_raise_the_usual_errors(queue, huge):
+    """`receive` and `renew` reject an integer of 5,000 digits with their usual error codes."""
     assert await code_of(queue.receive(huge)) == "BINDING_SETUP_FAILED"
     assert await code_of(queue.renew("1:x", huge)) == "INVALID_INPUT"
 
 
 async def test_a_stale_receipt_is_a_retryable_failure(queue):
-    """This holds for ack, nack and renew."""
+    """`ack`, `nack` and `renew` with a stale receipt raise a retryable QUEUE_OPERATION_FAILED."""
     await queue.send(1)
     [first] = await queue.receive()
     await queue.nack(first.receipt_handle)

@@ -1,4 +1,4 @@
-"""Receivers of many processes: each message goes to one of them."""
+"""Several processes on one queue, through its file or over HTTP."""
 
 import asyncio
 
@@ -9,7 +9,7 @@ from alkstore_localstores import LocalStoreError
 from alkstore_localstores._queue.local import LocalQueue
 from alkstore_localstores.owner._admin import ask
 
-# Files and locks, whichever interpreter it is.
+# File locking does not depend on the Python version.
 pytestmark = pytest.mark.slow
 
 PROCESSES = 6
@@ -17,7 +17,7 @@ MESSAGES = 300
 
 
 def taken_by(actors) -> list:
-    """What each of them got, once all have begun at the same time."""
+    """Have all processes receive at once, and return all their receipts."""
     for actor in actors:
         actor.do("open")
     for actor in actors:
@@ -42,15 +42,19 @@ async def fill(directory, driver="sqlite3") -> None:
 
 
 async def test_processes_on_one_file_share_its_messages(tmp_path, spawn):
-    """On plain SQLite, whose processes may meet on a queue even if they should not."""
+    """When six processes receive from one file on sqlite3, each message is delivered
+    exactly once.
+    """
     await fill(tmp_path)
     actors = [spawn("taker.py", "file", tmp_path) for _ in range(PROCESSES)]
     assert_each_once(await asyncio.to_thread(taken_by, actors))
 
 
 @pytest.mark.parametrize("other", ["sqlite3", "turso"])
-async def test_a_queue_on_turso_is_one_process_alone(tmp_path, spawn, other):
-    """Another is refused, and the queue goes on."""
+async def test_a_queue_on_turso_excludes_other_processes(tmp_path, spawn, other):
+    """While a queue is open on Turso, another process cannot open it, and the queue
+    keeps working.
+    """
     async with LocalQueue(tmp_path, driver="turso") as queue:
         await queue.send("before")
         actor = spawn("taker.py", "file", tmp_path, other)
@@ -61,7 +65,7 @@ async def test_a_queue_on_turso_is_one_process_alone(tmp_path, spawn, other):
 
 
 async def test_a_queue_on_sqlite_keeps_turso_away(tmp_path, spawn):
-    """Its process has it alone from the moment it is open."""
+    """While a queue is open on sqlite3, another process cannot open its file with Turso."""
     async with LocalQueue(tmp_path) as queue:
         actor = spawn("taker.py", "file", tmp_path, "turso")
         assert "BINDING_SETUP_FAILED" == await asyncio.to_thread(actor.do, "refused")
@@ -73,7 +77,9 @@ async def test_a_queue_on_sqlite_keeps_turso_away(tmp_path, spawn):
 
 
 async def test_turso_keeps_a_queue_on_sqlite_away(tmp_path, spawn):
-    """Whoever comes second is refused, and changes nothing."""
+    """While Turso has a queue's file open, `LocalQueue` on sqlite3 is rejected and no message is
+    lost.
+    """
     await fill(tmp_path)
     raw = spawn("actor.py", "turso-single", tmp_path / "localqueue.sqlite")
     await asyncio.to_thread(raw.do, "open")
@@ -84,8 +90,8 @@ async def test_turso_keeps_a_queue_on_sqlite_away(tmp_path, spawn):
     assert [[MESSAGES]] == found
 
 
-async def test_processes_share_an_owners_messages(tmp_path, driver, spawn):
-    """Through HTTP, whichever driver the owner has."""
+async def test_processes_share_messages_over_http(tmp_path, driver, spawn):
+    """When six processes receive from one server, each message is delivered exactly once."""
     made = await asyncio.to_thread(ask, tmp_path, {"command": "create", "resource": "jobs"})
     await fill(tmp_path / "queue-owned" / "jobs", driver)
     address = await asyncio.to_thread(spawn("owner.py", tmp_path, 0, driver, 0).answer)

@@ -1,4 +1,4 @@
-"""Of racing writers one wins, over any number of handles and processes."""
+"""`LocalKv` under concurrent use by several handles and processes."""
 
 import asyncio
 import concurrent.futures
@@ -11,8 +11,8 @@ from alkstore_localstores import LocalKv
 from alkstore_localstores._storage import probe
 
 
-async def test_of_many_handles_one_wins(tmp_path, driver):
-    """A key that twenty handles put if it is absent is put once; so is an expired one."""
+async def test_one_of_many_conditional_writes_succeeds(tmp_path, driver):
+    """When 20 handles race on `if_absent` or on one version token, exactly one write succeeds."""
     handles = [LocalKv(tmp_path, driver=driver) for _ in range(20)]
     await asyncio.gather(*(kv.open() for kv in handles))
     try:
@@ -32,7 +32,7 @@ async def test_of_many_handles_one_wins(tmp_path, driver):
 
 
 def at_once(actors, *order):
-    """Give all actors an order, and return their answers."""
+    """Send a command to all processes, and return their replies."""
     for actor in actors:
         actor.order(*order)
     with concurrent.futures.ThreadPoolExecutor(len(actors)) as pool:
@@ -40,8 +40,10 @@ def at_once(actors, *order):
 
 
 @pytest.mark.slow
-def test_of_many_processes_one_wins(tmp_path, driver, spawn):
-    """Each of 200 keys that four processes want goes to one; each increment counts once."""
+def test_conditional_writes_are_atomic_across_processes(tmp_path, driver, spawn):
+    """When four processes race, each `if_absent` key has one winner, and no compare-and-set
+    increment is lost.
+    """
     actors = [spawn("actor.py", "kv", driver, tmp_path) for _ in range(4)]
     at_once(actors, "open")
     names = [f"k{number}" for number in range(200)]
@@ -68,7 +70,9 @@ def test_processes_that_open_together_all_succeed(tmp_path, driver, spawn):
 
 
 async def test_a_concurrent_checkpoint_is_not_reported_as_damage(tmp_path, monkeypatch):
-    """The check before opening reads without locks, so it starts again if the file changed."""
+    """If the file changes during the integrity check before opening, the check runs again and
+    passes.
+    """
     async with LocalKv(tmp_path) as kv:
         await kv.put("k", b"v" * 20_000)
     path = tmp_path / "localkv.sqlite"
@@ -89,7 +93,7 @@ async def test_a_concurrent_checkpoint_is_not_reported_as_damage(tmp_path, monke
 
 
 async def test_a_directory_locked_by_another_program_still_opens(tmp_path, monkeypatch):
-    """Opening waits for the directory's lock only for a limited time."""
+    """If another program holds `flock` on the directory, `open` waits briefly and then succeeds."""
     monkeypatch.setattr("alkstore_localstores._storage.opening.BUSY_SECONDS", 0.05)
     descriptor = os.open(tmp_path, os.O_RDONLY)
     try:
@@ -100,8 +104,8 @@ async def test_a_directory_locked_by_another_program_still_opens(tmp_path, monke
         os.close(descriptor)
 
 
-async def test_callers_share_commits_and_not_errors(kv):
-    """A refused call in the middle of a group fails alone."""
+async def test_an_invalid_put_does_not_affect_concurrent_puts(kv):
+    """If one of 20 concurrent puts is invalid, only that one fails."""
     calls = [kv.put(f"k{n}", b"v" if n != 7 else "no bytes") for n in range(20)]
     outcomes = await asyncio.gather(*calls, return_exceptions=True)
     assert [n for n, outcome in enumerate(outcomes) if outcome is not True] == [7]

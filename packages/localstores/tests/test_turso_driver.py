@@ -1,4 +1,4 @@
-"""The adapter of Turso: what its errors mean, and that it lets go."""
+"""The Turso driver: statement reuse, error classification, panics and cleanup."""
 
 import gc
 import weakref
@@ -14,7 +14,7 @@ pytestmark = pytest.mark.oldest
 
 
 class PanicException(BaseException):
-    """What a panic of the engine becomes."""
+    """A stand-in for the exception that a Rust panic in Turso raises."""
 
 
 @pytest.fixture
@@ -26,8 +26,10 @@ def connection(tmp_path):
     connection.close()
 
 
-def test_a_statement_is_prepared_once_and_used_again(connection):
-    """With other parameters, after an error, and after the schema has changed."""
+def test_a_cached_statement_can_be_reused(connection):
+    """A prepared statement works again with other parameters, after an error and a
+    schema change.
+    """
     insert, find = "INSERT INTO t VALUES (?, ?)", "SELECT b FROM t WHERE a = ?"
     for number in range(5):
         assert connection.execute(insert, (number, b"%d" % number)).rowcount == 1
@@ -44,8 +46,8 @@ def test_a_statement_is_prepared_once_and_used_again(connection):
     assert connection.execute("DELETE FROM t WHERE a < ?", (4,)).rowcount == 2
 
 
-def test_a_transaction_ends_as_it_is_told(connection):
-    """A kept statement leaves no transaction open."""
+def test_commit_and_rollback_end_the_transaction(connection):
+    """COMMIT and ROLLBACK take effect and leave no transaction open, also as cached statements."""
     for ends, count in (("COMMIT", 1), ("ROLLBACK", 1), ("COMMIT", 2)):
         connection.execute("BEGIN IMMEDIATE")
         assert connection.in_transaction
@@ -55,8 +57,8 @@ def test_a_transaction_ends_as_it_is_told(connection):
         assert connection.execute("SELECT count(*) FROM t").fetchall() == [(count,)]
 
 
-def test_a_busy_database_is_told_apart(connection, tmp_path):
-    """Somebody else's lock is worth a wait; a wrong statement is not."""
+def test_a_locked_database_is_classified_as_busy(connection, tmp_path):
+    """A lock conflict is classified as `Fault.BUSY`, and a syntax error as `Fault.STATEMENT`."""
     other = TursoConnection(str(tmp_path / "db"), "multiprocess_wal")
     other.execute("BEGIN IMMEDIATE")
     with pytest.raises(TursoError) as caught:
@@ -70,8 +72,8 @@ def test_a_busy_database_is_told_apart(connection, tmp_path):
     connection.execute("BEGIN IMMEDIATE")
 
 
-def test_a_kept_error_keeps_no_lock(tmp_path):
-    """Whoever looks at an error later does not keep the database open with it."""
+def test_a_retained_exception_holds_no_lock(tmp_path):
+    """A closed connection releases its file lock even while one of its exceptions is referenced."""
     path = tmp_path / "db"
     connection = TursoConnection(str(path), "multiprocess_wal")
     connection.execute("CREATE TABLE t (a)")
@@ -84,8 +86,8 @@ def test_a_kept_error_keeps_no_lock(tmp_path):
     assert caught.value.__context__ is None
 
 
-def test_a_panic_is_an_error(connection, monkeypatch):
-    """Nobody's loop ends by it, and the connection is given up."""
+def test_a_panic_becomes_a_connection_error(connection, monkeypatch):
+    """A panic in Turso is raised as `TursoError`, and classified as a broken connection."""
 
     class Statement:
         def columns(self):
@@ -115,8 +117,10 @@ def test_a_panic_is_an_error(connection, monkeypatch):
     real.close()
 
 
-async def test_a_panic_fails_its_calls_and_the_store_goes_on(tmp_path, monkeypatch):
-    """The next call is made on a new connection."""
+async def test_a_store_recovers_from_a_panic(tmp_path, monkeypatch):
+    """A panic in Turso fails the current `put` with KV_OPERATION_FAILED, and later
+    calls succeed.
+    """
     async with LocalKv(tmp_path, driver="turso") as kv:
         await kv.put("k", b"1")
 
@@ -133,7 +137,7 @@ async def test_a_panic_fails_its_calls_and_the_store_goes_on(tmp_path, monkeypat
 
 
 def test_a_closed_connection_is_collected(tmp_path):
-    """Nothing of ours keeps it."""
+    """A closed `TursoConnection` is garbage-collected once its last reference is dropped."""
     connection = TursoConnection(str(tmp_path / "db"), None)
     connection.close()
     connection.close()

@@ -8,7 +8,7 @@ from alkstore_mem import MemDatabase, MemStore
 
 @pytest.fixture
 def clock():
-    """Time that moves by hand, from 1,000."""
+    """A manual clock that starts at 1,000."""
     return ManualClock(start=1_000)
 
 
@@ -27,7 +27,7 @@ async def store(database, clock):
 
 @pytest.fixture
 async def other(database, clock):
-    """Another client."""
+    """A second open store on the shared database."""
     async with MemStore(clock=clock, database=database) as opened:
         yield opened
 
@@ -43,5 +43,5 @@ def statements(store, database):
 
 @pytest.fixture
 def impatient(monkeypatch):
-    """Writers that wait for another store's transaction give up after a moment."""
+    """Shorten the time for which a writer waits for another store's transaction."""
     monkeypatch.setattr("alkstore_mem._database.BUSY_TIMEOUT", 0.05)

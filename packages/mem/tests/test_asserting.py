@@ -1,4 +1,4 @@
-"""Assertions on what was sent: what is alike is found, and a failure shows what is there."""
+"""`assert_enqueued` and `assert_published`: matching and failure messages."""
 
 import datetime as dt
 import enum
@@ -16,13 +16,13 @@ from alkstore_mem.testing import ANYTHING, assert_enqueued, assert_published
 
 
 class Kind(enum.Enum):
-    """Stored by its value."""
+    """An enum, which is stored as its value."""
 
     SMALL = "small"
 
 
 class Level(enum.IntEnum):
-    """A priority by name."""
+    """A named priority."""
 
     LOW = 0
 
@@ -35,14 +35,14 @@ class Mail:
 
 
 async def failure(work):
-    """What a failing assertion says."""
+    """Return the lines of the `AssertionError` that an awaitable must raise."""
     with pytest.raises(AssertionError) as caught:
         await work
     return str(caught.value).splitlines()
 
 
-async def test_what_is_alike_is_returned(store):
-    """All jobs with the payload and options that were asked for, in order."""
+async def test_assert_enqueued_returns_the_matching_jobs(store):
+    """`assert_enqueued` returns, in order, the jobs that have the given payload and options."""
     queue = store.queue("mails")
     first = await queue.enqueue({"to": "ada"}, EnqueueOpts(priority=5, headers={"h": "1"}))
     await queue.enqueue({"to": "bob"})
@@ -60,8 +60,10 @@ async def test_what_is_alike_is_returned(store):
         assert job_id == job.id
 
 
-async def test_payloads_are_compared_as_json_has_them(store):
-    """Dataclasses are like what is made of them, and a part may be left open."""
+async def test_payloads_are_compared_as_json(store):
+    """A job matches an equal dataclass, a dict with `ANYTHING` as a value, or None if it stores
+    null.
+    """
     await store.queue("mails").enqueue(Mail("ada"))
 
     await assert_enqueued(store, "mails", Mail("ada"))
@@ -89,7 +91,7 @@ PARCEL = Parcel(None, dt.datetime(2026, 1, 2, tzinfo=dt.UTC), Path("a/b"), (1, 2
 
 @attrs.frozen
 class Letter:
-    """A typed payload of attrs."""
+    """A typed payload that is an attrs class."""
 
     to: Mail
     lines: list[str]
@@ -97,8 +99,10 @@ class Letter:
 
 
 @pytest.mark.parametrize("part", ["id", "sent", "label", "sizes", "to", "kind"])
-async def test_a_field_may_be_left_open(store, part):
-    """Whatever its type is; the others are compared, converted as they are."""
+async def test_anything_matches_a_field_of_any_type(store, part):
+    """`ANYTHING` in one dataclass field matches any value, and the other fields are
+    still compared.
+    """
     await store.queue("parcels").enqueue(PARCEL)
 
     await assert_enqueued(store, "parcels", replace(PARCEL, **{part: ANYTHING}), count=1)
@@ -107,8 +111,8 @@ async def test_a_field_may_be_left_open(store, part):
     await assert_enqueued(store, "parcels", replace(PARCEL, **{part: ANYTHING}, **other), count=0)
 
 
-async def test_a_field_within_may_be_left_open(store):
-    """In a list, in a dict, in a field, of data classes and attrs."""
+async def test_anything_matches_nested_values(store):
+    """`ANYTHING` works inside lists, dicts, dataclasses and attrs classes at any depth."""
     await store.queue("q").enqueue([Letter(Mail("ada"), ["dear"]), {"m": Mail("bob")}, PARCEL])
 
     for letter in (Letter(Mail(ANYTHING), ["dear"]), Letter(Mail("ada"), [ANYTHING]), ANYTHING):
@@ -122,16 +126,18 @@ async def test_a_field_within_may_be_left_open(store):
 @pytest.mark.parametrize(
     "other", [{"paid": 1}, {"paid": 1.0}, {"paid": True, "x": 1}, {"paid": "true"}, [True], {}]
 )
-async def test_values_are_alike_if_their_json_is(store, other):
-    """Python's `True == 1 == 1.0` does not make one of three different texts."""
+async def test_payloads_with_different_json_do_not_match(store, other):
+    """The payload `{"paid": True}` matches only itself, and not 1 or 1.0, which Python
+    calls equal.
+    """
     await store.queue("q").enqueue({"paid": True})
 
     await assert_enqueued(store, "q", {"paid": True}, count=1)
     await assert_enqueued(store, "q", other, count=0)
 
 
-async def test_numbers_are_alike_if_their_json_is(store):
-    """1 and 1.0 are two texts, as are 0.0 and -0.0; the order of keys means nothing."""
+async def test_numbers_match_only_if_their_json_is_equal(store):
+    """In a payload, 1 does not match 1.0 and 0.0 does not match -0.0. Key order is ignored."""
     await store.queue("q").enqueue({"a": 1, "b": [1.0, -0.0]})
 
     await assert_enqueued(store, "q", {"b": [1.0, -0.0], "a": 1}, count=1)
@@ -143,8 +149,8 @@ async def test_numbers_are_alike_if_their_json_is(store):
         await assert_enqueued(store, "q", other, count=0)
 
 
-async def test_options_are_compared_as_strictly(store):
-    """`False` is no priority; a number of an enum is one."""
+async def test_options_are_compared_strictly(store):
+    """Priority 0 matches an `IntEnum` of 0 but not `False`, and headers may contain `ANYTHING`."""
     await store.queue("q").enqueue(1, EnqueueOpts(headers={"tenant": "17", "at": "now"}))
 
     await assert_enqueued(store, "q", priority=False, count=0)
@@ -153,7 +159,7 @@ async def test_options_are_compared_as_strictly(store):
 
 
 async def test_a_deep_payload_is_compared(store):
-    """As deep as one may be."""
+    """`assert_enqueued` tells a payload of 500 nested lists from one that is a level shallower."""
     deep = []
     for _ in range(499):
         deep = [deep]
@@ -164,7 +170,7 @@ async def test_a_deep_payload_is_compared(store):
 
 
 def cyclic():
-    """A list that holds itself."""
+    """Return a list that contains itself."""
     found = [ANYTHING]
     found.append(found)
     return found
@@ -179,16 +185,20 @@ def cyclic():
         (cyclic(), "cycle|nested|type Anything"),
     ],
 )
-async def test_what_nothing_can_be_like_is_refused(store, payload, what):
-    """That none is there would be true of whatever is."""
+async def test_an_unencodable_expected_payload_is_rejected(store, payload, what):
+    """An expected payload that JSON cannot hold raises `CodecError`, so `count=0` cannot pass by
+    mistake.
+    """
     with pytest.raises(CodecError, match=what):
         await assert_enqueued(store, "q", payload, count=0)
     with pytest.raises(CodecError, match=what):
         await assert_published(store, "s", payload, count=0)
 
 
-async def test_the_delay_is_known_until_the_first_attempt_has_ended(store, clock):
-    """A claim moves nothing, nor does a release."""
+async def test_delay_still_matches_after_a_claim_or_release(store, clock):
+    """`assert_enqueued` matches a job's `delay` and `run_at` after the job is claimed
+    or released.
+    """
     queue = store.queue("q")
     await queue.enqueue("tea", EnqueueOpts(delay=60))
     await clock.advance(60)
@@ -200,8 +210,10 @@ async def test_the_delay_is_known_until_the_first_attempt_has_ended(store, clock
 
 
 @pytest.mark.parametrize("delay", [60, 160, 100])
-async def test_a_delay_that_a_retry_has_set_is_told_apart(store, clock, delay):
-    """Nobody can tell then what it was, so neither that there is one nor that there is none."""
+async def test_the_delay_of_a_retried_job_cannot_be_checked(store, clock, delay):
+    """A retry overwrites a job's delay, so `assert_enqueued(delay=...)` does not count the job as a
+    match or a mismatch, and its failure says why.
+    """
     queue = store.queue("q")
     await queue.enqueue("tea", EnqueueOpts(delay=60))
     await clock.advance(60)
@@ -228,8 +240,8 @@ async def test_a_delay_that_a_retry_has_set_is_told_apart(store, clock, delay):
     )[:2]
 
 
-async def test_a_failure_lists_what_is_there(store):
-    """The message shows what was asked for and each job with all that could have been asked."""
+async def test_a_failure_lists_the_jobs_in_the_queue(store):
+    """A failed `assert_enqueued` shows the expected values, and each job's payload and options."""
     await store.queue("mails").enqueue({"to": "ada"})
 
     assert [
@@ -242,8 +254,8 @@ async def test_a_failure_lists_what_is_there(store):
     ] == await failure(assert_enqueued(store, "mails", {"to": "bob"}, priority=5))
 
 
-async def test_a_failure_on_an_empty_queue_names_those_that_are_not(store):
-    """A misspelt queue shows at once."""
+async def test_a_failure_on_an_empty_queue_names_nonempty_ones(store):
+    """If the queue or outbox is empty, the failure names those with jobs, which reveals a typo."""
     await store.queue("mails").enqueue(1)
     await store.outbox("hooks").enqueue(1)
 
@@ -257,8 +269,10 @@ async def test_a_failure_on_an_empty_queue_names_those_that_are_not(store):
     ] == await failure(assert_enqueued(store, outbox="hook"))
 
 
-async def test_a_wrong_number_is_a_failure(store):
-    """`count` is exact, also where it is none."""
+async def test_a_wrong_count_fails(store):
+    """`assert_enqueued` fails if the number of matches differs from `count`, and lists at most 20
+    jobs.
+    """
     await store.queue("mails").enqueue_many([1] * 25)
 
     lines = await failure(assert_enqueued(store, "mails", 1, count=2))
@@ -269,8 +283,8 @@ async def test_a_wrong_number_is_a_failure(store):
     assert "25 jobs in queue 'mails', expected 0" == lines[0]
 
 
-async def test_jobs_of_many_pages_are_looked_at(store):
-    """The last of more than a thousand is found."""
+async def test_assertions_search_beyond_the_first_page(store):
+    """`assert_enqueued` and `assert_published` find the last of 1,001 jobs or events."""
     await store.queue("q").enqueue_many(range(1_001))
     await store.stream("s").publish_many(range(1_001))
 
@@ -279,23 +293,25 @@ async def test_jobs_of_many_pages_are_looked_at(store):
 
 
 async def test_dead_jobs_do_not_count(store):
-    """What has failed for good is not what was to be done."""
+    """`assert_enqueued` ignores dead jobs."""
     await store.queue("q").enqueue(1)
     await (await store.queue("q").claim_one("w")).fail()
 
     await assert_enqueued(store, "q", count=0)
 
 
-async def test_an_outbox_is_looked_into(store):
-    """Messages are found by the outbox's name."""
+async def test_assert_enqueued_searches_an_outbox(store):
+    """`assert_enqueued(outbox=...)` finds a message in the outbox of that name."""
     await store.outbox("hooks").enqueue({"url": "/"})
 
     assert 1 == len(await assert_enqueued(store, outbox="hooks", payload={"url": "/"}))
 
 
 @pytest.mark.parametrize("how", [{}, {"queue": "q", "outbox": "o"}, {"queue": "q", "prio": 1}])
-def test_a_question_that_is_none_is_refused(store, how):
-    """Neither or both, or an option that does not exist, is an error of the test."""
+def test_invalid_arguments_raise_type_error(store, how):
+    """`assert_enqueued` rejects an unknown option, and needs exactly one of a queue and
+    an outbox.
+    """
     with pytest.raises(TypeError, match=r"takes the name of a queue or outbox=.*priority, delay"):
         assert_enqueued(store, **how)
 
@@ -304,14 +320,16 @@ def test_a_question_that_is_none_is_refused(store, how):
 @pytest.mark.parametrize(
     ("count", "error"), [(True, TypeError), ("1", TypeError), (1.0, TypeError), (-1, ValueError)]
 )
-def test_a_count_that_is_none_is_refused(store, look, count, error):
-    """It would be found wrong whatever is there, or right by chance."""
+def test_an_invalid_count_is_rejected(store, look, count, error):
+    """Both assertions raise if `count` is negative or is not an int."""
     with pytest.raises(error, match=f"count takes an int, 0 or more, not {count!r}"):
         look(store, "q", count=count)
 
 
-async def test_events_are_found(store):
-    """By payload, key and headers, in the order of the stream."""
+async def test_assert_published_returns_the_matching_events(store):
+    """`assert_published` matches by payload, key and headers, and lists the stream's events if it
+    fails.
+    """
     stream = store.stream("orders")
     await stream.publish({"placed": "tea"}, {"h": "1"})
     await stream.publish_with_key("k", {"placed": "milk"})
@@ -331,8 +349,8 @@ async def test_events_are_found(store):
     )
 
 
-def test_they_block_for_a_blocking_store():
-    """Without await they return the jobs and events, and raise themselves."""
+def test_assertions_are_synchronous_on_a_sync_store():
+    """With a `SyncStore`, both assertions return their matches or raise without being awaited."""
     with SyncStore(MemStore()) as store:
         store.queue("q").enqueue(1)
         store.stream("s").publish(2)

@@ -29,13 +29,15 @@ async def app(request, monkeypatch):
 
 
 async def fail():
-    """Fail for good."""
+    """Raise `Fail`, which is not retried."""
     raise Fail
 
 
 @pytest.mark.parametrize("how", ["gather", "group", "wait", "as_completed", "task", "semaphore"])
 async def test_parent_waits_with_its_branches(app, how):
-    """The job is suspended, and the parent does not go on before its branches have ended."""
+    """When a workflow's concurrent branches sleep, the code that awaits them continues only once,
+    after they end, however it awaits them.
+    """
     ends, limit = [], asyncio.Semaphore(1 if how == "semaphore" else 2)
 
     async def branch(seconds):
@@ -65,7 +67,9 @@ async def test_parent_waits_with_its_branches(app, how):
 
 @pytest.mark.parametrize("how", ["gather", "group"])
 async def test_compensation_beside_a_waiting_branch(app, how):
-    """The running step is finished, and the parent may do I/O before it compensates."""
+    """If one branch fails while another waits for a signal, a running step still finishes, and the
+    workflow then runs its compensation once.
+    """
     effects, failed = [], asyncio.Event()
 
     async def charge():
@@ -96,8 +100,10 @@ async def test_compensation_beside_a_waiting_branch(app, how):
     assert (await ref.result(), effects) == (None, ["charge", "refund"])
 
 
-async def test_failure_that_the_parent_has_not_received(app):
-    """A redrive resumes it, although the parent ran other steps meanwhile."""
+async def test_redrive_reruns_a_step_whose_failure_was_awaited_late(app):
+    """If a workflow runs another step before it awaits a failed branch, a redrive still reruns the
+    failed step.
+    """
     steps = [int, fail]
 
     @app.task(name="order", keep_result=60)
@@ -117,8 +123,10 @@ async def test_failure_that_the_parent_has_not_received(app):
 
 
 @pytest.mark.parametrize("how", ["timeout", "wait_for"])
-async def test_timeout_around_a_wait(app, how):
-    """It makes the job dead."""
+async def test_an_asyncio_timeout_around_a_wait_fails_the_job(app, how):
+    """`asyncio.timeout` or `asyncio.wait_for` around `current_job().wait_for` fails the job with an
+    explanation.
+    """
 
     @app.task
     async def order() -> None:
@@ -132,7 +140,9 @@ async def test_timeout_around_a_wait(app, how):
 
 @pytest.mark.parametrize("how", ["wait", "watchdog", "shield", "as_completed"])
 async def test_expired_timeout_is_replayed(app, how):
-    """Each run sees it expire twice before the step, although that has been saved since."""
+    """Timeouts that expired while a step was running expire again on replay, although the step's
+    result is saved by then.
+    """
     late, seen = asyncio.Event(), []
 
     async def poll(work):
@@ -161,8 +171,10 @@ async def test_expired_timeout_is_replayed(app, how):
 
 
 @pytest.mark.parametrize("is_plain", [False, True])
-async def test_suspension_ends_a_consumer(app, monkeypatch, is_plain):
-    """It is at its queue, and has not entered a checkpoint."""
+async def test_suspension_cancels_a_branch_blocked_on_an_asyncio_queue(app, monkeypatch, is_plain):
+    """When a job is suspended, a branch that waits on an `asyncio.Queue` is cancelled, and the job
+    stays pending without an error.
+    """
     monkeypatch.setattr(branches, "GRACE_S", 0)
     consumers = []
 

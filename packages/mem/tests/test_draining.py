@@ -1,4 +1,4 @@
-"""`drain` does to jobs what a worker does, and says what it did."""
+"""`drain` runs a queue's jobs as a worker would, and returns their outcomes."""
 
 import asyncio
 import threading
@@ -20,8 +20,10 @@ class Mail:
     to: str
 
 
-async def test_everything_ready_is_handled(store):
-    """Each job went through the handler, best first, and is acknowledged."""
+async def test_drain_runs_all_ready_jobs(store):
+    """`drain` runs the ready jobs in priority order, acknowledges them, and returns
+    their results.
+    """
     queue = store.queue("q")
     await queue.enqueue(1)
     await queue.enqueue(2, EnqueueOpts(priority=5))
@@ -32,8 +34,8 @@ async def test_everything_ready_is_handled(store):
     assert [] == await store.queues()
 
 
-async def test_what_the_handler_enqueues_is_handled_too(store):
-    """It ends when nothing is ready, also of what came meanwhile."""
+async def test_drain_runs_jobs_that_the_handler_enqueues(store):
+    """`drain` continues until the queue is empty, including jobs that its handler adds."""
     queue = store.queue("q")
     await queue.enqueue(3)
 
@@ -44,8 +46,8 @@ async def test_what_the_handler_enqueues_is_handled_too(store):
     assert 4 == len(await drain(store, "q", count_down))
 
 
-async def test_handlers_are_given_what_they_ask_for(store):
-    """Payloads are built by annotation; job, handle and the test's very store come too."""
+async def test_handlers_get_arguments_by_annotation(store):
+    """`drain` passes a handler the typed payload, the job, the handle and the test's own store."""
     await store.queue("q").enqueue(Mail("ada"))
 
     async def handler(mail: Mail, job: Job, handle: JobHandle, given: Store) -> None:
@@ -61,7 +63,9 @@ class ShopStore(MemStore):
 
 
 async def test_handlers_may_ask_for_a_store_of_their_own_class(clock):
-    """A worker gives them its store, whatever the class; so does this, also where it blocks."""
+    """`drain` passes the store to a parameter annotated with its subclass, also under
+    `SyncStore`.
+    """
 
     async def handler(_: int, given: ShopStore) -> ShopStore:
         return given
@@ -76,8 +80,10 @@ async def test_handlers_may_ask_for_a_store_of_their_own_class(clock):
         assert blocking.wrapped is handled.result
 
 
-async def test_another_class_of_store_than_the_tests_is_refused(store):
-    """As by a worker: the handler would not get what it asks for."""
+async def test_a_handler_that_needs_another_store_class_is_rejected(store):
+    """`drain` raises `TypeError` if the handler asks for a store class that the store does not
+    have.
+    """
 
     async def handler(_: int, given: ShopStore) -> None:
         raise AssertionError("never called")
@@ -87,16 +93,16 @@ async def test_another_class_of_store_than_the_tests_is_refused(store):
 
 
 @pytest.mark.parametrize("where", [{}, {"queue": "q", "outbox": "o"}, {"queue": "q"}])
-async def test_what_to_drain_has_to_be_said(store, where):
-    """One queue or one outbox, and a handler."""
+async def test_drain_needs_one_source_and_a_handler(store, where):
+    """`drain` raises `TypeError` unless it gets a handler and exactly one queue or outbox."""
     handler = {} if where == {"queue": "q"} else {"handler": print}
 
     with pytest.raises(TypeError, match="name of a queue, or outbox="):
         await drain(store, **where, **handler)
 
 
-async def test_a_signature_that_a_worker_refuses_is_refused(store):
-    """The test hears of it, whether or not there is a job."""
+async def test_an_invalid_handler_signature_is_rejected(store):
+    """`drain` raises `TypeError` for a handler with two payloads, even if the queue is empty."""
 
     def handler(one, another):
         raise AssertionError("never called")
@@ -105,8 +111,8 @@ async def test_a_signature_that_a_worker_refuses_is_refused(store):
         await drain(store, "q", handler)
 
 
-async def test_plain_handlers_run_in_a_thread(store):
-    """So they may run an event loop of their own, as with a worker."""
+async def test_sync_handlers_run_in_a_thread(store):
+    """`drain` runs a synchronous handler in another thread, where it may call `asyncio.run`."""
     await store.queue("q").enqueue(1)
 
     def handler(_: int) -> threading.Thread:
@@ -117,8 +123,10 @@ async def test_plain_handlers_run_in_a_thread(store):
     assert threading.current_thread() is not handled.result
 
 
-async def test_an_error_is_raised_once_its_job_is_settled(store):
-    """The test fails by the handler's own error, which says what became of the job."""
+async def test_a_handler_error_is_raised_after_the_retry_is_saved(store):
+    """When a handler raises, `drain` schedules the job's retry and re-raises the error
+    with a note.
+    """
     queue = store.queue("q")
     job_id, _ = await queue.enqueue_many([1, 2])
 
@@ -135,8 +143,10 @@ async def test_an_error_is_raised_once_its_job_is_settled(store):
     assert (1, 1) == ((await queue.stats()).ready, (await queue.stats()).delayed)
 
 
-async def test_errors_may_be_collected(store):
-    """Then the rest is handled too, and each error stands beside its job."""
+async def test_collect_errors_continues_after_a_failure(store):
+    """With `collect_errors=True`, `drain` runs the remaining jobs and returns each error with its
+    job.
+    """
     queue = store.queue("q", QueueOpts(max_attempts=1))
     await queue.enqueue_many([0, 1])
 
@@ -148,7 +158,9 @@ async def test_errors_may_be_collected(store):
 
 
 async def test_retry_and_fail_are_outcomes_not_errors(store):
-    """They do what they say, and nothing is raised."""
+    """If a handler raises `Retry` or `Fail`, `drain` retries or dead-letters the job, and does not
+    raise.
+    """
     queue = store.queue("q")
     later, never = await queue.enqueue_many(["later", "never"])
 
@@ -165,8 +177,10 @@ async def test_retry_and_fail_are_outcomes_not_errors(store):
     assert "hopeless" == (await queue.get_job(never)).last_error
 
 
-async def test_a_payload_that_does_not_fit_is_dead_and_told(store):
-    """As with a worker; the test hears why."""
+async def test_an_undecodable_payload_is_dead_lettered_and_raised(store):
+    """If a payload does not fit the handler's type, the job is dead and `drain` raises
+    `CodecError`.
+    """
     queue = store.queue("q")
     job_id = await queue.enqueue({"from": "ada"})
 
@@ -179,7 +193,7 @@ async def test_a_payload_that_does_not_fit_is_dead_and_told(store):
 
 
 async def test_a_job_that_the_handler_settled_is_left_alone(store):
-    """What the handler decided by hand stands."""
+    """If the handler calls `handle.fail` itself, `drain` reports the outcome "settled"."""
     queue = store.queue("q")
     await queue.enqueue(1)
 
@@ -189,8 +203,8 @@ async def test_a_job_that_the_handler_settled_is_left_alone(store):
     assert ["settled"] == [h.outcome for h in await drain(store, "q", handler)]
 
 
-async def test_a_claim_that_lapsed_meanwhile_is_lost(store, clock):
-    """A job whose handler took longer than its claim is not reported as done."""
+async def test_an_expired_claim_is_reported_as_lost(store, clock):
+    """If a job's claim expires while its handler runs, `drain` reports the outcome "lost"."""
     await store.queue("q", QueueOpts(visibility_timeout_s=10, max_attempts=1)).enqueue(1)
 
     async def handler(_: int) -> None:
@@ -200,7 +214,9 @@ async def test_a_claim_that_lapsed_meanwhile_is_lost(store, clock):
 
 
 async def test_delayed_jobs_wait_unless_time_is_moved(store, clock):
-    """With `advance` the clock goes from one delayed job to the next, retries included."""
+    """`drain` skips delayed jobs by default. With `advance=True`, it moves the clock to each
+    delayed job and retry.
+    """
     queue = store.queue("q")
     await queue.enqueue("a", EnqueueOpts(delay=60))
     await queue.enqueue("b", EnqueueOpts(delay=3600))
@@ -217,22 +233,22 @@ async def test_delayed_jobs_wait_unless_time_is_moved(store, clock):
     assert [("a", 60), ("a", 90), ("b", 3600)] == seen
 
 
-async def test_what_expired_is_passed_over(store):
-    """A job that will never be handed out does not keep `advance` going."""
+async def test_advance_skips_a_job_that_expires_before_it_is_due(store):
+    """`drain(advance=True)` returns without running a job that expires before its delay ends."""
     await store.queue("q").enqueue(1, EnqueueOpts(delay=60, expires=30))
 
     assert [] == await drain(store, "q", lambda _: None, advance=True)
 
 
-async def test_time_that_nobody_can_move_is_refused():
-    """Without a manual clock there is nothing to advance."""
+async def test_advance_needs_a_manual_clock():
+    """`drain(advance=True)` raises `ValueError` if the store has no `ManualClock`."""
     async with MemStore() as store:
         with pytest.raises(ValueError, match="ManualClock"):
             await drain(store, "q", lambda _: None, advance=True)
 
 
-async def test_work_without_end_is_an_error(store):
-    """A handler that enqueues as much as it does ends the test, not the day."""
+async def test_endless_enqueueing_stops_at_the_limit(store):
+    """If a handler always enqueues another job, `drain` raises after `limit` calls."""
     queue = store.queue("q")
     await queue.enqueue(1)
 
@@ -244,8 +260,8 @@ async def test_work_without_end_is_an_error(store):
     assert 1 == (await queue.claim_one("w")).job.attempts
 
 
-async def test_a_job_that_is_given_back_for_ever_is_an_error(store):
-    """A release restores the attempt, so that no number of attempts would end it."""
+async def test_endless_releasing_stops_at_the_limit(store):
+    """If a handler always releases its job, `drain` raises after `limit` calls."""
     await store.queue("q").enqueue(1)
 
     async def handler(handle: JobHandle) -> None:
@@ -256,21 +272,23 @@ async def test_a_job_that_is_given_back_for_ever_is_an_error(store):
 
 
 @pytest.mark.parametrize(("limit", "error"), [(-1, ValueError), (True, TypeError)])
-def test_a_limit_that_is_none_is_refused(store, limit, error):
-    """It would never be reached, and work that goes on for ever never end."""
+def test_an_invalid_limit_is_rejected(store, limit, error):
+    """`drain` raises if `limit` is negative or a bool."""
     with pytest.raises(error, match=f"limit takes an int, 0 or more, not {limit}"):
         drain(store, "q", print, limit=limit)
 
 
 async def test_work_that_ends_at_the_limit_is_no_error(store):
-    """The limit is what may be called, not what may not."""
+    """`drain(limit=5)` succeeds if the queue has exactly five jobs."""
     await store.queue("q").enqueue_many(range(5))
 
     assert 5 == len(await drain(store, "q", lambda _: None, limit=5))
 
 
-async def test_time_that_moves_has_the_same_limit(store):
-    """A handler that always enqueues one for later would move the clock for ever."""
+async def test_the_limit_applies_with_advance(store):
+    """If a handler always enqueues a delayed job, `drain(advance=True)` raises after
+    `limit` calls.
+    """
     queue = store.queue("q")
     await queue.enqueue(1)
 
@@ -282,7 +300,7 @@ async def test_time_that_moves_has_the_same_limit(store):
 
 
 async def test_a_retry_without_delay_is_made_at_once(store):
-    """It is ready again, and tried until it is dead."""
+    """One `drain` reruns a job that raises `Retry(delay=0)` until the job is out of attempts."""
     await store.queue("q").enqueue(1)
 
     async def handler(_: int) -> None:
@@ -291,8 +309,8 @@ async def test_a_retry_without_delay_is_made_at_once(store):
     assert ["retried", "retried", "dead"] == [h.outcome for h in await drain(store, "q", handler)]
 
 
-async def test_what_expires_before_its_turn_is_not_handled(store, clock):
-    """The first handler takes so long that the second job is past its expiry."""
+async def test_a_job_that_expires_during_drain_is_not_run(store, clock):
+    """If the second job expires while the first one runs, `drain` runs only the first."""
     queue = store.queue("q")
     slow, late = await queue.enqueue_many(["slow", "late"], EnqueueOpts(expires=60))
 
@@ -305,7 +323,7 @@ async def test_what_expires_before_its_turn_is_not_handled(store, clock):
 
 
 async def test_other_queues_are_left_alone(store):
-    """Also those that the handler enqueues into, and an outbox of the queue's name."""
+    """`drain` runs only the named queue, not other queues or an outbox with the same name."""
     await store.queue("a").enqueue(1)
     await store.queue("b").enqueue(2)
     await store.outbox("a").enqueue(3)
@@ -319,8 +337,8 @@ async def test_other_queues_are_left_alone(store):
     assert [3] == [h.result for h in await drain(store, outbox="a", handler=lambda n: n)]
 
 
-async def test_it_is_refused_inside_of_a_transaction(store):
-    """Its claims would wait for the transaction, which waits for it."""
+async def test_drain_inside_a_transaction_is_rejected(store):
+    """Inside the store's open transaction, `drain` raises instead of deadlocking."""
     await store.queue("q").enqueue(1)
 
     async with store.transaction() as tx:
@@ -332,8 +350,8 @@ async def test_it_is_refused_inside_of_a_transaction(store):
 
 
 @pytest.mark.parametrize("handler", [lambda n: n, pytest.param("async", id="async")])
-def test_it_is_refused_inside_of_a_blocking_transaction(clock, handler):
-    """There too, at once, in whichever thread the handler would run."""
+def test_drain_inside_a_sync_transaction_is_rejected(clock, handler):
+    """Inside a `SyncStore` transaction, `drain` raises instead of deadlocking, with any handler."""
 
     async def asynchronous(n: int) -> int:
         return n
@@ -344,8 +362,10 @@ def test_it_is_refused_inside_of_a_blocking_transaction(clock, handler):
             drain(store, "q", asynchronous if handler == "async" else handler)
 
 
-async def test_a_test_that_is_cancelled_ends(store):
-    """Its cancellation is not the handler's: nothing is settled, nothing swallowed."""
+async def test_cancelling_drain_raises_cancelled_error(store):
+    """If `drain` is cancelled while a handler runs, it raises `CancelledError` and the job stays
+    claimed.
+    """
     queue = store.queue("q")
     job_id = await queue.enqueue(1)
     begun = asyncio.Event()
@@ -363,7 +383,7 @@ async def test_a_test_that_is_cancelled_ends(store):
 
 
 async def test_an_outbox_is_drained(store):
-    """Its messages go to the handler as a queue's jobs."""
+    """`drain(outbox=...)` passes the outbox's messages to the handler, and empties the outbox."""
     await store.outbox("hooks").enqueue({"url": "/"})
 
     [handled] = await drain(store, outbox="hooks", handler=lambda hook: hook["url"])
@@ -372,8 +392,10 @@ async def test_an_outbox_is_drained(store):
     assert [] == await store.outboxes()
 
 
-def test_it_blocks_for_a_blocking_store(clock):
-    """There plain handlers run in the thread of the test, and may use the store."""
+def test_drain_is_synchronous_on_a_sync_store(clock):
+    """With a `SyncStore`, `drain` needs no await. Synchronous handlers run in the test's thread and
+    may use the store.
+    """
     with SyncStore(MemStore(clock=clock)) as store:
         store.queue("q").enqueue(1)
         store.outbox("o").enqueue(2)
@@ -392,8 +414,10 @@ def test_it_blocks_for_a_blocking_store(clock):
         assert handled.outcome is Outcome.ACKED
 
 
-def test_errors_are_raised_where_it_blocks(clock):
-    """The handler's error leaves the call, its job settled before."""
+def test_sync_drain_raises_a_handler_error(clock):
+    """With a `SyncStore`, `drain` schedules the failed job's retry and raises the
+    handler's error.
+    """
     with SyncStore(MemStore(clock=clock)) as store:
         store.queue("q").enqueue(0)
         with pytest.raises(ZeroDivisionError):
@@ -402,8 +426,10 @@ def test_errors_are_raised_where_it_blocks(clock):
 
 
 @pytest.mark.parametrize("raised", [asyncio.CancelledError, SystemExit])
-def test_what_would_end_a_loop_is_raised_where_it_blocks(clock, raised):
-    """The handler's own, in the test, and not as the end of the loop of blocking calls."""
+def test_sync_drain_raises_a_handlers_base_exception(clock, raised):
+    """A handler's `CancelledError` or `SystemExit` reaches the test, and the `SyncStore` keeps
+    working.
+    """
 
     async def handler(_: int) -> None:
         raise raised("mine")
@@ -415,8 +441,10 @@ def test_what_would_end_a_loop_is_raised_where_it_blocks(clock, raised):
         assert 1 == store.queue("q").stats().delayed
 
 
-def test_work_without_end_is_an_error_where_it_blocks(clock):
-    """The limit holds there too."""
+def test_sync_drain_stops_at_the_limit(clock):
+    """With a `SyncStore`, `drain` raises after `limit` calls if the handler always
+    enqueues a job.
+    """
     with SyncStore(MemStore(clock=clock)) as store:
         store.queue("q").enqueue(1)
         with pytest.raises(AssertionError, match="called 5 times"):

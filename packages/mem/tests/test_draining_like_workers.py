@@ -39,7 +39,7 @@ MAIL = {"to": "ada"}
 
 
 def raising(error):
-    """A plain handler that raises."""
+    """Return a synchronous handler that raises an error."""
 
     def handler(mail: Mail) -> None:
         raise error
@@ -48,7 +48,7 @@ def raising(error):
 
 
 def raising_async(error):
-    """An async one."""
+    """Return an async handler that raises an error."""
 
     async def handler(mail: Mail) -> None:
         raise error
@@ -74,7 +74,7 @@ def plain(mail: Mail, job: Job) -> str:
 
 
 async def asynchronous(mail: Mail, job: Job, handle: JobHandle, store: Store) -> None:
-    """Takes all there is."""
+    """Take every argument that a handler can ask for."""
     assert isinstance(mail, Mail)
     assert job is handle.job
     await store.queue("sent").enqueue(mail)
@@ -86,55 +86,55 @@ async def of_this_store(_: object, store: MemStore) -> None:
 
 
 async def by_keyword(*, mail: Mail, job: Job) -> None:
-    """Takes them by keyword."""
+    """Take the payload and the job as keyword-only arguments."""
     assert mail.to == "ada"
     assert job.queue == "q"
 
 
 async def enqueueing(mail: dict, store: Store) -> None:
-    """Makes more work of its own kind, for now and for later."""
+    """Enqueue one ready and one delayed job in the same queue."""
     if "from" not in mail:
         await store.queue("q").enqueue({"from": "now"})
         await store.queue("q").enqueue({"from": "later"}, EnqueueOpts(delay=PAUSE))
 
 
 async def giving_back(handle: JobHandle, store: Store) -> None:
-    """Does its job when it gets it a second time."""
+    """Release the job on its first delivery, and succeed on the second."""
     if "seen" not in await store.queues():
         await store.queue("seen").enqueue(1)
         await handle.release()
 
 
 async def cancelling(job: Job, store: Store) -> None:
-    """Its own job is cancelled meanwhile."""
+    """Cancel the running job."""
     await store.queue("q").cancel(job.id)
 
 
 async def cancelling_and_raising(job: Job, store: Store) -> None:
-    """And then it fails."""
+    """Cancel the running job, and then raise."""
     await store.queue("q").cancel(job.id)
     raise ValueError("gone")
 
 
 async def cancelled(_: object) -> None:
-    """Ended by a cancellation that is nobody's but its own."""
+    """Raise `CancelledError`, although the handler's task was not cancelled."""
     future = asyncio.get_running_loop().create_future()
     future.cancel()
     await future
 
 
 def exiting(_: object) -> None:
-    """Ends the process, as it thinks."""
+    """Raise `SystemExit`."""
     raise SystemExit(3)
 
 
 async def exiting_async(_: object) -> None:
-    """As above."""
+    """Raise `SystemExit` in a coroutine."""
     raise SystemExit(3)
 
 
 def at_last(mail: Mail, job: Job) -> None:
-    """Fails at first."""
+    """Fail on the first attempt only."""
     if job.attempts < 2:
         raise OSError(f"attempt {job.attempts}")
 
@@ -146,17 +146,17 @@ async def beating(handle: JobHandle) -> None:
 
 
 def forgetful(mail: Mail) -> object:
-    """A plain handler that returns what nobody awaits."""
+    """Return a coroutine from a synchronous handler."""
     return beating(mail)
 
 
 def exhausted(_: object) -> None:
-    """Asks an iterator for more than it has."""
+    """Raise `StopIteration`."""
     next(iter(()))
 
 
 async def exhausted_async(_: object) -> None:
-    """As above."""
+    """Raise `StopIteration` in a coroutine."""
     next(iter(()))
 
 
@@ -164,7 +164,7 @@ class Sender:
     """A handler that is an object."""
 
     async def __call__(self, mail: Mail) -> str:
-        """Handle."""
+        """Return the recipient."""
         return mail.to
 
 
@@ -223,12 +223,12 @@ CASES = {name: (handler, MAIL) for name, handler in HANDLERS.items()} | PAYLOADS
 
 @pytest.fixture(autouse=True)
 def _no_jitter(monkeypatch):
-    """Backoffs that are drawn twice are the same ones."""
+    """Remove the jitter, so that `drain` and the worker get the same backoffs."""
     monkeypatch.setattr(random.Random, "randint", lambda _self, _low, high: high)
 
 
 async def _jobs(store):
-    """All that is in the store, whole."""
+    """Return all jobs in the store, including dead ones."""
     found = []
     for name in await store.queues():
         found += await store.queue(name).jobs() + await store.queue(name).dead_jobs()
@@ -242,7 +242,7 @@ async def _enqueued(store, payload, attempts):
 
 
 async def drained(handler, payload, attempts):
-    """By `drain`: the outcomes of each round, and what was there then."""
+    """Run `drain` for several rounds, and return each round's outcomes and remaining jobs."""
     clock = ManualClock(start=1_000)
     rounds = []
     async with MemStore(clock=clock) as store:
@@ -255,7 +255,7 @@ async def drained(handler, payload, attempts):
 
 
 def drained_blocking(handler, payload, attempts):
-    """The same by a store that blocks."""
+    """Like `drained`, but on a `SyncStore`."""
     clock = ManualClock(start=1_000)
     rounds = []
     with SyncStore(MemStore(clock=clock)) as store:
@@ -268,7 +268,7 @@ def drained_blocking(handler, payload, attempts):
 
 
 async def worked(handler, payload, attempts, calls):
-    """By a worker, which is stopped in the midst of the last call of each round."""
+    """Like `drained`, but with a `Worker` that is stopped during each round's last call."""
     clock = ManualClock(start=1_000)
     rounds = []
     async with MemStore(clock=clock) as store:
@@ -301,7 +301,7 @@ async def _work(store, handler, count):
 
 
 def _with_what_it_learns_later(case, rounds):
-    """A worker hears that a job was cancelled when it settles it, after its middlewares."""
+    """Report cancelled jobs as lost, which a worker learns only after its middlewares have run."""
     if case not in {"cancels", "cancels_and_raises"}:
         return rounds
     return [([Outcome.LOST for _ in outcomes], jobs) for outcomes, jobs in rounds]
@@ -309,8 +309,8 @@ def _with_what_it_learns_later(case, rounds):
 
 @pytest.mark.parametrize("attempts", [1, 2])
 @pytest.mark.parametrize("case", CASES)
-async def test_a_job_is_left_as_a_worker_leaves_it(case, attempts):
-    """Round by round, until its attempts are used up."""
+async def test_drain_matches_a_worker(case, attempts):
+    """For each kind of handler, `drain` and a `Worker` give the same outcomes and stored jobs."""
     rounds = await drained(*CASES[case], attempts)
 
     by_worker = await worked(*CASES[case], attempts, [len(outcomes) for outcomes, _ in rounds])
@@ -320,8 +320,8 @@ async def test_a_job_is_left_as_a_worker_leaves_it(case, attempts):
 
 
 @pytest.mark.parametrize("case", CASES)
-def test_a_job_is_left_so_where_it_blocks(case):
-    """Whichever thread calls the handler."""
+def test_sync_drain_matches_a_worker(case):
+    """On a `SyncStore` too, `drain` gives the same outcomes and stored jobs as a `Worker`."""
     rounds = drained_blocking(*CASES[case], 2)
 
     calls = [len(outcomes) for outcomes, _ in rounds]

@@ -1,4 +1,6 @@
-"""Transactions on the one connection: nobody sees them early, and stepping aside loses nothing."""
+"""Transaction isolation on the memory engine's single connection. For a read from outside, an open
+transaction is rolled back, and it is replayed on its next use.
+"""
 
 import pytest
 
@@ -11,7 +13,7 @@ def beginnings(statements):
 
 
 def inserts(statements):
-    """How many jobs and events were inserted, however often each."""
+    """Count the INSERT statements, including replayed ones."""
     return sum(sql.startswith("INSERT INTO __alkstore_") for sql in statements)
 
 
@@ -35,7 +37,9 @@ async def test_nothing_is_seen_before_the_commit(store, other):
 
 
 async def test_a_transaction_sees_its_own_writes(store):
-    """Reads inside see what was written inside, before and after somebody looked from outside."""
+    """A transaction reads its own job, both before and after a read from outside the
+    transaction.
+    """
     async with store.begin_tx() as tx:
         job_id = await tx.enqueue_tx("q", 1)
         assert job_id == (await tx.get_job_tx("q", job_id)).id
@@ -44,7 +48,7 @@ async def test_a_transaction_sees_its_own_writes(store):
 
 
 async def test_a_rollback_leaves_nothing(store):
-    """What is rolled back is gone, whether it was stepping aside at that moment or not."""
+    """A rolled-back transaction leaves no job, whether or not an outside read interrupted it."""
     for look in (False, True):
         async with store.begin_tx() as tx:
             await tx.enqueue_tx("q", 1)
@@ -54,8 +58,10 @@ async def test_a_rollback_leaves_nothing(store):
     assert [] == await store.queues()
 
 
-async def test_ids_and_times_are_what_they_were(store, clock):
-    """Done again, a transaction gives the ids, offsets and times that its caller has seen."""
+async def test_a_replayed_transaction_keeps_its_ids_and_times(store, clock):
+    """A transaction that is replayed after outside reads commits its original ids, offsets and
+    times.
+    """
     await store.queue("q").enqueue("before")
     async with store.begin_tx() as tx:
         ids = [await tx.enqueue_tx("q", 1)]
@@ -76,8 +82,8 @@ async def test_ids_and_times_are_what_they_were(store, clock):
     assert (offset, 1_020) == (event.offset, event.created_at)
 
 
-async def test_a_transaction_goes_on_while_nobody_looks(store, statements):
-    """Without a look from outside, every statement of a transaction is executed once."""
+async def test_a_transaction_is_not_replayed_without_outside_reads(store, statements):
+    """Without reads from outside, each statement of a transaction is executed once."""
     async with store.transaction() as tx:
         for number in range(100):
             await tx.enqueue_tx("q", number)
@@ -86,8 +92,8 @@ async def test_a_transaction_goes_on_while_nobody_looks(store, statements):
     assert 100 == inserts(statements)
 
 
-async def test_looks_in_a_row_cost_one_repetition(store, statements):
-    """However often others look between two calls inside, what was done is done again once."""
+async def test_consecutive_outside_reads_cause_one_replay(store, statements):
+    """After 100 consecutive reads from outside, an open transaction is replayed only once."""
     async with store.transaction() as tx:
         for number in range(10):
             await tx.enqueue_tx("q", number)
@@ -98,8 +104,8 @@ async def test_looks_in_a_row_cost_one_repetition(store, statements):
     assert 20 == inserts(statements)
 
 
-async def test_only_changes_are_done_again(store, statements):
-    """Reads inside a transaction, and writes that changed nothing, are not repeated."""
+async def test_a_replay_repeats_only_effective_writes(store, statements):
+    """Replaying a transaction skips its reads, and its writes that changed nothing."""
     await store.stream("s").save_offset("c", 9)
     async with store.transaction() as tx:
         await tx.enqueue_tx("q", 1)
@@ -114,8 +120,8 @@ async def test_only_changes_are_done_again(store, statements):
     assert 3 == len(statements)
 
 
-async def test_a_look_before_the_first_write_costs_nothing(store, statements):
-    """A transaction that has changed nothing has nothing to repeat, and commits."""
+async def test_a_transaction_without_writes_is_not_replayed(store, statements):
+    """After an outside read, committing a transaction that has only read executes no statement."""
     async with store.transaction() as tx:
         assert [] == await tx.read_since_tx("s", 0, 10)
         await store.queue("q").stats()
@@ -125,7 +131,9 @@ async def test_a_look_before_the_first_write_costs_nothing(store, statements):
 
 
 async def test_a_long_transaction_that_is_looked_at_often(store, statements):
-    """Three thousand calls, twenty looks: no more statements than looks times changes."""
+    """A transaction with 3,000 writes is replayed once for each of 20 outside reads, and commits
+    all.
+    """
     async with store.transaction() as tx:
         for number in range(1_500):
             await tx.enqueue_tx("q", number)
@@ -152,8 +160,10 @@ async def test_a_long_transaction_that_is_looked_at_often(store, statements):
 
 
 @pytest.mark.parametrize("then", ["commit", "go on"])
-async def test_a_repetition_that_differs_is_refused(store, database, then):
-    """If something else has written to the connection meanwhile, nothing is committed."""
+async def test_a_replay_with_different_results_is_rejected(store, database, then):
+    """If a direct write to the connection changes the ids that a replay assigns, the transaction
+    raises and commits nothing.
+    """
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", "ours")
     assert 0 == (await store.queue("q").stats()).ready
@@ -171,8 +181,8 @@ async def test_a_repetition_that_differs_is_refused(store, database, then):
 
 @pytest.mark.parametrize("undone", ["ABORT", "ROLLBACK"])
 async def test_a_failed_statement_leaves_no_transaction(store, database, undone):
-    """When the database refuses, a call is as if it had not been made, and the next one works;
-    also when SQLite has ended the transaction by itself.
+    """A failed INSERT raises `DatabaseError`, prevents its transaction's commit and leaves the
+    store usable, even if SQLite itself rolled back.
     """
     database.connection.execute(
         "CREATE TEMP TRIGGER refuse BEFORE INSERT ON __alkstore_jobs"
@@ -194,8 +204,10 @@ async def test_a_failed_statement_leaves_no_transaction(store, database, undone)
     assert [] == await store.streams()
 
 
-async def test_a_write_never_gets_into_a_transaction(store, database):
-    """Whoever writes without waiting for their turn is refused, and the transaction goes on."""
+async def test_a_direct_write_during_a_transaction_is_rejected(store, database):
+    """`MemDatabase.write` raises while a transaction is open, and that transaction
+    still commits.
+    """
     async with store.begin_tx() as tx:
         await tx.enqueue_tx("q", 1)
         with pytest.raises(DatabaseError, match="wait until it ends"):

@@ -1,4 +1,4 @@
-"""A store's life: made quickly, found by its URL, gone without a trace."""
+"""`MemStore`'s lifecycle: construction, URLs, opening, closing and garbage collection."""
 
 import asyncio
 import gc
@@ -17,7 +17,7 @@ from alkstore_mem._engine import _compiler
 
 
 async def use(store):
-    """A call of most kinds."""
+    """Open a store, use its queues, streams and transactions, and close it."""
     async with store:
         await store.queue("q").enqueue(1)
         await (await store.queue("q").claim_one("w")).ack()
@@ -26,8 +26,8 @@ async def use(store):
         await store.with_tx(lambda tx: tx.enqueue_tx("q", 2))
 
 
-async def test_opening_makes_nothing_twice():
-    """A process makes the schema and compiles each statement once, for all its stores."""
+async def test_schema_and_statements_are_built_once_per_process():
+    """Further stores reuse the schema and the compiled statements of the first."""
     await use(MemStore())
     compiled = len(_compiler._done)
     for _ in range(20):
@@ -56,8 +56,8 @@ async def test_a_store_has_no_file_and_no_thread():
         await store.close()
 
 
-async def test_constructing_makes_nothing():
-    """Before `open` there is no database, and calls are refused."""
+async def test_the_constructor_creates_no_database():
+    """Before `open`, a `MemStore` has no connection, and calls raise `Closed`."""
     store = MemStore()
     with pytest.raises(Closed, match=r"call open\(\) first"):
         await store.queues()
@@ -86,7 +86,7 @@ async def test_a_closed_store_stays_closed():
 
 
 async def test_a_shared_database_outlives_its_stores(database):
-    """As long as it is referenced, the next store finds what the last one committed."""
+    """A new store on a `MemDatabase` finds the jobs that an earlier, closed store committed."""
     for expected in (1, 2):
         async with MemStore(database=database) as store:
             await store.queue("q").enqueue(1)
@@ -94,7 +94,7 @@ async def test_a_shared_database_outlives_its_stores(database):
 
 
 async def test_ids_are_not_reused_by_the_next_store(database):
-    """A job's id is not given again, also after all jobs and all stores were gone."""
+    """A new store on a `MemDatabase` continues the job ids, even if all earlier jobs are gone."""
     async with MemStore(database=database) as store:
         await store.queue("q").enqueue_many([1, 2, 3])
         handles = await store.queue("q").claim_batch("w", 3)
@@ -103,8 +103,10 @@ async def test_ids_are_not_reused_by_the_next_store(database):
         assert 4 == await store.queue("q").enqueue(4)
 
 
-async def test_a_forgotten_database_is_closed():
-    """A database goes with its last reference, and so does a store that was never closed."""
+async def test_an_unreferenced_database_is_closed():
+    """Garbage collection closes an unreferenced `MemDatabase`, and frees that of an
+    unclosed store.
+    """
     database = MemDatabase()
     async with MemStore(database=database) as store:
         await store.queue("q").enqueue(1)
@@ -121,15 +123,17 @@ async def test_a_forgotten_database_is_closed():
 
 
 async def test_an_open_store_keeps_its_database():
-    """A store on a database that nobody else references works."""
+    """A store keeps working after garbage collection if it has the only reference to
+    its database.
+    """
     async with MemStore(database=MemDatabase()) as store:
         gc.collect()
 
         assert 1 == await store.queue("q").enqueue(1)
 
 
-async def test_all_is_well():
-    """There is nothing that an operator should know."""
+async def test_diagnose_reports_nothing():
+    """`diagnose` returns no findings for a new `MemStore`."""
     async with MemStore() as store:
         assert [] == await store.diagnose()
 
@@ -146,32 +150,36 @@ async def test_the_engine_is_found_by_its_url(clock):
 
 
 @pytest.mark.parametrize("url", ["mem:x", "mem://", "mem:///app.db", "mem+x:"])
-def test_a_url_says_no_more_than_mem(url):
-    """Whatever follows the colon would be without a meaning, and is refused."""
+def test_a_url_with_more_than_mem_is_rejected(url):
+    """`open_store` raises for a memory URL that is not exactly `mem:`."""
     with pytest.raises(DatabaseError, match="mem: and nothing after it"):
         open_store(url)
 
 
-def test_a_database_is_a_memdatabase():
-    """Anything else is refused when the store is constructed."""
+def test_database_must_be_a_memdatabase():
+    """`MemStore(database="shared")` raises an error that names the expected type."""
     with pytest.raises(DatabaseError, match="database must be a MemDatabase, not str"):
         MemStore(database="shared")
 
 
-def test_there_is_nothing_to_join():
-    """Nothing but stores can reach the database, so there is neither `join` nor `connection`."""
+def test_memstore_has_no_join():
+    """`MemStore` is a `Store` without `join`, since applications have no connection to its
+    database.
+    """
     assert issubclass(MemStore, Store)
     assert not hasattr(MemStore, "join")
 
 
 async def test_a_transaction_has_no_connection(store):
-    """As for the store."""
+    """A `MemStore` transaction has no `connection` attribute."""
     async with store.begin_tx() as tx:
         assert not hasattr(tx, "connection")
 
 
 async def test_time_is_the_hosts_unless_a_clock_is_given(store):
-    """Whole seconds of the host, or of the clock."""
+    """A store reads the system time in whole seconds, or the time of the clock that it
+    was given.
+    """
     async with MemStore() as by_the_host:
         before = int(time.time())
         assert before <= await by_the_host._runtime.engine.now() <= int(time.time())
@@ -179,7 +187,7 @@ async def test_time_is_the_hosts_unless_a_clock_is_given(store):
 
 
 async def test_notify_has_no_limit(store):
-    """A payload is checked and dropped, so its size does not matter."""
+    """`notify` accepts a payload of 100,000 characters on the memory engine."""
     await store.notify("c", "x" * 100_000)
 
 
@@ -193,7 +201,7 @@ async def test_sqlite_without_serialization(monkeypatch):
 
 
 async def test_old_sqlite_is_rejected(monkeypatch):
-    """The error names the version that is needed."""
+    """Opening a `MemStore` on SQLite 3.34 raises an error that names the required version."""
     monkeypatch.setattr(sqlite3, "sqlite_version_info", (3, 34, 1))
     with pytest.raises(DatabaseError, match=r"SQLite 3\.35 or later is required"):
         async with MemStore():

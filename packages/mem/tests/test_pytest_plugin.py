@@ -1,4 +1,4 @@
-"""The fixtures, in test suites of their own: with each plugin for async tests, and with none."""
+"""The pytest fixtures, run in separate test suites under each async plugin and under none."""
 
 import subprocess
 import sys
@@ -93,8 +93,10 @@ PLUGINS = {
 
 
 @pytest.mark.parametrize("plugin", PLUGINS)
-def test_async_tests_of_every_plugin(suite, plugin):
-    """The store is open on whatever loop the test runs on, and is gone after it."""
+def test_alk_store_works_under_each_async_plugin(suite, plugin):
+    """Under pytest-asyncio and AnyIO, each test gets a fresh, open `alk_store`, without
+    warnings.
+    """
     mark, arguments = PLUGINS[plugin]
 
     suite(ASYNC_TESTS.format(mark=mark), *OURS, *arguments, passed=6)
@@ -116,8 +118,8 @@ async def test_it(shop):
 """
 
 
-def test_async_fixtures_may_build_on_it(suite):
-    """A fixture of the suite uses the store before and after the test."""
+def test_an_async_fixture_can_use_alk_store(suite):
+    """A user's async fixture can use `alk_store` in its setup and its teardown."""
     suite(FIXTURE_OF_THEIRS, *OURS, *ASYNCIO, "-o", "asyncio_mode=auto", passed=1)
 
 
@@ -150,19 +152,23 @@ def test_a_loop_of_ones_own(alk_store):
 
 
 @pytest.mark.parametrize("beside", [(), (*ASYNCIO, "-o", "asyncio_mode=auto", *ANYIO)])
-def test_tests_that_block(suite, beside):
-    """They need no plugin for async tests, and are not disturbed by one."""
+def test_sync_tests_need_no_async_plugin(suite, beside):
+    """Synchronous tests can use the store fixtures with or without an async plugin loaded."""
     suite(BLOCKING_TESTS, *OURS, *beside, passed=3)
 
 
-def test_it_is_there_once_it_is_installed(suite):
-    """Beside all other plugins that are installed, the kit's included, nothing has to be said."""
+def test_the_plugin_loads_automatically(suite):
+    """With all installed plugins loaded, the fixtures work without configuration or
+    extra output.
+    """
     done = suite("def test_it(alk_sync_store): alk_sync_store.queues()", *ASYNCIO[2:], passed=1)
     assert "alk" not in done.stdout.str()
 
 
-def test_a_failed_assertion_shows_what_is_there(suite):
-    """The report ends with the message and points at the test's own line, not into the helper."""
+def test_a_failed_assertion_points_at_the_test(suite):
+    """Pytest's report of a failed `assert_enqueued` lists the jobs and points at the test's own
+    line.
+    """
     done = suite(
         """
         from alkstore_mem.testing import assert_enqueued
@@ -185,8 +191,8 @@ def test_a_failed_assertion_shows_what_is_there(suite):
     )
 
 
-def test_fixtures_of_the_suite_go_before(suite):
-    """A fixture of the same name in the suite is the suite's; its clock is the store's."""
+def test_a_suite_can_override_alk_clock(suite):
+    """If a test suite defines its own `alk_clock` fixture, the store uses that clock."""
     suite(
         """
         import pytest
@@ -205,8 +211,8 @@ def test_fixtures_of_the_suite_go_before(suite):
     )
 
 
-def test_it_can_be_left_out(suite):
-    """`-p no:alkstore_mem` leaves nothing of it."""
+def test_the_plugin_can_be_disabled(suite):
+    """With `-p no:alkstore_mem`, pytest does not find the `alk_store` fixture."""
     done = suite("def test_it(alk_store): pass", "-p", "no:alkstore_mem", *ASYNCIO[2:], errors=1)
     done.stdout.fnmatch_lines(["*fixture 'alk_store' not found*"])
 
@@ -219,8 +225,8 @@ print(sorted(heavy & sys.modules.keys()))
 """
 
 
-def test_a_run_that_does_not_ask_for_it_loads_nothing():
-    """Every run of pytest loads the plugin, so it imports no more than pytest."""
+def test_importing_the_plugin_loads_no_heavy_module():
+    """Importing the pytest plugin loads neither core, the engine, SQLAlchemy nor attrs."""
     done = subprocess.run(
         [sys.executable, "-c", LOADED], check=True, capture_output=True, text=True
     )
@@ -228,14 +234,16 @@ def test_a_run_that_does_not_ask_for_it_loads_nothing():
 
 
 def test_the_package_needs_no_pytest():
-    """Neither the engine nor the helpers import it."""
+    """Importing `MemStore` and `alkstore_mem.testing` does not import pytest."""
     code = "import sys, alkstore_mem.testing; alkstore_mem.MemStore; print('pytest' in sys.modules)"
     done = subprocess.run([sys.executable, "-c", code], check=True, capture_output=True, text=True)
     assert "False" == done.stdout.strip()
 
 
-def test_the_packages_names_are_there():
-    """Imported when first used, they are listed all the same."""
+def test_lazy_exports_are_listed_and_importable():
+    """Every name in `alkstore_mem.__all__` is in `dir()` and resolves, and an unknown
+    name raises.
+    """
     import alkstore_mem  # noqa: PLC0415 - what is under test
 
     for name in [*alkstore_mem.__all__, "__version__"]:

@@ -1,4 +1,4 @@
-"""Several stores on one database: each other's writes, turns and wakes."""
+"""Several stores on one `MemDatabase`: shared data, the write lock, wake-ups and event loops."""
 
 import asyncio
 import gc
@@ -14,13 +14,13 @@ from alkstore_mem import MemDatabase, MemStore
 
 
 async def turns(count=20):
-    """Let everybody run as far as they can."""
+    """Let every task run until it blocks."""
     for _ in range(count):
         await asyncio.sleep(0)
 
 
 async def soon(awaitable):
-    """What must come comes in time; the bound is for failures only."""
+    """Await with a timeout that only a failing test reaches."""
     async with asyncio.timeout(10):
         return await awaitable
 
@@ -37,7 +37,9 @@ async def test_stores_share_what_is_committed(store, other):
 
 @pytest.mark.parametrize("cause", ["delay", "expired claim"])
 async def test_a_claim_announces_the_due_jobs_that_it_leaves(store, other, clock, cause):
-    """Another store's timer would not find them, because the claim has made them ready."""
+    """If a claim makes two due jobs ready and takes only one, another store's
+    subscriber is woken.
+    """
     queue = store.queue("q")
     for payload in range(2):
         await queue.enqueue(payload, EnqueueOpts(delay=5 if cause == "delay" else 0))
@@ -51,7 +53,7 @@ async def test_a_claim_announces_the_due_jobs_that_it_leaves(store, other, clock
 
 
 async def test_without_a_database_stores_share_nothing():
-    """Each store has a database of its own then."""
+    """Two stores that were given no `MemDatabase` do not see each other's jobs."""
     async with MemStore() as one, MemStore() as two:
         await one.queue("q").enqueue(1)
 
@@ -59,7 +61,9 @@ async def test_without_a_database_stores_share_nothing():
 
 
 async def test_a_commit_wakes_the_receivers_of_all_stores(store, other):
-    """A notify, a job and an event wake after their commit, in every store; never before."""
+    """Another store's channel, queue and stream receivers wake when a transaction commits, not
+    before.
+    """
     async with (
         other.listen("c") as channel,
         other.queue("q").wakes() as queue,
@@ -78,8 +82,8 @@ async def test_a_commit_wakes_the_receivers_of_all_stores(store, other):
     assert ("c", "q", b"2") == (wake.channel, job.channel, event.payload)
 
 
-async def test_a_rollback_wakes_nobody(store, other):
-    """What is not committed is not announced."""
+async def test_a_rollback_wakes_no_listener(store, other):
+    """A notification in a rolled-back transaction does not wake another store's listener."""
     async with other.listen("c") as wakes:
         async with store.begin_tx() as tx:
             await tx.notify_tx("c")
@@ -90,8 +94,8 @@ async def test_a_rollback_wakes_nobody(store, other):
         assert "c" == (await soon(waiting)).channel
 
 
-async def test_a_cancelled_notify_is_whole_or_absent(store, other):
-    """A call that is cancelled before its turn has woken nobody."""
+async def test_a_cancelled_enqueue_stores_nothing_and_wakes_no_receiver(store, other):
+    """An `enqueue` that is cancelled before it writes leaves no job and wakes no queue receiver."""
     async with other.listen("c") as wakes, store.queue("q").wakes() as work:
         cancelled = asyncio.Task(store.queue("q").enqueue(1))  # Never eager.
         await asyncio.sleep(0)
@@ -106,8 +110,10 @@ async def test_a_cancelled_notify_is_whole_or_absent(store, other):
         waiting.cancel()
 
 
-async def test_writers_of_all_stores_take_turns(store, other):
-    """While one store's transaction is open the others' writers wait, and go in their order."""
+async def test_waiting_writers_run_in_order_across_stores(store, other):
+    """Writers of all stores wait for an open transaction, and then run in the order
+    they arrived.
+    """
     order = []
 
     async def write(client, name):
@@ -140,7 +146,9 @@ async def test_writers_of_all_stores_take_turns(store, other):
 
 
 async def test_no_store_starves_another(store, other):
-    """Two stores that begin transactions back to back get about as many turns."""
+    """When two stores run transactions back to back, both get the write lock about
+    equally often.
+    """
     counts = {store: 0, other: 0}
 
     async def hog(client):
@@ -162,8 +170,10 @@ WRITES = {
 
 
 @pytest.mark.parametrize("write", WRITES)
-async def test_a_writer_waits_no_longer_than_the_time_out(impatient, write):
-    """A write that found another store's transaction open all the time says who had it."""
+async def test_a_blocked_writer_times_out(impatient, write):
+    """A write behind another store's open transaction times out, and names the task
+    that holds it.
+    """
     database = MemDatabase()
     async with MemStore(database=database) as one, MemStore(database=database) as two:
         began = asyncio.create_task(one.begin_tx().__aenter__(), name="slow")
@@ -175,8 +185,10 @@ async def test_a_writer_waits_no_longer_than_the_time_out(impatient, write):
         await soon(WRITES[write](two))
 
 
-async def test_a_task_does_not_wait_for_itself_for_ever(impatient):
-    """Who holds a transaction of one store and writes by another is told so in the end."""
+async def test_a_task_that_blocks_itself_gets_an_error(impatient):
+    """A task that holds a transaction and writes outside it, on either store, raises instead of
+    hanging.
+    """
     database = MemDatabase()
     async with MemStore(database=database) as one, MemStore(database=database) as two:
         async with one.begin_tx() as tx:
@@ -191,7 +203,9 @@ async def test_a_task_does_not_wait_for_itself_for_ever(impatient):
 
 
 async def test_heartbeats_go_before_transactions_that_wait(store, other, database, clock):
-    """Behind an open transaction of another store, a heartbeat passes those that want one too."""
+    """When an open transaction ends, a waiting heartbeat runs before a transaction that waited
+    longer.
+    """
     done = []
     async with MemStore(clock=clock, database=database) as third:
         await store.queue("q").enqueue(1)
@@ -220,7 +234,9 @@ async def test_a_lost_handle_frees_the_database(store, other):
 
 
 async def test_closing_one_store_leaves_the_others_alone(database, store):
-    """Its transaction is rolled back and its receivers end; another store's go on."""
+    """Closing a store rolls back its transaction and ends its receivers. Another store keeps
+    working.
+    """
     another = MemStore(database=database)
     await another.open()
     tx = await another.begin_tx()
@@ -249,8 +265,8 @@ async def test_a_call_that_waits_when_its_store_closes_does_nothing(database, st
     assert [] == await store.queue("q").jobs()
 
 
-async def test_a_loop_of_calls_lets_others_run(store):
-    """Nothing is waited for in memory, and still each call gives the other tasks a turn."""
+async def test_every_call_yields_to_the_event_loop(store):
+    """A loop of store calls lets other tasks run, although the memory engine does no I/O."""
     ran = []
 
     async def background():
@@ -267,7 +283,7 @@ async def test_a_loop_of_calls_lets_others_run(store):
 
 
 def test_two_loops_do_not_share_a_database():
-    """While stores of one loop are open, a store of another loop is refused, whatever thread."""
+    """While a store is open on a `MemDatabase`, opening one from another event loop raises."""
     database = MemDatabase()
     refusals = []
 
@@ -287,8 +303,8 @@ def test_two_loops_do_not_share_a_database():
     assert 1 == len(refusals)
 
 
-def test_of_two_loops_that_come_at_once_one_is_refused(monkeypatch):
-    """A new database belongs to one of two threads' loops, however close together they come."""
+def test_only_one_of_two_racing_loops_opens_a_database(monkeypatch):
+    """When two threads' event loops open a new `MemDatabase` at once, exactly one succeeds."""
     connect = memory._connect
     begun = threading.Event()
 
@@ -322,8 +338,10 @@ def test_of_two_loops_that_come_at_once_one_is_refused(monkeypatch):
     assert (1, 1) == (len(opened), len(refused))
 
 
-def test_a_database_goes_on_with_the_next_loop():
-    """Once the stores of one loop are closed, another loop finds what they committed."""
+def test_a_database_can_move_to_a_new_event_loop():
+    """After one event loop's stores are closed, another loop can use the same database and its
+    data.
+    """
     database = MemDatabase()
 
     async def count():
@@ -333,8 +351,10 @@ def test_a_database_goes_on_with_the_next_loop():
     assert [1, 2, 3] == [asyncio.run(count()) for _ in range(3)]
 
 
-def test_what_a_dead_loop_left_open_is_undone():
-    """A store that was not closed before its loop ended holds nobody up and commits nothing."""
+def test_a_transaction_left_by_a_closed_loop_is_rolled_back():
+    """A transaction that was still open when its event loop ended commits nothing and blocks no
+    writer.
+    """
     database = MemDatabase()
 
     async def leave():

@@ -27,7 +27,9 @@ async def test_float_durations_round_up():
 
 
 def test_sqlalchemy_url_keeps_its_password():
-    """`str(engine.url)` would replace the password with asterisks."""
+    """`App` keeps the password of a SQLAlchemy `URL`, which `str()` would replace with
+    asterisks.
+    """
     url = "postgresql://shop:p%40ss@localhost/shop"
     assert App(make_url(url))._source.configured == url
 
@@ -44,7 +46,7 @@ def test_sqlalchemy_url_keeps_its_password():
     ],
 )
 async def test_wrong_call_is_rejected(args, kwargs):
-    """Missing, surplus, repeated and unknown arguments store nothing."""
+    """`enqueue` with missing, surplus, repeated or unknown arguments raises and stores nothing."""
     async with MemStore() as store:
         task = App(store).task(lambda a, b=0, *, c: (a, b, c), name="t")
         with pytest.raises(TypeError, match="task 't'"):
@@ -54,8 +56,10 @@ async def test_wrong_call_is_rejected(args, kwargs):
 
 
 @pytest.mark.parametrize(("delay", "expires"), [(60, 90), (1, 2), (0, 1), (5, 6), (1.5, 9.5)])
-async def test_assertions_compare_the_times_that_were_asked(delay, expires):
-    """In real time, the rounding of a task's times does not show in `assert_enqueued`."""
+async def test_assert_enqueued_matches_requested_times_on_a_real_clock(delay, expires):
+    """On the real clock, `assert_enqueued` matches the requested `delay` and `expires` despite
+    rounding.
+    """
     async with MemStore() as store:
         task = App(store).task(mail)
         await task.using(delay=delay, expires=expires).enqueue()

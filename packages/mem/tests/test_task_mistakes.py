@@ -19,8 +19,10 @@ def pay(alk_store):
     return App(alk_store).task(lambda amount: amount, name="pay")
 
 
-async def test_only_a_dropped_enqueue_is_logged(pay, caplog):
-    """`enqueue` is still a coroutine function to frameworks that check."""
+async def test_an_enqueue_that_is_never_awaited_is_logged(pay, caplog):
+    """An `enqueue` that is never awaited is logged, and an awaited one is not. `inspect` still sees
+    `enqueue` as a coroutine function.
+    """
     assert inspect.iscoroutinefunction(pay.enqueue)
     assert inspect.iscoroutinefunction(functools.partial(pay.enqueue, 1))
     await asyncio.create_task(pay.enqueue(1))
@@ -32,8 +34,10 @@ async def test_only_a_dropped_enqueue_is_logged(pay, caplog):
     await assert_enqueued(pay, count=1)
 
 
-async def test_hints(pay):
-    """Celery's methods and an unannotated parameter get errors that say what to write."""
+async def test_common_mistakes_get_hints(pay):
+    """Calling Celery's `delay`, or passing a `Decimal` to an unannotated parameter, raises an error
+    that says what to write instead.
+    """
     for name in ("delay", "apply_async"):
         with pytest.raises(AttributeError, match="enqueue_sync"):
             getattr(pay, name)
@@ -43,7 +47,7 @@ async def test_hints(pay):
 
 
 async def test_releasing_an_unstarted_job_is_logged_at_debug(alk_store, caplog):
-    """A rate limit does this routinely."""
+    """When a rate limit makes a worker release a job, the log record has the level DEBUG."""
     caplog.set_level(logging.DEBUG, "alkstore_core")
     app, stop = App(alk_store), StopToken()
     task = app.task(stop.stop, name="t", rate_limit="1/h")

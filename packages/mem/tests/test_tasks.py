@@ -19,8 +19,10 @@ def app(alk_store):
         yield app
 
 
-async def test_arguments_and_results(app, alk_store):
-    """Arguments are matched by name and type, and a drained job has its result and progress."""
+async def test_helpers_match_task_arguments_and_store_results(app, alk_store):
+    """`assert_enqueued` matches a task's arguments by name, and `drain` stores its result and
+    progress.
+    """
 
     @app.task(keep_result=60)
     async def pair(key: UUID, numbers: tuple[int, int]) -> UUID:
@@ -41,8 +43,10 @@ async def test_arguments_and_results(app, alk_store):
         current_job()
 
 
-def test_whole_app_blocks(alk_sync_store):
-    """Tasks, handlers, middlewares and the lifespan run; plain functions in the test's thread."""
+def test_sync_drain_runs_a_whole_app(alk_sync_store):
+    """On a `SyncStore`, `drain` runs an App's tasks, handlers, middlewares and lifespan.
+    Synchronous handlers run in the test's thread.
+    """
     log = []
 
     @contextlib.asynccontextmanager
@@ -75,7 +79,9 @@ def test_whole_app_blocks(alk_sync_store):
 
 
 async def test_retries_and_snooze(app, alk_clock):
-    """A snooze uses no attempt, errors reach the test, and the ref reports them."""
+    """Under `drain`, a snooze uses no attempt, a task's error reaches the test, and the job's ref
+    reports each failed attempt.
+    """
     start = alk_clock.now()
 
     @app.task(max_attempts=2, keep_result=60)
@@ -94,7 +100,9 @@ async def test_retries_and_snooze(app, alk_clock):
 
 
 async def test_periodic_tasks(app, alk_clock):
-    """Each occurrence runs once, whether the test or `drain` moves the clock."""
+    """`drain` runs each occurrence of a cron task once, whether the test or `drain` moves the
+    clock.
+    """
     start = alk_clock.now()
 
     @app.task(cron="0 3 * * *", timezone="Europe/Berlin")
@@ -109,8 +117,8 @@ async def test_periodic_tasks(app, alk_clock):
     assert start + 3 * 86_400 == alk_clock.now()
 
 
-def test_own_store():
-    """Without a store argument the helpers use the App's own."""
+def test_helpers_default_to_the_apps_store():
+    """Without a store argument, `assert_enqueued` and `drain` use the App's own store."""
     app = App("mem:")
     double = app.task(lambda n: 2 * n, name="double", keep_result=9)
     ref = double.enqueue_sync(4)
@@ -121,7 +129,9 @@ def test_own_store():
 
 
 async def test_times_of_a_replaced_job(app, alk_clock):
-    """`delay` and `expires` count from the last call, although the job keeps its creation time."""
+    """After `replace=True`, `assert_enqueued` counts `delay` and `expires` from the
+    last enqueue.
+    """
     task = app.task(lambda: None, name="index").using(unique_key=1, replace=True)
     for options in {"delay": 30}, {"delay": 30, "expires": timedelta(minutes=1)}, {}:
         await task.using(**options).enqueue()

@@ -1,4 +1,4 @@
-"""Do what the lines say: [verb, argument, ...] in, ["ok", value] or ["error", text] out.
+"""Run commands from stdin: [verb, argument, ...] in, ["ok", value] or ["error", text] out.
 
 actor.py kv DRIVER DIRECTORY     a LocalKv; opened by "open"
 actor.py sqlite PATH             the plain sqlite3 module
@@ -17,13 +17,13 @@ import sys
 
 
 def say(kind, value) -> None:
-    """Answer."""
+    """Write one reply."""
     sys.stdout.write(f"{json.dumps([kind, value])}\n")
     sys.stdout.flush()
 
 
 class Raw:
-    """A plain connection; values are text, for JSON's sake."""
+    """A plain database connection. Bytes are returned as text, so that they fit in JSON."""
 
     def __init__(self, connect) -> None:
         self._connect = connect
@@ -34,7 +34,7 @@ class Raw:
         self._connection = self._connect()
 
     def close(self) -> None:
-        """Let go of it."""
+        """Close the connection."""
         connection, self._connection = self._connection, None
         connection.close()
 
@@ -53,11 +53,11 @@ class Keys:
         self._kv = LocalKv(directory, driver=driver)
 
     async def open(self) -> None:
-        """Open it."""
+        """Open the store."""
         await self._kv.open()
 
     async def close(self) -> None:
-        """Close it."""
+        """Close the store."""
         await self._kv.close()
 
     async def put(self, key, value, **options):
@@ -65,18 +65,18 @@ class Keys:
         return await self._kv.put(key, value.encode(), **options)
 
     async def get(self, key):
-        """The text, or null."""
+        """Return a key's value as text, or None."""
         entry = await self._kv.get(key)
         return entry and entry.value.decode()
 
     async def take(self, names):
-        """Which of the names were put by us, each if absent, all at once."""
+        """Put all names concurrently with `if_absent`, and return those that were written."""
         calls = [self._kv.put(name, b"x", if_absent=True) for name in names]
         won = await asyncio.gather(*calls)
         return [name for name, did in zip(names, won, strict=True) if did]
 
     async def increment(self, key, times) -> int:
-        """Add 1 so many times, each by compare and set; returns how often it had to try again."""
+        """Add 1 by compare-and-set, `times` times, and return the number of retries."""
         again = 0
         for _ in range(times):
             while True:
@@ -88,7 +88,7 @@ class Keys:
         return again
 
     async def stream(self, start) -> None:
-        """Put numbers until the end of the process; say each when it is durable."""
+        """Put numbers until the process is killed, and report each once it is committed."""
         number = start
         while True:
             await self._kv.put(f"n:{number}", str(number).encode())
@@ -101,7 +101,7 @@ class Keys:
 
 
 def obey_file_modes() -> None:
-    """Even root has to from here on."""
+    """Drop all capabilities, so that file permissions apply even to root."""
     version_3 = 0x20080522
     header = (ctypes.c_uint32 * 2)(version_3, 0)
     nothing = (ctypes.c_uint32 * 6)()
@@ -111,14 +111,14 @@ def obey_file_modes() -> None:
 
 
 def limit_files(size) -> None:
-    """Let no file grow beyond so many bytes; null for no limit."""
+    """Limit the size of files to `size` bytes. None removes the limit."""
     signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
     _, hard = resource.getrlimit(resource.RLIMIT_FSIZE)
     resource.setrlimit(resource.RLIMIT_FSIZE, (hard if size is None else size, hard))
 
 
 def target(kind, *arguments):
-    """What the orders are for."""
+    """Return the object whose methods the commands call."""
     if kind == "kv":
         return Keys(*arguments)
     (path,) = arguments
@@ -137,7 +137,7 @@ def target(kind, *arguments):
 
 
 async def main() -> None:
-    """Read orders to the end of the input."""
+    """Run commands until the input ends."""
     subject = target(*sys.argv[1:])
     free = {"obey_file_modes": obey_file_modes, "limit_files": limit_files}
     loop = asyncio.get_running_loop()
@@ -148,7 +148,7 @@ async def main() -> None:
             value = (free.get(verb) or getattr(subject, verb))(*arguments, **options)
             if asyncio.iscoroutine(value):
                 value = await value
-        except Exception as error:  # noqa: BLE001 - told to whoever gave the order
+        except Exception as error:  # noqa: BLE001 - reported to the test
             say("error", f"{type(error).__name__} {error}")
         else:
             say("ok", value)

@@ -12,7 +12,7 @@ from alkstore_localstores.owner.server import serving
 
 
 async def main(directory, port, driver, ahead) -> None:
-    """Say where, as a line."""
+    """Print the server's address, and serve until the process is killed."""
 
     def clock() -> int:
         return time.time_ns() // 1_000_000 + int(ahead)

@@ -12,13 +12,13 @@ from alkstore_localstores import LocalHttpQueue, LocalQueue, LocalStoreError
 
 
 def say(value) -> None:
-    """Answer."""
+    """Write one reply."""
     sys.stdout.write(f"{json.dumps(['ok', value])}\n")
     sys.stdout.flush()
 
 
 async def take(queue) -> list:
-    """All that is left for us, with several calls at once."""
+    """Receive concurrently until the queue is empty, and return the receipts."""
     receipts = []
 
     async def worker() -> None:
@@ -30,7 +30,7 @@ async def take(queue) -> list:
 
 
 async def main(kind, place, extra="sqlite3") -> None:
-    """Obey."""
+    """Run commands until the input ends."""
     queue = LocalHttpQueue(place, extra) if kind == "http" else LocalQueue(place, driver=extra)
     while line := await asyncio.to_thread(sys.stdin.readline):
         (order,) = json.loads(line)
