@@ -109,3 +109,9 @@ class Rig:
         self.store.close()
         while _database._stores:
             _database._stores.popitem()[1].close()
+
+
+def start(rig, pool, *arguments):
+    """Start a worker that logs to `worker.log`."""
+    quick = ["--without-gossip", "--without-heartbeat"]
+    return rig.start(pool, "--include=celery_depot", "--logfile=worker.log", *quick, *arguments)

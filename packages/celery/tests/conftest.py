@@ -1,9 +1,12 @@
 """Fixtures for the Celery package. The servers are those of the Postgres engine's tests."""
 
+import contextlib
 import sys
 from pathlib import Path
 
 import pytest
+
+from alkstore_core.cli._root import root
 
 sys.path.append(str(Path(__file__).parents[2] / "postgres/tests"))
 
@@ -37,3 +40,21 @@ def rigs(tmp_path):
 def rig(url, rigs):
     """A Celery application on each engine, without workers."""
     return rigs(url)
+
+
+@pytest.fixture
+def shop(rigs, tmp_path):
+    """An application on SQLite, without workers."""
+    return rigs(f"sqlite:///{tmp_path}/app.db")
+
+
+@pytest.fixture
+def command(capsys):
+    """A function that runs an `alkstore` command and returns all its output."""
+
+    def run(rig, words):
+        with contextlib.suppress(SystemExit):
+            root([*words.split(), "--url", rig.url])
+        return "".join(capsys.readouterr())
+
+    return run

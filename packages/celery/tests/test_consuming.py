@@ -2,31 +2,23 @@
 
 import os
 import signal
-import time
 from datetime import datetime
 from types import SimpleNamespace
 
 import pytest
 from celery import chord
-from celery.exceptions import ChordError, NotRegistered, TaskRevokedError
-from celery_rig import PATIENCE, receive, until
+from celery.exceptions import ChordError, NotRegistered
+from celery_rig import PATIENCE, receive, start, until
 from kombu import Queue
 from kombu.exceptions import OperationalError
-from kombu.serialization import registry
 
-from alkstore_celery import DeadMessageError, _deaths, _revokes
+from alkstore_celery import DeadMessageError, _deaths
 from alkstore_celery._database import values
 from alkstore_celery._leases import REQUEUED
 from alkstore_core.extensions import Deaths
 
 CELERY = Queue("celery", no_declare=True)
 slow = pytest.mark.slow
-
-
-def start(rig, pool, *arguments):
-    """Start a worker that logs to `worker.log`."""
-    quick = ["--without-gossip", "--without-heartbeat"]
-    return rig.start(pool, "--include=celery_depot", "--logfile=worker.log", *quick, *arguments)
 
 
 def use_deliveries(rig, *errors):
@@ -195,105 +187,6 @@ def test_a_prefetched_task_that_was_lost_does_not_run(postgres_url, rigs):
         result.get(PATIENCE)
     until(rig.is_idle)
     assert [1, 0, 1] == [len(rig.runs(name)) for name in ("freeze", "lost", "expired")]
-
-
-@slow
-def test_a_revoke_needs_no_running_worker(postgres_url, rigs):
-    """Tasks revoked by id or stamp while no worker runs are discarded by a later worker, which also
-    fails their chord.
-    """
-    rig = rigs(postgres_url)
-    header = rig.sig("note", "ran").set(countdown=1, task_id="header")
-    whole = chord([header, rig.sig("echo", 1)], rig.sig("echo")).delay()
-    stamped = rig.sig("note", "ran")
-    stamped.stamp(order=7)
-    result = stamped.delay()
-    rig.app.control.revoke(["header"])
-    rig.app.control.revoke_by_stamped_headers({"order": [6, 7]})
-    start(rig, "threads")
-    assert isinstance(result.get(PATIENCE, propagate=False), TaskRevokedError)
-    assert isinstance(whole.get(PATIENCE, propagate=False), ChordError)
-    assert [] == rig.runs("ran")
-
-
-def test_a_revoke_is_stored_while_json_is_disabled(rig):
-    """`control.revoke` stores its revoke even if JSON is disabled, as `setup_security` does."""
-    registry.disable("json")
-    try:
-        rig.app.control.revoke("x")
-    finally:
-        registry.enable("json")
-    assert 1 == len(rig.store.call(values(rig.store.wrapped).scan, "revoked/"))
-
-
-@slow
-def test_a_discarded_task_does_not_revoke_its_id_again(postgres_url, rigs, monkeypatch):
-    """Discarding a revoked task does not renew the revoke, so a later message with the same id
-    runs.
-    """
-    monkeypatch.setattr(_revokes, "LATER_MESSAGES_S", 0)
-    rig = rigs(postgres_url)
-    rig.send("note", "old", task_id="x")
-    rig.app.control.revoke("x")
-    revoked_at = time.time()
-    until(lambda: rig.store.now() > revoked_at)
-    rig.send("note", "new", task_id="x")
-    start(rig, "threads")
-    until(rig.is_idle)
-    assert [0, 1] == [len(rig.runs(name)) for name in ("old", "new")]
-
-
-def test_a_revoke_is_stored_with_the_pickle_serializer(url, rigs):
-    """`control.revoke` stores its revoke when `task_serializer` is pickle."""
-    rig = rigs(url, settings={"task_serializer": "pickle"})
-    rig.app.control.revoke("x")
-    assert 1 == len(rig.store.call(values(rig.store.wrapped).scan, "revoked/"))
-
-
-def test_a_revoke_stays_within_its_control_exchange(url, rigs):
-    """A revoke applies only to workers with the same `control_exchange`, so applications can share
-    a database.
-    """
-    rig = rigs(url, settings={"control_exchange": "other"})
-    rig.send("echo", 1, task_id="x")
-    rig.app.control.revoke("x")
-    claimed = [(job, job.payload_as(dict)) for job in rig.queue.jobs()]
-    found = [
-        len(rig.store.call(_revokes.find, rig.store.wrapped, f"{name}.pidbox", claimed))
-        for name in ("celery", "other")
-    ]
-    assert [0, 1] == found
-
-
-def test_a_revoke_lasts_as_long_as_its_message(rig, monkeypatch):
-    """A stored revoke is kept while its message is queued and pruned afterwards. It does not cover
-    a message that was sent much later.
-    """
-    store = rig.store.wrapped
-    rig.send("echo", 1, task_id="x", countdown=10**7)
-    (job,) = rig.queue.jobs()
-    claimed = [(job, job.payload_as(dict))]
-
-    def is_revoked():
-        return bool(rig.store.call(_revokes.find, store, "celery.pidbox", claimed))
-
-    with monkeypatch.context() as patch:
-        patch.setattr(_revokes, "LATER_MESSAGES_S", -3600)
-        rig.app.control.revoke("x")
-    assert not is_revoked()
-    rig.app.control.revoke("x")
-
-    async def next_week(_):
-        return int(time.time()) + 7 * 86_400
-
-    monkeypatch.setattr(type(store), "now", next_week)
-    (before,) = rig.store.call(values(store).scan, "revoked/")
-    rig.store.call(_revokes.prune, store)
-    assert [before] == rig.store.call(values(store).scan, "revoked/")
-    assert is_revoked()
-    rig.app.control.purge()
-    rig.store.call(_revokes.prune, store)
-    until(lambda: not is_revoked())
 
 
 @slow

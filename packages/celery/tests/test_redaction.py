@@ -27,12 +27,6 @@ class Pin:
         return "<Pin>"
 
 
-@pytest.fixture
-def shop(rigs, tmp_path):
-    """An application on SQLite, without workers."""
-    return rigs(f"sqlite:///{tmp_path}/app.db")
-
-
 def last_call(shop):
     """Return what the tools read from the newest message."""
     return call_in(shop.queue.jobs()[-1].payload)

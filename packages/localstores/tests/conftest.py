@@ -14,7 +14,8 @@ import aiohttp
 import pytest
 import pytest_asyncio
 
-from alkstore_localstores import LocalKv
+from alkstore_localstores import LocalKv, LocalStoreError
+from alkstore_localstores._queue.local import LocalQueue
 from alkstore_localstores.owner.owner import QueueOwner
 from alkstore_localstores.owner.server import serving
 
@@ -218,3 +219,23 @@ def synced(monkeypatch):
 
     monkeypatch.setattr(os, "fsync", noting)
     return found
+
+
+async def code_of(awaitable):
+    """Return the code of the `LocalStoreError` that an awaitable must raise."""
+    with pytest.raises(LocalStoreError) as caught:
+        await awaitable
+    return caught.value.code
+
+
+async def turns() -> None:
+    """Let every task come as far as it can."""
+    for _ in range(10):
+        await asyncio.sleep(0)
+
+
+@pytest_asyncio.fixture
+async def queue(tmp_path, driver, clock):
+    """An open queue on the manual clock."""
+    async with LocalQueue(tmp_path / "queue", driver=driver, clock=clock) as queue:
+        yield queue

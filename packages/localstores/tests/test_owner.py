@@ -7,31 +7,15 @@ import stat
 from pathlib import Path
 
 import pytest
-from conftest import Served, runners
+from conftest import code_of, runners, turns
 
 from alkstore_localstores import LocalStoreError
 from alkstore_localstores._queue.local import LocalQueue
-from alkstore_localstores._queue.messages import QueueStats
-from alkstore_localstores.owner._admin import ask, carry_out
 from alkstore_localstores.owner._state import OwnerLock, StateDirectory
-from alkstore_localstores.owner._tokens import Tokens
 from alkstore_localstores.owner.owner import QueueOwner
 from alkstore_localstores.owner.server import serving
 
 TEXT = {"type": "text", "data": "x"}
-
-
-async def code_of(awaitable):
-    """Return the code of the `LocalStoreError` that an awaitable must raise."""
-    with pytest.raises(LocalStoreError) as caught:
-        await awaitable
-    return caught.value.code
-
-
-async def turns() -> None:
-    """Let every task come as far as it can."""
-    for _ in range(10):
-        await asyncio.sleep(0)
 
 
 async def test_every_operation_answers_as_documented(served, clock):
@@ -90,102 +74,6 @@ async def test_an_invalid_queue_name_is_rejected(owner, tmp_path, snapshot, reso
     assert "INVALID_INPUT" == await code_of(owner.delete(resource))
     assert before.keys() == snapshot(tmp_path).keys()
     assert [] == owner.resources
-
-
-async def test_a_token_survives_restarts(tmp_path, driver):
-    """After the owner restarts, a queue has the same token and still has its message."""
-    async with QueueOwner(tmp_path, driver=driver) as owner:
-        token = await owner.create("jobs")
-        async with owner.use("jobs") as queue:
-            await queue.send("x")
-        assert token == await owner.create("jobs")
-    async with QueueOwner(tmp_path, driver=driver) as owner:
-        assert owner.tokens.accepts("jobs", token.encode())
-        assert token == await owner.create("jobs")
-        assert QueueStats(1, 1, 0, 0) == await owner.stats("jobs")
-
-
-async def test_a_token_is_valid_only_for_its_own_queue(owner):
-    """Each queue gets a different token, which no other queue accepts."""
-    first, second = await owner.create("a"), await owner.create("b")
-    assert first != second
-    assert 43 == len(first)
-    accepts = owner.tokens.accepts
-    assert accepts("a", first.encode())
-    assert not accepts("a", second.encode())
-    assert not accepts("b", first.encode())
-    assert not accepts("c", first.encode())
-    assert not accepts("a", first[:-1].encode())
-    assert owner.tokens.accepts_any(second.encode())
-    assert not owner.tokens.accepts_any(b"")
-
-
-@pytest.mark.parametrize("content", ["", "short\n", "x" * 200, "\x00" * 43])
-def test_a_damaged_token_file_is_an_error(tmp_path, content):
-    """An empty or malformed token file raises LOCAL_FILESYSTEM_ERROR instead of being used."""
-    path = tmp_path / "jobs"
-    path.touch(0o600)
-    path.write_text(content)
-    with pytest.raises(LocalStoreError, match="not contain a valid token") as caught:
-        Tokens(tmp_path).issue("jobs")
-    assert "LOCAL_FILESYSTEM_ERROR" == caught.value.code
-
-
-def test_a_token_file_that_others_can_read_is_an_error(tmp_path):
-    """A group-readable token file raises an error that shows its mode, but not the token."""
-    token = Tokens(tmp_path).issue("jobs")
-    (tmp_path / "jobs").chmod(0o640)
-    with pytest.raises(LocalStoreError, match="640") as caught:
-        Tokens(tmp_path).issue("jobs")
-    assert token not in str(caught.value)
-
-
-def test_a_symlinked_token_file_is_an_error(tmp_path):
-    """`Tokens.issue` raises if a queue's token file is a symlink."""
-    Tokens(tmp_path).issue("jobs")
-    (tmp_path / "other").symlink_to(tmp_path / "jobs")
-    with pytest.raises(LocalStoreError):
-        Tokens(tmp_path).issue("other")
-
-
-async def test_an_unusable_token_blocks_only_http_access_to_its_queue(tmp_path, caplog):
-    """With a world-readable token file, the owner still starts and counts the queue's messages. It
-    logs why and answers 401 until the mode is fixed.
-    """
-    async with QueueOwner(tmp_path) as owner:
-        await owner.create("good")
-        token = await owner.create("open")
-        async with owner.use("open") as queue:
-            await queue.send("x")
-    path = tmp_path / "queue-tokens" / "open"
-    path.chmod(0o644)
-    async with QueueOwner(tmp_path) as owner:
-        assert ["good", "open"] == owner.resources
-        assert QueueStats(1, 1, 0, 0) == await owner.stats("open")
-        rows = await carry_out(owner, None, {"command": "stats"})
-        assert [("good", 0), ("open", 1)] == [(row["resource"], row["total"]) for row in rows]
-        assert "LOCAL_FILESYSTEM_ERROR" == await code_of(owner.create("open"))
-        async with serving(owner, request_seconds=1) as address:
-            for shown in (token, ""):
-                served = Served(owner, address, shown, "open")
-                status, envelope = await served.ask("stats")
-                assert (401, "LOCAL_QUEUE_UNAUTHORIZED") == (status, envelope["code"])
-            path.chmod(0o600)
-            assert token == await owner.create("open")
-            assert 200 == (await Served(owner, address, token, "open").ask("stats"))[0]
-    assert "'open' is not served over HTTP" in caplog.text
-
-
-async def test_a_queue_without_a_token_gets_one(tmp_path):
-    """A queue directory without a token, such as a migrated one, gets a token and keeps its
-    messages.
-    """
-    async with LocalQueue(tmp_path / "queue-owned" / "moved") as queue:
-        await queue.send("kept")
-    async with QueueOwner(tmp_path) as owner:
-        assert ["moved"] == owner.resources
-        assert owner.tokens.accepts("moved", (await owner.create("moved")).encode())
-        assert 1 == (await owner.stats("moved")).total
 
 
 async def test_a_legacy_directory_blocks_its_queue(tmp_path, driver, snapshot):
@@ -320,51 +208,6 @@ async def test_a_failed_directory_removal_still_deletes_the_queue(tmp_path, monk
         assert ["jobs"] == [path.name for path in (tmp_path / "queue-tokens").iterdir()]
 
 
-async def test_an_unrevoked_token_is_not_reused_after_a_restart(tmp_path, monkeypatch):
-    """If `delete` fails to revoke a token, a new queue of that name does not accept the old token,
-    even after a restart.
-    """
-
-    def refuse(_, resource) -> None:
-        raise LocalStoreError("LOCAL_FILESYSTEM_ERROR", f"{resource} stays")
-
-    async with QueueOwner(tmp_path) as owner:
-        token = await owner.create("jobs")
-        other = await owner.create("other")
-        with monkeypatch.context() as patch:
-            patch.setattr(Tokens, "revoke", refuse)
-            assert await code_of(owner.delete("jobs")) == "LOCAL_FILESYSTEM_ERROR"
-            assert await code_of(owner.create("jobs")) == "LOCAL_FILESYSTEM_ERROR"
-        assert [path.name for path in (tmp_path / "queue-owned").glob("jobs")] == []
-        with monkeypatch.context() as patch:
-            patch.setattr(Tokens, "issue", refuse)
-            assert await code_of(owner.create("jobs")) == "LOCAL_FILESYSTEM_ERROR"
-        assert owner.resources == ["other"]
-    async with QueueOwner(tmp_path) as owner:
-        assert not owner.tokens.accepts("jobs", token.encode())
-        new = await owner.create("jobs")
-        assert new != token
-        assert new == await owner.create("jobs")
-        assert other == await owner.create("other")
-
-
-async def test_a_new_queue_after_a_failed_revocation_has_a_new_token(tmp_path, monkeypatch):
-    """If `delete` fails to revoke a token, the same owner recreates the queue with a new token."""
-
-    def refuse(*_) -> None:
-        raise LocalStoreError("LOCAL_FILESYSTEM_ERROR", "it stays")
-
-    async with QueueOwner(tmp_path) as owner:
-        token = await owner.create("jobs")
-        with monkeypatch.context() as patch:
-            patch.setattr(Tokens, "revoke", refuse)
-            assert await code_of(owner.delete("jobs")) == "LOCAL_FILESYSTEM_ERROR"
-        new = await owner.create("jobs")
-        assert new != token
-        assert not owner.tokens.accepts("jobs", token.encode())
-        assert new == await owner.create("jobs")
-
-
 async def test_deleting_a_symlinked_queue_keeps_its_target(tmp_path):
     """If a queue's directory is a symlink, `delete` removes the link and keeps the
     target's files.
@@ -380,19 +223,6 @@ async def test_deleting_a_symlinked_queue_keeps_its_target(tmp_path):
         assert [] == owner.resources
     assert [] == list((tmp_path / "state" / "queue-owned").iterdir())
     assert (elsewhere / "localqueue.sqlite").is_file()
-
-
-async def test_a_token_survives_a_temporarily_missing_directory(tmp_path):
-    """If the queues' directory is missing at one start, their tokens work again when it returns."""
-    async with QueueOwner(tmp_path) as owner:
-        token = await owner.create("jobs")
-    (tmp_path / "queue-owned").rename(tmp_path / "unmounted")
-    async with QueueOwner(tmp_path) as owner:
-        assert [] == owner.resources
-        assert not owner.tokens.accepts("jobs", token.encode())
-    (tmp_path / "unmounted").rename(tmp_path / "queue-owned")
-    async with QueueOwner(tmp_path) as owner:
-        assert owner.tokens.accepts("jobs", token.encode())
 
 
 async def test_close_waits_for_running_operations(tmp_path, driver):
@@ -418,77 +248,6 @@ async def test_concurrent_creations_make_one_queue(owner):
     assert 1 == len(set(tokens))
 
 
-async def test_admin_commands_work_with_and_without_a_server(tmp_path, driver):
-    """Admin commands go through a running server's private Unix socket, and open the state
-    directory themselves if no server runs.
-    """
-    state = tmp_path / "state"
-    made = await asyncio.to_thread(ask, state, {"command": "create", "resource": "before"})
-    assert made["endpoint"] is None
-    async with QueueOwner(state, driver=driver) as owner, serving(owner) as address:
-        assert 0o600 == stat.S_IMODE((state / "owner.sock").stat().st_mode)
-        made = await asyncio.to_thread(ask, state, {"command": "create", "resource": "jobs"})
-        assert f"{address}/queues/jobs" == made["endpoint"]
-        assert owner.tokens.accepts("jobs", made["token"].encode())
-        async with owner.use("jobs") as queue:
-            await queue.send("x")
-        found = await asyncio.to_thread(ask, state, {"command": "stats"})
-        assert [("before", 0), ("jobs", 1)] == [(row["resource"], row["total"]) for row in found]
-        await asyncio.to_thread(ask, state, {"command": "delete", "resource": "jobs"})
-        for request in ({"command": "delete", "resource": "jobs"}, {"command": "reboot"}, []):
-            with pytest.raises(LocalStoreError) as caught:
-                await asyncio.to_thread(ask, state, request)
-            assert "INVALID_INPUT" == caught.value.code
-    assert not (state / "owner.sock").exists()
-    found = await asyncio.to_thread(ask, state, {"command": "stats"})
-    assert ["before"] == [row["resource"] for row in found]
-
-
-async def test_endpoints_use_the_public_url(tmp_path):
-    """With `serving(url=...)`, a new queue's endpoint has that URL instead of the listening
-    address.
-    """
-    async with (
-        QueueOwner(tmp_path) as owner,
-        serving(owner, url="http://queues.internal:8071/") as address,
-    ):
-        made = await asyncio.to_thread(ask, tmp_path, {"command": "create", "resource": "jobs"})
-    assert "http://queues.internal:8071" == address
-    assert "http://queues.internal:8071/queues/jobs" == made["endpoint"]
-
-
-async def test_a_long_path_of_the_socket_works(tmp_path):
-    """The admin socket works in a state directory whose path exceeds the limit for socket paths."""
-    state = tmp_path / ("d" * 100) / ("e" * 100)
-    async with QueueOwner(state) as owner, serving(owner):
-        made = await asyncio.to_thread(ask, state, {"command": "create", "resource": "jobs"})
-        assert made["endpoint"]
-
-
-async def test_a_stale_admin_socket_is_ignored(tmp_path):
-    """A socket file that a killed server left behind blocks neither commands nor the
-    next server.
-    """
-    async with QueueOwner(tmp_path) as owner, serving(owner):
-        os.link(tmp_path / "owner.sock", tmp_path / "left")
-    (tmp_path / "left").rename(tmp_path / "owner.sock")
-    made = await asyncio.to_thread(ask, tmp_path, {"command": "create", "resource": "jobs"})
-    assert made["endpoint"] is None
-    async with QueueOwner(tmp_path) as owner, serving(owner):
-        made = await asyncio.to_thread(ask, tmp_path, {"command": "create", "resource": "jobs"})
-        assert made["endpoint"]
-
-
-async def test_stats_and_delete_do_not_create_a_state_directory(tmp_path):
-    """The `stats` and `delete` commands raise for a missing state directory, and do not
-    create it.
-    """
-    for request in ({"command": "stats"}, {"command": "delete", "resource": "jobs"}):
-        with pytest.raises(LocalStoreError, match="not a state directory"):
-            await asyncio.to_thread(ask, tmp_path / "typo", request)
-    assert not (tmp_path / "typo").exists()
-
-
 async def test_a_port_in_use_is_an_error(served, tmp_path):
     """`serving` on a port that is in use raises an error that names the port."""
     async with QueueOwner(tmp_path / "other") as other:
@@ -496,36 +255,6 @@ async def test_a_port_in_use_is_an_error(served, tmp_path):
             async with serving(other, port=served.port):
                 pass
     assert "LOCAL_FILESYSTEM_ERROR" == caught.value.code
-
-
-def descriptors() -> int:
-    """How many files this process has open."""
-    return len(list(Path("/proc/self/fd").iterdir()))
-
-
-async def test_a_failed_create_leaks_no_descriptors(owner):
-    """If `create` fails because the token cannot be read, it closes the queue that it opened."""
-    owner.state.tokens.mkdir(mode=0o700, exist_ok=True)
-    token = owner.state.tokens / "jobs"
-    token.mkdir()
-    before = descriptors()
-    for _ in range(3):
-        assert await code_of(owner.create("jobs")) == "LOCAL_FILESYSTEM_ERROR"
-    assert descriptors() == before
-    token.rmdir()
-    assert await owner.create("jobs")
-
-
-async def test_a_binary_token_file_affects_only_its_queue(tmp_path, driver):
-    """If one token file is not text, the owner still starts and accepts other queues' tokens."""
-    async with QueueOwner(tmp_path, driver=driver) as owner:
-        token = await owner.create("good")
-        await owner.create("odd")
-    (tmp_path / "queue-tokens" / "odd").write_bytes(b"\xff\xfe")
-    async with QueueOwner(tmp_path, driver=driver) as owner:
-        assert owner.resources == ["good", "odd"]
-        assert owner.tokens.accepts("good", token.encode())
-        assert await code_of(owner.create("odd")) == "LOCAL_FILESYSTEM_ERROR"
 
 
 async def cancel_twice(task, reached) -> None:
@@ -666,38 +395,9 @@ async def test_an_unreadable_queues_directory_is_an_error(tmp_path, monkeypatch)
     assert await code_of(QueueOwner(tmp_path).start()) == "LOCAL_FILESYSTEM_ERROR"
 
 
-async def test_the_admin_socket_reports_an_unexpected_exception(served, monkeypatch, caplog):
-    """If a command raises unexpectedly, the caller gets an internal error, and the next command
-    works.
-    """
-
-    async def fail(*_):
-        raise RuntimeError("a defect")
-
-    state = served.owner.state.path
-    with monkeypatch.context() as patch:
-        patch.setattr(QueueOwner, "create", fail)
-        with pytest.raises(LocalStoreError, match=r"a defect.*unknown") as caught:
-            await asyncio.to_thread(ask, state, {"command": "create", "resource": "new"})
-    assert (caught.value.code, caught.value.internal) == ("QUEUE_OPERATION_FAILED", True)
-    assert "a command failed" in caplog.text
-    assert await asyncio.to_thread(ask, state, {"command": "create", "resource": "new"})
-
-
 @pytest.mark.parametrize("path", ["a\0b", 5, None])
 def test_a_state_directory_that_is_not_a_path_is_rejected(path):
     """`QueueOwner` raises INVALID_INPUT for None, a number, or a path with a NUL character."""
     with pytest.raises(LocalStoreError) as caught:
         QueueOwner(path)
     assert caught.value.code == "INVALID_INPUT"
-
-
-@pytest.mark.parametrize("line", [b"[" * 100_000, b"\xff", b"{"], ids=["deep", "bytes", "half"])
-async def test_the_admin_socket_rejects_malformed_json(served, line):
-    """A line of malformed JSON on the admin socket is answered with INVALID_INPUT."""
-    reader, writer = await asyncio.open_unix_connection(str(served.owner.state.socket))
-    writer.write(line + b"\n")
-    answer = await reader.read()
-    writer.close()
-    await writer.wait_closed()
-    assert b"INVALID_INPUT" in answer

@@ -2,60 +2,18 @@
 
 import asyncio
 import json
-import logging
 import uuid
 from datetime import timedelta
 
 import pytest
-import pytest_asyncio
-from sqlalchemy import text
+from conftest import code_of
+from queue_rows import LEASE, change, payloads, rows
 
-from alkstore_core.sql.op import Mode
 from alkstore_localstores import LocalStoreError
-from alkstore_localstores._queue import ops as queue_ops
 from alkstore_localstores._queue.local import LocalQueue
 from alkstore_localstores._queue.messages import QueueMessage, QueueStats
 
 pytestmark = pytest.mark.oldest
-
-LEASE = 30_000
-
-
-@pytest_asyncio.fixture
-async def queue(tmp_path, driver, clock):
-    """An open queue on the manual clock."""
-    async with LocalQueue(tmp_path / "queue", driver=driver, clock=clock) as queue:
-        yield queue
-
-
-async def rows(queue, sql, **parameters):
-    """Run SQL on the queue's own connection, and return the rows."""
-
-    def op():
-        return (yield text(sql), parameters).rows
-
-    return await queue._file.run(Mode.WRITE, op)
-
-
-async def change(queue, sql, **parameters):
-    """Change the queue's file with raw SQL, as another program might."""
-
-    def op():
-        return (yield text(sql), parameters).count
-
-    return await queue._file.run(Mode.WRITE, op)
-
-
-async def code_of(awaitable):
-    """Return the code of the `LocalStoreError` that an awaitable must raise."""
-    with pytest.raises(LocalStoreError) as caught:
-        await awaitable
-    return caught.value.code
-
-
-def payloads(messages):
-    """Return the payloads of messages."""
-    return [message.payload for message in messages]
 
 
 async def test_a_value_comes_back_as_it_was_sent(queue):
@@ -374,145 +332,6 @@ async def test_send_text_accepts_an_empty_string(queue):
     assert [""] == payloads(await queue.receive())
 
 
-async def test_a_batch_has_an_outcome_for_each_input(queue):
-    """`send_batch` returns one outcome for each input, in order, and stores only the
-    valid inputs.
-    """
-    values = [*range(23), float("nan"), "x" * 70_000, 23]
-    outcomes = await queue.send_batch(iter(values))
-    assert ["sent"] * 23 + ["rejected"] * 2 + ["sent"] == [outcome.status for outcome in outcomes]
-    assert ["INVALID_INPUT", "QUEUE_MESSAGE_SIZE_INVALID"] == [o.code for o in outcomes[23:25]]
-    assert {"status": "sent"} == outcomes[0].as_json()
-    assert {"status", "code", "message"} == set(outcomes[23].as_json())
-    found = []
-    while messages := await queue.receive(10):
-        found += payloads(messages)
-    assert list(range(24)) == found
-
-
-async def test_send_batch_text_rejects_empty_and_oversized_texts(queue):
-    """`send_batch_text` accepts texts of 1 to 65,536 bytes, and marks the others as rejected."""
-    outcomes = await queue.send_batch_text(["", "x", "x" * 65_536, "x" * 65_537])
-    assert ["rejected", "sent", "sent", "rejected"] == [outcome.status for outcome in outcomes]
-    assert "QUEUE_MESSAGE_SIZE_INVALID" == outcomes[0].code == outcomes[3].code
-
-
-async def test_an_empty_batch_returns_no_outcomes(queue):
-    """`send_batch`, `send_batch_text` and `ack_batch` return an empty list for empty input."""
-    assert [] == await queue.send_batch([])
-    assert [] == await queue.send_batch_text([])
-    assert [] == await queue.ack_batch([])
-
-
-async def test_ack_batch_fails_only_stale_receipts(queue, clock):
-    """In `ack_batch`, a stale receipt fails, while current, repeated and unknown ones succeed."""
-    await queue.send_batch(range(12))
-    stale = (await queue.receive())[0].receipt_handle
-    clock.now += LEASE
-    current = [m.receipt_handle for m in await queue.receive(10)]
-    current += [m.receipt_handle for m in await queue.receive(10)]
-    assert 12 == len(current)
-    outcomes = await queue.ack_batch([*current[1:], current[1], stale, "unknown"])
-    assert ["acknowledged"] * 12 + ["failed", "acknowledged"] == [o.status for o in outcomes]
-    assert "QUEUE_OPERATION_FAILED" == outcomes[12].code
-    assert {"status": "acknowledged"} == outcomes[0].as_json()
-    assert QueueStats(1, 0, 1, 0) == await queue.stats()
-
-
-FOREIGN = [
-    ("protobuf", "x"),
-    ("JSON", "1"),
-    ("json", "{"),
-    ("json", "NaN"),
-    ("json", ""),
-    ("json", '"\\ud800"'),
-    ("json", "[" * 128 + "]" * 128),
-    ("json", "9" * 400),
-]
-
-
-@pytest.mark.parametrize(("kind", "data"), FOREIGN)
-async def test_a_row_that_cannot_be_decoded_blocks_nothing(queue, caplog, kind, data):
-    """`receive` skips rows that it cannot decode, leaves them unchanged, logs each once, and
-    delivers the other messages.
-    """
-    insert = (
-        "INSERT INTO messages (payload_type, payload_data, enqueued_at, visible_at)"
-        " VALUES (:kind, :data, 0, 0)"
-    )
-    for _ in range(3):
-        await change(queue, insert, kind=kind, data=data)
-    await queue.send("good")
-    await queue.send("also good")
-    with caplog.at_level(logging.WARNING):
-        assert ["good"] == payloads(await queue.receive())
-        assert ["also good"] == payloads(await queue.receive(10))
-        assert [] == await queue.receive(10)
-    assert 3 == len([r for r in caplog.records if "cannot be decoded" in r.getMessage()])
-    found = await rows(queue, "SELECT visible_at, attempt, receipt_handle FROM messages LIMIT 3")
-    assert [(0, 0, None)] * 3 == [tuple(row) for row in found]
-    assert QueueStats(5, 3, 2, 0) == await queue.stats()
-    await queue.purge()
-    await queue.send("after")
-    assert ["after"] == payloads(await queue.receive(10))
-
-
-@pytest.mark.parametrize("attempt", [1.5, "many", -1, 2**63 - 1])
-async def test_a_row_with_an_invalid_attempt_blocks_nothing(queue, attempt):
-    """`receive` skips a row whose `attempt` is not a usable integer, and delivers the
-    next message.
-    """
-    await change(
-        queue,
-        "INSERT INTO messages (payload_type, payload_data, enqueued_at, visible_at, attempt)"
-        " VALUES ('text', 'x', 0, 0, :attempt)",
-        attempt=attempt,
-    )
-    await queue.send("good")
-    assert ["good"] == payloads(await queue.receive(10))
-    assert QueueStats(2, 1, 1, 0) == await queue.stats()
-
-
-async def test_many_broken_rows_leave_room_for_a_full_receive(queue):
-    """`receive(10)` still returns ten messages when 35 undecodable rows come before them."""
-    insert = (
-        "INSERT INTO messages (payload_type, payload_data, enqueued_at, visible_at)"
-        " VALUES ('json', '?', 0, 0)"
-    )
-    for _ in range(35):
-        await change(queue, insert)
-    await queue.send_batch(range(25))
-    for expected in (range(10), range(10, 20), range(20, 25)):
-        assert list(expected) == payloads(await queue.receive(10))
-
-
-async def test_a_row_with_invalid_utf8_blocks_nothing(tmp_path, clock):
-    """`receive` skips rows that contain invalid UTF-8, and delivers the next message."""
-    async with LocalQueue(tmp_path, clock=clock) as queue:
-        columns = "payload_type, payload_data, enqueued_at, visible_at, attempt"
-        for values in (
-            "'text', CAST(x'80' AS TEXT), 0, 0, 0",
-            "CAST(x'ff' AS TEXT), 'x', 0, 0, 0",
-            "'text', 'x', 0, 0, CAST(x'80' AS TEXT)",
-        ):
-            sql = f"INSERT INTO messages ({columns}) VALUES ({values})"
-            await change(queue, sql)
-        await queue.send("good")
-        assert ["good"] == payloads(await queue.receive(10))
-
-
-async def test_non_canonical_stored_json_is_delivered(queue):
-    """JSON that another program stored with spaces and unsorted keys is decoded and delivered."""
-    await change(
-        queue,
-        "INSERT INTO messages (payload_type, payload_data, enqueued_at, visible_at)"
-        " VALUES ('json', :data, 0, 0)",
-        data=' {"b": 1, "a" : [1E2]} ',
-    )
-    (message,) = await queue.receive()
-    assert {"b": 1, "a": [100.0]} == message.payload
-
-
 async def test_a_failed_receive_leases_nothing(queue):
     """If leasing one message fails, `receive` raises and all messages stay visible."""
     await queue.send_batch(range(3))
@@ -539,19 +358,6 @@ async def test_a_failed_send_does_not_affect_concurrent_sends(queue):
         isinstance(result, LocalStoreError) for result in results
     ]
     assert [0, 1, 2, 4, 5] == payloads(await queue.receive(10))
-
-
-async def test_a_failed_chunk_of_a_batch_affects_only_its_own_items(queue):
-    """If one chunk of ten in `send_batch` fails, its items are "unknown" and the rest are sent."""
-    await change(
-        queue,
-        "CREATE TRIGGER refuse BEFORE INSERT ON messages WHEN new.payload_data = '15'"
-        " BEGIN SELECT RAISE(ABORT, 'no'); END",
-    )
-    outcomes = await queue.send_batch(range(25))
-    assert ["sent"] * 10 + ["unknown"] * 10 + ["sent"] * 5 == [o.status for o in outcomes]
-    assert "QUEUE_OPERATION_FAILED" == outcomes[15].code
-    assert QueueStats(15, 15, 0, 0) == await queue.stats()
 
 
 async def test_messages_and_leases_survive_reopening(tmp_path, driver, clock):
@@ -650,25 +456,6 @@ async def test_messages_are_plain_values(queue):
     (message,) = await queue.receive()
     assert QueueMessage("json", {"a": 1}, message.receipt_handle, 1) == message
     assert json.dumps({"a": 1}) in repr(message).replace("'", '"')
-
-
-class Growing(set):
-    """A set of ids that grows right after its length has been taken."""
-
-    def __len__(self) -> int:
-        found = super().__len__()
-        self.update(range(1, 6))
-        return found
-
-
-async def test_concurrently_found_broken_rows_hide_no_message(queue):
-    """`receive` still finds the valid message if the set of known broken rows grows
-    while it runs.
-    """
-    await queue.send_batch(range(6))
-    await change(queue, "UPDATE messages SET payload_type = 'odd' WHERE id < 6")
-    found = await queue._file.run(Mode.WRITE, queue_ops.receive, 1, Growing())
-    assert [message.payload for message in found.messages] == [5]
 
 
 @pytest.mark.parametrize("huge", [10**5000, -(10**5000)], ids=["above", "below"])

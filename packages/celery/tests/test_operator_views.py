@@ -1,0 +1,228 @@
+"""How `Fleet` and the `alkstore` command show Celery's tasks, retries and workers."""
+
+import asyncio
+import enum
+import json
+import re
+import subprocess
+import sys
+import tracemalloc
+import uuid
+from datetime import date
+from unittest.mock import AsyncMock
+
+import pytest
+from attrs import evolve
+from celery_records import WORKER, acknowledged, as_worker, keep, reporter
+from celery_rig import until
+from kombu.utils import json as kombu_json
+
+from alkstore_celery import _calls
+from alkstore_core._state import frameworks, messages
+from alkstore_core._state.started import started_record
+from alkstore_core._store.records import Records
+from alkstore_core.fleet import Fleet
+from alkstore_core.spi import SearchSession
+from alkstore_core.sync import SyncFleet
+from alkstore_core.worker._loop.reporting import external
+
+Size = enum.IntEnum("Size", ["SMALL"])
+LONG = "x" * 2000 + "end"
+
+
+class Card:
+    """An argument that fails the test if it is unpickled."""
+
+    def __reduce__(self):
+        return pytest.fail, ("the message was unpickled",)
+
+    def __repr__(self):
+        return "<Card 1>"
+
+
+def test_arguments_are_real_unless_redacted_or_pickled(shop):
+    """Decoded arguments are shown only if Celery's own text for them has not been replaced."""
+    cases = [
+        ({"args": (1,), "kwargs": {"to": {1: ("é",)}}}, {"args": [1], "to": {"1": ["é"]}}),
+        ({"args": (LONG, 2), "compression": "zlib"}, {"args": [LONG, 2]}),
+        ({"kwargs": {"on": date.min, "s": "a'b\n"}}, {"on": "0001-01-01", "s": "a'b\n"}),
+        ({"args": (uuid.UUID(int=1),)}, {"args": [str(uuid.UUID(int=1))]}),
+        ({"args": ("secret",), "argsrepr": "hidden"}, {"args": "hidden"}),
+        ({"args": ("secret",), "argsrepr": ""}, {}),
+        (
+            {"kwargs": {"n": 1, "pin": 2}, "kwargsrepr": "{'n': 1, 'pin': '*'}"},
+            {"n": 1, "pin": "*"},
+        ),
+        ({"args": (Card(), -1.5), "serializer": "pickle"}, {"args": ["<Card 1>", -1.5]}),
+        ({"args": (1,), "kwargs": {"args": 2}}, {"args": [1], "kwargs": {"args": 2}}),
+        ({"args": (Size.SMALL,), "headers": {"n": float("nan")}}, {"args": [1]}),
+    ]
+    for options, expected in cases:
+        sent = shop.app.send_task("shop.pay", **options)
+        (found,) = SyncFleet(shop.store).search(ref=sent.id)
+        assert ("shop.pay", sent.id, expected) == (found.task, found.task_id, found.arguments)
+
+
+def test_a_redacted_argument_is_neither_printed_nor_matched(shop, command):
+    """`alkstore search` and `alkstore jobs` neither print nor match a redacted argument or the
+    encoded message body.
+    """
+    sent = shop.app.send_task("pay", ["secret"], {"order": 4711}, argsrepr="(***)")
+    body = json.loads(shop.queue.jobs()[0].payload)["body"]
+    for words in ("search --arg order=4711", "jobs celery", f"jobs celery --id {sent.id}"):
+        said = command(shop, words) + command(shop, f"{words} --json")
+        assert ("4711" in said, "secret" in said, body[:12] in said) == (True, False, False)
+    fleet = SyncFleet(shop.store)
+    assert [0, 0, 1] == [fleet.count_matching(text=t) for t in ("secret", body[:12], sent.id)]
+
+
+def test_json_output_has_the_stored_message(shop, command):
+    """`alkstore jobs --json` has the stored Celery message in `payload`, and the decoded call in
+    `call`.
+    """
+    sent = shop.app.send_task("pay", [1], countdown=3600)
+    (job,) = json.loads(command(shop, "jobs celery --json"))["jobs"]
+    assert json.loads(shop.queue.jobs()[0].payload) == job["payload"]
+    assert {"task": "pay", "arguments": {"args": [1]}, "id": sent.id} == job["call"]
+    assert '"call"' in command(shop, f"jobs pay --id {sent.id} --json")
+    assert "pass its queue 'celery'" in command(shop, f"cancel pay {sent.id}")
+    assert sent.id in command(shop, f"run-now celery {job['id']}")
+
+
+def test_counts_do_not_load_held_messages(rig):
+    """`Fleet.stats` counts prefetched messages as ready and started ones as processing, without
+    loading all their payloads.
+    """
+    for _ in range(30):
+        rig.send("echo", "x" * 100_000)
+    fleet, held = SyncFleet(rig.store), [rig.queue.claim_one(WORKER) for _ in range(29)]
+    rig.queue.claim_one("celery@host:1")
+    as_worker(rig, "put_records", [started_record(e.job)._replace(ttl=3600) for e in held[14:]])
+    held[-1].ack()
+    fleet.stats("celery")
+    tracemalloc.start()
+    stats, peak = fleet.stats("celery"), tracemalloc.get_traced_memory()[1]
+    tracemalloc.stop()
+    assert (14, 16, True) == (stats.ready, stats.processing, peak < 1_500_000)
+
+    async def check():
+        store = rig.store.wrapped
+        activity, session = await messages.Activity.read(store), Records(store).reader()
+        default = await SearchSession.list_claims(session, "celery")
+        assert default == sorted(await session.list_claims("celery"))
+        for state, first in (("pending", 0), ("processing", 14), (None, 0)):
+            jobs = await activity.jobs(store.queue("celery"), state, 2, 0)
+            assert [e.job.payload for e in held[first : first + 2]] == [j.payload for j in jobs]
+
+    rig.store.call(check)
+
+
+def test_workers_shows_task_names_and_silence(shop, command, monkeypatch):
+    """`alkstore workers` shows a Celery worker's task names, and "may have died" once
+    it is silent.
+    """
+    (worker := reporter(shop)).started(acknowledged(shop)[0])
+    monkeypatch.setenv("COLUMNS", "200")
+
+    async def listed():
+        await worker._write()
+        async with external.reporting(shop.store.wrapped, worker._activity, lambda _: None):
+            return await asyncio.to_thread(until, SyncFleet(shop.store).workers)
+
+    (info,) = shop.store.call(listed)
+    for silence in (0, 60):
+        found = [evolve(info, seen_at=shop.store.now() - silence)]
+        monkeypatch.setattr(Fleet, "workers", AsyncMock(return_value=found))
+        said = command(shop, "workers")
+        assert (True, bool(silence)) == ("celery (echo)" in said, "may have died" in said)
+
+
+def test_retries_stay_redacted(shop):
+    """The retry of a redacted task hides its arguments, even new ones. The retry's own `argsrepr`
+    wins.
+    """
+    task, hidden = shop.app.tasks["echo"], "(changed by a retry)"
+    for text, options, expected in (
+        ("(***)", {}, "(***)"),
+        ("(***)", {"args": ["pin2"]}, hidden),
+        ("(***)", {"argsrepr": "other"}, "other"),
+        ("('pin',)", {"args": ["pin2"]}, ["pin2"]),
+    ):
+        task.push_request(id="x", args=["pin"], kwargs={}, argsrepr=text, called_directly=False)
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setattr("alkstore_celery._redaction.current_task", task)
+            task.retry(throw=False, **options)
+        call = frameworks.call_in(shop.queue.jobs()[-1].payload)
+        assert (expected, text == "(***)") == (call.arguments["args"], call.may_hide)
+
+
+def test_a_retry_shows_its_attempts_and_error(shop, command):
+    """The job that `task.retry` sends shows the earlier attempts and the error that caused the
+    retry.
+    """
+    task = shop.app.tasks["echo"]
+    task.push_request(id="x", args=[1], kwargs={}, retries=1, called_directly=False)
+    task.retry(exc=OSError("HTTP 503\0"), countdown=3600, throw=False)
+    (job,) = SyncFleet(shop.store).search(text="HTTP 503")
+    assert (2, "OSError: HTTP 503?", "retry") == (job.attempts, job.error, job.waiting_for.kind)
+    assert "HTTP 503" in command(shop, f"jobs celery --id {job.id}")
+
+
+def test_deliveries_and_retries_are_counted_apart(shop, command, monkeypatch):
+    """A third retry that was delivered once shows 3 retries and 1 delivery, while queued and once
+    kept.
+    """
+    monkeypatch.setenv("COLUMNS", "250")
+    fleet, sent = SyncFleet(shop.store), shop.send("echo", 1, retries=3)
+    (handle := shop.queue.claim_one(WORKER)).retry("requeued", 3600)
+    assert "next delivery, after delivery 1 of 10" in fleet.search()[0].waiting_for.text
+    assert "retry 3, 1/10 deliveries" in command(shop, "jobs celery")
+    for is_kept in (False, True):
+        if is_kept:
+            shop.queue.cancel(handle.job.id)
+            keep(shop, handle.job, _calls.ref_of_task(sent.id))
+        for each in (*fleet.search(), fleet.task_job(sent.id)):
+            assert (3, 1) == (each.retries, each.deliveries)
+        shown = json.loads(command(shop, words := f"jobs celery --id {sent.id} --json"))
+        assert (3, 1) == (shown["retries"], shown["deliveries"])
+        assert re.search(r"deliveries +1\b.*\nretries +3", command(shop, words[:-7]))
+    as_worker(shop, "put_records", [])
+    assert "retry 3, 1/10 deliveries" in command(shop, "dead list celery")
+    assert (
+        1
+        == json.loads(command(shop, "dead list celery --json").split("\n")[0])["jobs"][0][
+            "deliveries"
+        ]
+    )
+
+
+@pytest.mark.parametrize("state", ["succeeded", "failed"])
+def test_retries_are_not_shown_as_crashes(shop, state):
+    """`Fleet.timeline` shows the attempts that Celery retried as failed, and not as crashed."""
+    task = shop.app.tasks["echo"]
+    task.push_request(id="x", args=[1], kwargs={}, retries=1, called_directly=False)
+    task.retry(exc=OSError("HTTP 503"), countdown=0, throw=False)
+    keep(shop, shop.queue.claim_one(WORKER).job, ref := _calls.ref_of_task("x"), state)
+    events = SyncFleet(shop.store).timeline(ref)
+    assert ["failed", "failed", state] == [each.state for each in events]
+    assert ["retried by Celery", "OSError: HTTP 503"] == [each.error for each in events[:2]]
+
+
+def test_reading_a_call_runs_no_decoder_of_the_application(shop, monkeypatch):
+    """Reading a message's arguments for display does not call the application's custom JSON
+    decoders.
+    """
+    monkeypatch.setitem(kombu_json._encoders, Card, ("card", lambda _: 1))
+    monkeypatch.setitem(kombu_json._decoders, "card", lambda _: pytest.fail("decoded"))
+    shop.send("echo", Card())
+    assert {"args": ["<Card 1>"]} == frameworks.call_in(shop.queue.jobs()[0].payload).arguments
+
+
+@pytest.mark.slow
+def test_other_jobs_do_not_import_celery(shop):
+    """`alkstore search` does not import kombu if no job is a Celery message."""
+    shop.queue.enqueue({"delivery_info": 1})
+    code = "import atexit, sys; from alkstore_core.cli import main; "
+    code += "atexit.register(lambda: print('kombu' in sys.modules)); main()"
+    words = [sys.executable, "-c", code, "search", "--text", "1", "--url", shop.url]
+    assert subprocess.check_output(words, text=True).endswith("False\n")

@@ -1,0 +1,46 @@
+"""The result backend's task states and expiry, without workers."""
+
+import pickle
+
+import pytest
+from celery import Celery, group
+from celery_rig import until
+
+
+def test_the_backend_stores_states_and_results(url, rigs):
+    """`get` reports progress to `on_message` and returns a binary result. A later failure does not
+    overwrite a success, and `forget` deletes it.
+    """
+    rig = rigs(url, settings={"result_serializer": "pickle"})
+    backend, result, seen = rig.app.backend, rig.app.AsyncResult("é/ 1"), []
+    backend.store_result(result.id, 50, "PROGRESS")
+
+    def on_message(meta):
+        seen.append(meta["status"])
+        backend.store_result(result.id, b"\xff\0", "SUCCESS")
+        backend.mark_as_failure(result.id, KeyError())
+
+    assert b"\xff\0" == result.get(on_message=on_message)
+    assert ["PROGRESS", "SUCCESS"] == seen
+    assert "SUCCESS" == pickle.loads(pickle.dumps(backend)).get_state(result.id)
+    result.forget()
+    assert "PENDING" == backend.get_state(result.id)
+
+
+def test_a_group_after_a_failed_task_fails(rig):
+    """If the task before a group in a chain fails, `get` on the group raises instead of hanging."""
+    result = (rig.sig("fail") | group(rig.sig("echo"), rig.sig("echo"))).delay()
+    rig.app.backend.mark_as_failure(result.parent.id, KeyError("stock"))
+    with pytest.raises(KeyError, match="stock"):
+        result.get()
+
+
+def test_results_expire_with_another_broker(url, rigs):
+    """`result_expires` takes effect when only the result backend is alkstore, and not
+    the broker.
+    """
+    rigs(url)
+    app = Celery(broker="memory://", backend=f"alkstore+{url}", set_as_current=False)
+    app.conf.result_expires = 1
+    app.backend.store_result("t", 1, "STARTED")
+    until(lambda: app.backend.get_state("t") == "PENDING")

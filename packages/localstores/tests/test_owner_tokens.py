@@ -1,0 +1,198 @@
+"""The queue owner's bearer tokens: storage, damaged token files and revocation."""
+
+from pathlib import Path
+
+import pytest
+from conftest import Served, code_of
+
+from alkstore_localstores import LocalStoreError
+from alkstore_localstores._queue.local import LocalQueue
+from alkstore_localstores._queue.messages import QueueStats
+from alkstore_localstores.owner._admin import carry_out
+from alkstore_localstores.owner._tokens import Tokens
+from alkstore_localstores.owner.owner import QueueOwner
+from alkstore_localstores.owner.server import serving
+
+
+async def test_a_token_survives_restarts(tmp_path, driver):
+    """After the owner restarts, a queue has the same token and still has its message."""
+    async with QueueOwner(tmp_path, driver=driver) as owner:
+        token = await owner.create("jobs")
+        async with owner.use("jobs") as queue:
+            await queue.send("x")
+        assert token == await owner.create("jobs")
+    async with QueueOwner(tmp_path, driver=driver) as owner:
+        assert owner.tokens.accepts("jobs", token.encode())
+        assert token == await owner.create("jobs")
+        assert QueueStats(1, 1, 0, 0) == await owner.stats("jobs")
+
+
+async def test_a_token_is_valid_only_for_its_own_queue(owner):
+    """Each queue gets a different token, which no other queue accepts."""
+    first, second = await owner.create("a"), await owner.create("b")
+    assert first != second
+    assert 43 == len(first)
+    accepts = owner.tokens.accepts
+    assert accepts("a", first.encode())
+    assert not accepts("a", second.encode())
+    assert not accepts("b", first.encode())
+    assert not accepts("c", first.encode())
+    assert not accepts("a", first[:-1].encode())
+    assert owner.tokens.accepts_any(second.encode())
+    assert not owner.tokens.accepts_any(b"")
+
+
+@pytest.mark.parametrize("content", ["", "short\n", "x" * 200, "\x00" * 43])
+def test_a_damaged_token_file_is_an_error(tmp_path, content):
+    """An empty or malformed token file raises LOCAL_FILESYSTEM_ERROR instead of being used."""
+    path = tmp_path / "jobs"
+    path.touch(0o600)
+    path.write_text(content)
+    with pytest.raises(LocalStoreError, match="not contain a valid token") as caught:
+        Tokens(tmp_path).issue("jobs")
+    assert "LOCAL_FILESYSTEM_ERROR" == caught.value.code
+
+
+def test_a_token_file_that_others_can_read_is_an_error(tmp_path):
+    """A group-readable token file raises an error that shows its mode, but not the token."""
+    token = Tokens(tmp_path).issue("jobs")
+    (tmp_path / "jobs").chmod(0o640)
+    with pytest.raises(LocalStoreError, match="640") as caught:
+        Tokens(tmp_path).issue("jobs")
+    assert token not in str(caught.value)
+
+
+def test_a_symlinked_token_file_is_an_error(tmp_path):
+    """`Tokens.issue` raises if a queue's token file is a symlink."""
+    Tokens(tmp_path).issue("jobs")
+    (tmp_path / "other").symlink_to(tmp_path / "jobs")
+    with pytest.raises(LocalStoreError):
+        Tokens(tmp_path).issue("other")
+
+
+async def test_an_unusable_token_blocks_only_http_access_to_its_queue(tmp_path, caplog):
+    """With a world-readable token file, the owner still starts and counts the queue's messages. It
+    logs why and answers 401 until the mode is fixed.
+    """
+    async with QueueOwner(tmp_path) as owner:
+        await owner.create("good")
+        token = await owner.create("open")
+        async with owner.use("open") as queue:
+            await queue.send("x")
+    path = tmp_path / "queue-tokens" / "open"
+    path.chmod(0o644)
+    async with QueueOwner(tmp_path) as owner:
+        assert ["good", "open"] == owner.resources
+        assert QueueStats(1, 1, 0, 0) == await owner.stats("open")
+        rows = await carry_out(owner, None, {"command": "stats"})
+        assert [("good", 0), ("open", 1)] == [(row["resource"], row["total"]) for row in rows]
+        assert "LOCAL_FILESYSTEM_ERROR" == await code_of(owner.create("open"))
+        async with serving(owner, request_seconds=1) as address:
+            for shown in (token, ""):
+                served = Served(owner, address, shown, "open")
+                status, envelope = await served.ask("stats")
+                assert (401, "LOCAL_QUEUE_UNAUTHORIZED") == (status, envelope["code"])
+            path.chmod(0o600)
+            assert token == await owner.create("open")
+            assert 200 == (await Served(owner, address, token, "open").ask("stats"))[0]
+    assert "'open' is not served over HTTP" in caplog.text
+
+
+async def test_a_queue_without_a_token_gets_one(tmp_path):
+    """A queue directory without a token, such as a migrated one, gets a token and keeps its
+    messages.
+    """
+    async with LocalQueue(tmp_path / "queue-owned" / "moved") as queue:
+        await queue.send("kept")
+    async with QueueOwner(tmp_path) as owner:
+        assert ["moved"] == owner.resources
+        assert owner.tokens.accepts("moved", (await owner.create("moved")).encode())
+        assert 1 == (await owner.stats("moved")).total
+
+
+async def test_an_unrevoked_token_is_not_reused_after_a_restart(tmp_path, monkeypatch):
+    """If `delete` fails to revoke a token, a new queue of that name does not accept the old token,
+    even after a restart.
+    """
+
+    def refuse(_, resource) -> None:
+        raise LocalStoreError("LOCAL_FILESYSTEM_ERROR", f"{resource} stays")
+
+    async with QueueOwner(tmp_path) as owner:
+        token = await owner.create("jobs")
+        other = await owner.create("other")
+        with monkeypatch.context() as patch:
+            patch.setattr(Tokens, "revoke", refuse)
+            assert await code_of(owner.delete("jobs")) == "LOCAL_FILESYSTEM_ERROR"
+            assert await code_of(owner.create("jobs")) == "LOCAL_FILESYSTEM_ERROR"
+        assert [path.name for path in (tmp_path / "queue-owned").glob("jobs")] == []
+        with monkeypatch.context() as patch:
+            patch.setattr(Tokens, "issue", refuse)
+            assert await code_of(owner.create("jobs")) == "LOCAL_FILESYSTEM_ERROR"
+        assert owner.resources == ["other"]
+    async with QueueOwner(tmp_path) as owner:
+        assert not owner.tokens.accepts("jobs", token.encode())
+        new = await owner.create("jobs")
+        assert new != token
+        assert new == await owner.create("jobs")
+        assert other == await owner.create("other")
+
+
+async def test_a_new_queue_after_a_failed_revocation_has_a_new_token(tmp_path, monkeypatch):
+    """If `delete` fails to revoke a token, the same owner recreates the queue with a new token."""
+
+    def refuse(*_) -> None:
+        raise LocalStoreError("LOCAL_FILESYSTEM_ERROR", "it stays")
+
+    async with QueueOwner(tmp_path) as owner:
+        token = await owner.create("jobs")
+        with monkeypatch.context() as patch:
+            patch.setattr(Tokens, "revoke", refuse)
+            assert await code_of(owner.delete("jobs")) == "LOCAL_FILESYSTEM_ERROR"
+        new = await owner.create("jobs")
+        assert new != token
+        assert not owner.tokens.accepts("jobs", token.encode())
+        assert new == await owner.create("jobs")
+
+
+async def test_a_token_survives_a_temporarily_missing_directory(tmp_path):
+    """If the queues' directory is missing at one start, their tokens work again when it returns."""
+    async with QueueOwner(tmp_path) as owner:
+        token = await owner.create("jobs")
+    (tmp_path / "queue-owned").rename(tmp_path / "unmounted")
+    async with QueueOwner(tmp_path) as owner:
+        assert [] == owner.resources
+        assert not owner.tokens.accepts("jobs", token.encode())
+    (tmp_path / "unmounted").rename(tmp_path / "queue-owned")
+    async with QueueOwner(tmp_path) as owner:
+        assert owner.tokens.accepts("jobs", token.encode())
+
+
+def descriptors() -> int:
+    """How many files this process has open."""
+    return len(list(Path("/proc/self/fd").iterdir()))
+
+
+async def test_a_failed_create_leaks_no_descriptors(owner):
+    """If `create` fails because the token cannot be read, it closes the queue that it opened."""
+    owner.state.tokens.mkdir(mode=0o700, exist_ok=True)
+    token = owner.state.tokens / "jobs"
+    token.mkdir()
+    before = descriptors()
+    for _ in range(3):
+        assert await code_of(owner.create("jobs")) == "LOCAL_FILESYSTEM_ERROR"
+    assert descriptors() == before
+    token.rmdir()
+    assert await owner.create("jobs")
+
+
+async def test_a_binary_token_file_affects_only_its_queue(tmp_path, driver):
+    """If one token file is not text, the owner still starts and accepts other queues' tokens."""
+    async with QueueOwner(tmp_path, driver=driver) as owner:
+        token = await owner.create("good")
+        await owner.create("odd")
+    (tmp_path / "queue-tokens" / "odd").write_bytes(b"\xff\xfe")
+    async with QueueOwner(tmp_path, driver=driver) as owner:
+        assert owner.resources == ["good", "odd"]
+        assert owner.tokens.accepts("good", token.encode())
+        assert await code_of(owner.create("odd")) == "LOCAL_FILESYSTEM_ERROR"
