@@ -37,7 +37,7 @@ def test_a_terminal_gets_a_progress_bar():
     said = shown(("a.one", held("a.one")), terminal=True, total=2)
     assert "a.one" in said
     assert "1/2" in said
-    assert "tried" not in said
+    assert "did not hold" not in said
     assert said.endswith("\x1b[2K")
 
 

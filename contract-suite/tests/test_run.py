@@ -59,7 +59,7 @@ def test_a_correct_engine_conforms(place):
     assert ALL_HELD == states(report)
     canonical = report["canonical"]
     assert "conforms" == canonical["verdict"]
-    assert "0.5" == canonical["contract"]
+    assert "0.6" == canonical["contract"]
     assert 64 == len(canonical["suite"]["digest"])
     assert ("fake-engine", "1.0") == (canonical["engine"]["name"], canonical["engine"]["version"])
     assert 64 == len(canonical["engine"]["digest"])
@@ -267,10 +267,10 @@ def test_optimized(place):
     [
         "alkstore-core",
         "alkstore-core>=0.1.0",
-        "alkstore-core>=0.5,<0.7",
-        "alkstore-core<0.6",
-        "alkstore-core>=0.6,<0.7",
-        "alkstore-core>=0.5,<1,!=0.6.*",
+        "alkstore-core>=0.6,<0.8",
+        "alkstore-core<0.7",
+        "alkstore-core>=0.7,<0.8",
+        "alkstore-core>=0.6,<1,!=0.7.*",
         None,
     ],
 )
@@ -284,9 +284,9 @@ def test_core_is_not_pinned(place, core):
     assert "alkstore-core" in reason
 
 
-@pytest.mark.parametrize("core", ["alkstore-core[sql]>=0.5.0,<0.6", "Alkstore_Core==0.5.*"])
+@pytest.mark.parametrize("core", ["alkstore-core[sql]>=0.6.0,<0.7", "Alkstore_Core==0.6.*"])
 def test_core_is_pinned(place, core):
-    """A requirement that pins core 0.5 is accepted with extras, a wildcard or another spelling."""
+    """A requirement that pins core 0.6 is accepted with extras, a wildcard or another spelling."""
     place.engine(core=core)
     place.run(check=0)
 
@@ -534,7 +534,7 @@ def test_the_markdown_report_shows_the_results(place):
     place.engine(NAMED.format(then="raise ValueError('a | b')"))
     place.cli("run", "fake_engine:Engine", "--markdown", "page.md", check=1)
     page = (place.work / "page.md").read_text()
-    assert page.startswith("# fake-engine 1.0, contract 0.5\n\n**does not conform.**\n")
+    assert page.startswith("# fake-engine 1.0, contract 0.6\n\n**does not conform.**\n")
     assert "| fake | 2 | 1 | 0 |" in page
     assert "| durability | volatile |" in page
     told = "failed: ValueError: a \\| b"

@@ -35,7 +35,7 @@ def refused(place, why, subject="report.json"):
 
 def test_a_matching_report_is_verified(place, report):
     """`verify` accepts a conforming report that was made on the installed engine."""
-    assert "fake-engine 1.0, contract 0.5: verified" in place.cli("verify", report, check=0)[1]
+    assert "fake-engine 1.0, contract 0.6: verified" in place.cli("verify", report, check=0)[1]
 
 
 def test_a_report_can_ship_inside_the_package(place, report):
@@ -141,9 +141,9 @@ def test_no_longer_pinned(place, report):
 
 def test_other_contract(place, report):
     """`verify` rejects a report for another contract version than the engine implements."""
-    edit(report, lambda r: r["canonical"].update(contract="0.6"))
+    edit(report, lambda r: r["canonical"].update(contract="0.7"))
     _, said = place.cli("verify", report, check=1)
-    assert "The report is for contract 0.6; the installed engine implements contract 0.5." in said
+    assert "The report is for contract 0.7; the installed engine implements contract 0.6." in said
 
 
 def test_other_suite(place, report, tmp_path):
