@@ -16,6 +16,7 @@ from alkstore_core._store.records import Records, new_ids
 from alkstore_core.headers import encode_headers
 from alkstore_core.jobspec import JobSpec
 from alkstore_core.spi import FollowUp, RecordWrite
+from alkstore_core.support.stored_names import GROUP_HEADER
 from alkstore_core.worker import App
 from benchmarks.harness import BATCH
 from benchmarks.peers.trial import TIMEOUT, Trial
@@ -109,7 +110,7 @@ async def behind_backlog(trial: Trial) -> float:
                 loop.call_soon_threadsafe(started.set)
 
         # With one job per enqueue and no worker, a backlog has a watch for each job.
-        backlog, subject = trial.count(BACKLOG), layout.group_of({layout.GROUP_HEADER: "large"})
+        backlog, subject = trial.count(BACKLOG), layout.group_of({GROUP_HEADER: "large"})
         assert subject
         first = await work.using(group="large").enqueue()
         async for jobs in _copies(store, first.id, backlog):

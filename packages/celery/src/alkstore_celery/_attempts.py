@@ -13,8 +13,9 @@ from celery.exceptions import Ignore, TimeLimitExceeded
 from celery.utils.serialization import get_pickled_exception
 
 from alkstore_celery._calls import call_of, ref_of_task
-from alkstore_celery._messages import CANCELLED, from_payload
+from alkstore_celery._messages import from_payload
 from alkstore_celery._outages import is_terminating
+from alkstore_celery._stored_names import CANCELLED_FIELD, TASK_ID_HEADER
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -41,10 +42,14 @@ def describe(job: Job) -> tuple[Job, str, Any]:
     """Return a finished job as it should be kept, its task's name and its arguments."""
     if not (message := from_payload(job.payload)) or not (call := call_of(message)):
         return job, job.queue, {}
-    match message["properties"].get(CANCELLED):
+    match message["properties"].get(CANCELLED_FIELD):
         case [int(id_), int(created_at), int(priority)]:
             job = evolve(job, id=id_, created_at=created_at, priority=priority)
-    return evolve(call.with_retries(job), headers={"task-id": call.id}), call.task, call.arguments
+    return (
+        evolve(call.with_retries(job), headers={TASK_ID_HEADER: call.id}),
+        call.task,
+        call.arguments,
+    )
 
 
 class Attempt:

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from urllib.parse import quote
 
 from alkstore_celery._database import values
+from alkstore_celery._stored_names import BINDING_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -96,4 +97,4 @@ class Bindings:
         return self._path(binding.exchange, binding.routing_key, binding.queue or "")
 
     def _path(self, *parts: Any) -> str:
-        return "".join(f"{quote(part, safe='')}/" for part in ("binding", self._prefix, *parts))
+        return BINDING_PREFIX + "".join(f"{quote(p, safe='')}/" for p in (self._prefix, *parts))

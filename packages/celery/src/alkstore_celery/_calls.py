@@ -18,8 +18,9 @@ from celery.utils.saferepr import saferepr
 from kombu.compression import decompress
 from kombu.utils import json as kombu_json
 
-from alkstore_celery._messages import CANCELLED, ERROR, UNREDACTED, task_id_of
+from alkstore_celery._messages import task_id_of
 from alkstore_celery._redaction import REPR_SIZE, given_text, is_same
+from alkstore_celery._stored_names import CANCELLED_FIELD, ERROR_FIELD, UNREDACTED_FIELD
 from alkstore_core.extensions import TaskCall
 
 if TYPE_CHECKING:
@@ -85,9 +86,11 @@ def call_of(message: Message) -> TaskCall | None:
     may_hide = not (data and all(are_real)) or b'argsrepr"' in data  # As in a linked task.
     retries = retries if isinstance(retries, int) and 0 < retries < 2**30 else 0
     # This text is stored in a column, which rejects NUL and lone surrogates.
-    error = re.sub("[\0\ud800-\udfff]", "?", str(properties.get(ERROR, ""))) or None
+    error = re.sub("[\0\ud800-\udfff]", "?", str(properties.get(ERROR_FIELD, ""))) or None
     chord = bool(fields.get("chord", fields.get("group")))  # Only a readable body tells which.
-    return TaskCall(task, id_, arguments, CANCELLED in properties, may_hide, retries, error, chord)
+    return TaskCall(
+        task, id_, arguments, CANCELLED_FIELD in properties, may_hide, retries, error, chord
+    )
 
 
 def note_retry_error(message: Message) -> None:
@@ -98,7 +101,7 @@ def note_retry_error(message: Message) -> None:
                 given = frame.f_locals.get("exc")
                 if isinstance(error := sys.exception() if given is None else given, BaseException):
                     text = "".join(traceback.format_exception_only(error)).strip()
-                    message["properties"][ERROR] = text[:REPR_SIZE]
+                    message["properties"][ERROR_FIELD] = text[:REPR_SIZE]
                 return
 
 
@@ -132,7 +135,7 @@ def _shown(name: str, fields: dict[str, Any], properties: dict[str, Any]) -> tup
         return None, not value
     if given is None:
         with contextlib.suppress(Exception):  # Raised for a malformed tagged value.
-            objects, encoded = properties.get(UNREDACTED, {}).get(name), json.dumps(value)
+            objects, encoded = properties.get(UNREDACTED_FIELD, {}).get(name), json.dumps(value)
             if objects is not None or _describes(text, value, encoded):
                 encoded = json.dumps(_with_texts(value, objects)) if objects else encoded
                 return json.loads(encoded, object_hook=_displayed), not objects

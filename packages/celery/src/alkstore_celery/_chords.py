@@ -13,6 +13,7 @@ from urllib.parse import quote
 import attrs
 
 from alkstore_celery._database import values
+from alkstore_celery._stored_names import CHORD_PREFIX
 from alkstore_core import AlkstoreError
 
 if TYPE_CHECKING:
@@ -53,7 +54,7 @@ class Chord:
     """
 
     def __init__(self, key: str, ttl: int | None) -> None:
-        self._key = f"chord/{quote(key, safe='')}"
+        self._key = CHORD_PREFIX + quote(key, safe="")
         self._parts = f"{self._key}/"
         self._ttl = ttl
         self._part_ttl = ttl and 2 * ttl + 60

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar
 from alkstore_celery import _outages as outages
 from alkstore_celery import _transactions as transactions
 from alkstore_celery._backlog import Backlog, backlog_of
+from alkstore_celery._stored_names import NAMESPACE
 from alkstore_core import Closed, DatabaseError, InvalidArgument, NotSupported, open_store
 from alkstore_core.extensions import KeyValues, SecretUrl
 from alkstore_core.sync import OnDemandStore
@@ -39,7 +40,7 @@ class UnavailableError(DatabaseError):
 
 def values(target: Any) -> KeyValues:
     """Return this package's key-value namespace in a store or a transaction."""
-    return KeyValues(target, "celery")
+    return KeyValues(target, NAMESPACE)
 
 
 class Database:

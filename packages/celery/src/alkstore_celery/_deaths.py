@@ -17,6 +17,7 @@ from alkstore_celery._background import log
 from alkstore_celery._database import UnavailableError, values
 from alkstore_celery._leases import REJECTED
 from alkstore_celery._messages import from_payload
+from alkstore_celery._stored_names import DEATH_PREFIX
 
 if TYPE_CHECKING:
     from alkstore_core import Job, Store
@@ -37,7 +38,7 @@ def report(consumer: Any, channel: Any, deaths: Deaths, listed: Job) -> None:
     The death is marked as reported last. If this worker fails or is killed before that, any worker
     tries again after `visibility_timeout`.
     """
-    key = f"death/{listed.created_at}/{listed.id}"
+    key = f"{DEATH_PREFIX}{listed.created_at}/{listed.id}"
 
     async def begin(store: Store) -> Job | None:
         timeout = channel.options.visibility_timeout

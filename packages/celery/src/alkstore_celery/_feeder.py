@@ -18,6 +18,7 @@ from alkstore_celery._broadcasts import trim_all
 from alkstore_celery._database import values
 from alkstore_celery._leases import REJECTED, Lease, Leases, Outcome, follows_a_crash
 from alkstore_celery._messages import apply_actions, from_payload
+from alkstore_celery._stored_names import LAST_REVOKE_KEY
 from alkstore_core.extensions import Deaths, prune_expired
 
 if TYPE_CHECKING:
@@ -253,7 +254,7 @@ class Feeder:
         async def once(seen: object) -> object:
             if all(each.votes for each in list(self.leases.unsettled)):
                 return seen
-            if (last := await values(self._store).get(revokes.CHANGED)) != seen:
+            if (last := await values(self._store).get(LAST_REVOKE_KEY)) != seen:
                 waiting = [each for each in list(self.leases.unsettled) if not each.votes]
                 self.revoked += await self._mark_revoked(waiting)
                 self._background.wake()

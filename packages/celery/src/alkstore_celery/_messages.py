@@ -12,6 +12,11 @@ from typing import TYPE_CHECKING, Any, Final, TypeAlias
 from amqp import Message as Amqp
 from kombu.utils import json as kombu_json
 
+from alkstore_celery._stored_names import (
+    CANCELLED_FIELD,
+    ERROR_FIELD,
+    UNREDACTED_FIELD,
+)
 from alkstore_core import CodecError, encode_payload
 
 if TYPE_CHECKING:
@@ -22,18 +27,7 @@ Message: TypeAlias = dict[str, Any]
 PROPERTIES: Final = frozenset(
     {"body_encoding", "delivery_info", "delivery_tag", *(name for name, *_ in Amqp.PROPERTIES)}
 )
-CANCELLED: Final = "alkstore_cancelled"
-"""A property of the message that replaces a cancelled job: its id, enqueue time and priority."""
-ERROR: Final = "alkstore_error"
-"""A property of a retry's message: the text of the error that caused it."""
-REDRIVEN: Final = "alkstore_redriven"
-"""A header, which retries inherit: the Unix time of a redrive. Earlier revokes do not apply."""
-UNREDACTED: Final = "alkstore_unredacted"
-"""A property with the keys `args` and `kwargs`, each only if the sender has not redacted those.
-
-Their values have the texts to show for the application's own objects, nested by index or key.
-"""
-_FOR_TOOLS: Final = frozenset({ERROR, UNREDACTED, "argsrepr", "kwargsrepr"})
+_FOR_TOOLS: Final = frozenset({ERROR_FIELD, UNREDACTED_FIELD, "argsrepr", "kwargsrepr"})
 
 
 def to_payload(message: Message) -> Any:
@@ -83,7 +77,7 @@ def task_id_of(message: Message) -> str | None:
 
 def apply_actions(job: Job, message: Message) -> None:
     """Adjust a claimed message to what an operator has done to its job."""
-    if CANCELLED in message["properties"]:
+    if CANCELLED_FIELD in message["properties"]:
         message["headers"]["expires"] = None  # Celery should report it as revoked, not expired.
     elif (due := run_at(message)) and due > max(job.run_at, job.claimed_at or 0):
         message["headers"]["eta"] = None  # An older tool's "run now" has changed only the job.

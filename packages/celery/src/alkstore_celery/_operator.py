@@ -11,8 +11,14 @@ import uuid
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_celery._calls import body_of, call_of, canvas_of
-from alkstore_celery._messages import CANCELLED, ERROR, REDRIVEN, to_payload
+from alkstore_celery._messages import to_payload
 from alkstore_celery._revokes import revoke_in_queue
+from alkstore_celery._stored_names import (
+    CANCELLED_FIELD,
+    ERROR_FIELD,
+    PARAMETERS_NAMESPACE,
+    REDRIVEN_FIELD,
+)
 from alkstore_core import InvalidArgument, encode_payload
 from alkstore_core.extensions import KeyValues
 
@@ -56,17 +62,17 @@ def rewrite(job: Job, action: str) -> bytes:
             )
         # Every worker revokes an expired task, including those of releases 0.3 and 0.4.
         headers.update(eta=None, expires="2000-01-01T00:00:00+00:00")
-        properties.setdefault(CANCELLED, [job.id, job.created_at, job.priority])
+        properties.setdefault(CANCELLED_FIELD, [job.id, job.created_at, job.priority])
     else:
         headers.update(eta=None, expires=None, retries=0)
-        properties.pop(CANCELLED, None)
-        properties.pop(ERROR, None)
+        properties.pop(CANCELLED_FIELD, None)
+        properties.pop(ERROR_FIELD, None)
         if action != "redeliver":  # A chord has counted the task already.
             headers.update(group=None, group_index=None)
         if action == "rerun":
             _detach(message, job)
         else:
-            headers[REDRIVEN] = time.time()
+            headers[REDRIVEN_FIELD] = time.time()
     return encode_payload(to_payload(message))
 
 
@@ -77,7 +83,7 @@ async def revoke(tx: Any, job: Job, *, retries: bool) -> None:
 
 async def declare_parameters(store: Store, tasks: Mapping[str, Any]) -> None:
     """Store the names of the tasks' positional parameters, which messages do not have."""
-    keys = KeyValues(store, "parameters")
+    keys = KeyValues(store, PARAMETERS_NAMESPACE)
     known = {name: entry.value for name, entry in (await keys.get_many(tasks)).items()}
     for name, task in tasks.items():
         try:

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any, Final
 from celery import current_app, current_task, signals
 from celery.utils.saferepr import saferepr
 
-from alkstore_celery._messages import UNREDACTED
+from alkstore_celery._stored_names import UNREDACTED_FIELD
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -47,7 +47,7 @@ def given_text(properties: Mapping[str, Any], name: str) -> Any:
 
 
 def note_unredacted(message: Message) -> None:
-    """Add the property `UNREDACTED` to a task's message that is about to be stored.
+    """Add the property `UNREDACTED_FIELD` to a task's message that is about to be stored.
 
     It compares the final texts, because a header or a signal's receiver can replace them too.
     """
@@ -55,7 +55,7 @@ def note_unredacted(message: Message) -> None:
     if id_ is None or id_ != headers.get("id") or message.get("content-type") != "application/json":
         return
     with contextlib.suppress(RecursionError):
-        message["properties"][UNREDACTED] = {
+        message["properties"][UNREDACTED_FIELD] = {
             name: _object_texts(value)
             for name, value in zip(("args", "kwargs"), body, strict=False)
             if given_text(message["properties"], name) is None
@@ -119,7 +119,7 @@ def _was_redacted(request: Any, name: str, value: Any) -> bool:
     properties, text = request.properties or {}, request.get(f"{name}repr")
     if text is None:
         return False
-    if (objects := properties.get(UNREDACTED, {}).get(name)) is not None:
+    if (objects := properties.get(UNREDACTED_FIELD, {}).get(name)) is not None:
         return bool(objects) and objects != json.loads(json.dumps(_object_texts(value)))
     return given_text(properties, name) is not None or not is_same(saferepr(value, REPR_SIZE), text)
 

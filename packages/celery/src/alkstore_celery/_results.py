@@ -20,6 +20,7 @@ from alkstore_celery import _transactions as transactions
 from alkstore_celery import _uncommitted as uncommitted
 from alkstore_celery._database import SCHEME, Database, UnavailableError, values
 from alkstore_celery._held_results import HeldResult, held_results
+from alkstore_celery._stored_names import RESULT_PREFIX
 from alkstore_core import Store
 from alkstore_core.extensions import prune_expired, shown_url
 
@@ -297,4 +298,4 @@ class ResultBackend(KeyValueStoreBackend):
 
 
 def _name(key: str | bytes) -> str:
-    return f"result/{bytes_to_str(key)}"
+    return f"{RESULT_PREFIX}{bytes_to_str(key)}"

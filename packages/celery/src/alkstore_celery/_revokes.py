@@ -14,7 +14,15 @@ from kombu.serialization import loads
 
 from alkstore_celery._background import log
 from alkstore_celery._database import values
-from alkstore_celery._messages import CANCELLED, REDRIVEN, task_id_of
+from alkstore_celery._messages import task_id_of
+from alkstore_celery._stored_names import (
+    CANCELLED_FIELD,
+    LAST_REVOKE_KEY,
+    REDRIVEN_FIELD,
+    REVOKED_IN_APP_PREFIX,
+    REVOKED_IN_QUEUE_PREFIX,
+    REVOKED_PREFIX,
+)
 from alkstore_core import Store
 from alkstore_core.extensions import paced
 
@@ -31,11 +39,6 @@ LATER_MESSAGES_S: Final = 3 * 3600
 
 The message of a retry, or of a chain's next task, does not exist yet when the task is revoked.
 """
-
-CHANGED: Final = "last-revoke"
-"""Every revoke replaces this entry, so that workers need to poll only one."""
-
-_PREFIX: Final = "revoked"
 
 
 def revoked_by(command: Message, prefix: str) -> list[str]:
@@ -74,7 +77,7 @@ def store_revokes(database: Database, keys: list[str]) -> None:
 
 async def revoke_in_queue(tx: Any, job: Job, message: Message, *, retries: bool) -> None:
     """Store a revoke for a tool, which knows a task's queue but not its application's prefix."""
-    key = _key(job.queue, None, str(task_id_of(message)), "-in/")
+    key = _key(job.queue, None, str(task_id_of(message)), REVOKED_IN_QUEUE_PREFIX)
     only = None if retries else zlib.crc32(job.payload)
     await _save(tx, [key], only, _redriven_at(message))
 
@@ -88,7 +91,7 @@ async def _save(
             await _save(tx, keys)
         return
     until = max(time.time(), after) + LATER_MESSAGES_S
-    await values(target).put(CHANGED, 0)
+    await values(target).put(LAST_REVOKE_KEY, 0)
     for key in sorted(set(keys)):
         await values(target).put(key, until if only is None else [until, only])
 
@@ -99,17 +102,17 @@ async def find(store: Store, prefix: str, claimed: list[tuple[Job, Message]]) ->
     for job, message in claimed:
         keys = _keys(prefix, stamps) if (stamps := _header(message, "stamps")) else []
         if (id_ := task_id_of(message)) is not None:
-            keys += _key(prefix, None, id_), _key(job.queue, None, id_, "-in/")
+            keys += _key(prefix, None, id_), _key(job.queue, None, id_, REVOKED_IN_QUEUE_PREFIX)
         wanted += [(key, job, message) for key in keys]
     found = await values(store).get_many({each[0] for each in wanted})
     ids = {job.id for key, job, sent in wanted if key in found and _covers(found[key], job, sent)}
-    return ids | {job.id for job, message in claimed if CANCELLED in message["properties"]}
+    return ids | {job.id for job, message in claimed if CANCELLED_FIELD in message["properties"]}
 
 
 async def prune(store: Store) -> None:
     """Delete the revokes that cover no waiting message, and cannot cover a new one."""
     keys, oldest = values(store), await store.now()
-    if old := [entry for entry in await keys.scan(_PREFIX) if _until(entry) < oldest]:
+    if old := [entry for entry in await keys.scan(REVOKED_PREFIX) if _until(entry) < oldest]:
         for name in await store.queues():
             for job in await store.queue(name).jobs(limit=1):
                 oldest = min(oldest, job.created_at)
@@ -128,7 +131,7 @@ def _covers(revoke: Entry, job: Job, message: Message) -> bool:
 
 
 def _redriven_at(message: Message) -> float:
-    return at if isinstance(at := _header(message, REDRIVEN), float) else 0
+    return at if isinstance(at := _header(message, REDRIVEN_FIELD), float) else 0
 
 
 def _until(revoke: Entry) -> float:
@@ -150,9 +153,9 @@ def _keys(prefix: str, marks: object) -> list[str]:
     ]
 
 
-def _key(prefix: str, name: object, value: str, kind: str = "/") -> str:
+def _key(prefix: str, name: object, value: str, kind: str = REVOKED_IN_APP_PREFIX) -> str:
     """Return a revoke's key. Releases up to 0.4 read those of the default kind, as numbers."""
     # The JSON of a list of the three. This runs for every message, and strings encode faster.
     middle = "null" if name is None else json.dumps(name)
     text = f"[{json.dumps(prefix)}, {middle}, {json.dumps(value)}]"
-    return _PREFIX + kind + hashlib.sha256(text.encode()).hexdigest()[:32]
+    return kind + hashlib.sha256(text.encode()).hexdigest()[:32]

@@ -14,6 +14,7 @@ from collections import OrderedDict
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from alkstore_celery._database import values
+from alkstore_celery._stored_names import SENT_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
@@ -75,7 +76,7 @@ def mark(database: Database) -> None:
     if not (ids := _publishing.get()):
         return
     _publishing.set(())
-    entry = _Sent(database, f"sent/{uuid.uuid4().hex}", time.monotonic())
+    entry = _Sent(database, SENT_PREFIX + uuid.uuid4().hex, time.monotonic())
     database.write(lambda tx: values(tx).put(entry.marker, 0, MARKER_TTL), join=True, hold=True)
     if (sent := _sent.get()) is None:
         _sent.set(sent := OrderedDict())

@@ -25,8 +25,9 @@ from alkstore_celery._attempts import Attempt, describe, note_revoked
 from alkstore_celery._background import Background, log
 from alkstore_celery._channel import Channel
 from alkstore_celery._database import django_settings
-from alkstore_celery._messages import REDRIVEN, task_id_of
+from alkstore_celery._messages import task_id_of
 from alkstore_celery._operator import declare_parameters
+from alkstore_celery._stored_names import REDRIVEN_FIELD
 from alkstore_core import Closed
 from alkstore_core.worker import ExternalWorker
 
@@ -108,7 +109,7 @@ class WorkerStep(bootsteps.StartStopStep):
     def received(self, message: Any, lease: Lease) -> None:
         """Follow a message that Celery is about to receive."""
         Attempt(self._reports, message, lease)
-        if isinstance(headers := message.headers, dict) and REDRIVEN in headers:
+        if isinstance(headers := message.headers, dict) and REDRIVEN_FIELD in headers:
             # Celery does not know when a revoke was made, so let the stored ones decide.
             state.revoked.discard(task_id_of(lease.message) or "")
             if names := headers.get("stamped_headers"):

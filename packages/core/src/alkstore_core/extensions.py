@@ -25,6 +25,7 @@ from alkstore_core.support.failed_writes import commits_in_steps
 from alkstore_core.support.logs import event
 from alkstore_core.support.names import check_name
 from alkstore_core.support.outages import OutageLog, Outages
+from alkstore_core.support.stored_names import EXTENSION_PREFIX
 from alkstore_core.support.urls import SecretUrl, shown_url
 from alkstore_core.wakes import WakeReceiver
 
@@ -85,7 +86,7 @@ class KeyValues:
 
     def __init__(self, target: Store | TxOps, namespace: str) -> None:
         self._target = target
-        self._prefix = f"extension/{segment(namespace)}/"
+        self._prefix = f"{EXTENSION_PREFIX}{segment(namespace)}/"
 
     async def get(self, key: str) -> Entry | None:
         """Return the entry with a key, or `None` if it is absent or has expired."""

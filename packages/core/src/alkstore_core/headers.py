@@ -10,21 +10,13 @@ from typing import TYPE_CHECKING, Any
 
 from alkstore_core._codec import accelerated
 from alkstore_core.errors import CodecError
+from alkstore_core.support.stored_names import REF_HEADER as REF_HEADER  # noqa: PLC0414 - public
+from alkstore_core.support.stored_names import UNSET_HEADER
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
 MAX_HEADERS_BYTES = 4096
-
-REF_HEADER = "alkstore-ref"
-"""Identifies a job across redrive and copy. It is encoded first, so that engines can index it."""
-
-UNSET_HEADER = "alkstore-unset"
-"""Describes the unset fields of the pydantic models in the payload; see `_codec/unset.py`.
-
-It is JSON, which is compressed with zlib and written as Base64 if it is long. It grows with the
-payload, so it does not count towards `MAX_HEADERS_BYTES`.
-"""
 
 is_ref: Callable[[str], object] = re.compile(r"[0-9a-f]{32}").fullmatch
 
@@ -69,6 +61,10 @@ def with_unset(headers: dict[str, str] | None, unset: Any) -> dict[str, str] | N
     """Return the headers for a new payload that has these unset fields, or none if `None`.
 
     The given headers may come from another message, so their own description is dropped.
+
+    The description is JSON (see `_codec/unset.py`), which is compressed with zlib and written as
+    Base64 if it is long. It grows with the payload, so it does not count towards
+    `MAX_HEADERS_BYTES`.
     """
     if type(headers) is not dict:
         encode_headers(headers)  # Raises unless they are `None` or a subclass.

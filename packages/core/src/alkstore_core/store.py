@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Self, TypeVar
 
-from alkstore_core._job_records.schedule_runs import LAST, queue_schedule
+from alkstore_core._job_records.schedule_runs import queue_schedule
 from alkstore_core._policy.options import PLAIN, OptionResolver
 from alkstore_core._runtime.lifecycle import Runtime
 from alkstore_core._store import requests, scheduler
@@ -19,6 +19,7 @@ from alkstore_core.spi.compat.adapter import optional
 from alkstore_core.streams import StreamHandle
 from alkstore_core.support.failed_writes import commits_in_steps
 from alkstore_core.support.names import RESERVED_PREFIX, backing_queue, check_label, check_name
+from alkstore_core.support.stored_names import LAST_RUN_PREFIX
 from alkstore_core.transactions import BeginTx, Transaction, TxHandle
 from alkstore_core.values import Finding
 from alkstore_core.wakes import WakeReceiver
@@ -200,7 +201,7 @@ class Store:
             await self._runtime.wait_to_write("unschedule")
         session = self._runtime.session()
         existed = await session.delete_schedule(label, wake=(requests.SCHEDULES,))
-        await optional(session).delete_record(LAST + queue_schedule(label), None)
+        await optional(session).delete_record(LAST_RUN_PREFIX + queue_schedule(label), None)
         return existed
 
     @commits_in_steps

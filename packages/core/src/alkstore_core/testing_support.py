@@ -6,7 +6,6 @@ from alkstore_core._codec.structuring import unstructure
 from alkstore_core._runtime.lifecycle import Runtime
 from alkstore_core._runtime.transaction import OpenTx
 from alkstore_core._state.flows.layout import parent_of
-from alkstore_core._state.keys import TIMES_HEADER
 from alkstore_core._store.joined import JoinedStore, is_joined, loop_is_running
 from alkstore_core._store.records import Records, ref_of
 from alkstore_core.headers import with_unset
@@ -26,7 +25,6 @@ from alkstore_core.worker._tasks.scheduling.firing import ScheduleRunner
 from alkstore_core.worker._tasks.workflows.loop_hooks import tracking
 
 __all__ = [
-    "TIMES_HEADER",
     "Callee",
     "Drain",
     "Host",

@@ -26,6 +26,7 @@ from alkstore_core.sql.ops import records
 from alkstore_core.support.logs import event
 from alkstore_core.support.outages import OutageLog, Outages
 from alkstore_core.support.spawning import start_task
+from alkstore_core.support.stored_names import VACUUM_KEY
 from alkstore_core.support.untraced import untraced_context
 from alkstore_postgres._connection.dedicated import configure_long_lived
 from alkstore_postgres._ops import dead_rows, hot_records
@@ -76,7 +77,6 @@ ANSWER_S: Final = 1.0
 STOP_S: Final = 1.0
 """The timeout in seconds for cancelling a vacuum, and for releasing its reservation on close."""
 
-KEY: Final = "chore/vacuum"
 _KEY_TTL: Final = 86_400
 
 VACUUM_OPS: tuple[Callable[..., Op[Any]], ...] = (
@@ -93,7 +93,7 @@ class _InTheWayError(Exception):
 
 def _state(next_start: float, horizon: str | None) -> RecordWrite:
     value = json.dumps({"next": next_start, "horizon": horizon})
-    return RecordWrite(KEY, value, secrets.token_hex(16), _KEY_TTL, None)
+    return RecordWrite(VACUUM_KEY, value, secrets.token_hex(16), _KEY_TTL, None)
 
 
 class Vacuum:
@@ -109,7 +109,7 @@ class Vacuum:
         self._next_check = time.monotonic() + PAUSE_S
         self._task: asyncio.Task[None] | None = None
         self._reservation: str | None = None
-        """The version of the `KEY` record that this process wrote to reserve the current vacuum."""
+        """The version of the record that this process wrote to reserve the current vacuum."""
         self._warned = False
         self._closed = False
 
@@ -164,7 +164,7 @@ class Vacuum:
         return [each for each in due if each.may_vacuum]
 
     async def _reserve_and_run(self, due: list[RowCounts]) -> None:
-        stored = next(iter(await self._run(hot_records.get_records, [KEY])), None)
+        stored = next(iter(await self._run(hot_records.get_records, [VACUUM_KEY])), None)
         last = json.loads(stored.value) if stored else {}
         horizon, now = await self._run(dead_rows.read_horizon)
         # If the oldest snapshot is the same as at the last vacuum, no more rows can be removed.

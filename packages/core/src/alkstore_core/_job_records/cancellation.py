@@ -16,7 +16,7 @@ from urllib.parse import quote
 
 from attrs import frozen
 
-from alkstore_core._job_records.finished import KEEP_HEADER, finished_job
+from alkstore_core._job_records.finished import finished_job
 from alkstore_core._job_records.history import read_histories
 from alkstore_core._job_records.ids import ref_of
 from alkstore_core.errors import CodecError
@@ -24,6 +24,7 @@ from alkstore_core.payload import decode_payload
 from alkstore_core.spi.compat.adapter import optional
 from alkstore_core.support.logs import event
 from alkstore_core.support.names import split_task_queue
+from alkstore_core.support.stored_names import KEEP_HEADER, OPTIONS_PREFIX
 from alkstore_core.values import JobState
 
 if TYPE_CHECKING:
@@ -65,7 +66,7 @@ class Cancellation:
         published: dict[str, dict[str, Any]] = {}
         if jobs and runtime.engine.keeps_finished:
             names = {name for job in jobs for name in (job.queue, split_task_queue(job.queue)[0])}
-            keys = {f"options/{quote(name, safe='')}": name for name in sorted(names)}
+            keys = {OPTIONS_PREFIX + quote(name, safe=""): name for name in sorted(names)}
             found = await optional(runtime.session()).get_records(list(keys))
             published = {keys[each.key]: json.loads(each.value) for each in found}
         wanted = {job.id: keep for job in jobs if (keep := _keep(job, published, own)).seconds}

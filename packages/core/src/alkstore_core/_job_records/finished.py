@@ -15,18 +15,17 @@ from typing import TYPE_CHECKING, Any, Final, Literal
 
 from alkstore_core._codec import accelerated
 from alkstore_core.errors import CodecError
-from alkstore_core.headers import REF_HEADER
 from alkstore_core.integers import I64_MAX
 from alkstore_core.payload import decode_payload, encode_payload
 from alkstore_core.spi import FinishedJob, PlainFinish
+from alkstore_core.support.stored_names import HEADER_PREFIX, KEEP_HEADER, REF_HEADER
 from alkstore_core.values import Job, JobState
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-KEEP_HEADER: Final = "alkstore-keep"
-"""The task's `keep_finished` in seconds when the job was enqueued, or `NEVER`."""
 NEVER: Final = "0"
+"""The `KEEP_HEADER` of a job that must not be kept."""
 
 MAX_BYTES: Final = 64 * 2**20
 """The largest payload that is kept whole. Of a larger one, only the short arguments are kept."""
@@ -118,7 +117,7 @@ def plain_finish(
     if len(headers) > _OWN_HEADERS:
         # Options such as a unique key add headers of our own, which go into `details`.
         more: dict[str, Any] = {}
-        if not all(name.startswith("alkstore-") for name in headers):
+        if not all(name.startswith(HEADER_PREFIX) for name in headers):
             return None
         _split_headers(headers, more)
         shared = (*shared[:3], _extended(shared[3], more))
@@ -182,7 +181,7 @@ def _extended(details: str, more: dict[str, Any]) -> str:
 def _split_headers(headers: Mapping[str, str], details: dict[str, Any]) -> str:
     """Return the application's headers as JSON, and add the others to `details`."""
     given = {k: v for k, v in headers.items() if k != REF_HEADER and k != KEEP_HEADER}  # noqa: PLR1714
-    if reserved := {k: v for k, v in given.items() if k.startswith("alkstore-")}:
+    if reserved := {k: v for k, v in given.items() if k.startswith(HEADER_PREFIX)}:
         details["headers"] = reserved
     if (clean := _clean(given)) != given:
         details["exact_headers"] = base64.b64encode(json.dumps(given).encode()).decode()

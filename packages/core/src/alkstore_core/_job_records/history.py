@@ -1,15 +1,6 @@
 """The records from which a job's timeline is built, and the copy of them that a kept job has.
 
-Besides its checkpoints, a job has these records below `step/REF/`. Release 0.3 ignores them.
-
-| Key | Written |
-|---|---|
-| `attempt-ID-N` | with the error of a failed attempt |
-| `attempt-ID-N-start` | when a workflow first waits during an attempt |
-| `attempt-step-N` | with the error of a step's failed attempt |
-| `changes` | when `job.changed` excuses a mismatch; see `flows/holds.py` |
-
-In these and in a checkpoint's records, `from` and `to` are times on the engine's clock.
+In the records of attempts and checkpoints, `from` and `to` are times on the engine's clock.
 """
 
 from __future__ import annotations
@@ -18,14 +9,19 @@ import json
 import re
 from typing import TYPE_CHECKING, Any, Final
 
+from alkstore_core.support.stored_names import (
+    ATTEMPT_PART,
+    CHANGES_PART,
+    ERROR_PART,
+    JOB_PREFIX,
+    STEP_PREFIX,
+)
+
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
 
     from alkstore_core.spi import RecordWrite, Session, StoredRecord
 
-ATTEMPT: Final = "attempt-"
-ERROR: Final = "error/"
-CHANGES: Final = "changes"
 CRASHED: Final = "worker process died: "
 """The prefix of the error that a supervisor stores on the jobs of a crashed process."""
 ERROR_LENGTH: Final = 500
@@ -84,12 +80,12 @@ def parse_history(records: Iterable[StoredRecord | RecordWrite]) -> History:
     return {
         part: _parsed(part, value)
         for part, value in parts
-        if "." in part or part.startswith((ATTEMPT, ERROR, CHANGES))
+        if "." in part or part.startswith((ATTEMPT_PART, ERROR_PART, CHANGES_PART))
     }
 
 
 def _parsed(part: str, value: str) -> dict[str, Any]:
-    if part == CHANGES:
+    if part == CHANGES_PART:
         return {"excused": {name: short_error(text) for name, text in json.loads(value).items()}}
     return fields_of(value[: _READ_NESTED if _LONG_NAME.match(value) else READ])
 
@@ -104,7 +100,7 @@ async def read_history(session: Session, ref: str) -> History:
             longer = await session.get_previews(cut, _READ_NESTED) if cut else ()
             found = {each.key: each for each, _ in (*page, *longer)}
             # This record cannot be parsed in part. The workflow limits its number of entries.
-            if found.pop(key := f"step/{ref}/{CHANGES}", None):
+            if found.pop(key := f"{STEP_PREFIX}{ref}/{CHANGES_PART}", None):
                 history |= parse_history(await session.get_records((key,)))
             history |= parse_history(found.values())
             if len(page) < _PAGE:
@@ -127,7 +123,7 @@ def history_to_keep(history: History) -> History:
 
 
 def _prefixes(ref: str) -> tuple[str, str]:
-    return f"step/{ref}/", f"job/{ref}/{ERROR}"
+    return f"{STEP_PREFIX}{ref}/", f"{JOB_PREFIX}{ref}/{ERROR_PART}"
 
 
 def _without_values(fields: dict[str, Any]) -> dict[str, Any]:

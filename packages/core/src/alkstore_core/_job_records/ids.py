@@ -7,9 +7,10 @@ import os
 import time
 from typing import TYPE_CHECKING
 
-from alkstore_core.headers import REF_HEADER, is_ref
+from alkstore_core.headers import is_ref
 from alkstore_core.spi import Topic
 from alkstore_core.support.names import RESERVED_PREFIX
+from alkstore_core.support.stored_names import REF_HEADER
 
 if TYPE_CHECKING:
     from alkstore_core.values import Job

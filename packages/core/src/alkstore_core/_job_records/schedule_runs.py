@@ -1,13 +1,8 @@
 """Store the last run of each schedule, and how it ended.
 
-| Key | Value |
-|---|---|
-| `lastrun/SCHEDULE` | the run's time and job, and when a later run was skipped |
-| `run/JOB/open` | none. The commit in which the job succeeds deletes this record. |
-| `run/JOB/end` | the job's death or cancellation, or the job that has replaced it |
-
-`JOB` is a ref, or `queue/ID` for the job of a queue schedule. The next run deletes both records of
-the previous job. A job that succeeds after that deletes nothing, so runs may end in any order.
+The commit in which a run's job succeeds deletes the job's `open` record. Any other outcome writes
+its `end` record. The next run deletes both records of the previous job. A job that succeeds after
+that deletes nothing, so runs may end in any order.
 """
 
 from __future__ import annotations
@@ -18,6 +13,13 @@ from typing import TYPE_CHECKING, Any, Final
 from alkstore_core._job_records.ids import digest, new_id, ref_of
 from alkstore_core.spi import RecordWrite, Topic
 from alkstore_core.spi.compat.adapter import optional
+from alkstore_core.support.stored_names import (
+    LAST_RUN_PREFIX,
+    QUEUE_SCHEDULE,
+    RUN_HEADER,
+    RUN_PREFIX,
+    SCHEDULED_HEADER,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -25,11 +27,6 @@ if TYPE_CHECKING:
     from alkstore_core.spi import Session
     from alkstore_core.values import Job
 
-SCHEDULED_HEADER: Final = "alkstore-scheduled-at"
-RUN_HEADER: Final = "alkstore-run"
-"""Marks the task's job that a worker has made of a queue schedule's job."""
-LAST: Final = "lastrun/"
-PLAIN: Final = "queue/"
 
 _TTL: Final = 800 * 86_400
 _JOB_TTL: Final = _TTL + 30 * 86_400
@@ -41,12 +38,12 @@ _VERSION: Final = "run"
 
 def queue_schedule(name: str) -> str:
     """Return the `SCHEDULE` of a queue schedule. For the others, it is the key of their record."""
-    return PLAIN + digest(name)
+    return QUEUE_SCHEDULE + digest(name)
 
 
 def job_keys(job: str | int) -> tuple[str, str]:
     """Return the keys of the `open` and `end` records of the job with this ref or id."""
-    prefix = f"run/{job}" if isinstance(job, str) else f"run/{PLAIN}{job}"
+    prefix = f"{RUN_PREFIX}{job}" if isinstance(job, str) else f"{RUN_PREFIX}{QUEUE_SCHEDULE}{job}"
     return f"{prefix}/open", f"{prefix}/end"
 
 
@@ -108,10 +105,13 @@ async def save_runs(session: Session, runs: Mapping[str, dict[str, Any]]) -> Non
     """Store the new last run of each schedule: its `at` and `job`, or only a `skipped_at`."""
     if not runs:
         return
-    stored = {each.key: each for each in await session.get_records([LAST + key for key in runs])}
+    stored = {
+        each.key: each
+        for each in await session.get_records([LAST_RUN_PREFIX + key for key in runs])
+    }
     writes, replaced = [], []
     for key, run in runs.items():
-        old, ttl = stored.get(LAST + key), _TTL
+        old, ttl = stored.get(LAST_RUN_PREFIX + key), _TTL
         before = json.loads(old.value) if old else {}
         if "job" in run:
             writes.append(RecordWrite(job_keys(run["job"])[0], "null", _VERSION, _JOB_TTL))
@@ -119,7 +119,7 @@ async def save_runs(session: Session, runs: Mapping[str, dict[str, Any]]) -> Non
             before = {}
         elif old and "job" in before:
             ttl = max((old.expires_at or 0) - old.read_at, 1)
-        writes.append(RecordWrite(LAST + key, json.dumps(before | run), new_id(), ttl))
+        writes.append(RecordWrite(LAST_RUN_PREFIX + key, json.dumps(before | run), new_id(), ttl))
     await session.put_records(writes)
     while replaced:
         plain = [job_keys(job)[1] for job in replaced if isinstance(job, int)]

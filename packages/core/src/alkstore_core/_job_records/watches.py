@@ -1,7 +1,7 @@
 """Tell workers that a group or a workflow may be able to continue.
 
 These are the parts of `_state/flows/layout.py` that `Queue.cancel` and `Queue.redrive` need too.
-The keys and headers are stored data and must not change.
+The keys are stored data and must not change.
 """
 
 from __future__ import annotations
@@ -14,6 +14,13 @@ from alkstore_core._job_records.schedule_runs import save_endings
 from alkstore_core.headers import is_ref
 from alkstore_core.spi import RecordWrite, Topic
 from alkstore_core.spi.compat.adapter import optional
+from alkstore_core.support.stored_names import (
+    ACTIVE_PREFIX,
+    GROUP_HEADER,
+    LINE_PREFIX,
+    PARENT_HEADER,
+    WATCH_PREFIX,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping, Sequence
@@ -22,11 +29,6 @@ if TYPE_CHECKING:
     from alkstore_core.spi import Session
     from alkstore_core.values import Job
 
-PARENT_HEADER: Final = "alkstore-parent"
-GROUP_HEADER: Final = "alkstore-group"
-ACTIVE: Final = "flow/active/"
-WATCHES: Final = "flow/watch/"
-LINES: Final = "line/"
 WATCH_CHANNEL: Final = channel("watch")
 SIGNALLED_AT: Final = "@"
 
@@ -64,7 +66,7 @@ def watch(subject: str) -> RecordWrite:
     Each such record has a unique key, so transactions that write them never conflict.
     """
     nonce = new_id()
-    return RecordWrite(f"{WATCHES}{subject}/{nonce}", "null", nonce)
+    return RecordWrite(f"{WATCH_PREFIX}{subject}/{nonce}", "null", nonce)
 
 
 def signal_watch(job: Job) -> RecordWrite:
@@ -87,7 +89,7 @@ async def announce(
 
 def line(group: str) -> str:
     """Return the key prefix of the records that list a group's waiting jobs in order."""
-    return f"{LINES}{group.removeprefix(GROUP)}/"
+    return f"{LINE_PREFIX}{group.removeprefix(GROUP)}/"
 
 
 def place(group: str, ref: str, job_id: int) -> RecordWrite:
@@ -100,7 +102,7 @@ def place(group: str, ref: str, job_id: int) -> RecordWrite:
 
 def fan_outs(ref: str) -> str:
     """Return the key prefix of the records that mark a job's unfinished `gather` calls."""
-    return f"{ACTIVE}{JOB}{ref}/"
+    return f"{ACTIVE_PREFIX}{JOB}{ref}/"
 
 
 async def announce_deleted(session: Session, jobs: Sequence[Job]) -> None:
@@ -134,7 +136,7 @@ async def _leave_copied_place(session: Session, group: str, job: Job) -> None:
     After a copy a place matches by ref alone, so the redriven job would take it back.
     """
     ref, after = ref_of(job), ""
-    while found := await session.get_records((ACTIVE + group,)):
+    while found := await session.get_records((ACTIVE_PREFIX + group,)):
         released = json.loads(found[0].value)
         job_id, _ = released.pop(ref, (None, None))
         write = RecordWrite(found[0].key, json.dumps(released), new_id())

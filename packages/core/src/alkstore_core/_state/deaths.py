@@ -1,12 +1,7 @@
 """The records that make workers report each death of a job once.
 
-| Key | Value |
-|---|---|
-| `death/REF/ID` | none; the *marker*, which commits with the report of that death |
-| `chore/deaths/QUEUE` | the queue's *horizon*: earlier deaths are not reported |
-
-The horizon keeps a worker from reporting every old dead job of a queue that it is the first to
-serve.
+A death's *marker* commits with its report. Deaths before a queue's *horizon* are not reported,
+which keeps a worker from reporting every old dead job of a queue that it is the first to serve.
 """
 
 from __future__ import annotations
@@ -17,6 +12,7 @@ from typing import TYPE_CHECKING, Final
 
 from alkstore_core._state import keys
 from alkstore_core._store.records import PAGE, record
+from alkstore_core.support.stored_names import DEATH_HORIZON_PREFIX, DEATH_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import Collection
@@ -24,7 +20,6 @@ if TYPE_CHECKING:
     from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite
 
-MARKERS: Final = "death/"
 
 DAY: Final = 86_400
 OVERLAP_S: Final = 60
@@ -45,13 +40,13 @@ def marker(ref: str, job_id: int, created_at: int) -> RecordWrite:
     A redrive gives the job a new id, so if it dies again, that death is reported too.
     """
     if ref:
-        return record(f"{MARKERS}{ref}/{job_id}", None, keys.STATUS_TTL, ref)
-    return record(f"{MARKERS}{created_at}/{job_id}", None, PLAIN_TTL + RECENT_S)
+        return record(f"{DEATH_PREFIX}{ref}/{job_id}", None, keys.STATUS_TTL, ref)
+    return record(f"{DEATH_PREFIX}{created_at}/{job_id}", None, PLAIN_TTL + RECENT_S)
 
 
 def horizon_key(queue: str) -> str:
     """Return the key of a queue's horizon."""
-    return f"chore/deaths/{keys.digest(queue)}"
+    return DEATH_HORIZON_PREFIX + keys.digest(queue)
 
 
 class Horizons:

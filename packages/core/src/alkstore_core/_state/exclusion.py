@@ -27,6 +27,7 @@ from alkstore_core._state.waits import (
 )
 from alkstore_core._store.records import PAGE, new_id, record, ref_of
 from alkstore_core.spi import RecordWrite
+from alkstore_core.support.stored_names import LOCK_HEADER, LOCK_PREFIX, WAITER_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Collection, Iterable, Mapping, Sequence
@@ -41,8 +42,6 @@ T = TypeVar("T")
 
 WAITERS_PER_READ: Final = 32
 
-LOCKS: Final = "lock/"
-
 
 class Contender(Protocol):
     """A claimed job that wants a lock."""
@@ -54,7 +53,7 @@ class Contender(Protocol):
 
 def lock_of(job: Job) -> str | None:
     """Return the digest of a job's lock name, or `None` if it has no lock."""
-    name = job.headers.get(keys.LOCK_HEADER) if job.headers else None
+    name = job.headers.get(LOCK_HEADER) if job.headers else None
     return None if name is None or not ref_of(job) else keys.digest(name)
 
 
@@ -67,7 +66,7 @@ async def acquire(records: Records, wanted: Mapping[str, Sequence[Contender]]) -
     version = new_id()
     offers: dict[str, tuple[Contender, RecordWrite]] = {}
     for lock, runs in wanted.items():
-        offer(LOCKS + lock, runs[0])
+        offer(LOCK_PREFIX + lock, runs[0])
     won = set(offers)
     # A job deletes its lock record when it ends, so inserting one usually succeeds for a free lock.
     if await (await records.writer()).add_records([w for _, w in offers.values()]) < len(offers):
@@ -79,7 +78,7 @@ async def acquire(records: Records, wanted: Mapping[str, Sequence[Contender]]) -
             # If the lock record names one of the jobs that we claimed, give the lock to that job
             # and no other. A frozen worker may still be running that job under an expired claim, so
             # a different job could overlap with it.
-            runs = wanted[each.key.removeprefix(LOCKS)]
+            runs = wanted[each.key.removeprefix(LOCK_PREFIX)]
             owner = next((run for run in runs if run.ref == each.owner), None)
             if owner is not None or each.key not in held:
                 offer(each.key, owner or runs[0])
@@ -105,7 +104,7 @@ def parked(handle: JobHandle, gate: str, unique_key: str | None = None) -> Settl
 
 async def has_waiters(records: Records) -> bool:
     """Return whether any job is waiting for a lock or a unique key."""
-    return bool(await records.reader().scan_records(keys.WAITERS, "", 1))
+    return bool(await records.reader().scan_records(WAITER_PREFIX, "", 1))
 
 
 async def first_waits(records: Records) -> list[tuple[Job, Wait]]:
@@ -173,8 +172,8 @@ async def _first_waiters(records: Records, gates: Collection[str] | None) -> lis
 
     few = gates is not None and len(gates) <= WAITERS_PER_READ
     # Usually so few jobs are waiting that one read finds them all.
-    if not await read(keys.WAITERS, all_pages=not few):
-        await run_all(read(f"{keys.WAITERS}{gate}/", all_pages=True) for gate in gates or ())
+    if not await read(WAITER_PREFIX, all_pages=not few):
+        await run_all(read(f"{WAITER_PREFIX}{gate}/", all_pages=True) for gate in gates or ())
     return [waiter for waiter in heads.values() if gates is None or _gate(waiter) in gates]
 
 
@@ -187,12 +186,12 @@ async def _promote(records: Records, heads: list[StoredRecord], blocked: set[str
     """
     # Release 0.2 stored `null` in its waiter records.
     values = {waiter.key: json.loads(waiter.value) or {} for waiter in heads}
-    locks = await records.reader().get_records(list({LOCKS + _gate(each) for each in heads}))
+    locks = await records.reader().get_records(list({LOCK_PREFIX + _gate(each) for each in heads}))
     held = await _held(records, locks)
     unique = {key for value in values.values() if (key := value.get("key"))}
     busy = await busy_keys(records, unique) if unique else set()
     blocked.update(_gate(each) for each in heads if values[each.key].get("key") in busy)
-    heads = [w for w in heads if _gate(w) not in blocked and LOCKS + _gate(w) not in held]
+    heads = [w for w in heads if _gate(w) not in blocked and LOCK_PREFIX + _gate(w) not in held]
     if not heads:
         return set()
     found = await locate_waits(records, (waiter.owner or "" for waiter in heads))

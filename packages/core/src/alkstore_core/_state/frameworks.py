@@ -15,15 +15,13 @@ from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple, Protocol, run
 from attrs import evolve
 
 from alkstore_core.errors import NotSupported
-from alkstore_core.headers import REF_HEADER
+from alkstore_core.support.stored_names import REF_HEADER
 
 if TYPE_CHECKING:
     from alkstore_core._store.tx_methods import TxOps
     from alkstore_core.values import Job
 
 GROUP: Final = "alkstore.frameworks"
-TASK_ID_HEADER: Final = "task-id"
-"""The header of a kept job that has its `TaskCall.id`."""
 
 CANVAS_NOTES: Final = {
     "cancel": (

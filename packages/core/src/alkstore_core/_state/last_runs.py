@@ -8,8 +8,9 @@ from typing import TYPE_CHECKING, Any, Final, Literal
 
 import attrs
 
-from alkstore_core._job_records.schedule_runs import LAST, job_keys
+from alkstore_core._job_records.schedule_runs import job_keys
 from alkstore_core._store.records import PAGE, ref_of
+from alkstore_core.support.stored_names import LAST_RUN_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -55,14 +56,14 @@ async def read_last_runs(records: Records, schedules: Sequence[str]) -> dict[str
     """Return the last run of each schedule that has had one, by the schedule's key."""
     found: dict[str, LastRun] = {}
     for start in range(0, len(schedules), _BATCH):
-        wanted = [LAST + key for key in schedules[start : start + _BATCH]]
+        wanted = [LAST_RUN_PREFIX + key for key in schedules[start : start + _BATCH]]
         runs = await _read(records, wanted)
         following = {key: run["job"] for key, run in runs.items() if "job" in run}
         for key in runs.keys() - following:
             found[key] = _describe(runs[key], None, "skipped")
         while following:
             following = await _resolve(records, runs, following, found)
-    return {key.removeprefix(LAST): run for key, run in found.items()}
+    return {key.removeprefix(LAST_RUN_PREFIX): run for key, run in found.items()}
 
 
 async def _resolve(

@@ -34,6 +34,7 @@ from alkstore_core.support.durations import duration_problem, parse_duration
 from alkstore_core.support.logs import event
 from alkstore_core.support.outages import OutageLog
 from alkstore_core.support.quoting import quoted
+from alkstore_core.support.stored_names import LIMIT_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterable, Sequence
@@ -96,7 +97,7 @@ class Limits(NamedTuple):
 
 def task_key(task: str) -> str:
     """Return the key of the record of a task's limits."""
-    return f"limit/{segment(task)}"
+    return LIMIT_PREFIX + segment(task)
 
 
 def next_start(stored: StoredRecord | None, rate: Rate) -> int | None:

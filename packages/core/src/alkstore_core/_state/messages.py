@@ -30,6 +30,12 @@ from alkstore_core.jobspec import JobSpec
 from alkstore_core.spi import Topic
 from alkstore_core.spi._search import Scan
 from alkstore_core.support.names import is_own_worker_id
+from alkstore_core.support.stored_names import (
+    PARAMETERS_PREFIX,
+    PREFETCHED_HEADER,
+    REDRIVE_PREFIX,
+    REVOKED_PREFIX,
+)
 from alkstore_core.values import JobState
 
 if TYPE_CHECKING:
@@ -41,10 +47,7 @@ if TYPE_CHECKING:
     from alkstore_core.transactions import TxHandle
     from alkstore_core.values import Job, QueueStats
 
-PREFETCHED_HEADER: Final = "alkstore-prefetched"
-"""Marks a claimed job that `Activity` presents as pending. It is never stored."""
 
-_PARAMETERS: Final = "extension/parameters/"
 _SPAN: Final = 20_000
 _FIRST: Final = 256
 """A priority above that of any message."""
@@ -52,8 +55,10 @@ _FIRST: Final = 256
 
 async def read_parameters(store: Store) -> dict[str, list[str]]:
     """Return the tasks that the framework's workers declare, with their positional parameters."""
-    found = OptionalRecords(store).scan(_PARAMETERS)
-    return {unquote(e.key.removeprefix(_PARAMETERS)): json.loads(e.value) async for e in found}
+    found = OptionalRecords(store).scan(PARAMETERS_PREFIX)
+    return {
+        unquote(e.key.removeprefix(PARAMETERS_PREFIX)): json.loads(e.value) async for e in found
+    }
 
 
 async def uncounted_failures(store: Store, dead: int = 0) -> str:
@@ -89,7 +94,7 @@ class Activity:
     async def read(cls, store: Store, *, brief: bool = False, only: int | None = None) -> Activity:
         """Read all running jobs, or `only` the one with that id. `brief` leaves out payloads."""
         records = OptionalRecords(store)
-        if not await records.reader().scan_previews(_PARAMETERS, "", 1, 1):
+        if not await records.reader().scan_previews(PARAMETERS_PREFIX, "", 1, 1):
             return cls()
         started = await read_started(records, brief=brief, only=only)
         raised = set() if only else await raised_queues(store)
@@ -214,7 +219,7 @@ async def find_message(records: Records, ref: str) -> Job | None:
 
 def revoked_key(job: Job) -> str:
     """Return the key of the record that shows tools that a claimed message was cancelled."""
-    return f"chore/revoked/{job.id}"
+    return f"{REVOKED_PREFIX}{job.id}"
 
 
 async def cancel_message(
@@ -304,7 +309,7 @@ async def redrive_message(records: Records, job: Job) -> int | None:
     async with records.transaction() as session:
         if ref := ref_of(job):
             # This write is a lock: no other redrive can replace the row once it has been read.
-            await session.put_records((record(f"chore/redrive/{ref}", None, 1),))
+            await session.put_records((record(REDRIVE_PREFIX + ref, None, 1),))
             rows = await session.get_finished((ref,), brief=True)
             failed = [row for row in rows if (row.job_id, row.state) == (job.id, "failed")]
             is_ours = bool(await forget_kept(session, failed))

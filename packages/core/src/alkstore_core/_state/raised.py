@@ -14,6 +14,7 @@ from attrs import evolve
 from alkstore_core._job_records.finished import as_job
 from alkstore_core._store.records import PAGE, OptionalRecords, segment
 from alkstore_core.spi import RecordWrite
+from alkstore_core.support.stored_names import RAISED_PREFIX, RECENTLY_RAISED_PREFIX
 from alkstore_core.values import JobState
 
 if TYPE_CHECKING:
@@ -24,11 +25,8 @@ if TYPE_CHECKING:
     from alkstore_core.values import Job
 
 RECENT_S: Final = 900
-RECENT: Final = "chore/raised/"
-"""A second index, of the last `RECENT_S` seconds, so that an alert reads no old failures."""
+"""Seconds for which a failure is also listed under `RECENTLY_RAISED_PREFIX`."""
 MOST_COUNTED: Final = 10_000
-
-_ALL: Final = "raised/"
 
 
 def index_records(rows: Sequence[FinishedJob], retention: int = 0) -> list[RecordWrite]:
@@ -38,7 +36,7 @@ def index_records(rows: Sequence[FinishedJob], retention: int = 0) -> list[Recor
     )
     return [
         RecordWrite(f"{index}{segment(queue)}/{job_id:019}/{ref}", "0", ref, ttl)
-        for index, ttl in ((RECENT, RECENT_S), (_ALL, retention + 1))
+        for index, ttl in ((RECENTLY_RAISED_PREFIX, RECENT_S), (RAISED_PREFIX, retention + 1))
         for queue, job_id, ref in failed
     ]
 
@@ -54,15 +52,15 @@ async def forget_kept(session: Session, rows: Sequence[FinishedJob]) -> int:
 async def raised_queues(store: Store) -> set[str]:
     """Return the queues that are in the index."""
     queues, after = set(), ""
-    while first := await OptionalRecords(store).reader().scan_records(_ALL, after, 1):
+    while first := await OptionalRecords(store).reader().scan_records(RAISED_PREFIX, after, 1):
         name = first[0].key.split("/")[1]
         queues.add(unquote(name))
-        after = f"{_ALL}{name}/~"
+        after = f"{RAISED_PREFIX}{name}/~"
     return queues
 
 
 async def raised_pages(
-    store: Store, queue: str, after_id: int = 0, size: int = PAGE, index: str = _ALL
+    store: Store, queue: str, after_id: int = 0, size: int = PAGE, index: str = RAISED_PREFIX
 ) -> AsyncIterator[list[FinishedJob]]:
     """Yield a queue's failures in id order, without their arguments and details."""
     reader, prefix = OptionalRecords(store).reader, f"{index}{segment(queue)}/"
@@ -77,7 +75,7 @@ async def raised_pages(
 
 
 async def list_raised(
-    store: Store, queue: str, limit: int, after_id: int = 0, index: str = _ALL
+    store: Store, queue: str, limit: int, after_id: int = 0, index: str = RAISED_PREFIX
 ) -> list[tuple[int, str]]:
     """Return the ids and refs of a queue's first failures."""
     found: list[tuple[int, str]] = []
@@ -95,7 +93,7 @@ async def raised_jobs(store: Store, queue: str, limit: int, after_id: int) -> li
 
 async def raised_with_id(store: Store, queue: str, job_id: int) -> list[Job]:
     """Return the failures with an id as dead jobs. A copy of a store reuses its kept jobs' ids."""
-    prefix = f"{_ALL}{segment(queue)}/{job_id:019}/"
+    prefix = f"{RAISED_PREFIX}{segment(queue)}/{job_id:019}/"
     refs = [each.key.removeprefix(prefix) async for each in OptionalRecords(store).scan(prefix)]
     return [job for job in await _jobs(store, refs) if job.id == job_id]
 

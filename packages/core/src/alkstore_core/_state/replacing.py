@@ -21,13 +21,14 @@ from alkstore_core._state.waits import waiter_keys, waiter_prefix
 from alkstore_core._store.records import ref_of
 from alkstore_core.headers import encode_ref
 from alkstore_core.spi import FollowUp, Topic
+from alkstore_core.support.stored_names import CANCEL_PREFIX, SCHEDULED_HEADER, UNIQUE_HEADER
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
     from alkstore_core.spi import Session
 
-_TRACKED: Final = layout.HEADERS | {keys.SCHEDULED_HEADER}
+_TRACKED: Final = layout.HEADERS | {SCHEDULED_HEADER}
 """The headers of jobs whose end a group or a schedule waits for. They must keep these headers."""
 
 
@@ -48,11 +49,11 @@ async def replace_holders(
     if not key_of:
         return dict(calls)
     jobs = {ref_of(job): job for job in await session.locate_jobs(list(key_of))}
-    keepers = {ref for ref, job in jobs.items() if keys.UNIQUE_HEADER not in (job.headers or ())}
-    wanted = [key for ref, job in jobs.items() for key in (keys.CANCELS + ref, *waiter_keys(job))]
+    keepers = {ref for ref, job in jobs.items() if UNIQUE_HEADER not in (job.headers or ())}
+    wanted = [key for ref, job in jobs.items() for key in (CANCEL_PREFIX + ref, *waiter_keys(job))]
     stored = await session.get_records(sorted(set(wanted))) if wanted else []
     # A job that was cancelled while it was claimed can be pending again, but will never run.
-    excluded = keepers | {each.owner for each in stored if each.key.startswith(keys.CANCELS)}
+    excluded = keepers | {each.owner for each in stored if each.key.startswith(CANCEL_PREFIX)}
     pairs = [
         (job, with_ref(calls[key_of[ref]][1], ref))
         for ref, job in jobs.items()
@@ -75,7 +76,7 @@ async def replace_holders(
 
 def _with_second_key(key: str, ref: str, job: FollowUp) -> tuple[str, tuple[str, FollowUp]]:
     prefix, _, first = key.rpartition("/")
-    second, header = keys.digest(key), f'"{keys.UNIQUE_HEADER}":"'
+    second, header = keys.digest(key), f'"{UNIQUE_HEADER}":"'
     headers = (job.spec.headers or "").replace(header + first, header + second)
     spec = evolve(job.spec, headers=headers)
     return f"{prefix}/{second}", (ref, FollowUp(job.queue, job.payload, spec))
@@ -84,7 +85,7 @@ def _with_second_key(key: str, ref: str, job: FollowUp) -> tuple[str, tuple[str,
 def blocking_prefixes(queue: str, key: str, lock: str | None) -> list[str]:
     """Return the key prefixes of a job's records that only `replace_holders` can deal with."""
     gates = [key] if lock is None else [key, lock]
-    return [keys.CANCELS, *(waiter_prefix(keys.digest(gate), queue) for gate in gates)]
+    return [CANCEL_PREFIX, *(waiter_prefix(keys.digest(gate), queue) for gate in gates)]
 
 
 def with_ref(job: FollowUp, ref: str) -> FollowUp:

@@ -9,6 +9,7 @@ from alkstore_core._state.flows import layout
 from alkstore_core._state.messages import promote_message
 from alkstore_core._store.records import record, ref_of
 from alkstore_core.spi import Topic
+from alkstore_core.support.stored_names import RUN_NOW_PART
 
 if TYPE_CHECKING:
     from alkstore_core._store.records import Records
@@ -17,7 +18,7 @@ if TYPE_CHECKING:
 
 def run_now_key(ref: str) -> str:
     """Return the key of the record that each request to run a workflow now replaces."""
-    return f"{layout.steps(ref)}run-now"
+    return f"{layout.steps(ref)}{RUN_NOW_PART}"
 
 
 async def run_now(records: Records, job: Job) -> bool:

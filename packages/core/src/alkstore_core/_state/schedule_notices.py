@@ -5,20 +5,23 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from alkstore_core._store.records import new_id, record
+from alkstore_core.support.stored_names import (
+    CLOCK_READING_PREFIX,
+    SCHEDULE_NOTICE_PREFIX,
+    SCHEDULES_CHANGED_KEY,
+)
 
 if TYPE_CHECKING:
     from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite, StoredRecord
 
-_PREFIX: Final = "chore/schedules/"
-_CHANGED: Final = f"{_PREFIX}changed"
 _RENEW_S: Final = 300
 _KEEP_S: Final = 366 * 86_400
 
 
 def change_notice() -> RecordWrite:
     """Build the record that makes workers reread their periodic tasks and the broken schedules."""
-    return record(_CHANGED, None, _KEEP_S)
+    return record(SCHEDULES_CHANGED_KEY, None, _KEEP_S)
 
 
 def clock_reading(now: int) -> RecordWrite:
@@ -27,7 +30,7 @@ def clock_reading(now: int) -> RecordWrite:
     A reading from the future shows that the clock has been set back. Each has its own key, so that
     transactions do not wait for each other, and workers delete all but the latest.
     """
-    return record(f"{_PREFIX}clock/{now:020d}/{new_id()}", now, _KEEP_S)
+    return record(f"{CLOCK_READING_PREFIX}{now:020d}/{new_id()}", now, _KEEP_S)
 
 
 def unknown_clock() -> RecordWrite:
@@ -44,8 +47,8 @@ class Notices(NamedTuple):
     @classmethod
     async def read(cls, records: Records) -> Notices:
         """Read both kinds of record."""
-        found = {stored.key: stored async for stored in records.scan(_PREFIX)}
-        return cls(found.pop(_CHANGED, None), list(found.values()))
+        found = {stored.key: stored async for stored in records.scan(SCHEDULE_NOTICE_PREFIX)}
+        return cls(found.pop(SCHEDULES_CHANGED_KEY, None), list(found.values()))
 
     def is_ahead(self, seconds: int) -> bool:
         """Return whether a schedule may have been written more than `seconds` in the future."""

@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Any, Final
 
 from attrs import Factory, frozen
 
-from alkstore_core._state.task_names import WORKERS
 from alkstore_core.support.names import split_task_queue
+from alkstore_core.support.stored_names import WORKER_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import Collection
@@ -75,7 +75,7 @@ async def read_servers(records: Records) -> list[Server] | None:
     if await records.are_supported():
         return [
             Server(process=stored.key, seen_at=report.get("seen_at", 0), **_known(loop))
-            async for stored in records.scan(WORKERS)
+            async for stored in records.scan(WORKER_PREFIX)
             for report in [json.loads(stored.value)]
             for loop in report.get("loops") or _older_loops(report)
         ]

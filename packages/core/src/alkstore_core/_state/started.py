@@ -19,20 +19,20 @@ from alkstore_core._store.records import (
     load_previews,
     record,
 )
+from alkstore_core.support.stored_names import (
+    ACKED_HEADER,
+    LOST_CHORE_KEY,
+    STARTED_PREFIX,
+    STARTED_SEEN_KEY,
+)
 from alkstore_core.values import Job, JobState
 
 if TYPE_CHECKING:
     from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite, StoredRecord
 
-ACKED_HEADER: Final = "alkstore-acknowledged"
-"""Marks a running job that has no row. Its value is the ref to keep it under if it is lost."""
 LOST: Final = "worker lost: it stopped reporting during this task, which may have done its work"
 
-_PREFIX: Final = "chore/started/"
-"""Every release leaves `chore/` out when it copies a store."""
-_SEEN: Final = "chore/started-seen"
-"""How many checks have seen each version of a running job's record."""
 _SILENT_CHECKS: Final = 4
 _LARGE: Final = {"payload": "", "headers": None, "last_error": None}
 """These fields come last in a record, so that its preview has all the others."""
@@ -56,7 +56,7 @@ async def read_started(
 ) -> dict[int, Job]:
     """Return the running jobs by id, without payloads if `brief`. `claimed_at` is the start."""
     jobs, after, reader = dict[int, Job](), "", OptionalRecords(records.store).reader
-    prefix = _PREFIX if only is None else f"{_PREFIX}{only}/"
+    prefix = STARTED_PREFIX if only is None else f"{STARTED_PREFIX}{only}/"
     while page := await reader().scan_previews(prefix, after, PAGE, PREVIEW_LENGTH):
         after, found = page[-1].record.key, [each.record for each in page]
         found = found if brief else [each async for each in load_previews(reader, page)]
@@ -71,11 +71,11 @@ async def take_lost(records: Records, interval: int) -> list[Job]:
     deadline, their count blames no worker for an outage, even one that allows reads.
     Only one caller gets each job, and should end its record.
     """
-    if not await records.claim_chore("find-lost", interval):
+    if not await records.claim_chore(LOST_CHORE_KEY, interval):
         return []
-    before = json.loads(last.value) if (last := await records.get(_SEEN)) else {}
+    before = json.loads(last.value) if (last := await records.get(STARTED_SEEN_KEY)) else {}
     lost, after, seen = [], "", dict[str, int]()
-    while page := await records.reader().scan_previews(_PREFIX, after, PAGE, 1):
+    while page := await records.reader().scan_previews(STARTED_PREFIX, after, PAGE, 1):
         for listed, _ in page:
             after, seen[listed.version] = listed.key, before.get(listed.version, 0) + 1
             if seen[listed.version] > _SILENT_CHECKS and (stored := await records.get(after)):
@@ -83,7 +83,7 @@ async def take_lost(records: Records, interval: int) -> list[Job]:
                 if job and await records.replace(listed, started_record(job, left)):
                     lost.append(job)
     if seen or before:
-        await records.replace(last, record(_SEEN, seen, 3600))
+        await records.replace(last, record(STARTED_SEEN_KEY, seen, 3600))
     return lost
 
 
@@ -100,4 +100,4 @@ def _job(stored: StoredRecord, *, brief: bool) -> Job | None:
 
 def _key(job: Job) -> str:
     # Two workers can run a job after a claim has expired. The later delivery is read last.
-    return f"{_PREFIX}{job.id}/{job.attempts:010}"
+    return f"{STARTED_PREFIX}{job.id}/{job.attempts:010}"

@@ -15,6 +15,13 @@ from alkstore_core._state.flows.cancelling import cancel_descendants, record_can
 from alkstore_core._store.records import PAGE, PREVIEW_LENGTH, load_previews, ref_of
 from alkstore_core.support.names import is_queue_of
 from alkstore_core.support.released_names import released_in
+from alkstore_core.support.stored_names import (
+    CANCEL_PREFIX,
+    ERROR_PART,
+    OUTCOME_PART,
+    PROGRESS_PART,
+    SENT_HEADER,
+)
 from alkstore_core.values import JobState
 
 if TYPE_CHECKING:
@@ -86,13 +93,13 @@ async def read_status(
     # so this order cannot miss both.
     job = await records.locate_job(ref)
     parts = await _read_parts(records, ref, with_result=with_result and task is None)
-    outcome = parts.get("outcome", {})
+    outcome = parts.get(OUTCOME_PART, {})
     kept = None if job or outcome else next(iter(await _kept(records, (ref,))), None)
     summary = outcome or (_summary(kept) if kept else {})
     if task is not None and not is_queue_of(task, job.queue if job else summary.get("task", "")):
         return TaskStatus(state="unknown"), {}
     errors = sorted(
-        (AttemptError(**value) for part, value in parts.items() if part.startswith("error/")),
+        (AttemptError(**value) for part, value in parts.items() if part.startswith(ERROR_PART)),
         key=lambda error: error.at,
     )
     state: State = summary.get("state", "unknown")
@@ -104,7 +111,7 @@ async def read_status(
         # its worker crashed before acknowledging it.
         if not outcome or TASK_STATES.get(standing) != "failed":
             state = TASK_STATES.get(standing, "pending")
-    progress, message = parts.get("progress", (None, None))
+    progress, message = parts.get(PROGRESS_PART, (None, None))
     status = TaskStatus(
         state=state,
         attempts=job.attempts if job else summary.get("attempts", 0),
@@ -136,7 +143,7 @@ async def read_queue(records: Records, ref: str) -> str | None:
     if job := await records.locate_job(ref):
         return job.queue
     parts = await _read_parts(records, ref, with_result=False)
-    queue: str | None = parts.get("outcome", {}).get("task")
+    queue: str | None = parts.get(OUTCOME_PART, {}).get("task")
     return queue or next((kept.task for kept in await _kept(records, (ref,))), None)
 
 
@@ -148,10 +155,10 @@ async def _read_parts(records: Records, ref: str, *, with_result: bool) -> dict[
     # One page is enough: a job has a few dozen records at most.
     for preview in await records.reader().scan_previews(prefix, "", PAGE, PREVIEW_LENGTH):
         part = preview.record.key.removeprefix(prefix)
-        truncated = part == "outcome" and preview.full_size and not with_result
+        truncated = part == OUTCOME_PART and preview.full_size and not with_result
         if truncated and (outcome := _before_result(preview.record.value)):
             parts[part] = outcome
-        elif part in {"outcome", "progress"} or part.startswith("error/"):
+        elif part in {OUTCOME_PART, PROGRESS_PART} or part.startswith(ERROR_PART):
             wanted.append(preview)
     async for stored in load_previews(records.reader, wanted):
         parts[stored.key.removeprefix(prefix)] = json.loads(stored.value)
@@ -199,7 +206,7 @@ async def iter_outcomes(
     # Read the stored outcomes after the jobs, so that a job that finishes meanwhile is not missed.
     # An outcome takes precedence over a dead job: the job did finish, but its worker crashed before
     # acknowledging it.
-    wanted = {keys.job(ref, "outcome"): ref for ref in outcomes}
+    wanted = {keys.job(ref, OUTCOME_PART): ref for ref in outcomes}
     async for stored in records.get_many(list(wanted)):
         outcome = json.loads(stored.value)
         if is_queue_of(task, outcome.get("task", "")):
@@ -215,12 +222,12 @@ async def iter_outcomes(
 
 def is_sent(job: Job) -> bool:
     """Return whether a job was sent by name, and still lacks its task's options."""
-    return keys.SENT_HEADER in (job.headers or ())
+    return SENT_HEADER in (job.headers or ())
 
 
 async def cancelled_refs(records: Records) -> frozenset[str]:
     """Return the refs of the running jobs that have a pending cancellation request."""
-    return frozenset([flag.owner or "" async for flag in records.scan(keys.CANCELS)])
+    return frozenset([flag.owner or "" async for flag in records.scan(CANCEL_PREFIX)])
 
 
 async def cancel(

@@ -23,14 +23,13 @@ from alkstore_core._store.records import (
     segment,
 )
 from alkstore_core.support.names import outbox_behind, split_task_queue, task_queue
+from alkstore_core.support.stored_names import TASK_PREFIX, WORKER_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable, Mapping
 
     from alkstore_core.store import Store
 
-TASKS: Final = "task/"
-WORKERS: Final = "worker/"
 LEFT_CHANNEL: Final = channel("worker-left")
 """Notified when a worker of tasks has stopped."""
 DAY: Final = 86_400
@@ -49,10 +48,10 @@ async def declare_tasks(
 
     """
     shared = {"queues": sorted(named_queues), "day": await records.store.now() // DAY}
-    current = {stored.key: stored.value async for stored in records.scan(TASKS)}
+    current = {stored.key: stored.value async for stored in records.scan(TASK_PREFIX)}
     writes = []
     for task, queue in sorted(tasks.items()):
-        key = TASKS + segment(task)
+        key = TASK_PREFIX + segment(task)
         before = json.loads(current.get(key, "{}"))
         former = {*before.get("queues", ()), *before.get("former", ())}.difference(named_queues)
         value = {"task": task, "queue": queue, "former": sorted(former), **shared}
@@ -80,7 +79,9 @@ class TaskNames:
     @classmethod
     async def read(cls, store: Store) -> TaskNames:
         """Read the names from a store. If it does not support records, no task is declared."""
-        tasks = [json.loads(stored.value) async for stored in OptionalRecords(store).scan(TASKS)]
+        tasks = [
+            json.loads(stored.value) async for stored in OptionalRecords(store).scan(TASK_PREFIX)
+        ]
         defaults = {each["task"]: task_queue(each["task"], each["queue"]) for each in tasks}
         declared = {task_queue(each["task"], queue) for each in tasks for queue in each["queues"]}
         stored = frozenset(await store.queues())
@@ -115,7 +116,7 @@ class TaskNames:
         live: Counter[str] = Counter()
         tasks = {queue: queue.rpartition("@")[0] for queue in self.declared}
         tasks |= {task: task for task in self.defaults}
-        async for stored in OptionalRecords(self.store).scan(WORKERS):
+        async for stored in OptionalRecords(self.store).scan(WORKER_PREFIX):
             worker = json.loads(stored.value)
             served = [row[0] for row in worker["queues"] if outbox_behind(row[0]) is None]
             if "tasks" in worker:

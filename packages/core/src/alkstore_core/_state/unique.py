@@ -8,6 +8,7 @@ from alkstore_core._state import keys
 from alkstore_core._store.records import ref_of
 from alkstore_core.headers import is_ref
 from alkstore_core.spi import RecordWrite
+from alkstore_core.support.stored_names import KEY_HEADER, UNIQUE_HEADER
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Sequence
@@ -85,7 +86,7 @@ async def confirm_keys(records: Records, jobs: Sequence[tuple[str, Job]]) -> Key
         jobs: Each claimed job with the name of its task. Jobs without a unique key are ignored.
 
     """
-    check, wanted = KeyCheck({}, {}), _keys_of(jobs, keys.KEY_HEADER)
+    check, wanted = KeyCheck({}, {}), _keys_of(jobs, KEY_HEADER)
     if not wanted:
         return check
     stored, busy = await records.reader().peek_records(list(set(wanted.values())))
@@ -107,7 +108,7 @@ async def free_keys(records: Records, jobs: Sequence[tuple[str, Job]]) -> dict[s
     Return `{job ref: key}` for each key that could not be freed because an open transaction has
     locked it.
     """
-    versions = [(key, ref) for ref, key in _keys_of(jobs, keys.UNIQUE_HEADER).items()]
+    versions = [(key, ref) for ref, key in _keys_of(jobs, UNIQUE_HEADER).items()]
     if not versions:
         return {}
     return {ref: key for key, ref in await (await records.writer()).discard_records(versions)}

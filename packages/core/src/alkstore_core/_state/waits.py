@@ -18,6 +18,7 @@ from alkstore_core._state.flows import layout
 from alkstore_core._store.records import PAGE, ref_of
 from alkstore_core.spi import NewWait, Settlement, Topic, Wait, WaitEnd
 from alkstore_core.support.names import split_task_queue
+from alkstore_core.support.stored_names import KEY_HEADER, LOCK_HEADER, UNIQUE_HEADER, WAITER_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -70,7 +71,7 @@ class Located(NamedTuple):
         is_over = value.get("stored") and self.stored is not None
         if is_over or value.get("run", _run(job)) != _run(job):
             return None
-        if listed.key.startswith(keys.WAITERS):
+        if listed.key.startswith(WAITER_PREFIX):
             reason = "unique_key" if value.get("key") else "lock"
             return Wait(reason, value.get("run_at", job.created_at), job.run_at)
         return Wait(workflow_reason(value), value.get("since", job.created_at), job.run_at)
@@ -125,7 +126,7 @@ def waiter_key(gate: str, job: Job) -> str:
 
 def waiter_prefix(gate: str, queue: str) -> str:
     """Return the part of `waiter_key` that precedes the job's ref."""
-    return f"{keys.WAITERS}{gate}/{keys.digest(queue)}/"
+    return f"{WAITER_PREFIX}{gate}/{keys.digest(queue)}/"
 
 
 async def locate_waits(records: Records, refs: Iterable[str]) -> dict[str, Located]:
@@ -160,8 +161,8 @@ def _listings(job: Job) -> list[str]:
 def waiter_keys(job: Job) -> list[str]:
     """Return the keys of the records that may list a job as waiting for its lock or unique key."""
     headers = job.headers or {}
-    gates = [headers[keys.LOCK_HEADER]] if keys.LOCK_HEADER in headers else []
-    if key := headers.get(keys.KEY_HEADER) or headers.get(keys.UNIQUE_HEADER):
+    gates = [headers[LOCK_HEADER]] if LOCK_HEADER in headers else []
+    if key := headers.get(KEY_HEADER) or headers.get(UNIQUE_HEADER):
         gates += [keys.unique(task, key) for task in (job.queue, split_task_queue(job.queue)[0])]
     return [waiter_key(keys.digest(gate), job) for gate in gates]
 

@@ -6,9 +6,10 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from attrs import evolve
 
-from alkstore_core.headers import UNSET_HEADER, decode_headers, encode_headers, with_unset
+from alkstore_core.headers import decode_headers, encode_headers, with_unset
 from alkstore_core.payload import encode_message, encode_messages
 from alkstore_core.spi import FollowUp, Topic
+from alkstore_core.support.stored_names import UNSET_HEADER
 
 if TYPE_CHECKING:
     from collections.abc import Iterable

@@ -178,12 +178,11 @@ class Records:
             if not self.runtime.queue_wakes.is_on_standby():
                 return None
 
-    async def claim_chore(self, chore: str, interval: int) -> bool:
-        """Return whether the caller should run the periodic maintenance named `chore` now.
+    async def claim_chore(self, key: str, interval: int) -> bool:
+        """Return whether the caller should run the periodic maintenance with this record key now.
 
         Across all processes, only one caller gets true in each `interval` seconds.
         """
-        key = f"chore/{chore}"
         stored = await self.get(key)
         # A claim that seems to last much longer dates from before the clock was set back.
         if stored is not None and (stored.expires_at or 0) <= stored.read_at + 2 * interval:

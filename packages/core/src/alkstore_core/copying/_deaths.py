@@ -7,9 +7,10 @@ from typing import TYPE_CHECKING, Any
 from alkstore_core._state.deaths import HORIZON_TTL, horizon_key, marker
 from alkstore_core._store.records import PAGE
 from alkstore_core.copying._reader import number_of
-from alkstore_core.headers import REF_HEADER, decode_headers, is_ref
+from alkstore_core.headers import decode_headers, is_ref
 from alkstore_core.spi import RecordWrite
 from alkstore_core.spi.compat.adapter import optional
+from alkstore_core.support.stored_names import REF_HEADER
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

@@ -11,7 +11,6 @@ import contextlib
 import functools
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._state import keys
 from alkstore_core._state.flows.layout import for_copy
 from alkstore_core._state.schedule_notices import unknown_clock
 from alkstore_core._store.records import PREVIEW_LENGTH, load_previews
@@ -21,6 +20,20 @@ from alkstore_core.errors import CopyRefused, NotSupported
 from alkstore_core.spi import PINNED, RecordWrite
 from alkstore_core.spi.compat.adapter import optional
 from alkstore_core.support.sizes import RECORD_BATCH_BYTES
+from alkstore_core.support.stored_names import (
+    CHORE_PREFIX,
+    DEATH_PREFIX,
+    DUE_PREFIX,
+    FAILURE_PREFIX,
+    GONE_PREFIX,
+    HISTORY_PREFIX,
+    LAST_RUN_PREFIX,
+    QUEUE_SCHEDULE,
+    RUN_PREFIX,
+    RUN_TIMES_PREFIX,
+    WEB_PREFIX,
+    WORKER_PREFIX,
+)
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Callable
@@ -31,8 +44,8 @@ if TYPE_CHECKING:
     from alkstore_core.spi import RecordPreview, Session, StoredRecord
 
 TRANSIENT: Final = (
-    *("chore/", "failure/", "history/", "runtimes/", "web/", "worker/"),
-    *("death/", "gone/", "lastrun/queue/", "run/queue/"),
+    *(CHORE_PREFIX, FAILURE_PREFIX, HISTORY_PREFIX, RUN_TIMES_PREFIX, WEB_PREFIX, WORKER_PREFIX),
+    *(DEATH_PREFIX, GONE_PREFIX, LAST_RUN_PREFIX + QUEUE_SCHEDULE, RUN_PREFIX + QUEUE_SCHEDULE),
 )
 """Key prefixes of records that this module ignores in both source and target.
 
@@ -155,7 +168,7 @@ async def _add(page: list[StoredRecord], now: int, session: Session) -> None:
     for old in page:
         ttl = None if old.expires_at is None else max(old.expires_at - now, 1)
         writes.append(RecordWrite(old.key, old.value, old.version, ttl, old.owner))
-    if any(old.key.startswith(keys.DUE) for old in page):
+    if any(old.key.startswith(DUE_PREFIX) for old in page):
         writes.append(unknown_clock())  # The source's clock may have run ahead.
     await session.add_records(writes)
 

@@ -23,6 +23,7 @@ from alkstore_core.django._tasks_api import (
     normalize_json,
     set_return_value,
 )
+from alkstore_core.support.stored_names import DJANGO_PART
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -77,7 +78,7 @@ async def update_state(
     `first` is the state to start from if none is stored. A successful state is never changed, so an
     overlapping attempt cannot overwrite it.
     """
-    key = keys.job(ref, "django")
+    key = keys.job(ref, DJANGO_PART)
     while True:
         stored = await records.get(key)
         state: State = json.loads(stored.value) if stored else first
@@ -95,7 +96,7 @@ async def read_state(records: Records, ref: str) -> State | None:
     """Return the state of a job, or `None` if the ref is not that of a Django task."""
     # Read the job before the state record. A worker writes the record before it deletes the job, so
     # in this order at least one of the two is found.
-    key = keys.job(ref, "django")
+    key = keys.job(ref, DJANGO_PART)
     job = await records.locate_job(ref)
     stored = await records.get(key)
     if job is not None and stored is None:

@@ -10,9 +10,7 @@ from attrs import frozen
 
 from alkstore_core._display.formatting import age, some
 from alkstore_core._state import keys
-from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.holds import COUNTED, list_held
-from alkstore_core._state.flows.notices import FAILED_BRANCHES
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._state.waits import locate_waits, read_waits
 from alkstore_core._store.records import PAGE, OptionalRecords, Records, ref_of
@@ -21,6 +19,13 @@ from alkstore_core.fleet._causes import Cause, Causes
 from alkstore_core.fleet._fleet import Fleet, OptionalFleet
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.support.names import backing_queue
+from alkstore_core.support.stored_names import (
+    DUE_PREFIX,
+    FAILED_BRANCH_PREFIX,
+    GROUP_HEADER,
+    KEY_HEADER,
+    PARENT_HEADER,
+)
 from alkstore_core.tasks._schedules.control import deleted_tasks
 
 if TYPE_CHECKING:
@@ -38,9 +43,9 @@ _CHECK_BLOCKER: Final = (
     "check the job in its way; if it hangs, cancel it, and restart its worker if it still runs"
 )
 _BLOCKED_BY_HOLD: Final = {
-    layout.GROUP_HEADER: "its group",
-    keys.KEY_HEADER: "its unique key",
-    layout.PARENT_HEADER: "its parent",
+    GROUP_HEADER: "its group",
+    KEY_HEADER: "its unique key",
+    PARENT_HEADER: "its parent",
 }
 _START_SCHEDULER: Final = "start a worker that runs schedules"
 
@@ -133,7 +138,7 @@ async def _check_holds(records: Records, queues: list[str]) -> list[Attention]:
 
 async def _check_branches(records: Records) -> list[Attention]:
     """Report each queue's oldest workflow that waits although one of its branches has failed."""
-    if not (page := await records.reader().scan_records(FAILED_BRANCHES, "", PAGE)):
+    if not (page := await records.reader().scan_records(FAILED_BRANCH_PREFIX, "", PAGE)):
         return []
     listed = {each.owner or "": each.value for each in page}
     located = await locate_waits(records, listed)
@@ -232,7 +237,7 @@ async def check_schedules(store: Store, seen: Overview) -> list[Attention]:
             check("periodic task", task.name, task.next_run_at, *_start_or_remove(task.name))
     # An application may save a schedule for each of its users. Read them only if the first in
     # their index is late, and report them together.
-    first = await OptionalRecords(store).reader().scan_records(keys.DUE, "", 1)
+    first = await OptionalRecords(store).reader().scan_records(DUE_PREFIX, "", 1)
     is_late = first and seen.at - keys.due_time(first[0].key) > LATE_S
     saved = await Fleet(store).task_schedules() if is_late else []
     if overdue := [s for s in saved if not s.paused and seen.at - s.next_run_at > LATE_S]:

@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING, Final, Literal, NamedTuple, Self, TypeVar
 from attrs import evolve, field, frozen
 
 from alkstore_core._job_records.finished import as_job
-from alkstore_core._job_records.history import ATTEMPT, ERROR
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.holds import held_among
@@ -36,6 +35,7 @@ from alkstore_core.support.failed_writes import commits_in_steps
 from alkstore_core.support.names import outbox_behind
 from alkstore_core.support.quoting import quoted
 from alkstore_core.support.sizes import RECORD_BATCH_BYTES, in_batches
+from alkstore_core.support.stored_names import ATTEMPT_PART, ERROR_PART, PARENT_HEADER
 from alkstore_core.values import Job
 
 if TYPE_CHECKING:
@@ -319,7 +319,7 @@ def _job_of(row: Job | FinishedJob) -> Job:
 
 
 def _parent(row: Job | FinishedJob) -> str | None:
-    return (_job_of(row).headers or {}).get(layout.PARENT_HEADER)
+    return (_job_of(row).headers or {}).get(PARENT_HEADER)
 
 
 async def _descendants(records: Records, parents: dict[str, str | None]) -> list[str]:
@@ -364,5 +364,5 @@ async def _still_kept(session: Session, targets: Sequence[_Target]) -> list[Fini
 def _prefixes(job: _Target) -> tuple[str, str]:
     if job.state == "cancelled" and job.parent:
         # Redriving its parent resumes it, and must not repeat the steps that it has done.
-        return keys.job(job.ref, ERROR), layout.steps(job.ref) + ATTEMPT
+        return keys.job(job.ref, ERROR_PART), layout.steps(job.ref) + ATTEMPT_PART
     return keys.job(job.ref), layout.steps(job.ref)

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, Final
 
 from alkstore_core._job_records.schedule_runs import queue_schedule, save_runs
 from alkstore_core._policy.options import PLAIN
-from alkstore_core._state import keys
 from alkstore_core._state.last_runs import LastRun, read_last_runs
 from alkstore_core._state.messages import find_message, read_parameters
 from alkstore_core._state.pauses import read_paused, set_paused
@@ -15,7 +14,6 @@ from alkstore_core._state.raised import raised_with_id
 from alkstore_core._state.run_now import run_now
 from alkstore_core._state.statistics.history import read_minutes
 from alkstore_core._state.statistics.minutes import MINUTE
-from alkstore_core._state.task_names import WORKERS
 from alkstore_core._store.records import OptionalRecords, ref_of
 from alkstore_core.errors import InvalidArgument, NotSupported
 from alkstore_core.fleet import _reading as reading
@@ -34,6 +32,7 @@ from alkstore_core.spi.compat.adapter import optional
 from alkstore_core.support.failed_writes import commits_in_steps
 from alkstore_core.support.names import check_name
 from alkstore_core.support.quoting import quoted
+from alkstore_core.support.stored_names import PERIODIC_PREFIX, WORKER_PREFIX
 from alkstore_core.tasks._refs.signals import Signal
 from alkstore_core.tasks._schedules import control, schedules
 from alkstore_core.tasks._schedules.stored import key_of, periodic_key
@@ -220,11 +219,11 @@ class Fleet(FleetSearch, FleetAccess):
 
         Changes appear within two seconds. A killed process stays listed for up to 45 seconds.
         """
-        return [reading.worker_info(stored) async for stored in self._records.scan(WORKERS)]
+        return [reading.worker_info(stored) async for stored in self._records.scan(WORKER_PREFIX)]
 
     async def periodic(self) -> list[PeriodicTask]:
         """List the periodic tasks with their last and next runs, sorted by name."""
-        stored = [each async for each in control.scan_schedules(self._records, keys.PERIODIC)]
+        stored = [each async for each in control.scan_schedules(self._records, PERIODIC_PREFIX)]
         runs = await read_last_runs(self._records, [each.key for each in stored])
         tasks = [reading.periodic_task(each, runs.get(each.key)) for each in stored]
         return sorted(tasks, key=lambda task: task.name)

@@ -9,11 +9,10 @@ from typing import TYPE_CHECKING
 from attrs import evolve
 
 from alkstore_core._job_records.finished import as_job
-from alkstore_core._state.frameworks import TASK_ID_HEADER, call_in, canvas_of
+from alkstore_core._state.frameworks import call_in, canvas_of
 from alkstore_core._state.statistics.failures import failures_of
 from alkstore_core._state.statistics.history import Totals
 from alkstore_core._state.status import TASK_STATES, AttemptError, TaskStatus, read_status
-from alkstore_core._state.task_names import WORKERS
 from alkstore_core._store.records import OptionalRecords
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.fleet._summaries import kept_arguments, kept_counts
@@ -26,6 +25,7 @@ from alkstore_core.fleet._values import (
     WorkerInfo,
     WorkerQueue,
 )
+from alkstore_core.support.stored_names import ERROR_PART, TASK_ID_HEADER, WORKER_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -42,7 +42,7 @@ def worker_info(stored: StoredRecord) -> WorkerInfo:
     """Decode the record in which a worker process reports its queues and running jobs."""
     value = json.loads(stored.value)
     return WorkerInfo(
-        id=stored.key.removeprefix(WORKERS),
+        id=stored.key.removeprefix(WORKER_PREFIX),
         host=value["host"],
         pid=value["pid"],
         started_at=value["started_at"],
@@ -119,7 +119,7 @@ async def task_details(records: Records, ref: str, job: Job | None) -> JobDetail
                 **{field.name: each[field.name] for field in dataclasses.fields(AttemptError)}
             )
             for part, each in saved.items()
-            if part.startswith("error/")
+            if part.startswith(ERROR_PART)
         ]
         status = dataclasses.replace(status, errors=tuple(errors))
     retries, deliveries = kept_counts(kept) if kept and task_id else (None, None)

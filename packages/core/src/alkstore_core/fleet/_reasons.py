@@ -11,16 +11,15 @@ from attrs import evolve, frozen
 
 from alkstore_core._display.states import COUNTS, state_label
 from alkstore_core._state import keys
-from alkstore_core._state.exclusion import LOCKS, lock_of
+from alkstore_core._state.exclusion import lock_of
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.group_options import concurrency_of, rate_of
 from alkstore_core._state.flows.holds import held_among
 from alkstore_core._state.flows.releasing import locate, released_in
 from alkstore_core._state.frameworks import call_in, envelope
 from alkstore_core._state.limits import next_start
-from alkstore_core._state.messages import PREFETCHED_HEADER, revoked_key
+from alkstore_core._state.messages import revoked_key
 from alkstore_core._state.serving import SILENT_S
-from alkstore_core._state.started import ACKED_HEADER
 from alkstore_core._state.waits import (
     Reason,
     has_due_time,
@@ -32,6 +31,17 @@ from alkstore_core._store.records import PAGE, Records, ref_of
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet._causes import CauseKind, Causes
 from alkstore_core.support.names import is_own_worker_id
+from alkstore_core.support.stored_names import (
+    ACKED_HEADER,
+    ACTIVE_PREFIX,
+    CANCEL_PREFIX,
+    GROUP_HEADER,
+    KEY_HEADER,
+    LOCK_HEADER,
+    LOCK_PREFIX,
+    PREFETCHED_HEADER,
+    UNIQUE_HEADER,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -148,7 +158,7 @@ class _Facts:
         for job in jobs:
             ref, group = ref_of(job), layout.group_of(job.headers) or ""
             if ref in self.waits and self.waits[ref].reason == "group":
-                active = released_in(self.records.get(layout.ACTIVE + group))
+                active = released_in(self.records.get(ACTIVE_PREFIX + group))
                 refs = [*active, *(place.owner or "" for place in fronts.get(group, ()))]
                 refs = [] if ref in active else refs
             elif children := flows.get(ref, {}).get("children"):
@@ -164,7 +174,7 @@ class _Facts:
         self.others = await locate(records, (r for refs in self.in_way.values() for r in refs))
         self.held = await held_among(records, self.others.values(), self.now)
         claimed = (job for job in (*jobs, *self.others.values()) if job.worker_id)
-        await load(keys.CANCELS + ref_of(job) for job in claimed)
+        await load(CANCEL_PREFIX + ref_of(job) for job in claimed)
 
     def reason(self, job: Job) -> WaitReason | None:
         standing, is_task = job.standing(self.now), bool(ref_of(job))
@@ -186,7 +196,7 @@ class _Facts:
             return WaitReason(kind="cancelling", text=text, since=job.created_at)
         if standing == "lapsed":
             text += f"; the claim of worker {job.worker_id!r} has expired"
-            if keys.CANCELS + ref_of(job) in self.records:
+            if CANCEL_PREFIX + ref_of(job) in self.records:
                 text += "; the job was cancelled, and will not start again"
         reason = WaitReason(
             kind=first.kind, text=text, since=since or 0, until=first.until, blocker=first.blocker
@@ -199,7 +209,7 @@ class _Facts:
 
     def _cancelling(self, job: Job) -> WaitReason | None:
         """Return a reason if a running job has been asked to stop."""
-        if (keys.CANCELS + ref_of(job) if ref_of(job) else revoked_key(job)) not in self.records:
+        if (CANCEL_PREFIX + ref_of(job) if ref_of(job) else revoked_key(job)) not in self.records:
             return None
         if lost := self._lost(job):
             return evolve(lost, text=f"{lost}; the job was cancelled, and will not start again")
@@ -269,14 +279,14 @@ class _Facts:
         )
 
     def _lock(self, job: Job, holder: Job | None) -> str:
-        text = f"its lock {(job.headers or {}).get(keys.LOCK_HEADER)!r}"
+        text = f"its lock {(job.headers or {}).get(LOCK_HEADER)!r}"
         if holder is None:
             return f"{text}, which is free and about to be passed on"
         verb = "held" if holder.standing(self.now) == "processing" else "last held"
         return f"{text}, {verb} by {self._name(holder)}"
 
     def _group(self, job: Job, other: Job | None) -> tuple[str, int | None]:
-        text, until = f"its turn in group {(job.headers or {}).get(layout.GROUP_HEADER)!r}", None
+        text, until = f"its turn in group {(job.headers or {}).get(GROUP_HEADER)!r}", None
         if (most := concurrency_of(job)) > 1:
             text += f" (concurrency limit {most})"
         if (limits := rate_of(job)) and limits.rate:
@@ -307,12 +317,12 @@ class _Facts:
         """Return the keys of the records that describe a job's wait."""
         wait, headers = self.waits.get(ref_of(job)), job.headers or {}
         if wait is None or wait.reason == "lock":
-            return [LOCKS + lock] if (lock := lock_of(job)) else []
+            return [LOCK_PREFIX + lock] if (lock := lock_of(job)) else []
         if wait.reason == "group":
             limits = rate_of(job)
-            return [f"{layout.ACTIVE}{layout.group_of(headers)}", *([limits.key] if limits else ())]
+            return [f"{ACTIVE_PREFIX}{layout.group_of(headers)}", *([limits.key] if limits else ())]
         if wait.reason == "unique_key":
-            key = headers.get(keys.KEY_HEADER) or headers.get(keys.UNIQUE_HEADER, "")
+            key = headers.get(KEY_HEADER) or headers.get(UNIQUE_HEADER, "")
             return [keys.unique(self.causes.pairs.get(job.queue, (job.queue,))[0], key)]
         return [layout.wait(ref_of(job))]
 

@@ -18,9 +18,8 @@ from urllib.parse import unquote
 
 from attrs import evolve
 
-from alkstore_core._state import keys
 from alkstore_core._state.flows.holds import held_among
-from alkstore_core._state.frameworks import TASK_ID_HEADER, envelope, framework_of
+from alkstore_core._state.frameworks import envelope, framework_of
 from alkstore_core._state.messages import Activity, find_message, read_parameters
 from alkstore_core._state.statistics.failures import attempt_key
 from alkstore_core._state.task_names import TaskNames
@@ -34,6 +33,7 @@ from alkstore_core.fleet._summaries import JobSummary, names_its_task, summarize
 from alkstore_core.spi._search import Needles, Position, Scan
 from alkstore_core.support.names import backing_queue, outbox_behind
 from alkstore_core.support.quoting import quoted
+from alkstore_core.support.stored_names import OPTIONS_PREFIX, TASK_ID_HEADER
 from alkstore_core.values import Job
 
 if TYPE_CHECKING:
@@ -161,8 +161,8 @@ class Search:
         store, wanted = self._records.store, self._wanted
         self._now, options = await store.now(), {}
         if wanted.arguments or wanted.task:
-            async for stored in OptionalRecords(store).scan(keys.OPTIONS):
-                options[unquote(stored.key.removeprefix(keys.OPTIONS))] = json.loads(stored.value)
+            async for stored in OptionalRecords(store).scan(OPTIONS_PREFIX):
+                options[unquote(stored.key.removeprefix(OPTIONS_PREFIX))] = json.loads(stored.value)
         var_keywords = {task: each.get("var_keyword", "kwargs") for task, each in options.items()}
         self._parameters = await read_parameters(store)
         self._matches = matcher = Matcher(wanted, self._now, var_keywords, self._parameters)

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Final
 from attrs import evolve
 
 from alkstore_core._job_records.finished import as_job
-from alkstore_core._job_records.history import ATTEMPT, CHANGES, CRASHED, ERROR, short_error
+from alkstore_core._job_records.history import CRASHED, short_error
 from alkstore_core._state import keys
 from alkstore_core._state.flows.holds import held_among
 from alkstore_core._state.frameworks import call_in
@@ -18,6 +18,13 @@ from alkstore_core._state.statistics.failures import KEPT_ERRORS
 from alkstore_core.fleet._values import TimelineEvent
 from alkstore_core.fleet._workflows import describe, read_run, read_starts
 from alkstore_core.jobs import EXHAUSTED
+from alkstore_core.support.stored_names import (
+    ATTEMPT_PART,
+    CHANGES_PART,
+    ERROR_PART,
+    OUTCOME_PART,
+    STEP_ATTEMPT_PART,
+)
 from alkstore_core.values import JobState
 
 if TYPE_CHECKING:
@@ -43,7 +50,7 @@ async def read_timeline(records: Records, ref: str) -> list[TimelineEvent]:
     run = await read_run(records, ref)
     outcome = {}
     if run.located is None:
-        key = keys.job(ref, "outcome")
+        key = keys.job(ref, OUTCOME_PART)
         outcome = (await read_starts(records, [key], 2000)).get(key, {})
         if run.kept is None and not outcome:
             return []
@@ -56,7 +63,7 @@ async def read_timeline(records: Records, ref: str) -> list[TimelineEvent]:
     if flow := await describe(records, ref, run, 0, CHILDREN, has_states=False):
         is_cancelled = (run.kept.state if run.kept else outcome.get("state")) == "cancelled"
         events += _checkpoints(run, flow, is_cancelled=is_cancelled)
-    for name, text in run.history.get(CHANGES, {}).get("excused", {}).items():
+    for name, text in run.history.get(CHANGES_PART, {}).get("excused", {}).items():
         # A checkpoint that the code no longer reaches may have no event of its own.
         own = [n for n, event in enumerate(events, 1) if event.name == name]
         change = _entry("change", name, "excused", {"error": text})
@@ -73,7 +80,7 @@ def attempt_start(kept: FinishedJob) -> float | None:
     """Return when a kept job's last attempt began. Its row has only when a workflow resumed."""
     # A job that was cancelled while it waited has not counted that attempt.
     number = kept.attempts + (kept.started_at is None)
-    part = f"{ATTEMPT}{kept.job_id}-{number % KEPT_ERRORS}-start"
+    part = f"{ATTEMPT_PART}{kept.job_id}-{number % KEPT_ERRORS}-start"
     if kept.details and part in kept.details:
         saved = json.loads(kept.details).get("timeline", {}).get(part, {})
         if saved.get("attempt") == number:
@@ -93,11 +100,11 @@ def _saved_attempts(history: History) -> list[_Attempt]:
     found = [
         {**each, "job_id": int(part.split("-")[1])}
         for part, each in history.items()
-        if part.startswith(ATTEMPT) and "state" in each
+        if part.startswith(ATTEMPT_PART) and "state" in each
     ]
     known = {(each["attempt"], (each["error"] or "")[:100]) for each in found}
     # Release 0.3 stores only an attempt's error and end.
-    for each in (each for part, each in history.items() if part.startswith(ERROR)):
+    for each in (each for part, each in history.items() if part.startswith(ERROR_PART)):
         error = short_error(each["error"]) or ""
         if (each["attempt"], error[:100]) not in known and not _OF_STEP.match(error):
             state = "crashed" if error.startswith(CRASHED) else "failed"
@@ -192,7 +199,7 @@ def _entry(kind: Any, name: str, state: str, fields: dict[str, Any]) -> Timeline
 def _checkpoints(
     run: JobRun, flow: WorkflowDetails, *, is_cancelled: bool
 ) -> Iterator[TimelineEvent]:
-    tries = [each for part, each in run.history.items() if part.startswith(ATTEMPT + "step")]
+    tries = [each for part, each in run.history.items() if part.startswith(STEP_ATTEMPT_PART)]
     for step in flow.steps:
         own = sorted((each for each in tries if each["name"] == step.name), key=lambda e: e["n"])
         yield from (_entry("step", step.name, "failed", each) for each in own)

@@ -26,6 +26,7 @@ from alkstore_core._state.waits import PLACEHOLDERS, is_placeholder, locate_wait
 from alkstore_core._store.records import PAGE
 from alkstore_core.fleet._branches import with_branch_states
 from alkstore_core.fleet._values import ChildJob, WorkflowDetails, WorkflowStep
+from alkstore_core.support.stored_names import CHILD_PREFIX, GROUP_HEADER, OUTCOME_PART
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -65,7 +66,7 @@ async def read_run(records: Records, ref: str) -> JobRun:
     history = await read_history(records.reader(), ref)
     kept = None if located else next(iter(await records.reader().get_finished((ref,))), None)
     if kept is not None:
-        key = keys.job(ref, "outcome")
+        key = keys.job(ref, OUTCOME_PART)
         if "result" not in (await read_starts(records, [key], 2000)).get(key, {}):
             history = history_to_keep(history)
         saved = json.loads(kept.details or "{}").get("timeline", {})
@@ -109,7 +110,7 @@ async def describe(
     passed = {parts["turn"]["name"] for parts in ordered if "turn" in parts}
     steps = tuple(with_branch_states([_step(each, parked, until, due) for each in ordered], passed))
     parent = layout.parent_of(job) if job else None
-    group = (job.headers or {}).get(layout.GROUP_HEADER) if job else None
+    group = (job.headers or {}).get(GROUP_HEADER) if job else None
     if not steps and parent is None and group is None:
         return None
     started = [parts["children"] for parts in ordered if "children" in parts]
@@ -233,8 +234,8 @@ async def _read_children(
     jobs = {ref: each.job for ref, each in located.items()}
     waits = await read_waits(records, located.values(), now)
     gone = [ref for ref in places if ref not in jobs]
-    results = await read_starts(records, [layout.CHILDREN + ref for ref in gone], 1)
-    outcomes = await read_starts(records, [keys.job(ref, "outcome") for ref in gone], 2000)
+    results = await read_starts(records, [CHILD_PREFIX + ref for ref in gone], 1)
+    outcomes = await read_starts(records, [keys.job(ref, OUTCOME_PART) for ref in gone], 2000)
     kept: dict[str, FinishedJob] = {}
     for start in range(0, len(gone), PAGE):
         page = await records.reader().get_finished(gone[start : start + PAGE], brief=True)
@@ -242,7 +243,7 @@ async def _read_children(
     values = await read_starts(records, list({places[ref][1].value_key for ref in gone}), READ)
     children = {}
     for ref, (number, fan_out, index) in places.items():
-        job, outcome = jobs.get(ref), outcomes.get(keys.job(ref, "outcome"), {})
+        job, outcome = jobs.get(ref), outcomes.get(keys.job(ref, OUTCOME_PART), {})
         state: str
         began, ended, worker = outcome.get("run") or (None, None, None)
         if done := kept.get(ref):
@@ -250,7 +251,7 @@ async def _read_children(
         elif job is not None:
             began, ended, worker = job.claimed_at, job.died_at, job.worker_id
             state = "waiting" if ref in waits and is_placeholder(waits[ref]) else job.standing(now)
-        elif layout.CHILDREN + ref in results:
+        elif CHILD_PREFIX + ref in results:
             state = "succeeded"
         else:
             value = values.get(fan_out.value_key, fan_out.value)

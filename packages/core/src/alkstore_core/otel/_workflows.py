@@ -8,6 +8,7 @@ from opentelemetry import trace
 from opentelemetry.context import Context
 
 from alkstore_core.otel._propagation import carrier_of, creation_context
+from alkstore_core.support.stored_names import TRACE_PART
 from alkstore_core.tasks._running.context import running_job
 
 if TYPE_CHECKING:
@@ -28,7 +29,7 @@ def link_runs(span: Span) -> None:
     ):
         return
     saved = context.remember(
-        "trace", lambda: carrier_of(trace.set_span_in_context(span, Context()))
+        TRACE_PART, lambda: carrier_of(trace.set_span_in_context(span, Context()))
     )
     if first := creation_context(saved):
         span.add_link(first)

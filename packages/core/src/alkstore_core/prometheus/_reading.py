@@ -8,13 +8,13 @@ from typing import TYPE_CHECKING, Final
 
 from prometheus_client.core import GaugeMetricFamily
 
-from alkstore_core._state import keys
 from alkstore_core._state.flows.holds import COUNTED, list_held
-from alkstore_core._state.raised import RECENT, RECENT_S, list_raised
+from alkstore_core._state.raised import RECENT_S, list_raised
 from alkstore_core._store.records import OptionalRecords
 from alkstore_core.fleet._blocked import blocked_ages
 from alkstore_core.overview import overview
 from alkstore_core.prometheus._families import families_of, stored_queues
+from alkstore_core.support.stored_names import DUE_PREFIX, PERIODIC_PREFIX, RECENTLY_RAISED_PREFIX
 from alkstore_core.tasks._schedules.control import deleted_tasks, scan_schedules
 from alkstore_core.tasks._schedules.stored import schedule_in
 
@@ -71,11 +71,11 @@ async def _next_runs(records: Records) -> dict[tuple[str, str], int]:
     deleted = await deleted_tasks(records)
     times = {
         (schedule.task, "periodic"): schedule.state["next"]
-        async for schedule in scan_schedules(records, keys.PERIODIC)
+        async for schedule in scan_schedules(records, PERIODIC_PREFIX)
         if not schedule.paused and schedule.name not in deleted
     }
     # The index is sorted by time, and has no entry for a paused schedule.
-    index = await records.reader().scan_records(keys.DUE, "", NEXT_SCHEDULES)
+    index = await records.reader().scan_records(DUE_PREFIX, "", NEXT_SCHEDULES)
     versions = {entry.key.rpartition("/")[2] for entry in index}
     async for stored in records.get_many([json.loads(entry.value) for entry in index]):
         if stored.version in versions:
@@ -96,6 +96,8 @@ async def _recent_deaths(records: Records, seen: Overview, limit: int) -> Metric
         name = records.store.outbox(queue.name).backing.name if queue.kind == "outbox" else None
         since = seen.at - RECENT_S
         jobs = await records.reader().list_deaths(name or queue.name, since, MOST_DEATHS, 0)
-        raised = await list_raised(records.store, name or queue.name, MOST_DEATHS, index=RECENT)
+        raised = await list_raised(
+            records.store, name or queue.name, MOST_DEATHS, index=RECENTLY_RAISED_PREFIX
+        )
         deaths.add_metric((queue.name, queue.kind), min(len(jobs) + len(raised), MOST_DEATHS))
     return deaths

@@ -6,8 +6,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from alkstore_core.errors import NotSupported
-from alkstore_core.headers import REF_HEADER
 from alkstore_core.spi._signals import Topic
+from alkstore_core.support.stored_names import REF_HEADER
 from alkstore_core.values import JobState
 
 if TYPE_CHECKING:

@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Any
 
 from sqlalchemy import Index, Text, and_, func, literal_column, select
 
-from alkstore_core.headers import REF_HEADER
 from alkstore_core.sql.dialect import by_dialect, in_rows, unindexed
+from alkstore_core.support.stored_names import REF_HEADER
 
 if TYPE_CHECKING:
     from sqlalchemy import FromClause, Table

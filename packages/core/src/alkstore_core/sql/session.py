@@ -35,6 +35,7 @@ from alkstore_core.sql.ops import claims as claiming
 from alkstore_core.sql.ops import records as record_ops
 from alkstore_core.sql.tables import WAITS_REVISION
 from alkstore_core.support.sizes import RECORD_BATCH_BYTES, in_batches
+from alkstore_core.support.stored_names import GONE_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Collection, Sequence
@@ -379,7 +380,7 @@ class SqlSession(SqlFinishedSession, Session):
     # -- records --------------------------------------------------------------------------
 
     async def prune_records(self, limit: int) -> int:
-        if self._is_upgraded and (gone := await self.scan_records("gone/", "", limit)):
+        if self._is_upgraded and (gone := await self.scan_records(GONE_PREFIX, "", limit)):
             pairs = [(each.key, each.version) for each in gone]
             await self._driver.run(Mode.WRITE, record_pruning.unpin, pairs)
         # Find the expired records and their sizes without the write lock. Then delete them in

@@ -34,6 +34,7 @@ from sqlalchemy.schema import CreateColumn, CreateIndex, CreateTable
 from alkstore_core.spi import PINNED
 from alkstore_core.sql.dialect import Bytes
 from alkstore_core.sql.refs import add_ref_index
+from alkstore_core.support.stored_names import GONE_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -324,5 +325,5 @@ def ddl(dialect: Dialect) -> Iterator[str]:
         yield (
             f"CREATE TRIGGER {name}_unpin AFTER DELETE ON {name} WHEN old.pinned_ref IS NOT NULL "  # noqa: S608
             f'BEGIN INSERT OR IGNORE INTO {records.name} ("key", value, version) '
-            f"VALUES ('gone/{name}/' || old.id, 'null', old.pinned_ref); END"
+            f"VALUES ('{GONE_PREFIX}{name}/' || old.id, 'null', old.pinned_ref); END"
         )

@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import secrets
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 from alkstore_core._store.records import Records, record
+from alkstore_core.support.stored_names import WEB_SECRET_KEY
 
 if TYPE_CHECKING:
     from alkstore_core.store import Store
-
-_KEY: Final = "web/secret"
 
 
 async def shared_secret(store: Store) -> bytes:
@@ -21,6 +20,6 @@ async def shared_secret(store: Store) -> bytes:
 
     """
     records = Records(store)
-    while (stored := await records.get(_KEY)) is None:
-        await records.replace(None, record(_KEY, secrets.token_hex()))
+    while (stored := await records.get(WEB_SECRET_KEY)) is None:
+        await records.replace(None, record(WEB_SECRET_KEY, secrets.token_hex()))
     return stored.value.encode()

@@ -3,7 +3,7 @@
 import itertools
 import math
 
-from alkstore_core._state.keys import SENT_HEADER
+from alkstore_core.support.stored_names import SENT_HEADER
 
 from .check_logs import was_rejected_check
 from .history import VISIBILITY_S

@@ -3,7 +3,7 @@
 import json
 import math
 
-from alkstore_core.headers import REF_HEADER
+from alkstore_core.support.stored_names import REF_HEADER
 
 from .databases import read_table
 

@@ -12,9 +12,15 @@ to notice its end. Two rules apply to all reasons:
 import itertools
 import math
 
-from alkstore_core._state.flows.layout import CONCURRENCY_HEADER, GROUP_HEADER, PARENT_HEADER
-from alkstore_core._state.keys import KEY_HEADER, SCHEDULED_HEADER, SENT_HEADER
 from alkstore_core._state.limit_usage import UNCONFIRMED_S
+from alkstore_core.support.stored_names import (
+    CONCURRENCY_HEADER,
+    GROUP_HEADER,
+    KEY_HEADER,
+    PARENT_HEADER,
+    SCHEDULED_HEADER,
+    SENT_HEADER,
+)
 
 from .check_logs import was_rejected_check
 from .history import SNAPSHOT_S

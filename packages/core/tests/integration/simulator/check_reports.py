@@ -4,8 +4,8 @@ import itertools
 import math
 from collections import Counter
 
-from alkstore_core._state.keys import SENT_HEADER
 from alkstore_core.fleet import Fleet
+from alkstore_core.support.stored_names import SENT_HEADER
 
 from .model import find, stored_name
 from .workflow import has_failure

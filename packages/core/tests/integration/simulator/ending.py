@@ -3,7 +3,7 @@
 import asyncio
 import json
 
-from alkstore_core._state.keys import SCHEDULED_HEADER
+from alkstore_core.support.stored_names import SCHEDULED_HEADER
 from alkstore_core.worker import ResultUnavailable
 
 from .check_finished import check_not_kept_early

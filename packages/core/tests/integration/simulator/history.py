@@ -6,7 +6,7 @@ import re
 from collections import defaultdict
 
 from alkstore_core._state.flows import layout
-from alkstore_core.headers import REF_HEADER
+from alkstore_core.support.stored_names import REF_HEADER
 
 from .facts import Claim, Request, Trouble
 from .model import find, has_unsaved_race, is_opaque, locate, walk

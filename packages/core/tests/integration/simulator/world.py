@@ -4,7 +4,7 @@ import asyncio
 import json
 import random
 
-from alkstore_core.headers import REF_HEADER
+from alkstore_core.support.stored_names import REF_HEADER
 from alkstore_core.worker import App
 
 from . import probe, source

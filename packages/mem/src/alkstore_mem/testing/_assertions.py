@@ -11,10 +11,10 @@ from alkstore_core import Job, JobState, Store, StreamEvent, SystemClock, decode
 from alkstore_core.sql import JoinedSyncTx, JoinedTx
 from alkstore_core.support.durations import optional_seconds, round_up
 from alkstore_core.support.names import is_queue_of, split_task_queue, task_queue
+from alkstore_core.support.stored_names import HEADER_PREFIX, TIMES_HEADER
 from alkstore_core.support.times import checked_time, unix_time
 from alkstore_core.sync import SyncStore
 from alkstore_core.testing_support import (
-    TIMES_HEADER,
     call,
     call_sync,
     loop_is_running,
@@ -321,7 +321,7 @@ def _job(calls: TaskCalls | None, job: Job) -> dict[str, Any]:
     values = {"payload": decode_payload(job.payload)}
     values |= {name: read(job) for name, read in _OPTIONS.items()}
     if calls is not None:
-        own = {k: v for k, v in (job.headers or {}).items() if not k.startswith("alkstore-")}
+        own = {k: v for k, v in (job.headers or {}).items() if not k.startswith(HEADER_PREFIX)}
         values |= {"payload": calls.arguments(values["payload"]), "headers": own or None}
     return values
 

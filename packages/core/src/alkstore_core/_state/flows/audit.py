@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.rechecks import CHECK_S
 from alkstore_core._store.records import PAGE, record
+from alkstore_core.support.stored_names import ACTIVE_PREFIX, AUDIT_CURSOR_KEY
 
 if TYPE_CHECKING:
     from alkstore_core._store.records import Records
@@ -22,12 +23,8 @@ AUDIT_S: Final = 60
 WHEN_IDLE: Final = 3
 """How many subjects a check covers, plus one for each job that the worker has handled meanwhile."""
 
-OLDER_WORKER: Final = "chore/flows"
-"""A worker of release 0.3 keeps this record present, and does these checks itself."""
-
-_CURSOR: Final = "chore/flow-audit"
-"""The last key that was checked, and whether the pass is quick. Without it, a quick pass begins."""
 _CURSOR_TTL: Final = 7 * 86_400
+"""The cursor has the last key checked and whether the pass is quick. Without it, the pass is."""
 
 
 class Audit:
@@ -42,18 +39,20 @@ class Audit:
     async def saw_older_worker(self) -> None:
         """Put the checks off, and begin a quick pass once that worker has gone."""
         self._due = self._records.store.mark() + 3 * CHECK_S
-        await (await self._records.writer()).delete_record(_CURSOR, None)
+        await (await self._records.writer()).delete_record(AUDIT_CURSOR_KEY, None)
 
     async def subjects(self) -> list[str]:
         """Return the subjects to check now, which are usually none."""
         records, mark = self._records, self._records.store.mark()
         if mark < self._due or records.can_skip_check(AUDIT_S):
             return []
-        cursor = await records.get(_CURSOR)
+        cursor = await records.get(AUDIT_CURSOR_KEY)
         after, quick = json.loads(cursor.value) if cursor else ("", True)
         count = PAGE if quick else min(self.count, PAGE)
-        page = await records.reader().scan_records(layout.ACTIVE, after, count)
+        page = await records.reader().scan_records(ACTIVE_PREFIX, after, count)
         after, quick = (page[-1].key, quick) if len(page) == count else ("", False)
-        await (await records.writer()).put_records((record(_CURSOR, (after, quick), _CURSOR_TTL),))
+        await (await records.writer()).put_records(
+            (record(AUDIT_CURSOR_KEY, (after, quick), _CURSOR_TTL),)
+        )
         self.count, self._due = WHEN_IDLE, mark + (CHECK_S if quick else AUDIT_S)
         return [layout.subject_in(each.key) for each in page]

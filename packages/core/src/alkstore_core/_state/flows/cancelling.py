@@ -11,6 +11,7 @@ from alkstore_core._state.flows import layout
 from alkstore_core._store.records import PAGE, record, ref_of
 from alkstore_core.support.failed_writes import after_commits
 from alkstore_core.support.names import split_task_queue
+from alkstore_core.support.stored_names import CANCEL_PREFIX, OUTCOME_PART
 from alkstore_core.values import JobState
 
 if TYPE_CHECKING:
@@ -90,7 +91,7 @@ async def _blocked(
     parents = {each.version: each.key.split("/")[3] for each in fan_outs}
     keyed = {each.key: parents[each.version] for each in fan_outs}
     running = (ref_of(job) for job in children if job.state is JobState.PROCESSING)
-    keyed |= {keys.CANCELS + ref: parents[layout.base_of(ref)] for ref in running}
+    keyed |= {CANCEL_PREFIX + ref: parents[layout.base_of(ref)] for ref in running}
     busy_ids = await session.reserve_jobs([job.id for job in children]) if children else set()
     _, busy_keys = await session.peek_records(list(keyed))
     return {keyed[key] for key in busy_keys} | {
@@ -129,10 +130,10 @@ async def request_stop(session: Session, refs: Sequence[str]) -> None:
 
     Each job stays claimed until its handler ends, so it still counts against its locks and limits.
     """
-    await session.put_records([record(keys.CANCELS + r, None, keys.SHORT_TTL, r) for r in refs])
+    await session.put_records([record(CANCEL_PREFIX + r, None, keys.SHORT_TTL, r) for r in refs])
     await session.signal((keys.CANCEL_CHANNEL,))
 
 
 def _outcome(job: Job, ttl: int) -> RecordWrite:
     outcome = {"task": job.queue, "state": "cancelled", "attempts": job.attempts}
-    return record(keys.job(ref_of(job), "outcome"), outcome, ttl)
+    return record(keys.job(ref_of(job), OUTCOME_PART), outcome, ttl)

@@ -9,6 +9,12 @@ from alkstore_core._state.flows import layout
 from alkstore_core._state.limits import Limits, parse_rate
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.integers import check_i64
+from alkstore_core.support.stored_names import (
+    CONCURRENCY_HEADER,
+    GROUP_HEADER,
+    GROUP_LIMIT_PREFIX,
+    RATE_HEADER,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -42,7 +48,7 @@ def group_headers(options: Mapping[str, Any]) -> dict[str, str]:
                 f"{name}={options[name]!r} would stall group {group!r}; remove it, or delay a "
                 "task that enqueues this one"
             )
-    return {layout.GROUP_HEADER: str(group), **_limit_headers(options)}
+    return {GROUP_HEADER: str(group), **_limit_headers(options)}
 
 
 def _limit_headers(options: Mapping[str, Any]) -> dict[str, str]:
@@ -52,30 +58,30 @@ def _limit_headers(options: Mapping[str, Any]) -> dict[str, str]:
             raise InvalidArgument(
                 f"group_concurrency must be from 1 to {MAX_CONCURRENCY}, not {count!r}"
             )
-        headers[layout.CONCURRENCY_HEADER] = str(int(count))
+        headers[CONCURRENCY_HEADER] = str(int(count))
     try:
         rate = parse_rate(options.get("group_rate_limit"), "group_rate_limit")
     except ValueError as error:
         raise InvalidArgument(str(error)) from None
     if rate is not None:
-        headers[layout.RATE_HEADER] = f"{rate.starts}/{rate.period}s"
+        headers[RATE_HEADER] = f"{rate.starts}/{rate.period}s"
     return headers
 
 
 def concurrency_of(job: Job) -> int:
     """Return how many jobs of this job's group may run at once, including this job."""
     # Tolerate an invalid value, because `Queue.enqueue` can set any header.
-    text = (job.headers or {}).get(layout.CONCURRENCY_HEADER, "1")
+    text = (job.headers or {}).get(CONCURRENCY_HEADER, "1")
     return min(max(int(text), 1), MAX_CONCURRENCY) if text.isdecimal() else 1
 
 
 def rate_of(job: Job) -> Limits | None:
     """Return the rate limit of a job's group."""
     headers = job.headers or {}
-    if layout.RATE_HEADER not in headers:
+    if RATE_HEADER not in headers:
         return None
     try:
-        rate = parse_rate(headers[layout.RATE_HEADER])
+        rate = parse_rate(headers[RATE_HEADER])
     except ValueError:
         return None
     group = layout.group_of(headers)
@@ -83,5 +89,5 @@ def rate_of(job: Job) -> Limits | None:
         return None
     # Include the period in the key. A record forgets starts older than its period, so limits with
     # different periods cannot share a record.
-    key = f"group-limit/{group.removeprefix(layout.GROUP)}/{rate.period}"
-    return Limits(headers[layout.GROUP_HEADER], key, rate, None, expires=True)
+    key = f"{GROUP_LIMIT_PREFIX}{group.removeprefix(layout.GROUP)}/{rate.period}"
+    return Limits(headers[GROUP_HEADER], key, rate, None, expires=True)

@@ -1,24 +1,18 @@
 """The stored state of a held job: a workflow that waits until its code or its data is corrected.
 
 The job waits for the reason `held`, without a time limit. Its `last_error` starts with `PREFIX`.
-
-| Key | Value |
-|---|---|
-| `step/REF/wait` | has the field `held`: the `reason`, and whether a deploy retries the job |
-| `held/QUEUE/REF` | none; it lists the job under its queue's digest, and may outlast the hold |
-| `step/REF/changes` | for each checkpoint, the mismatch that `job.changed` has excused |
 """
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from alkstore_core._job_records.history import CHANGES
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.waits import locate_waits, read_waits
 from alkstore_core._store.records import PAGE, ref_of
 from alkstore_core.spi import RecordWrite
+from alkstore_core.support.stored_names import CHANGES_PART, HELD_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -27,7 +21,6 @@ if TYPE_CHECKING:
     from alkstore_core.spi import Settlement
     from alkstore_core.values import Job
 
-HELD: Final = "held/"
 PREFIX: Final = "held: "
 COUNTED: Final = 1000
 """The most held jobs of one queue that `list_held` returns."""
@@ -43,7 +36,7 @@ class Hold(NamedTuple):
 
 def changes_key(ref: str) -> str:
     """Return the key of the record of the mismatches that `job.changed` has excused."""
-    return f"{layout.steps(ref)}{CHANGES}"
+    return f"{layout.steps(ref)}{CHANGES_PART}"
 
 
 def with_hold(settlement: Settlement, job: Job) -> Settlement:
@@ -100,4 +93,4 @@ async def _verified(records: Records, refs: Iterable[str], now: int) -> list[Job
 
 
 def _prefix(queue: str) -> str:
-    return f"{HELD}{keys.digest(queue)}/"
+    return f"{HELD_PREFIX}{keys.digest(queue)}/"

@@ -1,20 +1,15 @@
-"""The records that tell an operator about a workflow's failures. No replay depends on them.
-
-| Key | Value |
-|---|---|
-| `failed-branch/REF` | the first failed branch of a waiting job, its error, and how many failed |
-| `step/REF/dead-end` | the dead job's id, and the checkpoint that a redrive would not resume |
-"""
+"""The records that tell an operator about a workflow's failures. No replay depends on them."""
 
 from __future__ import annotations
 
 import json
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._store.records import record, ref_of
 from alkstore_core.spi import RecordWrite
+from alkstore_core.support.stored_names import DEAD_END_PART, FAILED_BRANCH_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
@@ -23,14 +18,12 @@ if TYPE_CHECKING:
     from alkstore_core.spi import Settlement
     from alkstore_core.values import Job
 
-FAILED_BRANCHES: Final = "failed-branch/"
-
 
 def with_failed_branches(
     settlement: Settlement, ref: str, failures: Mapping[str, str | None]
 ) -> Settlement:
     """List a job as waiting with these failed branches. If there are none, remove its entry."""
-    key = FAILED_BRANCHES + ref
+    key = FAILED_BRANCH_PREFIX + ref
     if not failures:
         return settlement._replace(deletions=(*settlement.deletions, (key, ref)))
     value = json.dumps([*next(iter(failures.items())), len(failures)])
@@ -55,4 +48,4 @@ async def read_dead_ends(records: Records, jobs: Iterable[Job | None]) -> dict[i
 
 
 def _dead_end_key(job: Job) -> str:
-    return f"{layout.steps(ref_of(job))}dead-end"
+    return f"{layout.steps(ref_of(job))}{DEAD_END_PART}"

@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from attrs import Factory, define
 
 from alkstore_core._state import keys
-from alkstore_core._state.flows import layout
 from alkstore_core._store.records import PAGE, record, ref_of
+from alkstore_core.support.stored_names import RECHECK_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable
@@ -102,7 +102,7 @@ class Rechecks:
 
     async def read_due(self) -> list[StoredRecord]:
         """Return a page of the records that are due."""
-        page = await self._records.reader().scan_records(layout.DUE, "", PAGE)
+        page = await self._records.reader().scan_records(RECHECK_PREFIX, "", PAGE)
         due = [each for each in page if seconds_until(each) <= 0]
         self._stored.difference_update(each.key for each in due)
         return due
@@ -117,4 +117,4 @@ def seconds_until(due: StoredRecord) -> int:
 
 
 def _key(time: int, subject: str, owner: str) -> str:
-    return f"{layout.DUE}{time:020d}/{subject}/{owner}"
+    return f"{RECHECK_PREFIX}{time:020d}/{subject}/{owner}"

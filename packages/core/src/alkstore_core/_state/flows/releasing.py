@@ -21,6 +21,7 @@ from alkstore_core._state.limits import RECHECK_S, Limiter, Limits
 from alkstore_core._state.status import is_sent
 from alkstore_core._state.waits import end_waits, locate_waits
 from alkstore_core._store.records import PAGE, record, ref_of
+from alkstore_core.support.stored_names import ACTIVE_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable, Mapping, Sequence
@@ -159,7 +160,7 @@ async def release(
     """
     # Read each group's list of jobs that may start before its list of waiting jobs. A job is added
     # to the first list before it is removed from the second, so this order cannot miss a job.
-    found = await records.reader().get_records([layout.ACTIVE + each for each in subjects])
+    found = await records.reader().get_records([ACTIVE_PREFIX + each for each in subjects])
     states = {layout.subject_in(state.key): state for state in found}
     fronts = await records.reader().scan_prefixes([layout.line(each) for each in subjects], depth)
     groups = [
@@ -221,7 +222,7 @@ async def _save(records: Records, groups: Sequence[_Group]) -> set[str]:
     Return the groups that could not be saved because another worker changed them first.
     """
     writes = {
-        group.subject: (record(layout.ACTIVE + group.subject, group.after), group.state)
+        group.subject: (record(ACTIVE_PREFIX + group.subject, group.after), group.state)
         for group in groups
         if group.after and group.after != group.before
     }

@@ -5,10 +5,11 @@ from __future__ import annotations
 import time
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._job_records.history import ATTEMPT, short_error
+from alkstore_core._job_records.history import short_error
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._store.records import record, ref_of
+from alkstore_core.support.stored_names import ATTEMPT_PART, ERROR_PART, FAILURE_PREFIX
 
 if TYPE_CHECKING:
     from alkstore_core._attempts.decision import Failure
@@ -25,7 +26,7 @@ def failures_of(job: Job) -> str:
     The prefix includes the creation time, because job ids may be reused after a database is
     restored.
     """
-    return f"failure/{job.created_at}/{job.id}/"
+    return f"{FAILURE_PREFIX}{job.created_at}/{job.id}/"
 
 
 def failure_record(job: Job, failure: Failure, task_ttl: int = keys.STATUS_TTL) -> RecordWrite:
@@ -37,7 +38,8 @@ def failure_record(job: Job, failure: Failure, task_ttl: int = keys.STATUS_TTL) 
         "traceback": failure.traceback,
     }
     if ref := ref_of(job):
-        return record(keys.job(ref, f"error/{job.attempts % KEPT_ERRORS}"), value, task_ttl, ref)
+        key = keys.job(ref, f"{ERROR_PART}{job.attempts % KEPT_ERRORS}")
+        return record(key, value, task_ttl, ref)
     retention = job.dead_letter_retention_s
     ttl = KEEP_S if retention is None else min(max(retention, 3600), KEEP_S)
     return record(f"{failures_of(job)}{job.attempts % KEPT_ERRORS}", value, ttl)
@@ -45,7 +47,7 @@ def failure_record(job: Job, failure: Failure, task_ttl: int = keys.STATUS_TTL) 
 
 def attempt_key(job: Job) -> str:
     """Return the key of the record of a task's latest attempt, once that has ended."""
-    return f"{layout.steps(ref_of(job))}{ATTEMPT}{job.id}-{job.attempts % KEPT_ERRORS}"
+    return f"{layout.steps(ref_of(job))}{ATTEMPT_PART}{job.id}-{job.attempts % KEPT_ERRORS}"
 
 
 def attempt_record(

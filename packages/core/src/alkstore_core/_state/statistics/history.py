@@ -19,6 +19,14 @@ import attrs
 
 from alkstore_core._state.statistics.minutes import HOUR, KEEP_S, Minutes, is_shared, minute_of
 from alkstore_core._store.records import PAGE, record, segment
+from alkstore_core.support.stored_names import (
+    COUNTS_CHORE_KEY,
+    NEW_COUNTS_PREFIX,
+    NEW_SHARED_COUNTS_PREFIX,
+    QUEUE_COUNTS_PREFIX,
+    SHARED_COUNTS_CHORE_KEY,
+    TOTAL_COUNTS_PREFIX,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable, Mapping
@@ -27,8 +35,8 @@ if TYPE_CHECKING:
     from alkstore_core.spi import RecordWrite, StoredRecord
 
 
-_MINUTES: Final = Minutes("history")
-_SHARED_MINUTES: Final = Minutes("history/shared")
+_MINUTES: Final = Minutes(NEW_COUNTS_PREFIX, COUNTS_CHORE_KEY)
+_SHARED_MINUTES: Final = Minutes(NEW_SHARED_COUNTS_PREFIX, SHARED_COUNTS_CHORE_KEY)
 
 
 @attrs.define(on_setattr=attrs.setters.NO_OP)
@@ -163,5 +171,5 @@ def _merge(contributions: Iterable[StoredRecord]) -> dict[str | None, dict[int, 
 
 
 def _hour_key(queue: str | None, moment: int) -> str:
-    series = "all" if queue is None else f"queue/{segment(queue)}"
-    return f"history/{series}/{moment - moment % HOUR}"
+    prefix = TOTAL_COUNTS_PREFIX if queue is None else f"{QUEUE_COUNTS_PREFIX}{segment(queue)}/"
+    return f"{prefix}{moment - moment % HOUR}"

@@ -34,12 +34,13 @@ class Minutes:
     Each process overwrites its own record, so writers never contend and a write can be repeated.
     """
 
-    def __init__(self, series: str) -> None:
-        self._series = series
+    def __init__(self, prefix: str, chore_key: str) -> None:
+        self._prefix = prefix
+        self._chore_key = chore_key
 
     def write(self, minute: int, writer: str, rows: object) -> RecordWrite:
         """Build the record of one process for one minute."""
-        return record(f"{self._series}/new/{minute}/{writer}", rows, KEEP_S)
+        return record(f"{self._prefix}{minute}/{writer}", rows, KEEP_S)
 
     async def read(self, records: Records) -> list[StoredRecord]:
         """Return the records of all processes.
@@ -47,7 +48,7 @@ class Minutes:
         Call this before reading the compacted records. A minute that is being compacted is then
         seen twice, rather than missed.
         """
-        return [stored async for stored in records.scan(f"{self._series}/new/")]
+        return [stored async for stored in records.scan(self._prefix)]
 
     async def compact(
         self,
@@ -56,7 +57,7 @@ class Minutes:
     ) -> None:
         """Replace finished minutes with the writes of `merge`, unless another process does so."""
         deadline = time.monotonic() + COMPACT_S / 2
-        if not await records.claim_chore(f"{self._series}/compact", COMPACT_S):
+        if not await records.claim_chore(self._chore_key, COMPACT_S):
             return
         finished = [s for s in await self.read(records) if minute_of(s) + OPEN_S <= s.read_at]
         if not finished:

@@ -23,6 +23,11 @@ from alkstore_core._state.statistics.minutes import (
     minute_of,
 )
 from alkstore_core._store.records import record
+from alkstore_core.support.stored_names import (
+    NEW_RUN_TIMES_PREFIX,
+    RUN_TIMES_CHORE_KEY,
+    RUN_TIMES_PREFIX,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -34,7 +39,7 @@ _BOUNDS: Final = tuple(0.0001 * 1.1**bucket for bucket in range(240))
 """The upper bound of each bucket in seconds, up to nine days. This is a stored format."""
 _SLICE_S: Final = 5 * MINUTE
 _KEEP_S: Final = {_SLICE_S: 2 * HOUR, HOUR: KEEP_S}
-_MINUTES: Final = Minutes("runtimes")
+_MINUTES: Final = Minutes(NEW_RUN_TIMES_PREFIX, RUN_TIMES_CHORE_KEY)
 
 
 @define(on_setattr=setters.NO_OP)
@@ -135,4 +140,4 @@ def _add(queues: dict[str, RunTimes], rows: Mapping[str, list[Any]]) -> None:
 
 
 def _key(width: int, moment: int) -> str:
-    return f"runtimes/{width}/{moment - moment % width}"
+    return f"{RUN_TIMES_PREFIX}{width}/{moment - moment % width}"

@@ -14,7 +14,6 @@ from alkstore_core import (
     InvalidArgument,
     QueueOpts,
 )
-from alkstore_core._state import keys
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import OptionalRecords, Records, segment
 from alkstore_core.cli._errors import INPUT_ERRORS, say
@@ -40,6 +39,7 @@ from alkstore_core.cli._task_names import mention_full_name
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._short_names import full_names
 from alkstore_core.support.names import split_task_queue
+from alkstore_core.support.stored_names import OPTIONS_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Iterable, Sequence
@@ -250,7 +250,7 @@ async def reject_short_name(store: Store, name: str, payload: object) -> None:
     A payload that the task cannot take is meant for a plain queue, which is unknown while empty.
     """
     found = await full_names(store, name)
-    wanted = [keys.OPTIONS + segment(split_task_queue(each)[0]) for each in found]
+    wanted = [OPTIONS_PREFIX + segment(split_task_queue(each)[0]) for each in found]
     options = [json.loads(each.value) async for each in OptionalRecords(store).get_many(wanted)]
     options += [{}] * (len(found) - len(options))
     if isinstance(payload, dict) and any(

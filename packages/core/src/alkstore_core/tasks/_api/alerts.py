@@ -3,17 +3,17 @@
 from __future__ import annotations
 
 import contextlib
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any
 
 from attrs import evolve
 
-from alkstore_core._job_records.finished import KEEP_HEADER, NEVER
+from alkstore_core._job_records.finished import NEVER
 from alkstore_core._store.records import new_id, ref_of
 from alkstore_core.errors import CodecError, InvalidArgument
-from alkstore_core.headers import REF_HEADER
 from alkstore_core.payload import decode_payload, encode_stored
 from alkstore_core.spi import FollowUp
 from alkstore_core.support.shards import active_shard, public_id
+from alkstore_core.support.stored_names import ALERT_HEADER, KEEP_HEADER, REF_HEADER
 from alkstore_core.tasks._definition.hooks import DeadJob
 from alkstore_core.tasks._running.context import own_headers
 from alkstore_core.values import EnqueueOpts
@@ -24,9 +24,6 @@ if TYPE_CHECKING:
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.tasks._enqueuing.producer import CallOptions
     from alkstore_core.values import Job
-
-ALERT_HEADER: Final = "alkstore-alert"
-"""Marks a job of an `on_dead` task. If such a job dies, no further `on_dead` job is enqueued."""
 
 
 class Alert:

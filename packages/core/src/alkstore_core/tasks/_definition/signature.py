@@ -8,10 +8,10 @@ from typing import TYPE_CHECKING, Any, Final, TypeAlias
 from alkstore_core._attempts.exceptions import InvalidCall
 from alkstore_core._codec.sql_forms import from_sql
 from alkstore_core._codec.unset import restore_unset, unset_fields
-from alkstore_core._state.keys import SQL_HEADER
 from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.headers import unset_in
 from alkstore_core.payload import decode_payload
+from alkstore_core.support.stored_names import SQL_HEADER
 from alkstore_core.tasks._definition.annotations import parameter_codecs, return_codec
 from alkstore_core.tasks._definition.callables import parameters_of
 

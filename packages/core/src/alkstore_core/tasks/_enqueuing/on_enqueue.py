@@ -9,8 +9,9 @@ from typing import TYPE_CHECKING, Any
 from alkstore_core._state import keys
 from alkstore_core._store.records import new_id
 from alkstore_core.errors import CodecError, InvalidArgument
-from alkstore_core.headers import REF_HEADER, encode_headers
+from alkstore_core.headers import encode_headers
 from alkstore_core.support.logs import event
+from alkstore_core.support.stored_names import HEADER_PREFIX, REF_HEADER
 
 if TYPE_CHECKING:
     from alkstore_core.tasks._definition.definition import Definition
@@ -60,5 +61,5 @@ def _check_headers(hook: object, headers: dict[Any, Any]) -> None:
         if keys.is_reserved(name):
             raise InvalidArgument(
                 f"on_enqueue hook {hook!r} set the reserved header {name!r}; use a name that does "
-                f"not start with {keys.HEADER_PREFIX!r}"
+                f"not start with {HEADER_PREFIX!r}"
             )

@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Any, Final, Literal, TypedDict
 from attrs import evolve
 
 from alkstore_core._attempts.validation import check_options
-from alkstore_core._job_records.finished import KEEP_HEADER
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.group_options import group_headers
@@ -18,9 +17,20 @@ from alkstore_core._state.unique import held_by, reserve_key, take_keys
 from alkstore_core._state.waits import PLACEHOLDERS
 from alkstore_core._store.records import new_id
 from alkstore_core.errors import DatabaseError, InvalidArgument
-from alkstore_core.headers import REF_HEADER, encode_ref, with_unset
+from alkstore_core.headers import encode_ref, with_unset
 from alkstore_core.spi import FollowUp, NewWait, Topic
 from alkstore_core.support.durations import round_up, to_seconds
+from alkstore_core.support.stored_names import (
+    KEEP_HEADER,
+    KEY_HEADER,
+    LOCK_HEADER,
+    PARENT_HEADER,
+    REF_HEADER,
+    SQL_HEADER,
+    TIMEOUT_HEADER,
+    TIMES_HEADER,
+    UNIQUE_HEADER,
+)
 from alkstore_core.support.times import checked_time
 from alkstore_core.tasks._enqueuing.on_enqueue import hooked_headers
 from alkstore_core.tasks._enqueuing.option_values import check_replace
@@ -44,10 +54,10 @@ _WITHOUT_SPEC: Final = frozenset({"tx", "shard", "queue"})
 """The options that only choose where a job is written, and do not affect its `JobSpec`."""
 
 _NOT_COPIED: Final = layout.HEADERS | {
-    keys.KEY_HEADER,
-    keys.UNIQUE_HEADER,
-    keys.TIMEOUT_HEADER,
-    keys.TIMES_HEADER,
+    KEY_HEADER,
+    UNIQUE_HEADER,
+    TIMEOUT_HEADER,
+    TIMES_HEADER,
     KEEP_HEADER,
 }
 """Internal headers to drop from `headers=`, in case the caller copied them from another job."""
@@ -122,8 +132,8 @@ def for_payload(options: CallOptions, unset: Any) -> CallOptions:
     if unset is None and "headers" not in options:
         return options
     headers = with_unset(options.get("headers"), unset)
-    if headers and keys.SQL_HEADER in headers:  # The caller has copied another job's headers.
-        headers = {name: value for name, value in headers.items() if name != keys.SQL_HEADER}
+    if headers and SQL_HEADER in headers:  # The caller has copied another job's headers.
+        headers = {name: value for name, value in headers.items() if name != SQL_HEADER}
     return {**options, "headers": headers}
 
 
@@ -199,24 +209,22 @@ class NewJob:
         if task.keep_finished is not None:
             headers[KEEP_HEADER] = str(task.keep_finished)
         if parent is not None:
-            headers[layout.PARENT_HEADER] = parent
+            headers[PARENT_HEADER] = parent
         if (timeout := options.get("timeout")) is not None:
             check_options(timeout=timeout)
-            headers[keys.TIMEOUT_HEADER] = repr(float(to_seconds(timeout)))
+            headers[TIMEOUT_HEADER] = repr(float(to_seconds(timeout)))
         if (lock := options.get("lock")) is not None:
-            headers[keys.LOCK_HEADER] = str(lock)
-        self._lock = headers.get(keys.LOCK_HEADER)
+            headers[LOCK_HEADER] = str(lock)
+        self._lock = headers.get(LOCK_HEADER)
         if (key := options.get("unique_key")) is not None:
             digest = str(key) if isinstance(key, KeyDigest) else keys.digest(str(key))
             self._unique = keys.unique(task.name, digest)
-            headers[keys.UNIQUE_HEADER if self._until_started else keys.KEY_HEADER] = digest
+            headers[UNIQUE_HEADER if self._until_started else KEY_HEADER] = digest
         delay, expires = options.get("delay"), options.get("expires")
         run_at = checked_time("run_at", options.get("run_at"))
         if self._replace:
             times = 0 if delay is run_at is None else delay, expires
-            headers[keys.TIMES_HEADER] = ",".join(
-                "" if t is None else str(round_up(t)) for t in times
-            )
+            headers[TIMES_HEADER] = ",".join("" if t is None else str(round_up(t)) for t in times)
         spec = task.resolver.resolve(
             EnqueueOpts(
                 delay=round_up(delay),

@@ -9,11 +9,11 @@ from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._policy.error_text import storable_error
-from alkstore_core._state import keys
 from alkstore_core._store.records import new_id
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.support.dropping import if_dropped
 from alkstore_core.support.shards import active_shard, public_id
+from alkstore_core.support.stored_names import HEADER_PREFIX, SCHEDULED_HEADER
 from alkstore_core.tasks._running import once
 from alkstore_core.tasks._running.branching import Branching
 
@@ -63,7 +63,7 @@ def check_enqueue() -> None:
 
 def own_headers(job: Job) -> dict[str, str]:
     """Return a job's headers without those that alkstore has added."""
-    return {k: v for k, v in (job.headers or {}).items() if not k.startswith("alkstore-")}
+    return {k: v for k, v in (job.headers or {}).items() if not k.startswith(HEADER_PREFIX)}
 
 
 def current_job() -> CurrentJob:
@@ -124,7 +124,7 @@ class CurrentJob(Branching):
     @property
     def scheduled_at(self) -> datetime | None:
         """The scheduled run time of this job in UTC, or `None` if no schedule enqueued it."""
-        time = (self.job.headers or {}).get(keys.SCHEDULED_HEADER) if self._context else None
+        time = (self.job.headers or {}).get(SCHEDULED_HEADER) if self._context else None
         return None if time is None else datetime.fromtimestamp(int(time), UTC)
 
     @property

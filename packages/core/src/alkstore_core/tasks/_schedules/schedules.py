@@ -5,7 +5,6 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_core._job_records.schedule_runs import LAST
 from alkstore_core._state import keys
 from alkstore_core._state.last_runs import LastRun, read_last_runs
 from alkstore_core._state.schedule_notices import clock_reading
@@ -17,6 +16,7 @@ from alkstore_core.payload import decode_payload
 from alkstore_core.support.durations import to_seconds
 from alkstore_core.support.quoting import quoted
 from alkstore_core.support.released_names import released_in
+from alkstore_core.support.stored_names import LAST_RUN_PREFIX, PAUSED_SCHEDULE_PREFIX
 from alkstore_core.tasks._enqueuing.on_enqueue import hooked_headers
 from alkstore_core.tasks._schedules.control import delete_index, replace, scan_schedules
 from alkstore_core.tasks._schedules.stored import (
@@ -122,7 +122,7 @@ class NewSchedule:
 
     async def write(self, session: Session) -> TaskSchedule:
         """Create or replace the schedule in the session's transaction."""
-        flag = keys.PAUSED + self._key
+        flag = PAUSED_SCHEDULE_PREFIX + self._key
         while True:
             stored = await _current(session, self._key)
             now, paused = stored.read_at, bool(await session.get_records((flag,)))
@@ -152,8 +152,8 @@ async def delete_schedule(session: Session, key: str) -> bool:
         stored = await _current(session, key)
         if await session.delete_record(key, stored.version):
             await delete_index(session, stored)
-            await session.delete_record(keys.PAUSED + key, None)
-            await session.delete_record(LAST + key, None)
+            await session.delete_record(PAUSED_SCHEDULE_PREFIX + key, None)
+            await session.delete_record(LAST_RUN_PREFIX + key, None)
             return schedule_in(key, stored, paused=False).exists
 
 

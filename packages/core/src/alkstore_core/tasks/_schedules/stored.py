@@ -20,6 +20,13 @@ from alkstore_core._state import keys
 from alkstore_core._state.timetable import Timetable, plan, spec_of, timetable_for
 from alkstore_core._store.records import record, segment
 from alkstore_core.support.names import RESERVED_PREFIX, check_name
+from alkstore_core.support.stored_names import (
+    PAUSED_SCHEDULE_PREFIX,
+    PERIODIC_PREFIX,
+    SCHEDULE_PREFIX,
+    SCHEDULED_HEADER,
+    SENT_HEADER,
+)
 from alkstore_core.tasks._enqueuing.producer import NewJob
 from alkstore_core.tasks._enqueuing.sending import RemoteTask
 
@@ -53,7 +60,7 @@ class Schedule(NamedTuple):
     @property
     def is_periodic(self) -> bool:
         """Whether a task's decorator declares the schedule."""
-        return self.key.startswith(keys.PERIODIC)
+        return self.key.startswith(PERIODIC_PREFIX)
 
     @property
     def exists(self) -> bool:
@@ -155,11 +162,11 @@ class Schedule(NamedTuple):
         The `on_enqueue` hooks of a task schedule ran when it was saved. Those of a periodic task
         run now, or in the worker that claims the job if this process lacks the task.
         """
-        headers = {**(self.options.get("headers") or {}), keys.SCHEDULED_HEADER: str(time)}
+        headers = {**(self.options.get("headers") or {}), SCHEDULED_HEADER: str(time)}
         options: CallOptions = {**self.options, "headers": headers}
         if isinstance(task, RemoteTask):
             if self.state.get("hooks"):
-                headers[keys.SENT_HEADER] = keys.NEEDS_HOOKS
+                headers[SENT_HEADER] = keys.NEEDS_HOOKS
             task, options = task.stand_in(options)
         payload = self.state.get("payload", "{}").encode()
         is_hooked = hooks and self.is_periodic
@@ -178,9 +185,12 @@ class Schedule(NamedTuple):
 
 async def read_schedules(records: Records, wanted: Sequence[str]) -> list[Schedule]:
     """Read the schedules with these keys. One that is not stored has an empty state."""
-    both = [each for key in wanted for each in (key, keys.PAUSED + key)]
+    both = [each for key in wanted for each in (key, PAUSED_SCHEDULE_PREFIX + key)]
     found = {stored.key: stored async for stored in records.get_many(both)}
-    return [schedule_in(key, found.get(key), paused=keys.PAUSED + key in found) for key in wanted]
+    return [
+        schedule_in(key, found.get(key), paused=PAUSED_SCHEDULE_PREFIX + key in found)
+        for key in wanted
+    ]
 
 
 def schedule_in(key: str, stored: StoredRecord | None, *, paused: bool) -> Schedule:
@@ -190,7 +200,7 @@ def schedule_in(key: str, stored: StoredRecord | None, *, paused: bool) -> Sched
 
 def periodic_key(name: str) -> str:
     """Validate a periodic task's name, and return the key of its record."""
-    return keys.PERIODIC + segment(check_name("queue", name))
+    return PERIODIC_PREFIX + segment(check_name("queue", name))
 
 
 def key_of(name: str) -> str:
@@ -201,7 +211,7 @@ def key_of(name: str) -> str:
 def key_prefix(text: str) -> str:
     """Return what the keys of task schedules start with if their names start with `text`."""
     # Keys must be ASCII. Hex keeps the sort order of the names, unlike percent-encoding.
-    return keys.SCHEDULES + text.encode(errors="surrogatepass").hex()
+    return SCHEDULE_PREFIX + text.encode(errors="surrogatepass").hex()
 
 
 def no_overlap(key: str) -> CallOptions:

@@ -11,6 +11,7 @@ from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._fleet import OptionalFleet
+from alkstore_core.support.stored_names import OUTCOME_PART
 from alkstore_core.web._filters import url
 from alkstore_core.web._login import own_form
 from alkstore_core.web._rendering import see_other
@@ -39,7 +40,7 @@ async def undeclared_tasks(store: Store, schedules: Sequence[TaskSchedule]) -> s
 async def stored_refs(store: Store, runs: Iterable[LastRun | None]) -> set[str]:
     """Return the refs of those runs whose job has a page: it exists, is kept or has a result."""
     refs = {run.ref: run.id for run in runs if run and run.ref}
-    gone = {keys.job(ref, "outcome"): ref for ref, job_id in refs.items() if job_id is None}
+    gone = {keys.job(ref, OUTCOME_PART): ref for ref, job_id in refs.items() if job_id is None}
     found = {ref for ref, job_id in refs.items() if job_id is not None}
     if gone:
         records = Records(store)

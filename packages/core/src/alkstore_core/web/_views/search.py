@@ -10,7 +10,6 @@ from starlette.datastructures import QueryParams
 from starlette.exceptions import HTTPException
 
 from alkstore_core._display.states import STATES, SYNONYMS
-from alkstore_core._state import keys
 from alkstore_core._state.messages import Activity, read_parameters
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import OptionalRecords, Records, record, segment
@@ -19,6 +18,7 @@ from alkstore_core.fleet import Fleet, JobFilter, SearchTimeout
 from alkstore_core.fleet._bulk import Action, Bound, Plan
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.fleet._search import TIMEOUT_S, find_kept, resolved
+from alkstore_core.support.stored_names import OPTIONS_PREFIX, USED_FORM_PREFIX
 from alkstore_core.web import _params as reading
 from alkstore_core.web._filters import url
 from alkstore_core.web._login import own_form
@@ -180,13 +180,13 @@ class SearchPages:
 
     async def _is_keeping(self) -> bool:
         """Return whether a worker has declared a task that keeps finished jobs."""
-        options = [each.value async for each in OptionalRecords(self._store).scan(keys.OPTIONS)]
+        options = [each.value async for each in OptionalRecords(self._store).scan(OPTIONS_PREFIX)]
         return any(json.loads(each).get("keep") for each in options)
 
     async def _use_once(self, form: Form) -> None:
         """Reject a form that was sent before, so that a double click does not rerun jobs twice."""
         if once := reading.field(form, "once"):
-            used = record(f"web/form/{segment(once)}", None, _FORM_TTL)
+            used = record(USED_FORM_PREFIX + segment(once), None, _FORM_TTL)
             if not await OptionalRecords(self._store).replace(None, used):
                 raise HTTPException(409, "This form was already sent, and was not repeated.")
 

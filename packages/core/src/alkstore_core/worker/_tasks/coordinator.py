@@ -18,6 +18,7 @@ from alkstore_core.spi import Fired
 from alkstore_core.support.logs import event
 from alkstore_core.support.outages import OutageLog
 from alkstore_core.support.shards import labelled
+from alkstore_core.support.stored_names import CANCEL_PREFIX, CLEAN_CHORE_PREFIX, LOCKS_CHORE_KEY
 from alkstore_core.tasks._enqueuing.sending import publish_options
 from alkstore_core.worker._loop.jobs.deaths import expire_jobs
 from alkstore_core.worker._loop.runner import Runner, wakes_ended
@@ -138,7 +139,7 @@ class Coordinator(Runner):
         for job in await records.reader().locate_jobs(list(refs)):
             if job.died_at is not None:
                 # Delete the cancellation request, or it would cancel the job after a redrive.
-                await (await records.writer()).delete_record(keys.CANCELS + ref_of(job), None)
+                await (await records.writer()).delete_record(CANCEL_PREFIX + ref_of(job), None)
             elif job.queue in tasks and job.standing(now) != "processing":
                 await cancel(records, job, tasks[job.queue].status_ttl, tasks[job.queue].keep)
 
@@ -146,7 +147,7 @@ class Coordinator(Runner):
         """Wake the jobs that are waiting for a lock which a killed worker never released."""
         records = self._records
         is_needed = not records.can_skip_check(CHECK_S) and await has_waiters(records)
-        if is_needed and await records.claim_chore("locks", CHECK_S):
+        if is_needed and await records.claim_chore(LOCKS_CHORE_KEY, CHECK_S):
             await promote_waiters(records)
         return CHECK_S
 
@@ -176,7 +177,7 @@ class Coordinator(Runner):
         records, served = self._records, sorted(self._worker.tasks())
         # Among workers with the same queues, only one cleans up in each interval. Workers with
         # other queues clean up separately, so that no queue is left out.
-        if await records.claim_chore(f"clean/{keys.digest(repr(served))}", CLEAN_S):
+        if await records.claim_chore(CLEAN_CHORE_PREFIX + keys.digest(repr(served)), CLEAN_S):
             queues = sorted(await records.reader().queues_to_sweep(served))
             for queue in queues:
                 await expire_jobs(records, queue)

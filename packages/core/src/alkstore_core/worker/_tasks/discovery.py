@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Final
 from alkstore_core._state.task_names import DAY
 from alkstore_core._store.records import PAGE, channel, record, segment
 from alkstore_core.spi import Fired
+from alkstore_core.support.stored_names import PAIR_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection
@@ -24,7 +25,6 @@ if TYPE_CHECKING:
     from alkstore_core.worker._loop.state import Executor, Route
     from alkstore_core.worker._tasks.routing import Routing
 
-PAIRS: Final = "pair/"
 PAIR_CHANNEL: Final = channel("pairs")
 KEEP_S: Final = 30 * DAY
 
@@ -61,7 +61,7 @@ class Discovery:
         """Add the routes of the queues that are in use."""
         records, routing, store = self._records, self._routing, self._records.store
         if full and routing.named:
-            recorded = [json.loads(each.value) async for each in records.scan(PAIRS)]
+            recorded = [json.loads(each.value) async for each in records.scan(PAIR_PREFIX)]
             self._add_new(routing.routes(store, self._executor_of, self._unknown(recorded)))
         names = self._unknown(await store.queues())
         self._unrecorded += self._add_new(routing.routes(store, self._executor_of, names))
@@ -106,7 +106,7 @@ class Discovery:
 
     async def _record(self) -> None:
         while names := self._unrecorded[:PAGE]:
-            writes = [record(PAIRS + segment(name), name, KEEP_S) for name in sorted(names)]
+            writes = [record(PAIR_PREFIX + segment(name), name, KEEP_S) for name in sorted(names)]
             await (await self._records.writer()).put_records(writes)
             await (await self._records.writer()).signal((PAIR_CHANNEL,))
             del self._unrecorded[: len(names)]

@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING, Final
 from alkstore_core._attempts.exceptions import Fail, Held, Parked, Retry, Snooze, Unhandled
 from alkstore_core._attempts.outcomes import Outcome
 from alkstore_core._runtime.claim import claim_many
-from alkstore_core._state import keys
 from alkstore_core._state.exclusion import promote_waiter
 from alkstore_core._state.waits import has_due_time, is_placeholder, locate_waits, read_waits
 from alkstore_core._store.joined import JoinedStore
@@ -18,6 +17,7 @@ from alkstore_core._store.records import PAGE, Records, ref_of
 from alkstore_core.jobs import JobHandle
 from alkstore_core.spi import Share
 from alkstore_core.support.logs import Events
+from alkstore_core.support.stored_names import WAITER_PREFIX
 from alkstore_core.worker._loop.jobs.deaths import report_deaths
 from alkstore_core.worker._loop.jobs.immediate import ImmediateCompleter
 from alkstore_core.worker._loop.state import Executor, QueueGroup, Route, Run
@@ -125,7 +125,7 @@ class Drain:
         if (job := await self._next()) is None:
             await self._admission.watcher.catch_up(sweep=True)
             # Check one waiting job at a time, because a joined connection runs only one statement.
-            async for waiter in self._records.scan(keys.WAITERS):
+            async for waiter in self._records.scan(WAITER_PREFIX):
                 await promote_waiter(self._records, waiter)
         return job or await self._next()
 

@@ -19,6 +19,7 @@ from alkstore_core.support.names import check_label
 from alkstore_core.support.outages import OutageLog
 from alkstore_core.support.shards import labelled
 from alkstore_core.support.spawning import start_task
+from alkstore_core.support.stored_names import DEAD_CHORE_PREFIX
 from alkstore_core.worker._loop.jobs.completer import Completer
 from alkstore_core.worker._loop.jobs.deaths import report_deaths
 from alkstore_core.worker._loop.jobs.dispatcher import Dispatcher
@@ -252,7 +253,7 @@ class Loop(Runner):
                 if is_cheap:
                     is_due = not self._records.can_skip_check(seconds)
                 else:
-                    chore = f"dead/{digest(repr(sorted(routes)))}"
+                    chore = DEAD_CHORE_PREFIX + digest(repr(sorted(routes)))
                     is_due = await self._records.claim_chore(chore, seconds)
                 if is_due or is_first:
                     await self.report_deaths()

@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING
 
 from alkstore_core._state.statistics.history import Totals, contribution
 from alkstore_core._state.statistics.minutes import MINUTE
-from alkstore_core._state.task_names import WORKERS
 from alkstore_core._store.records import OptionalRecords, new_id
+from alkstore_core.support.stored_names import WORKER_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -25,7 +25,7 @@ async def report_crash(store: Store, pid: int, jobs: Iterable[Job]) -> None:
     queues: dict[str, Totals] = defaultdict(Totals)
     for job in jobs:
         queues[job.queue].add(Totals(failed=1, dead=int(job.attempts >= job.max_attempts)))
-    async for stored in records.scan(WORKERS):
+    async for stored in records.scan(WORKER_PREFIX):
         value = json.loads(stored.value)
         if (value["host"], value["pid"]) == (platform.node(), pid):
             await (await records.writer()).delete_record(stored.key, None)

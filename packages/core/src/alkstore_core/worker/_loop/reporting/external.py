@@ -15,18 +15,17 @@ from attrs import evolve
 
 from alkstore_core._attempts.decision import TRACEBACK_CHARS
 from alkstore_core._job_records.finished import finished_job
-from alkstore_core._job_records.history import ERROR
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core._process.timers import Retrier
 from alkstore_core._state.raised import index_records
-from alkstore_core._state.started import ACKED_HEADER, LOST, ended_record, started_record, take_lost
+from alkstore_core._state.started import LOST, ended_record, started_record, take_lost
 from alkstore_core._state.statistics.minutes import shared_name
 from alkstore_core._store.records import OptionalRecords
 from alkstore_core.errors import Closed, NotSupported
-from alkstore_core.headers import REF_HEADER
 from alkstore_core.support.logs import event
 from alkstore_core.support.outages import OutageLog, outages_of
 from alkstore_core.support.sizes import RECORD_BATCH_BYTES, in_batches
+from alkstore_core.support.stored_names import ACKED_HEADER, ERROR_PART, REF_HEADER
 from alkstore_core.tasks._definition.definition import retention_of
 from alkstore_core.worker._loop.reporting.activity import Activity
 from alkstore_core.worker._loop.reporting.reporter import reporting
@@ -250,7 +249,7 @@ class ExternalWorker:
         if end.state == "failed":
             attempt = {"attempt": job.attempts, "worker": job.worker_id, "from": began, "at": at}
             error = {"error": end.error, "traceback": end.traceback[-TRACEBACK_CHARS:]}
-            timeline = {f"{ERROR}1": attempt | error}
+            timeline = {f"{ERROR_PART}1": attempt | error}
         return finished_job(job, end.state, "", None, self.retention, began, at, call, timeline)
 
 

@@ -23,7 +23,7 @@ from alkstore_core._state.statistics import history, run_times
 from alkstore_core._state.statistics.history import Totals
 from alkstore_core._state.statistics.minutes import MINUTE, OPEN_S
 from alkstore_core._state.statistics.run_times import RunTimes
-from alkstore_core._state.task_names import LEFT_CHANNEL, WORKERS
+from alkstore_core._state.task_names import LEFT_CHANNEL
 from alkstore_core._store.records import PAGE, Records, new_id, record
 from alkstore_core._store.requests import SCHEDULES
 from alkstore_core.errors import Closed, NotSupported
@@ -31,6 +31,7 @@ from alkstore_core.spi import Fired
 from alkstore_core.support.logs import event
 from alkstore_core.support.outages import OutageLog, outages_of
 from alkstore_core.support.spawning import start_task
+from alkstore_core.support.stored_names import DEPTH_CHORE_PREFIX, WORKER_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Awaitable, Callable
@@ -224,7 +225,7 @@ class Reporter:
         writes = pending.copy()
         if renew and self.workers:
             value = {**presence, "started_at": self._started_at, "seen_at": now}
-            writes.append(record(WORKERS + self._id, value, ALIVE_S))
+            writes.append(record(WORKER_PREFIX + self._id, value, ALIVE_S))
             self._reported_mark = -math.inf  # A write that fails may still have committed.
         if writes:
             await (await self._records.writer()).put_records(writes)
@@ -232,7 +233,7 @@ class Reporter:
             if self._unwritten[write.key] is write:
                 del self._unwritten[write.key]
         if not self.workers:
-            await (await self._records.writer()).delete_record(WORKERS + self._id, None)
+            await (await self._records.writer()).delete_record(WORKER_PREFIX + self._id, None)
         if not {*self._presence.get("versions", ())} <= {*presence["versions"]}:
             await (await self._records.writer()).signal((LEFT_CHANNEL,))
         if renew:
@@ -294,7 +295,7 @@ class Reporter:
         records, mark, now = self._records, self._store.mark(), await self._store.now()
         minute = now - now % MINUTE
         self._maintain_mark = mark + minute + MINUTE - now
-        if await records.claim_chore(f"history/{minute}", OPEN_S):
+        if await records.claim_chore(f"{DEPTH_CHORE_PREFIX}{minute}", OPEN_S):
             await history.compact(records)
             await records.prune()
             await history.sample_depth(records, minute)

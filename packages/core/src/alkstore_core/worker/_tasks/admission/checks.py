@@ -9,7 +9,7 @@ from collections import deque
 from functools import partial
 from typing import TYPE_CHECKING, Final, cast
 
-from alkstore_core._job_records.schedule_runs import RUN_HEADER, replacement_records
+from alkstore_core._job_records.schedule_runs import replacement_records
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core._state import keys
 from alkstore_core._state.exclusion import (
@@ -26,9 +26,22 @@ from alkstore_core._state.status import is_sent
 from alkstore_core._state.unique import confirm_keys, free_keys
 from alkstore_core._store.records import new_id
 from alkstore_core.errors import Closed, CodecError, DatabaseError, NotSupported
-from alkstore_core.headers import REF_HEADER
 from alkstore_core.spi import FollowUp, Settlement
 from alkstore_core.support.outages import OutageLog
+from alkstore_core.support.stored_names import (
+    GROUP_HEADER,
+    KEY_HEADER,
+    LOCK_HEADER,
+    PARENT_HEADER,
+    RATE_HEADER,
+    REF_HEADER,
+    RUN_HEADER,
+    SCHEDULED_HEADER,
+    SENT_HEADER,
+    SQL_HEADER,
+    UNIQUE_HEADER,
+    WATCH_PREFIX,
+)
 from alkstore_core.tasks._definition.naming import enqueued_as
 from alkstore_core.tasks._enqueuing.on_enqueue import late_headers
 from alkstore_core.values import EnqueueOpts
@@ -54,7 +67,7 @@ if TYPE_CHECKING:
     Check = tuple[Callable[[list[Run]], Awaitable[Rejected]], list[Run]]
 
 _CHECKED_HEADERS: Final = frozenset(
-    {keys.KEY_HEADER, keys.UNIQUE_HEADER, keys.LOCK_HEADER, keys.SENT_HEADER, layout.GROUP_HEADER}
+    {KEY_HEADER, UNIQUE_HEADER, LOCK_HEADER, SENT_HEADER, GROUP_HEADER}
 )
 
 UNCONTENDED_S: Final = 0.02
@@ -139,7 +152,7 @@ class TaskAdmission(Admission):
         A key cannot be taken back, and a group's rate is usually too small to reserve ahead.
         """
         headers = run.job.headers or ()
-        return keys.UNIQUE_HEADER in headers or layout.RATE_HEADER in headers
+        return UNIQUE_HEADER in headers or RATE_HEADER in headers
 
     def continues_series(self, run: Run) -> bool:
         """Return whether a job has the group or lock of one that has just ended."""
@@ -155,15 +168,15 @@ class TaskAdmission(Admission):
         in_order = partial(not_released, self._records, released_ids=self.watcher.released_ids)
         limited = [run for run in runs if run.route.executor in self.limiters]
         checks: list[Check] = [
-            (in_order, having(layout.GROUP_HEADER)),
-            (self._confirm_keys, having(keys.KEY_HEADER)),
-            (self._lock, having(keys.LOCK_HEADER)),
+            (in_order, having(GROUP_HEADER)),
+            (self._confirm_keys, having(KEY_HEADER)),
+            (self._lock, having(LOCK_HEADER)),
             (partial(self._limit, prefetched=prefetched), limited),
             (
                 self._group_rates.over_limit,
-                having(layout.RATE_HEADER) if self._limits_groups else [],
+                having(RATE_HEADER) if self._limits_groups else [],
             ),
-            (self._free_keys, having(keys.UNIQUE_HEADER)),
+            (self._free_keys, having(UNIQUE_HEADER)),
         ]
         try:
             await _run_checks(checks, rejected)
@@ -208,12 +221,12 @@ class TaskAdmission(Admission):
         """Free the locks and concurrency slots of ended jobs, and resume the jobs that wait."""
         self.watcher.audit.count += len(batch.runs)
         if batch.written:
-            self.watcher.add(each for each in batch.written if each.key.startswith(layout.WATCHES))
+            self.watcher.add(each for each in batch.written if each.key.startswith(WATCH_PREFIX))
         for run in batch.runs:
             headers = run.job.headers
             if headers and len(headers) > 1 and run.finished and (name := _series_of(run)):
                 self._series.append(name)
-            if headers and keys.LOCK_HEADER in headers and (lock := lock_of(run.job)):
+            if headers and LOCK_HEADER in headers and (lock := lock_of(run.job)):
                 # Check whether the lock is free even if this job never held it and was only delayed
                 # to wait for it. The holder may have finished just before that delay was committed,
                 # and so found no waiting job to wake.
@@ -223,7 +236,7 @@ class TaskAdmission(Admission):
                 self.watcher.check(layout.subjects_of(run.job))
             if self._parking and (gate := self._parking.pop(run, None)):
                 self._check_gate(gate)
-                if keys.KEY_HEADER not in (headers or ()):
+                if KEY_HEADER not in (headers or ()):
                     self.blocked_keys.add(parked(run.handle, gate).records[0].key)
         if self.limiters:
             for executor in self.limiters.keys() & {
@@ -357,7 +370,7 @@ async def _run_checks(checks: list[Check], rejected: Rejected) -> None:
 
 def _series_of(run: Run) -> str | None:
     headers = run.job.headers or {}
-    return headers.get(layout.GROUP_HEADER) or headers.get(keys.LOCK_HEADER)
+    return headers.get(GROUP_HEADER) or headers.get(LOCK_HEADER)
 
 
 def _released(run: Run) -> Settlement:
@@ -382,15 +395,15 @@ def _adopted(run: Run) -> Settlement:
     job, claim = run.job, run.handle.claim
     headers = {**(job.headers or {}), REF_HEADER: run.ref or new_id()}
     if not run.ref:
-        headers.pop(keys.KEY_HEADER, None)
-        headers.pop(keys.UNIQUE_HEADER, None)
-        headers.pop(layout.PARENT_HEADER, None)
+        headers.pop(KEY_HEADER, None)
+        headers.pop(UNIQUE_HEADER, None)
+        headers.pop(PARENT_HEADER, None)
     is_run = not run.ref and run.is_scheduled
     if is_run:
         headers[RUN_HEADER] = "1"
-    given = headers.pop(keys.SENT_HEADER, "priority").split(",")
+    given = headers.pop(SENT_HEADER, "priority").split(",")
     if _is_from_sql(given, headers):
-        headers[keys.SQL_HEADER] = "1"
+        headers[SQL_HEADER] = "1"
     if _task_of(run).hooks.on_enqueue and (not run.ref or keys.NEEDS_HOOKS in given):
         headers = late_headers(_task_of(run), headers)
     options = EnqueueOpts(
@@ -416,7 +429,7 @@ def _is_from_sql(given: list[str], headers: dict[str, str]) -> bool:
     Two other writers ask for hooks. A schedule sets `SCHEDULED_HEADER`, and a rerun gives
     `max_attempts`, for which the view has no column.
     """
-    is_other = keys.SCHEDULED_HEADER in headers or "max_attempts" in given
+    is_other = SCHEDULED_HEADER in headers or "max_attempts" in given
     return keys.NEEDS_HOOKS in given and not is_other
 
 

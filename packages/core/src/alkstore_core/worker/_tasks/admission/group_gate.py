@@ -11,6 +11,7 @@ from alkstore_core._state.flows.group_options import rate_of
 from alkstore_core._state.flows.releasing import is_released, released_in
 from alkstore_core._state.limits import Limiter
 from alkstore_core._state.waits import wait_settlement
+from alkstore_core.support.stored_names import ACTIVE_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -34,7 +35,7 @@ async def not_released(
     groups = {run: group for run in unknown if (group := layout.group_of(run.job.headers))}
     if not groups:
         return {}
-    keys = [layout.ACTIVE + group for group in set(groups.values())]
+    keys = [ACTIVE_PREFIX + group for group in set(groups.values())]
     states = await records.reader().get_records(keys)
     released = {layout.subject_in(state.key): released_in(state) for state in states}
     return {

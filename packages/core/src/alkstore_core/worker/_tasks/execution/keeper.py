@@ -8,10 +8,11 @@ from typing import TYPE_CHECKING, Final
 
 from attrs import evolve
 
-from alkstore_core._job_records.finished import KEEP_HEADER, NEVER, finished_job, plain_finish
+from alkstore_core._job_records.finished import NEVER, finished_job, plain_finish
 from alkstore_core._state.flows.holds import ended_hold
 from alkstore_core.errors import NotSupported
 from alkstore_core.support.names import split_task_queue
+from alkstore_core.support.stored_names import KEEP_HEADER
 from alkstore_core.tasks._definition.naming import enqueued_as
 from alkstore_core.worker._tasks.execution.attempt import attempt_of
 from alkstore_core.worker._tasks.execution.history import timeline_of

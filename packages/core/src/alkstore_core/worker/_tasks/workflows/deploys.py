@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Final
 from alkstore_core._process.timers import Retrier
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
-from alkstore_core._state.task_names import DAY, LEFT_CHANNEL, WORKERS
+from alkstore_core._state.task_names import DAY, LEFT_CHANNEL
 from alkstore_core._state.waits import PLACEHOLDERS, locate_waits
 from alkstore_core._store.records import PAGE, record
 from alkstore_core.errors import Closed, NotSupported
@@ -25,6 +25,13 @@ from alkstore_core.spi import Fired
 from alkstore_core.support.logs import event
 from alkstore_core.support.names import split_task_queue
 from alkstore_core.support.outages import OutageLog
+from alkstore_core.support.stored_names import (
+    CODE_INDEXED_KEY,
+    CODE_PREFIX,
+    OLDER_START_PREFIX,
+    STEP_PREFIX,
+    WORKER_PREFIX,
+)
 from alkstore_core.worker._tasks.workflows.deploy_checks import begin_checks
 from alkstore_core.worker._tasks.workflows.versions import version_of
 
@@ -35,8 +42,6 @@ if TYPE_CHECKING:
     from alkstore_core.spi import RecordWrite, StoredRecord
     from alkstore_core.tasks._definition.definition import Definition
 
-INDEX: Final = "code/"
-"""The prefix of the records `code/QUEUE/VERSION/REF`, which list the suspended jobs."""
 
 RELEASE_0_3: Final = "0.3"
 """The version of the jobs that release 0.3 suspended."""
@@ -53,16 +58,13 @@ RECHECK_S: Final = 600.0
 ROLLING_RECHECK_S: Final = 30.0
 """The same while other code serves these tasks too, since its worker may be killed."""
 
-_STARTS_0_3: Final = "chore/code"
-"""Workers of release 0.3 write records under this prefix when they start."""
-_INDEXED: Final = f"{_STARTS_0_3}-indexed"
 
 _log = logging.getLogger("alkstore_core.worker.tasks")
 
 
 def listing(queue: str, version: str, ref: str) -> RecordWrite:
     """Build the record that lists a job as suspended by a version of its task's code."""
-    return record(f"{INDEX}{keys.digest(queue)}/{version}/{ref}", None, keys.SHORT_TTL, ref)
+    return record(f"{CODE_PREFIX}{keys.digest(queue)}/{version}/{ref}", None, keys.SHORT_TTL, ref)
 
 
 class Deploys:
@@ -144,7 +146,7 @@ class Deploys:
     async def _is_rolling(self) -> bool:
         """Return whether a worker of other code serves any of these tasks."""
         ours = {version_of(task.function) for task in self._tasks().values()}
-        async with contextlib.aclosing(self._records.scan(WORKERS)) as entries:
+        async with contextlib.aclosing(self._records.scan(WORKER_PREFIX)) as entries:
             async for entry in entries:
                 if (theirs := self._versions_in(entry)) - ours and ours - theirs:
                     return True
@@ -155,16 +157,16 @@ class Deploys:
         records, after = self._records, ""
         tasks = {keys.digest(queue): task for queue, task in self._tasks().items()}
         self._others, self._holders = {}, {}
-        while page := await records.reader().scan_records(INDEX, after, 1):
+        while page := await records.reader().scan_records(CODE_PREFIX, after, 1):
             _, queue, version, _ = page[0].key.split("/")
-            prefix = f"{INDEX}{queue}/{version}/"
+            prefix = f"{CODE_PREFIX}{queue}/{version}/"
             if queue in tasks and version != version_of(tasks[queue].function):
                 self._others[prefix] = version
             after = prefix + "~"
-        signs = await records.reader().scan_records(_STARTS_0_3, "", 2)
-        self._lacks_index = [each.key for each in signs] != [_INDEXED]
+        signs = await records.reader().scan_records(OLDER_START_PREFIX, "", 2)
+        self._lacks_index = [each.key for each in signs] != [CODE_INDEXED_KEY]
         if not self._lacks_index and (signs[0].expires_at or 0) - signs[0].read_at < DAY // 2:
-            await records.replace(signs[0], record(_INDEXED, None, DAY))
+            await records.replace(signs[0], record(CODE_INDEXED_KEY, None, DAY))
 
     async def _abandoned(self, grace: float) -> set[str]:
         """Return the other versions that no worker has run for `grace` seconds."""
@@ -173,7 +175,7 @@ class Deploys:
         alive = {each.record.key for each in await reader.get_previews(known, 1)} if known else ()
         self._holders = {version: key for version, key in self._holders.items() if key in alive}
         if versions - self._holders.keys():
-            async for entry in self._records.scan(WORKERS):
+            async for entry in self._records.scan(WORKER_PREFIX):
                 self._holders |= dict.fromkeys(self._versions_in(entry), entry.key)
         now, absent = _time(), versions - self._holders.keys()
         self._absent_since = {each: self._absent_since.get(each, now) for each in absent}
@@ -203,8 +205,8 @@ class Deploys:
         if not (self._lacks_index and RELEASE_0_3 in gone):
             return
         records, after = self._records, ""
-        signs = [(each.key, each.version) async for each in records.scan(_STARTS_0_3)]
-        while page := await records.reader().scan_previews(layout.STEPS, after, PAGE, 1):
+        signs = [(each.key, each.version) async for each in records.scan(OLDER_START_PREFIX)]
+        while page := await records.reader().scan_previews(STEP_PREFIX, after, PAGE, 1):
             after = page[-1].record.key
             waits = records.get_many(
                 [r.key for r, _ in page if r.key == layout.wait(r.owner or "")]
@@ -214,9 +216,11 @@ class Deploys:
                 writes = [listing(job.queue, RELEASE_0_3, ref) for ref, (job, _) in found.items()]
                 await (await records.writer()).put_records(writes)
         # If 0.3 still serves other tasks, their new workers will have to list its later waits.
-        if all(["versions" in json.loads(each.value) async for each in records.scan(WORKERS)]):
+        if all(
+            ["versions" in json.loads(each.value) async for each in records.scan(WORKER_PREFIX)]
+        ):
             await (await records.writer()).discard_records(signs)
-            await (await records.writer()).put_records((record(_INDEXED, None, DAY),))
+            await (await records.writer()).put_records((record(CODE_INDEXED_KEY, None, DAY),))
         await self._search()
         self._lacks_index = False
 

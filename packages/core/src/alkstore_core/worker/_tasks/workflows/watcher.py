@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Final
 
 from alkstore_core._process.timers import Alarm, Retrier
 from alkstore_core._state.flows import layout
-from alkstore_core._state.flows.audit import OLDER_WORKER, Audit
+from alkstore_core._state.flows.audit import Audit
 from alkstore_core._state.flows.rechecks import CHECK_S, Progress, Rechecks, seconds_until
 from alkstore_core._state.flows.releasing import ReleasedIds, release
 from alkstore_core._state.flows.resuming import resume
@@ -24,6 +24,12 @@ from alkstore_core.errors import DatabaseError
 from alkstore_core.spi import Fired
 from alkstore_core.support.logs import event
 from alkstore_core.support.outages import OutageLog, outages_of
+from alkstore_core.support.stored_names import (
+    ACTIVE_PREFIX,
+    OLDER_WORKER_KEY,
+    RECHECK_PREFIX,
+    WATCH_PREFIX,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable
@@ -153,7 +159,7 @@ class Watcher:
         """
         self._notified = True
         if sweep:
-            active = self._records.scan(layout.ACTIVE)
+            active = self._records.scan(ACTIVE_PREFIX)
             self.check([layout.subject_in(each.key) async for each in active])
             self.add(await self._rechecks.read_due())
         while self._has_work():
@@ -220,7 +226,7 @@ class Watcher:
         if is_racing and self._looks_again:
             return
         try:
-            page = await self._records.reader().scan_records(layout.WATCHES, self._after, PAGE)
+            page = await self._records.reader().scan_records(WATCH_PREFIX, self._after, PAGE)
         except BaseException:
             self._notified = True
             raise
@@ -233,14 +239,14 @@ class Watcher:
         self.add(page)
         self._after = ""
         if len(page) == PAGE:
-            self._after = f"{layout.WATCHES}{layout.subject_in(page[-1].key)}/~"
+            self._after = f"{WATCH_PREFIX}{layout.subject_in(page[-1].key)}/~"
             self._notified = True
 
     async def _sweep(self) -> int:
         """Find the stored checks that are due, and return the seconds until the next call."""
         if self._records.can_skip_check(CHECK_S):
             return CHECK_S
-        prefixes = (layout.WATCHES, layout.DUE, OLDER_WORKER)
+        prefixes = (WATCH_PREFIX, RECHECK_PREFIX, OLDER_WORKER_KEY)
         watches, due, older = await self._records.reader().scan_prefixes(prefixes, 1)
         if older:
             await self.audit.saw_older_worker()

@@ -37,6 +37,7 @@ if TYPE_CHECKING:
 
     from alkstore_core._store.records import Records
     from alkstore_core.spi import StoredRecord
+    from alkstore_core.support.stored_names import CheckpointPart
     from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
 
 T = TypeVar("T")
@@ -61,7 +62,7 @@ class Checkpoint:
     """The failure that the task function gets."""
     original: BaseException | None = None
     """What the step's function raised in this run. The task function must not see it."""
-    resets: Sequence[layout.Part] = ()
+    resets: Sequence[CheckpointPart] = ()
     """The records to delete so that a redrive runs this checkpoint again."""
     signal = ""
     outages = 0
@@ -175,7 +176,7 @@ class Checkpoint:
         """Return whether an earlier run got past this wait, whatever the clock says now."""
         return self.kind == "sleep" and self.has("turn")
 
-    def raise_failure(self, error: BaseException, *resets: layout.Part) -> NoReturn:
+    def raise_failure(self, error: BaseException, *resets: CheckpointPart) -> NoReturn:
         """Raise a saved failure, which deleting the records in `resets` would undo."""
         self.error, self.resets = error, resets
         raise error
@@ -225,18 +226,18 @@ class Checkpoint:
         """Return the engine's time."""
         return await self.on_store(lambda records: records.store.now())
 
-    def key(self, part: layout.Part) -> str:
+    def key(self, part: CheckpointPart) -> str:
         """Return the key of one of the checkpoint's records."""
         if part == "signal" and self.signal:
             return layout.step(self.ref, self.signal, part)
         return self.prefix + part
 
-    def get(self, part: layout.Part) -> dict[str, Any] | None:
+    def get(self, part: CheckpointPart) -> dict[str, Any] | None:
         """Return what is saved in one of the checkpoint's records."""
         stored = self.workflow.saved.get(self.key(part))
         return None if stored is None else json.loads(stored.value)
 
-    def outcome(self, part: layout.Part) -> dict[str, Any]:
+    def outcome(self, part: CheckpointPart) -> dict[str, Any]:
         """Return what is saved in the record that ends the checkpoint."""
         stored = self.workflow.saved[self.key(part)]
         self.token, self.resets = stored.version, ()
@@ -245,11 +246,11 @@ class Checkpoint:
         value: dict[str, Any] = json.loads(stored.value)
         return value
 
-    def has(self, part: layout.Part) -> bool:
+    def has(self, part: CheckpointPart) -> bool:
         """Return whether one of the checkpoint's records is saved."""
         return self.key(part) in self.workflow.saved
 
-    def write(self, part: layout.Part, text: str | None = None, **fields: Any) -> RecordWrite:
+    def write(self, part: CheckpointPart, text: str | None = None, **fields: Any) -> RecordWrite:
         """Build one of the checkpoint's records. `text` is the JSON of its `value`."""
         head: dict[str, Any] = {"name": self.name, "kind": self.kind, "n": self._position}
         head |= {"from": round(self.started_at, 3), "to": round(self.workflow.host.now(), 3)}
@@ -329,7 +330,7 @@ class Checkpoint:
         else:
             await strand.save_turn(self.prefix, write, strand.now())
 
-    async def read(self, part: layout.Part) -> bool:
+    async def read(self, part: CheckpointPart) -> bool:
         """Read one of the checkpoint's records again, and return whether it exists."""
         stored = await self.on_store(lambda records: records.get(self.key(part)))
         self.workflow.remember([stored] if stored else ())

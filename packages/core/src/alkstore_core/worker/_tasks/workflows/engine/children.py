@@ -17,6 +17,12 @@ from alkstore_core._state.flows.releasing import locate
 from alkstore_core._store.records import PAGE, new_id
 from alkstore_core.errors import AlkstoreError, CodecError
 from alkstore_core.spi import RecordWrite
+from alkstore_core.support.stored_names import (
+    CANCEL_PREFIX,
+    CHILD_PREFIX,
+    GROUP_HEADER,
+    OUTCOME_PART,
+)
 from alkstore_core.tasks._api.calls import Call
 from alkstore_core.tasks._definition.annotations import codec_of, return_codec
 from alkstore_core.tasks._enqueuing.producer import NewJob, write_many
@@ -189,7 +195,7 @@ async def _check_groups(point: Checkpoint, groups: set[str | None]) -> None:
             return
         job, whose = above, "ancestor"
     point.fail(
-        f"a child in its {whose}'s group {(job.headers or {})[layout.GROUP_HEADER]!r} would wait "
+        f"a child in its {whose}'s group {(job.headers or {})[GROUP_HEADER]!r} would wait "
         f"for the {whose} forever; give it another group, or none"
     )
 
@@ -203,7 +209,7 @@ async def _restart(
         # Read the job before its result. The result is written no later than the job is deleted, so
         # this order cannot miss both.
         found = await session.locate_jobs((ref,))
-        if await session.get_previews((layout.CHILDREN + ref,), 1):
+        if await session.get_previews((CHILD_PREFIX + ref,), 1):
             continue
         if found and (job := found[0]).state is JobState.DEAD:
             await redrive(session, job)
@@ -213,8 +219,8 @@ async def _restart(
                 job.standing(now) == "expired" and await session.delete_unclaimed(job.queue, job.id)
             )
         ):
-            await session.delete_record(keys.job(ref, "outcome"), None)
-            await session.delete_record(keys.CANCELS + ref, None)
+            await session.delete_record(keys.job(ref, OUTCOME_PART), None)
+            await session.delete_record(CANCEL_PREFIX + ref, None)
             await session.forget_finished((ref,))
             await write_many(session, (jobs[index],))
             await _restart_descendants(session, ref)
@@ -249,12 +255,12 @@ async def _collect(point: Checkpoint, started: dict[str, Any]) -> None:
         if not all(layout.has_ended(job, now) for job in jobs.values()):
             return None
         size = 0
-        async for stored in records.scan(layout.CHILDREN + base):
-            results[stored.key.removeprefix(layout.CHILDREN)] = stored
+        async for stored in records.scan(CHILD_PREFIX + base):
+            results[stored.key.removeprefix(CHILD_PREFIX)] = stored
             ends.append(ended_at(stored))
             if (size := size + len(stored.value)) > MAX_JOB_BYTES:
                 break
-        missing = {keys.job(ref, "outcome"): ref for ref in refs if ref not in results}
+        missing = {keys.job(ref, OUTCOME_PART): ref for ref in refs if ref not in results}
         outcomes = records.get_many(list(missing))
         states = {missing[each.key]: json.loads(each.value)["state"] async for each in outcomes}
         typed = {error_key(ref): ref for ref in missing.values()}

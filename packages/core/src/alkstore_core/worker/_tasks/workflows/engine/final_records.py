@@ -7,10 +7,10 @@ from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._attempts.exceptions import Parked
 from alkstore_core._attempts.outcomes import Outcome
-from alkstore_core._job_records.history import ERROR
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.holds import without_hold
 from alkstore_core._state.statistics.failures import attempt_record
+from alkstore_core.support.stored_names import ERROR_PART, CheckpointPart
 from alkstore_core.worker._tasks.workflows.engine.forks.strands import FORKS
 
 if TYPE_CHECKING:
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
 
 _UNTIMED: Final[dict[str, Any]] = {"from": None, "to": None}
-_ORDER: Final[tuple[layout.Part, ...]] = ("turn", "rivals")
+_ORDER: Final[tuple[CheckpointPart, ...]] = ("turn", "rivals")
 
 
 def with_records(
@@ -36,7 +36,7 @@ def with_records(
     if "held" in before and not (waits.hold and is_released):
         settlement = without_hold(settlement, workflow.run.job)
     if decision.outcome is Outcome.ACKED:
-        records = [write for key, write in workflow.deferred.items() if f"/{ERROR}" in key]
+        records = [write for key, write in workflow.deferred.items() if f"/{ERROR_PART}" in key]
         records += workflow.times.values() if workflow.task.keep_result else ()
         deletions += _attached_children(workflow)
     elif decision.outcome is Outcome.DEAD:

@@ -15,7 +15,7 @@ from attrs import evolve
 from alkstore_core._attempts.decision import Cause, decide
 from alkstore_core._attempts.exceptions import ClaimLost, TaskFailed, error_type
 from alkstore_core._attempts.outcomes import Outcome
-from alkstore_core._job_records.history import ATTEMPT, short_error
+from alkstore_core._job_records.history import short_error
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.layout import check_size
@@ -25,6 +25,7 @@ from alkstore_core._store.joined import JoinedStore
 from alkstore_core.errors import CodecError, DatabaseError, InvalidArgument
 from alkstore_core.store import Store
 from alkstore_core.support.logs import job_event
+from alkstore_core.support.stored_names import ERROR_PART, STEP_ATTEMPT_PART
 from alkstore_core.support.urls import hiding_locals
 from alkstore_core.tasks._running import once
 from alkstore_core.tasks._running.context import running_job
@@ -280,7 +281,7 @@ def _result(point: Checkpoint, call: Callable[..., Any]) -> Any:
 
 def _failure_count(point: Checkpoint) -> int:
     """Return how many attempts of the job's steps have failed before."""
-    workflow, prefix = point.workflow, f"{layout.steps(point.ref)}{ATTEMPT}step-"
+    workflow, prefix = point.workflow, f"{layout.steps(point.ref)}{STEP_ATTEMPT_PART}"
     records = {**workflow.saved, **workflow.deferred, **workflow.times}.values()
     # A step's `tries` leave out its last failure, and release 0.3 has numbered no failures.
     retried = sum(
@@ -325,8 +326,8 @@ async def _failed(point: Checkpoint, error: Exception, options: StepOptions) -> 
     slot = -1 - _failure_count(point)
     failure = decision.failure._replace(error=f"{point}: {decision.failure.error}")
     write = failure_record(job, failure, workflow.task.status_ttl)
-    point.defer(write._replace(key=keys.job(point.ref, f"error/{slot % KEPT_ERRORS}")))
-    key = f"{layout.steps(point.ref)}{ATTEMPT}step-{slot % KEPT_ERRORS}"
+    point.defer(write._replace(key=keys.job(point.ref, f"{ERROR_PART}{slot % KEPT_ERRORS}")))
+    key = f"{layout.steps(point.ref)}{STEP_ATTEMPT_PART}{slot % KEPT_ERRORS}"
     tried = point.write("tries", n=-slot, error=short_error(decision.message))
     workflow.times[key] = tried._replace(key=key)
     is_final = decision.outcome is Outcome.DEAD

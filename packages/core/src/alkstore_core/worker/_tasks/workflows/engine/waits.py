@@ -22,6 +22,7 @@ from alkstore_core.tasks._definition.annotations import codec_of
 if TYPE_CHECKING:
     from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite, StoredRecord
+    from alkstore_core.support.stored_names import CheckpointPart
     from alkstore_core.tasks._running.job_context import When
     from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
 
@@ -51,7 +52,7 @@ async def wait_for(point: Checkpoint, kind: Any, limit: When | None, signal: Any
     if point.strand is not None:  # Signals are shared, so no branch may close one.
         signal = signal or point.name.removeprefix(f"{point.strand.name}/")
     point.signal = name = signal or point.name
-    part: layout.Part = "value" if signal or point.has("value") else "signal"
+    part: CheckpointPart = "value" if signal or point.has("value") else "signal"
     if not (point.has(part) or point.has("signal")):
         await _await_signal(point, limit, closes=not signal)
     sent, deadline = point.get("signal") or {}, point.get("until") or {}

@@ -13,6 +13,7 @@ from alkstore_core._attempts.exceptions import Snooze
 from alkstore_core._state.flows import layout
 from alkstore_core._store.records import record
 from alkstore_core.support.logs import job_event
+from alkstore_core.support.stored_names import ORDER_PART, PACED_PART, STALLS_PART, VOID_PART
 from alkstore_core.worker._tasks.workflows.engine.checkpoint import FORMAT
 from alkstore_core.worker._tasks.workflows.engine.run_state import PARTS
 from alkstore_core.worker._tasks.workflows.engine.workflow import Workflow
@@ -56,9 +57,9 @@ class LenientState(Workflow):
         """Whether the replay of a fork still waits for strands that await something else."""
         self.has_moved = False
         """Whether a checkpoint has been rejected because it was saved outside its branch."""
-        self._paced_key = f"{layout.steps(context.ref)}paced"
-        self.stalls_key = f"{layout.steps(context.ref)}stalls"
-        self.void_key = f"{layout.steps(context.ref)}void"
+        self._paced_key = f"{layout.steps(context.ref)}{PACED_PART}"
+        self.stalls_key = f"{layout.steps(context.ref)}{STALLS_PART}"
+        self.void_key = f"{layout.steps(context.ref)}{VOID_PART}"
         self.void: list[str] = []
         """The turns whose outcome a redrive has replaced."""
         self._order_records = 0
@@ -114,7 +115,7 @@ class LenientState(Workflow):
 
     def next_order_key(self) -> str:
         """Return the key of the next record that lists turns."""
-        return f"{layout.steps(self.context.ref)}order-{self._order_records}"
+        return f"{layout.steps(self.context.ref)}{ORDER_PART}{self._order_records}"
 
     def read_order(self) -> None:
         """Add the turns from newly saved records to `history`."""

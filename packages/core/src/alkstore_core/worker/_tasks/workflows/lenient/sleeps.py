@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING
 from alkstore_core._state.flows import layout
 from alkstore_core._state.keys import digest
 from alkstore_core._store.records import record
+from alkstore_core.support.stored_names import SLEEP_PART
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
@@ -86,7 +87,7 @@ class Sleeps:
     def _named(self) -> Iterator[tuple[Timeout, str, float | None]]:
         workflow = self._workflow
         # A retry or a redrive that has undone a turn starts the sleeps afresh.
-        prefix = f"{layout.steps(workflow.context.ref)}sleep-{len(workflow.void)}-"
+        prefix = f"{layout.steps(workflow.context.ref)}{SLEEP_PART}{len(workflow.void)}-"
         self._timers = [each for each in self._timers if not each.cancelled()]
         for sleep in self._timers:
             stored = workflow.saved.get(key := prefix + sleep.name)

@@ -6,6 +6,7 @@ import json
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from alkstore_core._state.flows import layout
+from alkstore_core.support.stored_names import TURN_PART
 from alkstore_core.worker._tasks.workflows.engine.checkpoint import FORMAT
 
 if TYPE_CHECKING:
@@ -37,7 +38,7 @@ class Replay:
 
     def __init__(self, workflow: RunState) -> None:
         self._entered = workflow.entered
-        self.turn_prefix = f"{layout.steps(workflow.context.ref)}turn-"
+        self.turn_prefix = f"{layout.steps(workflow.context.ref)}{TURN_PART}"
         self.turns: dict[str, Turn] = {}
         """Keyed by a checkpoint's prefix, or by the key of `items` for the start of a fork."""
         self.branches: set[str] = set()
