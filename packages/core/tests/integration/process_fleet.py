@@ -9,8 +9,8 @@ from flow_rig import leftovers
 from task_rig import SHARED_ENGINES, url_for
 
 from alkstore_core import ManualClock, open_store
-from alkstore_core._state.deaths import MARKERS
 from alkstore_core._store.records import Records
+from alkstore_core.support.stored_names import DEATH_PREFIX
 from alkstore_core.worker import App
 
 FULL = bool(os.environ.get("ALKSTORE_TEST_FULL"))
@@ -59,7 +59,7 @@ class _Fleet:
                 return False
             # A parent can finish before its child's death is reported. The report writes a watch,
             # which would stay for the next worker if these workers stopped now.
-            if len([each async for each in Records(self.store).scan(MARKERS)]) < len(dead):
+            if len([each async for each in Records(self.store).scan(DEATH_PREFIX)]) < len(dead):
                 return False
             return not any(
                 key.startswith(("flow/", "line/")) for key in await leftovers(self.store)

@@ -13,12 +13,12 @@ from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanE
 from opentelemetry.trace import StatusCode
 
 from alkstore_core import ManualClock, otel
-from alkstore_core._state.flows.notices import FAILED_BRANCHES
 from alkstore_core._store.records import Records
 from alkstore_core.cli._root import root
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._attention import needs_attention
 from alkstore_core.overview import overview
+from alkstore_core.support.stored_names import FAILED_BRANCH_PREFIX
 from alkstore_core.web import status_app
 from alkstore_core.worker import App, Fail, Retry, current_job
 from alkstore_mem.testing import drain
@@ -247,7 +247,7 @@ async def test_a_failed_branch_is_reported_while_its_sibling_waits(
     assert (await fleet.workflow(ref.id)).failed_branches == {}
     await clock.advance(2)
     await Records(store).prune()
-    assert [each async for each in Records(store).scan(FAILED_BRANCHES)] == []
+    assert [each async for each in Records(store).scan(FAILED_BRANCH_PREFIX)] == []
 
 
 @pytest.mark.slow

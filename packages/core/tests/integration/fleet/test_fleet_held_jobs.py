@@ -20,6 +20,7 @@ from alkstore_core.fleet._bulk import Plan
 from alkstore_core.fleet._filter import JobFilter
 from alkstore_core.overview import overview
 from alkstore_core.prometheus import metrics_text
+from alkstore_core.support.stored_names import HELD_PREFIX
 from alkstore_core.web import status_app
 from alkstore_core.worker import App, current_job
 from alkstore_mem.testing import drain
@@ -131,7 +132,7 @@ async def test_held_jobs_gauge_counts_each_queue(shop, store):
     await shop.fleet.run_now_matching(state="held")
     await shop.run(first)
     assert await counts(store) == await findings(store) == {}
-    assert [each async for each in Records(store).scan(holds.HELD) if each.owner != one.id] == []
+    assert [each async for each in Records(store).scan(HELD_PREFIX) if each.owner != one.id] == []
 
 
 async def test_the_gauges_limit_is_per_queue_and_skips_ended_holds(shop, store, monkeypatch):

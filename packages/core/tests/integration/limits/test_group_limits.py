@@ -7,8 +7,8 @@ from task_rig import OnEveryEngine, counts, reaches, running
 from waiting import until
 
 from alkstore_core import InvalidArgument
-from alkstore_core._state.flows import layout
 from alkstore_core._store.records import Records
+from alkstore_core.support.stored_names import RECHECK_PREFIX
 from alkstore_core.worker import App
 from alkstore_mem.testing import drain
 
@@ -76,7 +76,7 @@ class TestGroupLimits(OnEveryEngine):
 
         async with running(app):
             await reaches(first, state="succeeded")
-            await until(lambda: Records(store).reader().scan_records(layout.DUE, "", 1))
+            await until(lambda: Records(store).reader().scan_records(RECHECK_PREFIX, "", 1))
             assert (await second.status()).state == "pending"
 
             async def has_run():

@@ -19,6 +19,7 @@ from alkstore_core._state.waits import locate_waits, read_waits
 from alkstore_core._store.records import Records, record
 from alkstore_core.cli._root import root
 from alkstore_core.fleet._reasons import explain
+from alkstore_core.support.stored_names import OLDER_WORKER_KEY
 from alkstore_core.web import status_app
 from alkstore_core.worker import Fail
 from alkstore_core.worker._tasks.drain import Drain
@@ -187,7 +188,7 @@ class TestWaits(OnEveryEngine):
         await watcher.audit.subjects()
         await app.enqueue_many(work.using(group=n).bind("") for n in range(10))
         await watcher.catch_up()
-        await records.replace(None, record(audit.OLDER_WORKER, 0, 5))
+        await records.replace(None, record(OLDER_WORKER_KEY, 0, 5))
         counted = []
         for _ in range(8):
             await watcher._sweep()

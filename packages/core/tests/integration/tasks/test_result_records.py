@@ -13,6 +13,7 @@ from alkstore_core._store.records import PREVIEW_LENGTH, Records, new_id, record
 from alkstore_core.headers import REF_HEADER
 from alkstore_core.spi import RecordWrite
 from alkstore_core.sql.ops import record_pruning
+from alkstore_core.support.stored_names import CANCEL_PREFIX
 from alkstore_core.tasks._refs import waiters
 from alkstore_core.worker import App
 from alkstore_sqlite import SqliteStore
@@ -90,7 +91,7 @@ async def test_cancelling_a_running_job_loads_no_payload(store, records):
     assert await cancel(records, await records.locate_job(ref))
     with allocating_less_than(MB * 0.8):
         assert await cancel(records, await records.locate_job(ref))
-    assert await records.get(keys.CANCELS + ref)
+    assert await records.get(CANCEL_PREFIX + ref)
 
 
 @pytest.mark.repeat_on("mem")
