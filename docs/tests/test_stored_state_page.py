@@ -1,0 +1,70 @@
+"""The page on stored state lists the same names as the two `stored_names` modules."""
+
+import re
+from typing import get_args
+
+import pytest
+
+from alkstore_celery import _stored_names as celery_names
+from alkstore_core.copying._keyed_records import TRANSIENT
+from alkstore_core.support import stored_names
+from wheelhouse import ROOT
+
+PAGE = (ROOT / "docs/reference/stored-state.md").read_text(encoding="utf-8")
+
+
+def listed(heading):
+    """Return the names in the first column of a section's tables."""
+    section = PAGE.split(f"\n## {heading}\n")[1].split("\n## ")[0]
+    cells = re.findall(r"(?m)^\| (`.*?) \|", section)
+    return {name for cell in cells for name in re.findall("`(.*?)`", cell)}
+
+
+def defined(module, *endings):
+    """Return the values of the constants whose names have one of these endings."""
+    return {value for name, value in vars(module).items() if name.endswith(endings)}
+
+
+def start_of(pattern):
+    """Return the text before a pattern's first placeholder."""
+    return re.split("[A-Z]", pattern)[0]
+
+
+def test_headers():
+    """The page lists every header of both packages, and no other."""
+    assert listed("Headers") == defined(stored_names, "_HEADER")
+    assert defined(celery_names, "_HEADER") <= listed("Headers")
+
+
+@pytest.mark.parametrize(
+    ("heading", "module"), [("Records", stored_names), ("Celery", celery_names)]
+)
+def test_record_keys(heading, module):
+    """Each pattern starts with a constant, and each constant has a pattern."""
+    starts = {start_of(each) for each in listed(heading)}
+    whole = defined(module, "_KEY", "_FIELD")
+    prefixes = defined(module, "_PREFIX") - {stored_names.HEADER_PREFIX}
+    # Only release 0.3 writes these keys, and we scan them together with `CODE_INDEXED_KEY`.
+    assert starts - whole - prefixes <= {f"{stored_names.OLDER_START_PREFIX}/"}
+    assert whole - starts == set()
+    assert {each for each in prefixes if not any(s.startswith(each) for s in starts)} == set()
+
+
+def test_parts_of_keys():
+    """The page lists every part that can follow a job's ref or a checkpoint's name."""
+    found = (re.fullmatch("(?:job|step)/REF/([a-z].*)", each) for each in listed("Records"))
+    assert {start_of(each[1]) for each in found if each} == defined(stored_names, "_PART")
+    assert listed("Parts of a checkpoint") == set(get_args(stored_names.CheckpointPart))
+
+
+def test_celery_uses_the_namespaces_that_core_and_the_page_expect():
+    """Celery cannot import core's names, so its own copies of them must be equal."""
+    prefix = stored_names.EXTENSION_PREFIX
+    assert f"{prefix}{celery_names.PARAMETERS_NAMESPACE}/" == stored_names.PARAMETERS_PREFIX
+    assert f"These keys follow `{prefix}{celery_names.NAMESPACE}/`." in PAGE
+
+
+def test_records_that_a_copy_leaves_out():
+    """The page names the prefixes that a copy of a store skips."""
+    sentence = re.search(r"A copy of a store leaves out (.*?)\. ", PAGE)[1]
+    assert set(re.findall("`(.*?)`", sentence)) == set(TRANSIENT)
