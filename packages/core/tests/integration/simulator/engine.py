@@ -12,6 +12,7 @@ from alkstore_core import Closed, DatabaseError
 from alkstore_core.hub import Hub
 from alkstore_core.spi import Engine, Topic
 
+from .check_stored_names import check_write
 from .loop import PROCESS, outside
 
 _READS = re.compile(
@@ -193,6 +194,8 @@ class _Session:
             method = getattr(self._real, name)
             if name in {"claim_many", "claim_ahead"} and database.runner.polls:
                 method = functools.partial(database.claim, method)
+            if writes:
+                database.history.violations += check_write(name, args, kwargs)
             answer = await method(*args, **kwargs)
             database.has_changed |= writes and "record" not in name
             if worker is not None:

@@ -182,6 +182,8 @@ def main():
     add("--seconds", type=int, default=60, help="run: CPU seconds for each mutant (default: 60)")
     options = parser.parse_args()
     packages = options.root / "packages"
+    # The copy of the simulator cannot find this page by its own location.
+    os.environ["STORED_STATE_PAGE"] = str(options.root.resolve() / "docs/reference/stored-state.md")
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name).resolve()
         for path in (*packages.glob("*/src/alk*"), packages / "core/tests/integration/simulator"):

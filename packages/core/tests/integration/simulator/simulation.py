@@ -21,6 +21,7 @@ from .check_prefetch import check_prefetch
 from .check_promptness import check_promptness
 from .check_reports import check_details, check_listed_schedules, check_statistics, check_workers
 from .check_schedules import check_schedules
+from .check_stored_names import check_record_keys
 from .check_workflows import check_workflows
 from .determinism import deterministic
 from .ending import check_leftovers, finish
@@ -87,6 +88,7 @@ async def _run(world, cleans_up):
     for check in (*checks, check_prefetch, check_claims, check_promptness, check_logs):
         history.violations += check(history)
     await check_details(world)
+    await check_record_keys(world)
     if is_brief:
         return
     for check in (check_workers, check_listed_schedules, check_statistics):
