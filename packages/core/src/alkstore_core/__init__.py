@@ -55,19 +55,59 @@ from alkstore_core.wakes import WakeReceiver
 __version__ = _version("alkstore-core")
 
 if TYPE_CHECKING:
-    from alkstore_core.worker import App, Fail, Retry, Snooze, current_job
+    from alkstore_core.worker import (
+        App,
+        AppLock,
+        AsyncAppStore,
+        AttemptError,
+        Call,
+        CallNext,
+        CallOptions,
+        ClaimLost,
+        CurrentJob,
+        DeadJob,
+        Ending,
+        Fail,
+        JobInterrupted,
+        Middleware,
+        Outcome,
+        ResultUnavailable,
+        Retry,
+        Snooze,
+        Task,
+        TaskCancelled,
+        TaskFailed,
+        TaskOptions,
+        TaskRef,
+        TaskSchedule,
+        TaskStatus,
+        WorkflowHeld,
+        current_job,
+        ending,
+    )
 else:
 
     def __getattr__(name: str) -> object:
-        # Programs that use only the store do not pay for importing the worker.
-        if name in {"App", "Fail", "Retry", "Snooze", "current_job"}:
+        # Import the names for tasks on first use, so that a program that uses only the store does
+        # not pay for them. Every other name of `__all__` is already defined.
+        if name in __all__:
             return getattr(_importlib.import_module("alkstore_core.worker"), name)
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+
+    def __dir__() -> list[str]:
+        return sorted({*globals(), *__all__})
 
 
 __all__ = [
     "AlkstoreError",
     "App",
+    "AppLock",
+    "AsyncAppStore",
+    "AttemptError",
+    "Call",
+    "CallNext",
+    "CallOptions",
+    "ClaimLost",
     "Clock",
     "Closed",
     "CodecError",
@@ -75,8 +115,11 @@ __all__ = [
     "CopyProgress",
     "CopyRefused",
     "CopyReport",
+    "CurrentJob",
     "DatabaseError",
+    "DeadJob",
     "Delivery",
+    "Ending",
     "EnqueueOpts",
     "EventReceiver",
     "Fail",
@@ -86,20 +129,24 @@ __all__ = [
     "InvalidSpec",
     "Job",
     "JobHandle",
+    "JobInterrupted",
     "JobSource",
     "JobState",
     "LeadershipLost",
     "Lock",
     "LockInfo",
     "ManualClock",
+    "Middleware",
     "Moved",
     "NotSupported",
     "Outbox",
+    "Outcome",
     "PayloadTooLarge",
     "Queue",
     "QueueOpts",
     "QueueStats",
     "ReservedName",
+    "ResultUnavailable",
     "Retry",
     "Schedule",
     "ScheduleOpts",
@@ -110,13 +157,22 @@ __all__ = [
     "StreamEvent",
     "StreamHandle",
     "SystemClock",
+    "Task",
+    "TaskCancelled",
+    "TaskFailed",
+    "TaskOptions",
+    "TaskRef",
+    "TaskSchedule",
+    "TaskStatus",
     "TxHandle",
     "Wake",
     "WakeReceiver",
+    "WorkflowHeld",
     "__version__",
     "copy_store",
     "current_job",
     "decode_payload",
     "encode_payload",
+    "ending",
     "open_store",
 ]

@@ -1,1 +1,1 @@
-"""What a process needs to define and enqueue tasks. `alkstore_core.worker` exports its API."""
+"""What a process needs to define and enqueue tasks. `alkstore_core` exports its API."""
