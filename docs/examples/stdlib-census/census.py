@@ -16,9 +16,8 @@ from pathlib import Path
 from sqlalchemy import Table, Update, insert, select, update
 from sqlalchemy.ext.asyncio import AsyncConnection
 
-from alkstore_core import App, Store, StreamEvent, current_job
+from alkstore_core import App, Store, StreamEvent, TaskRef, current_job
 from alkstore_core.sql import SqlTxHandle
-from alkstore_core.worker import TaskRef
 from crash import kill_one_worker
 from database import censuses, engine, packages
 

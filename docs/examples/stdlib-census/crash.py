@@ -7,7 +7,7 @@ from contextlib import contextmanager
 from itertools import count
 from pathlib import Path
 
-from alkstore_core.worker import CurrentJob
+from alkstore_core import CurrentJob
 
 finished = count(1)
 
