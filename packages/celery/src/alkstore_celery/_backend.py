@@ -16,7 +16,7 @@ from kombu.utils.encoding import bytes_to_str
 
 from alkstore_celery._background import log
 from alkstore_celery._chords import Chord, Progress
-from alkstore_celery._database import retryable
+from alkstore_celery._database import HasDatabase, retryable
 from alkstore_celery._held_results import HeldResult, StateChangedError, held_results
 from alkstore_celery._results import ResultBackend, from_json, to_json, ttl_of
 
@@ -160,8 +160,8 @@ class Backend(ResultBackend):
     @functools.cached_property
     def _shares_broker(self) -> bool:
         with self.app.connection_for_write() as connection:
-            broker = getattr(connection.transport, "database", None)
-        return getattr(broker, "url", None) == self.database.url
+            broker = connection.transport
+        return isinstance(broker, HasDatabase) and broker.database.url == self.database.url
 
     @contextlib.contextmanager
     def _leasing(self, chord: Chord) -> Generator[None]:

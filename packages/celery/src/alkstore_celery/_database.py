@@ -210,6 +210,12 @@ class Database:
         return tx if hasattr(tx, "enqueue_tx") else self.store().join(tx)
 
 
+class HasDatabase:
+    """Our transport, as opposed to those of other brokers."""
+
+    database: Database
+
+
 def retryable(function: Callable[[], T]) -> T:
     """Call a function, and raise `UnavailableError` for errors that may be temporary."""
     try:

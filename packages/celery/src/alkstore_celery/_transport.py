@@ -14,7 +14,7 @@ from kombu.transport import virtual
 
 from alkstore_celery._bindings import Bindings
 from alkstore_celery._channel import Channel
-from alkstore_celery._database import SCHEME, Database, UnavailableError
+from alkstore_celery._database import SCHEME, Database, HasDatabase, UnavailableError
 from alkstore_celery._options import Options
 from alkstore_core import InvalidArgument
 from alkstore_core.extensions import SecretUrl, shown_url
@@ -70,7 +70,7 @@ def _url_of(client: Any) -> str:
     return SecretUrl(url)
 
 
-class Transport(virtual.Transport):
+class Transport(virtual.Transport, HasDatabase):
     """The kombu transport for `alkstore+...://` broker URLs."""
 
     Channel = Channel

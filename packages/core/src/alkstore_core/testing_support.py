@@ -6,7 +6,8 @@ from alkstore_core._codec.structuring import unstructure
 from alkstore_core._runtime.lifecycle import Runtime
 from alkstore_core._runtime.transaction import OpenTx
 from alkstore_core._state.flows.layout import parent_of
-from alkstore_core._store.joined import JoinedStore, is_joined, loop_is_running
+from alkstore_core._store.handles import Joined, async_handle
+from alkstore_core._store.joined import JoinedStore, loop_is_running
 from alkstore_core._store.records import Records, ref_of
 from alkstore_core.headers import with_unset
 from alkstore_core.support.failed_writes import after_commits
@@ -28,6 +29,7 @@ __all__ = [
     "Callee",
     "Drain",
     "Host",
+    "Joined",
     "JoinedStore",
     "OpenTx",
     "Records",
@@ -41,13 +43,13 @@ __all__ = [
     "TaskExecutor",
     "Threads",
     "after_commits",
+    "async_handle",
     "call",
     "call_sync",
     "error_of",
     "fail_waiters",
     "handler_route",
     "in_shard",
-    "is_joined",
     "loop_is_running",
     "parent_of",
     "ref_of",

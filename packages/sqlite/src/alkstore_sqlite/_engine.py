@@ -17,6 +17,7 @@ from alkstore_core.sql.joining.owners import is_autocommit
 from alkstore_core.sql.ops.batching import MERGES
 from alkstore_core.sql.session import SqlSession
 from alkstore_core.sql.tables import FINISHED_REVISION, WAITS_REVISION
+from alkstore_core.support.capabilities import WritesDirectly
 from alkstore_sqlite._cleanup import AutoSession
 from alkstore_sqlite._connections import FileIdentity, classify, connect
 from alkstore_sqlite._diagnosis import diagnose
@@ -47,7 +48,7 @@ S = TypeVar("S", bound=SqlSession)
 _compiler: Final = Compiler(sqlite.dialect(paramstyle="qmark"))
 
 
-class SqliteEngine(SqlEngine):
+class SqliteEngine(SqlEngine, WritesDirectly):
     """The engine for one database file.
 
     It uses separate connections for writes, reads, transactions and watching for commits.

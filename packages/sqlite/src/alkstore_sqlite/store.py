@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from alkstore_core.sql.store import SqlStore
+from alkstore_core.support.capabilities import HasAdvisories
 from alkstore_sqlite._diagnosis import advisories
 from alkstore_sqlite._engine import SqliteEngine
 from alkstore_sqlite._urls import parse
@@ -16,7 +17,7 @@ if TYPE_CHECKING:
     from alkstore_core import Clock, Finding
 
 
-class SqliteStore(SqlStore):
+class SqliteStore(SqlStore, HasAdvisories):
     """A store in one SQLite file, shared by any number of processes on one host.
 
     `path` is a path on a local disk, not a URI. The file is created if it is missing, but its

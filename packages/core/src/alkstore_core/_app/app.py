@@ -28,9 +28,10 @@ from alkstore_core.tasks._api.registry import TaskRegistry
 from alkstore_core.tasks._definition.definition import retention_of
 from alkstore_core.tasks._definition.hooks import Hooks
 from alkstore_core.tasks._stores.directory import checked_shards
-from alkstore_core.tasks._stores.stores import RendersURL, StoreSource, WrapsStore, call, is_local
+from alkstore_core.tasks._stores.stores import RendersURL, StoreSource, call, is_local
 
 if TYPE_CHECKING:
+    import contextvars
     from collections.abc import (
         AsyncGenerator,
         Callable,
@@ -43,6 +44,7 @@ if TYPE_CHECKING:
     from datetime import timedelta
 
     from alkstore_core._attempts.handler_types import Handler, Middleware
+    from alkstore_core._blocking.bridge import WrapsStore
     from alkstore_core.jobs import JobHandle
     from alkstore_core.stop import StopToken
     from alkstore_core.store import Store
@@ -110,6 +112,8 @@ class App(TaskRegistry):
     ) -> None:
         if lifespan is not None and not callable(lifespan):
             raise TypeError(f"lifespan must be a function that takes the store, not {lifespan!r}")
+        self._imported: dict[str, contextvars.Context] = {}
+        """The context variables after each stage of Django's start-up. Eager jobs use the last."""
         self._lifespan = lifespan
         self._concurrency = concurrency
         self._timeout = timeout
@@ -449,6 +453,9 @@ class App(TaskRegistry):
     def _starts_without_store(self) -> bool:
         """Return whether a worker can serve shards before the main store is open."""
         return self._source.shards is not None and self._lifespan is None
+
+    def _declare_all(self) -> None:
+        """Import the tasks and handlers that a framework would declare only on demand."""
 
     def lifespan(self, store: Store) -> AbstractAsyncContextManager[object]:
         """Return the context manager to enter while `runners(store)` run.

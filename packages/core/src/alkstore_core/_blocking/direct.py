@@ -3,28 +3,20 @@
 from __future__ import annotations
 
 import asyncio
-from typing import TYPE_CHECKING, Protocol
+from typing import TYPE_CHECKING
 
+from alkstore_core.support.capabilities import WritesDirectly
 from alkstore_core.support.native_threads import is_patched
 
 if TYPE_CHECKING:
     from alkstore_core._runtime.lifecycle import Runtime
-    from alkstore_core.jobspec import JobSpec
-
-
-class DirectWriter(Protocol):
-    """An engine's way to commit a job in the calling thread."""
-
-    def available(self) -> bool:
-        """Return whether an insert could start now without delaying another writer."""
-
-    def insert_job(self, queue: str, payload: bytes, spec: JobSpec) -> int | None:
-        """Commit a job and return its id, or write nothing and return `None`."""
+    from alkstore_core.support.capabilities import DirectWriter
 
 
 def direct_writer(runtime: Runtime) -> DirectWriter | None:
     """Return the engine's direct writer if it has one that this thread may use now."""
-    writer: DirectWriter | None = getattr(runtime.engine, "direct_writer", None)
+    engine = runtime.engine
+    writer = engine.direct_writer if isinstance(engine, WritesDirectly) else None
     if (
         writer is not None
         and runtime.allows_direct_writes

@@ -105,7 +105,7 @@ class Cancellation:
 
 async def precise_now(runtime: Runtime) -> float:
     """Return the engine's time. In the application's transaction, return this host's instead."""
-    if not getattr(runtime, "is_joined", False):
+    if not runtime.is_joined:
         return await runtime.engine.precise_now()
     return time.time() if runtime.engine.clock is None else runtime.engine.clock.now()
 

@@ -52,6 +52,9 @@ class Runtime:
     store's event loop while the store is usable, and `None` otherwise.
     """
 
+    is_joined: bool = False
+    """Whether the sessions run in the application's own transaction."""
+
     def __init__(self, engine: Engine) -> None:
         self.engine = engine
         self.outages: Outages = (

@@ -216,7 +216,7 @@ def ended_error(how: str) -> tuple[type[AlkstoreError], str]:
 
 async def atomically(runtime: Runtime, work: Callable[[Session], Awaitable[T]]) -> T:
     """Run `work` in a transaction, which is the application's own if the runtime has joined one."""
-    if getattr(runtime, "is_joined", False):
+    if runtime.is_joined:
         return await work(runtime.session())
     transaction = await begin(runtime)
     try:

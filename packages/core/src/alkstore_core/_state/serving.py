@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Any, Final
 
-from attrs import Factory, frozen
+from attrs import Factory, fields_dict, frozen
 
 from alkstore_core.support.names import split_task_queue
 from alkstore_core.support.stored_names import WORKER_PREFIX
@@ -84,7 +84,8 @@ async def read_servers(records: Records) -> list[Server] | None:
 
 def _known(loop: dict[str, Any]) -> dict[str, Any]:
     """Leave out what a later release has added."""
-    return {name: value for name, value in loop.items() if hasattr(Server, name)}
+    known = fields_dict(Server)
+    return {name: value for name, value in loop.items() if name in known}
 
 
 def _older_loops(report: dict[str, Any]) -> list[dict[str, Any]]:

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 from alkstore_core._runtime.lifecycle import Runtime
 from alkstore_core._store.tx_methods import TxOps
 from alkstore_core.store import Store
+from alkstore_core.support.capabilities import PurgesInBulk
 from alkstore_core.support.platforms import loop_factory
 
 if TYPE_CHECKING:
@@ -21,11 +22,6 @@ if TYPE_CHECKING:
     from alkstore_core.spi import Session
 
 T = TypeVar("T")
-
-
-def is_joined(subject: object) -> bool:
-    """Return whether an object is the result of `store.join`."""
-    return hasattr(subject, "enqueue_tx") and hasattr(subject, "in_transaction")
 
 
 def loop_is_running() -> bool:
@@ -135,7 +131,7 @@ class _JoinedRuntime(Runtime):
         return await work
 
 
-class _JoinedSession:
+class _JoinedSession(PurgesInBulk):
     """An engine `Session` that runs each method call on the application's connection."""
 
     def __init__(self, view: JoinedStore) -> None:

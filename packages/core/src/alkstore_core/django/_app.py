@@ -15,6 +15,7 @@ from django.core.signals import setting_changed
 from django.utils.module_loading import autodiscover_modules
 
 from alkstore_core._attempts.validation import checked_middlewares
+from alkstore_core._store.handles import JoiningStore
 from alkstore_core.django._admin_mail import mailing_in_thread
 from alkstore_core.django._aliases import backend_of, own_aliases
 from alkstore_core.django._connections import (
@@ -85,8 +86,6 @@ class DjangoApp(App):
             DjangoShards(self._source, shards)
         self._sources: list[DjangoSource] = [self._source, *shards.values()]
         self._eager: RunMode | None = None
-        self._imported: dict[str, contextvars.Context] = {}
-        """The context variables after each stage of start-up. Eager jobs start with the last."""
         setting_changed.connect(self._setting_changed)
 
     @property
@@ -142,6 +141,9 @@ class DjangoApp(App):
         for module in setting("IMPORTS"):
             importlib.import_module(module)
 
+    def _declare_all(self) -> None:
+        self.discover()
+
     def _note_imports(self, stage: str) -> None:
         self._imported.setdefault(stage, contextvars.copy_context())
 
@@ -177,14 +179,14 @@ class DjangoApp(App):
         """Call `discover`, then `App.runners`."""
         queues = options.get("queues")
         self.discover(queues if isinstance(queues, (list, tuple, set)) else ())
-        if hasattr(store, "join"):
+        if isinstance(store, JoiningStore):
             self._current_source().worker_stores.add(store)
         return super().runners(store, **options)
 
     def lifespan(self, store: Store) -> AbstractAsyncContextManager[object]:
         """Return the context in which a worker manages Django's connections around each job."""
         self.discover()
-        if self.shards and hasattr(store, "join"):
+        if self.shards and isinstance(store, JoiningStore):
             # Register the main store even if this worker serves only shards, because their jobs can
             # still enqueue in the main store.
             self._source.worker_stores.add(store)

@@ -35,6 +35,7 @@ from alkstore_core.django._tasks_api import (
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.headers import is_ref
 from alkstore_core.integers import check_duration
+from alkstore_core.support.capabilities import DjangoTaskBackend
 from alkstore_core.tasks._stores.stores import call_sync
 
 if TYPE_CHECKING:
@@ -54,7 +55,7 @@ _lock: Final = threading.Lock()
 _queues: Final[dict[str, tuple[dict[str, Any], Task[..., Any, Any]]]] = {}
 
 
-class AlkstoreBackend(BaseTaskBackend):
+class AlkstoreBackend(BaseTaskBackend, DjangoTaskBackend):
     """Stores Django's tasks in the project's database, in the current `atomic` block.
 
     `OPTIONS` are `TaskOptions` for each queue. A task that raises is retried only if they include

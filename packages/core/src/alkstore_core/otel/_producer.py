@@ -84,11 +84,11 @@ def instrument(
 
 def _tap(store: Store, producer: _Producer) -> None:
     def tap(session: Session) -> None:
-        plain: type[Session] = getattr(type(session), "alkstore_plain", type(session))
         # Set the attribute before changing the class: another thread may call a traced method at
         # once, and those methods need the attribute.
         vars(session)["alkstore_producer"] = producer
-        session.__class__ = _traced(plain)
+        if not isinstance(session, _Traced):
+            session.__class__ = _traced(type(session))
 
     store._runtime.tap(tap)  # noqa: SLF001 - internal to core.
 
@@ -199,6 +199,12 @@ class _Sending:
         return ids
 
 
+class _Traced:
+    """A session that traces its enqueues and publishes."""
+
+    alkstore_producer: _Producer
+
+
 @functools.cache
 def _traced(plain: type[Session]) -> type[Session]:  # noqa: C901 - it defines a class.
     """Return a subclass of an engine's `Session` class that traces enqueues and publishes.
@@ -207,10 +213,7 @@ def _traced(plain: type[Session]) -> type[Session]:  # noqa: C901 - it defines a
     and the engine look up on a session.
     """
 
-    class Traced(plain):  # type: ignore[misc, valid-type]
-        alkstore_plain = plain
-        alkstore_producer: _Producer
-
+    class Traced(plain, _Traced):  # type: ignore[misc, valid-type]
         async def insert_jobs(
             self,
             queue: str,

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, TypeVar
 
+from alkstore_core._store.handles import BlockingTx, Joined
 from alkstore_core._store.tx_methods import TxOps
 from alkstore_core.queues import unwrapped
 from alkstore_core.sql.joining.calls import JoinedCall
@@ -24,7 +25,7 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 
-class JoinedTx(TxOps):
+class JoinedTx(TxOps, Joined):
     """The `*_tx` calls on an application's async session or connection; see `SqlStore.join`.
 
     There is no `commit` or `rollback`: the application ends its own transaction.
@@ -50,6 +51,10 @@ class JoinedTx(TxOps):
         """Whether writes commit with the application's transaction. If not, each call commits."""
         return self._owner.in_transaction
 
+    @property
+    def _django(self) -> object:
+        return self._owner.django
+
     def _use_session(self) -> JoinedCall:
         if self._owner.is_per_thread:
             return JoinedCall(self._shared, self._engine, self._owner, self._opening)
@@ -68,7 +73,7 @@ class JoinedTx(TxOps):
         return self._shared
 
 
-class JoinedSyncTx:
+class JoinedSyncTx(BlockingTx, Joined):
     """The `*_tx` calls on an application's blocking session or connection; see `SqlStore.join`.
 
     Each method behaves like the one on `JoinedTx`, and runs in the calling thread.
@@ -84,12 +89,20 @@ class JoinedSyncTx:
     ) -> None:
         # Reuse the async class. Its coroutines never suspend on a blocking connection, so they can
         # run without an event loop.
-        self._tx = JoinedTx(runtime, engine, target, store, opening)
+        self._held = JoinedTx(runtime, engine, target, store, opening)
+
+    @property
+    def _tx(self) -> JoinedTx:
+        return self._held
 
     @property
     def in_transaction(self) -> bool:
         """Whether writes commit with the application's transaction. If not, each call commits."""
         return self._tx.in_transaction
+
+    @property
+    def _django(self) -> object:
+        return self._tx._django  # noqa: SLF001 - the same handle
 
     def _learn(self) -> bool:
         return run_blocking(self._tx._learn())  # noqa: SLF001 - the same handle

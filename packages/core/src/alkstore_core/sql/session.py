@@ -34,6 +34,7 @@ from alkstore_core.sql.ops import (
 from alkstore_core.sql.ops import claims as claiming
 from alkstore_core.sql.ops import records as record_ops
 from alkstore_core.sql.tables import WAITS_REVISION
+from alkstore_core.support.capabilities import PurgesInBulk
 from alkstore_core.support.sizes import RECORD_BATCH_BYTES, in_batches
 from alkstore_core.support.stored_names import GONE_PREFIX
 
@@ -80,7 +81,7 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 
-class SqlSession(SqlFinishedSession, Session):
+class SqlSession(SqlFinishedSession, Session, PurgesInBulk):
     """Implements each `Session` method by running SQL on `driver`.
 
     After a commit it calls `fire` to wake this process's subscribers. Pass a separate driver as

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, Generic, Self, TypeVar
 
 from alkstore_core._runtime.lifecycle import quietly
 from alkstore_core._runtime.transaction import ended_error
+from alkstore_core._store.handles import BlockingTx
 from alkstore_core.errors import DatabaseError
 from alkstore_core.queues import unwrapped
 from alkstore_core.sync._iterables import collected
@@ -25,7 +26,7 @@ T = TypeVar("T")
 H_co = TypeVar("H_co", bound=TxHandle, covariant=True)
 
 
-class SyncTxHandle(Generic[H_co]):
+class SyncTxHandle(BlockingTx, Generic[H_co]):
     """The synchronous version of `TxHandle`. Its calls take effect together at `commit`.
 
     Unless committed, it rolls back when its `with` block ends or it is garbage collected. Calls

@@ -21,9 +21,9 @@ from sqlalchemy.ext.asyncio import AsyncConnection
 from sqlalchemy.orm import SessionTransaction
 
 from alkstore_core import Store, TxHandle
-from alkstore_core.sql import SqlTxHandle
+from alkstore_core.sql import JoinedTx, SqlTxHandle
 from alkstore_core.sync import SyncTransaction, SyncTxHandle
-from alkstore_core.testing_support import JoinedStore, OpenTx
+from alkstore_core.testing_support import Joined, JoinedStore, OpenTx, async_handle
 from alkstore_mem.testing._eager_drain import Failures, owning
 
 # SQLAlchemy 2.1 has renamed the function.
@@ -57,15 +57,15 @@ def watch_commits(key: object) -> None:
 
 def is_visible(target: Any, store: Store) -> bool:
     """Return whether `store` sees a write to a store or a transaction handle without a commit."""
-    if isinstance(target, Store) or not getattr(target, "in_transaction", True):
+    if isinstance(target, Store) or (isinstance(target, Joined) and not target.in_transaction):
         return True
-    if not isinstance(store, JoinedStore) or isinstance(handle := _unwrap(target), TxHandle):
+    if not isinstance(store, JoinedStore) or isinstance(handle := async_handle(target), TxHandle):
         return False
     return _joined(handle) in {None, _joined(store._tx)}
 
 
 def after_commit(
-    target: object,
+    target: Any,
     key: object,
     refs: list[str],
     blocking: Callable[[Failures, Store | None], None],
@@ -78,7 +78,7 @@ def after_commit(
 
     Return false for a driver's own connection, whose commit cannot be observed.
     """
-    handle = _unwrap(target)
+    handle: Any = async_handle(target)
     if isinstance(handle, TxHandle):
 
         async def committed(own: Failures) -> None:
@@ -121,13 +121,9 @@ def forget(key: object) -> None:
             _patches.close()
 
 
-def _unwrap(handle: Any) -> Any:
-    return handle if hasattr(handle, "_runtime") else handle._tx
-
-
 def _joined(handle: object) -> object:
     """Return the SQLAlchemy session or connection that a handle has joined, if any."""
-    return getattr(getattr(handle, "_owner", None), "_target", None)
+    return handle._owner.sqlalchemy if isinstance(handle, JoinedTx) else None
 
 
 def _ended_by(transaction: object) -> list[object]:

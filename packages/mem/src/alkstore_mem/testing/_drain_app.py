@@ -54,7 +54,7 @@ class AppDrain:
 
     def __init__(self, subject: App | Task[..., Any, Any], options: Options) -> None:
         self._app = subject if isinstance(subject, App) else cast("App", subject._app)
-        getattr(self._app, "discover", bool)()  # A Django project's App imports its tasks here.
+        self._app._declare_all()
         self._only = None if isinstance(subject, App) else [subject.name]
         self._outer: AppDrain | None = DRAINING.get({}).get(self._app)
         self._context: Context | None = None

@@ -133,7 +133,7 @@ class Eager(RunMode):
 
     def _add(self, refs: list[str]) -> None:
         self._scope.new.update(refs)
-        if owner := owner_of(getattr(running_job.get(None), "ref", None)):
+        if owner := owner_of(_running_ref()):
             owner.refs.append(refs)
 
     @contextlib.asynccontextmanager
@@ -184,7 +184,7 @@ class Eager(RunMode):
         drain = DRAINING.get({}).get(self._app)
         if isinstance(drain, EagerDrain):
             failures = owner_of(ref) or drain.failures
-            failures.waits.append((getattr(running_job.get(None), "ref", ""), ref))
+            failures.waits.append((_running_ref() or "", ref))
         elif ref in self._postponed.errors and ("", ref) not in self._postponed.waits and not drain:
             self._postponed.waits.append(("", ref))
             self._postponed.check(ref)
@@ -242,3 +242,7 @@ class Eager(RunMode):
     def _lock(self) -> asyncio.Lock:
         """Return the lock that keeps concurrent callers from running each other's jobs."""
         return self._locks.setdefault(asyncio.get_running_loop(), asyncio.Lock())
+
+
+def _running_ref() -> str | None:
+    return None if (job := running_job.get(None)) is None else job.ref

@@ -46,7 +46,7 @@ def imported_context(app: App) -> Context:
     Only pytest and Django report when the imports have ended. Without them, assume that it is now.
     """
     collected = getattr(sys.modules.get("alkstore_mem.pytest_plugin"), "_imported", None)
-    stages: list[Context] = [copy_context(), *getattr(app, "_imported", {}).values()]
+    stages: list[Context] = [copy_context(), *app._imported.values()]  # noqa: SLF001
     return stages[-1] if collected is None else collected
 
 

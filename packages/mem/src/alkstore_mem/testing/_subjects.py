@@ -7,8 +7,9 @@ import inspect
 from typing import TYPE_CHECKING, Any, Protocol
 
 from alkstore_core import Store
+from alkstore_core.support.capabilities import DjangoTaskBackend
 from alkstore_core.sync import SyncStore
-from alkstore_core.testing_support import JoinedStore, is_joined
+from alkstore_core.testing_support import Joined, JoinedStore
 from alkstore_core.worker import Task
 from alkstore_mem.testing._matching import is_open
 
@@ -27,7 +28,7 @@ def store_of(subject: object) -> Store:
     """Return the async store through which a helper reads and writes."""
     if isinstance(subject, SyncStore):
         subject = subject.wrapped
-    if is_joined(subject):
+    if isinstance(subject, Joined):
         return JoinedStore(subject)
     if isinstance(subject, Store):
         return subject
@@ -54,9 +55,9 @@ class TaskCalls:
     def __init__(self, task: Any) -> None:
         self._django = None if isinstance(task, Task) else task
         if self._django is not None:
-            if not hasattr(task.get_backend(), "queue_task"):
+            if not isinstance(backend := task.get_backend(), DjangoTaskBackend):
                 raise TypeError(f"task {task.module_path!r} does not use AlkstoreBackend")
-            task = task.get_backend().queue_task(task.queue_name)
+            task = backend.queue_task(task.queue_name)
         self.carrier: Task[..., Any, Any] = task
         self.name: str = self._django.module_path if self._django else task.name
         self._names: Collection[str] = task._task.signature.names

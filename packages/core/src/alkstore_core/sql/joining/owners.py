@@ -32,6 +32,10 @@ class Owner(ABC):
     """Whether each thread gets its own connection, so that calls can overlap."""
     transaction: object = None
     """SQLAlchemy's outermost transaction, once a call has joined it."""
+    sqlalchemy: object = None
+    """The joined SQLAlchemy session or connection, if any."""
+    django: Any = None
+    """The joined connection of Django, if any."""
 
     @property
     @abstractmethod
@@ -119,7 +123,7 @@ class SqlAlchemyOwner(Owner):
         self, target: Connection | Session | AsyncConnection | AsyncSession, engine: SqlEngine
     ) -> None:
         self.is_async: bool = not isinstance(target, (Connection, Session))
-        self._target = target
+        self._target = self.sqlalchemy = target
         self._engine = engine
         self.transaction: object = None
         self._adapter: Adapter | None = None
@@ -224,7 +228,7 @@ class DjangoOwner(Owner):
     is_per_thread = True
 
     def __init__(self, connection: Any, engine: SqlEngine) -> None:
-        self._django = connection
+        self.django = connection
         self._engine = engine
         self._in_own_transaction: set[int] = set()
 
@@ -232,7 +236,7 @@ class DjangoOwner(Owner):
     def in_transaction(self) -> bool:
         own = threading.get_ident() in self._in_own_transaction
         with hiding_locals():  # Django connects to answer this.
-            return not (own or self._django.get_autocommit())
+            return not (own or self.django.get_autocommit())
 
     def began(self) -> None:
         self._in_own_transaction.add(threading.get_ident())
@@ -242,7 +246,7 @@ class DjangoOwner(Owner):
 
     async def acquire(self) -> Adapter:
         # Opening a cursor connects and runs Django's health, thread and async-safety checks.
-        with hiding_locals(), self._django.cursor() as cursor:
+        with hiding_locals(), self.django.cursor() as cursor:
             django = cursor.db
         django.validate_no_broken_transaction()
         adapter = self._engine.adapt_connection(django.connection, None)
@@ -259,12 +263,12 @@ class DjangoOwner(Owner):
         return adapter
 
     async def failed(self, error: Exception) -> Exception:
-        if self._django.in_atomic_block:
-            self._django.set_rollback(True)
+        if self.django.in_atomic_block:
+            self.django.set_rollback(True)
         try:
             # Convert to Django's exception class. This also makes Django check the connection
             # before reusing it.
-            with self._django.wrap_database_errors:
+            with self.django.wrap_database_errors:
                 raise error  # noqa: TRY301
         except Exception as wrapped:  # noqa: BLE001 - becomes the cause of our error
             return wrapped

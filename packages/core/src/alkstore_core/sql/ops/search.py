@@ -24,7 +24,7 @@ from sqlalchemy import (
 )
 
 from alkstore_core.integers import I64_MAX
-from alkstore_core.spi._search import Position
+from alkstore_core.spi._search import Needles, Position
 from alkstore_core.sql.dialect import NOW, Elements, by_dialect, hashed, in_rows, unindexed
 from alkstore_core.sql.expressions import ONE, ZERO, argument, as_json, expired, up_to
 from alkstore_core.sql.ops import finished
@@ -93,7 +93,8 @@ def _patterns(needles: Sequence[str]) -> dict[str, str | None]:
     # "_" needs no escape, because a pattern may match too much.
     word = max(",".join(each.rpartition(":")[2] for each in needles).split(","), key=len)
     texts = [*zip(("word", *_NEEDLES), (word, *needles, "", "", ""), strict=False)]
-    texts += zip(_UNLESS, (*getattr(needles, "unless", ()), "", ""), strict=False)
+    unless = needles.unless if isinstance(needles, Needles) else ()
+    texts += zip(_UNLESS, (*unless, "", ""), strict=False)
     return {name: f"%{text}%" if text else None for name, text in texts}
 
 

@@ -6,6 +6,8 @@ import importlib
 import sys
 from typing import Any
 
+from alkstore_core._store.handles import is_handle
+
 
 def transaction_of(factory: object, manager: Any, entered: Any) -> Any:
     """Return the session, connection or handle on which the transaction runs.
@@ -18,7 +20,7 @@ def transaction_of(factory: object, manager: Any, entered: Any) -> Any:
     """
     if entered is None and type(manager).__module__ == "django.db.transaction":
         return importlib.import_module("django.db.transaction").get_connection(manager.using)
-    if hasattr(entered, "execute") or hasattr(entered, "enqueue_tx"):
+    if hasattr(entered, "execute") or is_handle(entered):
         return entered
     # `session.begin()` and `connection.transaction()` yield a transaction object that cannot run
     # statements, or `None`. Find the session or connection behind it.

@@ -10,7 +10,7 @@ from starlette.exceptions import HTTPException
 from alkstore_core._state.flows.notices import read_dead_ends
 from alkstore_core._state.messages import redrive_job
 from alkstore_core._store.records import Records
-from alkstore_core.errors import AlkstoreError, InvalidArgument, NotSupported
+from alkstore_core.errors import AlkstoreError, DatabaseError, InvalidArgument, NotSupported
 from alkstore_core.web import _params as reading
 from alkstore_core.web._error_groups import members
 from alkstore_core.web._filters import url
@@ -149,7 +149,7 @@ def _chosen(fields: Form) -> list[int]:
 
 def _so_far(fresh: list[int], gone: int, job_id: int, error: AlkstoreError) -> str:
     fate = "Whether that job was redriven is unknown"
-    if getattr(error, "not_written", False):
+    if isinstance(error, DatabaseError) and error.not_written:
         fate = "That job was not redriven"
     return (
         f"{len(fresh)} redriven and {gone} already gone when the database failed at job {job_id}: "

@@ -73,6 +73,6 @@ class Host:
     async def read_clock(self) -> None:
         """Measure how far the engine's clock is ahead of this host's."""
         with contextlib.suppress(DatabaseError):
-            if not getattr(self._runtime, "is_joined", False):
+            if not self._runtime.is_joined:
                 await self._runtime.measure_clock()
         self.clock_due = self.store.mark() + CLOCK_S

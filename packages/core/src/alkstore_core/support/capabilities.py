@@ -1,0 +1,69 @@
+"""Base classes for what only some engines, sessions and stores can do.
+
+Core finds them with `isinstance`. They are not part of the engine interface, so a third-party
+engine has one only through the SQL classes that it extends.
+"""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from typing import TYPE_CHECKING, Any, Protocol
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from alkstore_core.jobspec import JobSpec
+    from alkstore_core.values import Finding
+
+
+class DirectWriter(Protocol):
+    """An engine's way to commit a job in the calling thread."""
+
+    def available(self) -> bool:
+        """Return whether an insert could start now without delaying another writer."""
+
+    def insert_job(self, queue: str, payload: bytes, spec: JobSpec) -> int | None:
+        """Commit a job and return its id, or write nothing and return `None`."""
+
+
+class WritesDirectly:
+    """An engine that can commit a job without its event loop."""
+
+    direct_writer: DirectWriter | None
+
+
+class IdentifiesDatabase(ABC):
+    """An engine that can tell whether an application's connection is on its database."""
+
+    @abstractmethod
+    async def identify(self) -> None:
+        """See `SqlEngine.identify`."""
+
+
+class PurgesInBulk:
+    """A session that can delete many waiting jobs in one statement."""
+
+    if TYPE_CHECKING:  # A session may also provide it by forwarding every call.
+
+        async def purge_plain(self, queue: str, limit: int) -> int:
+            """See `SqlSession.purge_plain`."""
+
+
+class HasAdvisories(ABC):
+    """A store that knows risks of the installed software."""
+
+    @abstractmethod
+    def advisories(self) -> list[Finding]:
+        """Return the risks, which `alkstore doctor` prints."""
+
+
+class DjangoTaskBackend(ABC):
+    """`AlkstoreBackend`, for code that must also work where `django.tasks` is not installed."""
+
+    @abstractmethod
+    def declare_queues(self, more: Iterable[str] = ()) -> None:
+        """See `AlkstoreBackend.declare_queues`."""
+
+    @abstractmethod
+    def queue_task(self, queue_name: str) -> Any:
+        """See `AlkstoreBackend.queue_task`."""
