@@ -4,6 +4,7 @@ import asyncio
 import gc
 
 import pytest
+from async_connection_driver import AsyncConnectionDriver
 from sqlalchemy.ext.asyncio import create_async_engine
 
 from alkstore_core import DatabaseError
@@ -11,7 +12,6 @@ from alkstore_core.jobspec import JobSpec
 from alkstore_core.spi import Claim, Entry
 from alkstore_core.sql.drivers import connections as connection_drivers
 from alkstore_core.sql.drivers.compile import Compiler
-from alkstore_core.sql.drivers.connections import AsyncConnectionDriver
 from alkstore_core.sql.op import Mode
 from alkstore_core.sql.ops import claims, dead_letters, locks, queues, streams, transfer
 from alkstore_core.sql.tables import metadata

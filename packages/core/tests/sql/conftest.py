@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import pytest
+from connection_driver import run_on
 from sqlalchemy import create_engine
 
 from alkstore_core.jobspec import JobSpec
-from alkstore_core.sql.drivers.connections import run_on
 from alkstore_core.sql.ops.claims import claim
 from alkstore_core.sql.ops.queues import insert_jobs
 from alkstore_core.sql.tables import ddl

@@ -1,10 +1,10 @@
 """The SQL claim operation: order, claim expiry, and expired or exhausted jobs."""
 
 import pytest
+from connection_driver import run_on
 
 from alkstore_core import JobState
 from alkstore_core.spi import Claim
-from alkstore_core.sql.drivers.connections import run_on
 from alkstore_core.sql.ops import claims, queues, transfer
 
 FOREVER = 2**63 - 1

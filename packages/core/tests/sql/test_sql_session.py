@@ -3,10 +3,10 @@ it has one.
 """
 
 import pytest
+from connection_driver import ConnectionDriver
 
 from alkstore_core import DatabaseError
 from alkstore_core.spi import Claim, Entry, Session, Topic
-from alkstore_core.sql.drivers.connections import ConnectionDriver
 from alkstore_core.sql.session import SqlSession, SqlTxSession
 
 CHANNEL = Topic("channel", "c")
