@@ -100,8 +100,8 @@ def file_of(url: str) -> Path | None:
     if not isinstance(url, AppStore) and not url.lower().startswith("sqlite"):
         return None
     # Let the engine parse the URL, which has several forms. Creating a store does not open it.
-    path = getattr(_store_at(url)._runtime.engine, "path", None)  # noqa: SLF001 - internal to core.
-    return None if path is None else Path(path).absolute()
+    path = _store_at(url)._runtime.engine.path  # noqa: SLF001 - internal to core.
+    return Path(path).absolute() if path else None
 
 
 def _store_at(url: str) -> Store:
