@@ -1,22 +1,29 @@
-"""The reference leaves nothing out."""
+"""The reference lists every public name."""
 
 import importlib
 import inspect
+import json
+import pkgutil
 import re
 
 import pytest
+from test_examples import PAGES
 
 from wheelhouse import ROOT
 
-PAGES = sorted((ROOT / "docs/reference/api").glob("*.md"))
-TEXT = "\n".join(page.read_text(encoding="utf-8") for page in PAGES)
-SHOWN = set(re.findall(r"^\.\. (?:auto|py:)\w+:: ([\w.]+)", TEXT, flags=re.MULTILINE))
-# The modules that are shown with all their members, and the names that each excludes.
-WHOLE = dict(
-    re.findall(
-        r"automodule:: (.+)\n +:members:\n +:undoc-members:\n(?: +:exclude-members: (.+))?", TEXT
-    )
+API = ROOT / "docs/reference/api"
+TEXT = "\n".join(page.read_text(encoding="utf-8") for page in sorted(API.glob("*.md")))
+ENTRIES = set(re.findall(r"^\.\. (?:auto|py:)\w+:: (alkstore[\w.]+)", TEXT, flags=re.MULTILINE))
+# The modules that are shown with all their members. A member that one excludes needs an entry.
+WHOLE = re.findall(
+    r"automodule:: (.+)\n +:members:\n(?: +:undoc-members:\n)?(?: +:exclude-members: (.+))?", TEXT
 )
+# The modules in the table of other import paths.
+OTHER_PATHS = set(re.findall(r"^\| `(alkstore[\w.]+)` \|", TEXT, flags=re.MULTILINE))
+FROM_IMPORT = re.compile(r"\bfrom (alkstore[\w.]*) import (\([^)]*\)|[\w, *]+)")
+PLAIN_IMPORT = re.compile(r"^[ >]*import (alkstore[\w.]*)", flags=re.MULTILINE)
+GUIDES = sorted({*PAGES, *ROOT.glob("*/README.md"), *ROOT.glob("docs/examples/**/*.py")})
+RECORDINGS = sorted(ROOT.glob("packages/core/tests/compat/v*/api.json"))
 MODULES = (
     "alkstore_celery",
     "alkstore_contract",
@@ -52,14 +59,68 @@ def public(module):
     ]
 
 
-@pytest.mark.parametrize("name", MODULES)
-def test_everything_public_is_shown(name):
-    """Under the name of the module, or of the one below it that defines it."""
-    module = importlib.import_module(name)
-    names = public(module)
+@pytest.fixture(scope="module")
+def listed():
+    """The qualified names in the reference, and the modules that they are in."""
+    names = set(ENTRIES)
+    for module, excluded in WHOLE:
+        members = set(public(importlib.import_module(module))) - set(excluded.split(", "))
+        names |= {f"{module}.{name}" for name in members}
+    return names | {name.rpartition(".")[0] for name in names}
+
+
+def imports(text):
+    """Return the qualified names that a text imports from alkstore's packages."""
+    names = set(PLAIN_IMPORT.findall(text))
+    for module, imported in FROM_IMPORT.findall(text):
+        members = re.findall(r"(\w+)(?: as \w+)?", re.sub(r"#.*", "", imported))
+        names |= {f"{module}.{name}" for name in members} or {module}
+    return names
+
+
+def is_documented(name, listed):
+    """Return whether a name is listed, or is a listed object under one of the other paths."""
+    if name in listed or name in OTHER_PATHS:
+        return True
+    module, _, short = name.rpartition(".")
+    namesakes = [each for each in listed if each.endswith(f".{short}")]
+    return module in OTHER_PATHS and any(
+        pkgutil.resolve_name(each) is pkgutil.resolve_name(name) for each in namesakes
+    )
+
+
+@pytest.mark.parametrize("module", MODULES)
+def test_every_exported_name_is_documented(module, listed):
+    """The reference has each name that a public module exports."""
+    names = [f"{module}.{name}" for name in public(importlib.import_module(module))]
     assert names
-    package = name.partition(".")[0]
-    shown = {entry.rpartition(".")[2] for entry in SHOWN if entry.startswith(f"{package}.")}
-    if name in WHOLE:
-        shown |= set(names) - set(WHOLE[name].split(", "))
-    assert [] == [each for each in names if each not in shown]
+    assert [] == [name for name in names if not is_documented(name, listed)]
+
+
+@pytest.mark.parametrize("recording", RECORDINGS, ids=lambda path: path.parent.name)
+def test_every_released_name_is_documented(recording, listed):
+    """The reference has each name that a release recorded, apart from those with an underscore."""
+    keys = (key.partition(":") for key in json.loads(recording.read_text(encoding="utf-8")))
+    names = {f"{module}.{member.partition('.')[0]}".rstrip(".") for module, _, member in keys}
+    assert [] == [n for n in sorted(names) if "._" not in n and not is_documented(n, listed)]
+
+
+def test_guides_import_only_listed_names(listed):
+    """Guides, READMEs and examples import each name by the path under which it is listed."""
+    found = {path: imports(path.read_text(encoding="utf-8")) for path in GUIDES}
+    assert "alkstore_core.App" in found[ROOT / "README.md"]
+    assert {} == {path: names - listed for path, names in found.items() if names - listed}
+
+
+@pytest.mark.parametrize(
+    ("text", "expected"),
+    [
+        ("from alkstore_x import A, B as C  # D", {"alkstore_x.A", "alkstore_x.B"}),
+        ("from alkstore_x import (\n    A,  # D\n    B,\n)", {"alkstore_x.A", "alkstore_x.B"}),
+        ("from alkstore_x.y import *", {"alkstore_x.y"}),
+        ("import alkstore_x.y as z", {"alkstore_x.y"}),
+    ],
+)
+def test_each_form_of_import_is_found(text, expected):
+    """The check sees renamed, parenthesized, star and plain imports, and ignores comments."""
+    assert expected == imports(text)
