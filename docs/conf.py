@@ -48,6 +48,8 @@ nitpick_ignore_regex = [
     (r"py:(class|obj)", r"alkstore_.*\.[A-Z](_co)?"),
     # Core has a class of this name, which others mean; this one is documented without an entry.
     (r"py:class", r"alkstore_localstores\._queue\.messages\.QueueStats"),
+    # The context manager that `QueueOwner.use` returns.
+    (r"py:class", r"alkstore_localstores\.owner\.owner\.Use"),
     # Internal protocols that only type checkers use.
     (r"py:class", r"alkstore_.*\.(Scope|TaskDecorator|Child|RendersURL|DjangoTask|Eager)"),
 ]
