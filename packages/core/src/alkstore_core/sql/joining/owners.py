@@ -123,7 +123,8 @@ class SqlAlchemyOwner(Owner):
         self, target: Connection | Session | AsyncConnection | AsyncSession, engine: SqlEngine
     ) -> None:
         self.is_async: bool = not isinstance(target, (Connection, Session))
-        self._target = self.sqlalchemy = target
+        self._target = target
+        self.sqlalchemy: object = target
         self._engine = engine
         self.transaction: object = None
         self._adapter: Adapter | None = None
