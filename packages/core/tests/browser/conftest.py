@@ -101,7 +101,6 @@ def served(tmp_path, monkeypatch):
 @pytest.fixture
 def visit(browser, served):
     """Return a function that opens a page, and logs in if the page asks for the token."""
-
     browser.set_window_size(1280, 900)  # An earlier test may have resized it.
 
     def go(address=""):
