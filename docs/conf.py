@@ -105,10 +105,22 @@ def list_properties(_app: Sphinx, page: str, source: list[str]) -> None:
         source[0] = with_tables(source[0])
 
 
+def insert_changelogs(app: Sphinx, page: str, source: list[str]) -> None:
+    """Replace each link to a changelog with its text, because the files are outside the manual."""
+
+    def text_of(link: re.Match[str]) -> str:
+        text = Path(app.srcdir, page).parent.joinpath(link[1]).read_text(encoding="utf-8")
+        return re.sub(r"^#", "##", text, flags=re.MULTILINE)
+
+    if page == "reference/changelogs":
+        source[0] = re.sub(r"^\* \[.+\]\((.+)\)$", text_of, source[0], flags=re.MULTILINE)
+
+
 def setup(app: Sphinx) -> None:
     """Connect the functions above to Sphinx's events."""
     app.connect("source-read", list_session_methods)
     app.connect("source-read", list_properties)
+    app.connect("source-read", insert_changelogs)
     app.connect("autodoc-process-signature", qualify)
     app.connect("autodoc-skip-member", skip_member)
     app.connect("autodoc-process-docstring", drop_generated)

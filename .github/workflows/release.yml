@@ -2,7 +2,7 @@ name: release
 
 # A tag vX.Y.Z publishes all distributions of that version. Each is trusted by the index through
 # OpenID Connect (publisher: this repository, this workflow, environment `pypi-NAME`), so no
-# token exists that could leak. A failed job can run again; CONTRIBUTING.md has the steps.
+# token exists that could leak. docs/internals/ci-and-releases.md has the steps.
 on:
   push:
     tags: ["v[0-9]+.[0-9]+.[0-9]+"]

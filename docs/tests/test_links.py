@@ -31,7 +31,9 @@ def resolves(page, target):
 
 
 @pytest.mark.parametrize(
-    "page", [ROOT / "CONTRIBUTING.md", *PAGES], ids=lambda page: page.relative_to(ROOT).as_posix()
+    "page",
+    [ROOT / "CONTRIBUTING.md", ROOT / ".github/SECURITY.md", *PAGES],
+    ids=lambda page: page.relative_to(ROOT).as_posix(),
 )
 def test_relative_links_resolve(page):
     """Every relative link on a page leads to an existing file and heading."""
