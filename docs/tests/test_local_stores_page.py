@@ -9,8 +9,8 @@ from alkstore_localstores.bindings import queue_binding
 from alkstore_localstores.cli import parser
 from wheelhouse import ROOT
 
-GUIDE = ROOT / "docs/messaging/local-stores.md"
-PAGES = (GUIDE, ROOT / "docs/reference/localkv.md", ROOT / "docs/reference/localqueue.md")
+SERVER = ROOT / "docs/reference/local-queue-server.md"
+PAGES = (SERVER, ROOT / "docs/reference/localkv.md", ROOT / "docs/reference/localqueue.md")
 
 
 def commands():
@@ -29,8 +29,8 @@ def test_each_documented_command_parses(line):
 
 
 def test_the_documented_binding_is_valid():
-    """`queue_binding` reads the guide's `export` line as the binding of the queue `jobs`."""
-    (shown,) = re.findall(r"^export (\w+_BINDING=.+)$", GUIDE.read_text(), re.MULTILINE)
+    """`queue_binding` reads the documented `export` line as the binding of the queue `jobs`."""
+    (shown,) = re.findall(r"^export (\w+_BINDING=.+)$", SERVER.read_text(), re.MULTILINE)
     (assignment,) = shlex.split(shown)
     name, _, value = assignment.partition("=")
     binding = queue_binding("jobs", {name: value})
