@@ -1,4 +1,4 @@
-"""The guides list every log event, metric and outcome."""
+"""The reference lists every log event, metric and outcome."""
 
 import inspect
 import re
@@ -12,8 +12,8 @@ from alkstore_core.worker import Outcome
 from alkstore_mem import MemStore
 from wheelhouse import ROOT
 
-PAGE = (ROOT / "docs/operations/logs.md").read_text(encoding="utf-8")
-METRICS = (ROOT / "docs/operations/metrics.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs/reference/log-events.md").read_text(encoding="utf-8")
+METRICS = (ROOT / "docs/reference/metrics-and-spans.md").read_text(encoding="utf-8")
 CORE = Path(inspect.getfile(alkstore_core)).parent
 
 
@@ -34,7 +34,7 @@ def test_log_events():
     logged.remove("queue.{change}")
     logged |= {"queue.paused", "queue.resumed"}
 
-    items = re.findall(r"^\* (.+?): ", PAGE.partition("## Log events")[2], flags=re.MULTILINE)
+    items = re.findall(r"^\* (.+?): ", PAGE.partition("## Events by level")[2], flags=re.MULTILINE)
     assert logged == set(re.findall(r"`([\w.]+)`", " ".join(items)))
 
 
