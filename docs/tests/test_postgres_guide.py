@@ -18,9 +18,9 @@ from wheelhouse import ROOT
 
 PAGE = ROOT / "docs/databases/postgres.md"
 POOLERS = PAGE.with_name("poolers.md")
-OPERATIONS = PAGE.with_name("postgres-operations.md")
+MAINTENANCE = ROOT / "docs/reference/postgres-maintenance.md"
 ENGINE_TESTS = ROOT / "packages/postgres/tests"
-ROLES, *QUERIES = [body for page in (PAGE, OPERATIONS) for _, _, body in fences(page, "sql")]
+ROLES, *QUERIES = [body for page in (PAGE, MAINTENANCE) for _, _, body in fences(page, "sql")]
 
 
 def test_the_documented_grants_are_the_tested_ones():

@@ -1,4 +1,4 @@
-"""The SQL in the SQLite guide does what the guide says."""
+"""The SQL in the SQLite reference does what the page says."""
 
 import contextlib
 import sqlite3
@@ -8,7 +8,7 @@ from test_examples import fences
 from alkstore_core import App
 from wheelhouse import ROOT
 
-PAGE = ROOT / "docs/databases/sqlite.md"
+PAGE = ROOT / "docs/reference/sqlite-files.md"
 
 
 def enqueue(path):
@@ -19,7 +19,7 @@ def enqueue(path):
 
 
 def test_the_removal_script_drops_only_alkstores_tables(tmp_path):
-    """After the guide's removal script, only the application's table remains. That table can be
+    """After the page's removal script, only the application's table remains. That table can be
     renamed, and alkstore can be added again.
     """
     path = tmp_path / "app.db"
