@@ -7,13 +7,17 @@ import pytest
 
 
 def test_the_store_alone_does_not_load_the_worker():
-    """A program that uses only the store does not pay for importing the worker."""
+    """`import alkstore_core` does not import `alkstore_core.worker`, so a program that uses only a
+    store does not spend time loading it.
+    """
     code = "import alkstore_core, sys; print('alkstore_core.worker' in sys.modules)"
     assert subprocess.check_output([sys.executable, "-c", code], text=True) == "False\n"
 
 
 def test_names_that_load_on_use_are_listed():
-    """`dir` and `import *` include the names that are imported only on first use."""
+    """`alkstore_core.worker` imports some of its public names only on first use. `dir` still lists
+    all of them, and `import *` still provides them.
+    """
     code = (
         "import alkstore_core.worker as w; missing = set(w.__all__) - set(dir(w)); "
         "from alkstore_core.worker import *; print(missing, Worker.__name__, hasattr(w, 'Wroker'))"
@@ -24,8 +28,8 @@ def test_names_that_load_on_use_are_listed():
 
 
 def test_loggers_exist_before_the_worker_loads():
-    """Loading the worker's modules creates no new logger, so a logging configuration applied
-    earlier covers them all.
+    """After `alkstore_core.worker` is imported, loading its lazily imported modules creates no new
+    logger. Logging that is configured at startup therefore covers all of its loggers.
     """
     code = (
         "import logging, alkstore_core.worker as w; known = logging.root.manager.loggerDict; "
@@ -52,7 +56,10 @@ def test_loggers_exist_before_the_worker_loads():
     ],
 )
 def test_stored_class_names_can_be_imported(name):
-    """A new process finds a class by the name under which a result or a pickle stored it."""
+    """Stored results and pickles refer to alkstore's classes, such as `Retry`, by module path and
+    name. A new process can load each class from that stored path, and the class still reports the
+    same path.
+    """
     module, _, short = name.rpartition(".")
     code = (
         f"import pickle; kind = pickle.loads(b'c{module}\\n{short}\\n.'); "

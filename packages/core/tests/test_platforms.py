@@ -20,8 +20,9 @@ LINUX_ONLY = {"process_one.py", "_log_monitor.py"}
 
 
 def test_only_the_platform_module_makes_posix_calls():
-    """Outside `platforms.py` and two Linux-only modules, the only POSIX-only call in the source is
-    `pthread_sigmask` in `os_signals.py`.
+    """The packages' source is searched for calls that do not work on Windows. Apart from
+    `platforms.py` and two Linux-only modules, the only one found is `pthread_sigmask` in
+    `os_signals.py`.
     """
     found = {
         (path.name, call)
@@ -34,8 +35,8 @@ def test_only_the_platform_module_makes_posix_calls():
 
 
 def test_a_sqlite_uri_round_trips_an_unusual_path(tmp_path):
-    """`sqlite_uri` opens a path with special characters and two leading slashes, as in a UNC path,
-    and `path_of_uri` returns that path.
+    """For a path with special characters and two leading slashes, `sqlite_uri` builds a URI with
+    which SQLite creates that exact file. `path_of_uri` turns the URI back into the same path.
     """
     file = tmp_path / "50%25 é#?.db"
     uri = sqlite_uri(f"/{file}", "rwc")

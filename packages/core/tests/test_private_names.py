@@ -58,6 +58,8 @@ USES = [
 
 
 @pytest.mark.parametrize(("path", "make", "names"), USES, ids=[use[0] for use in USES])
-def test_private_names_exist(path, make, names):
-    """The installed version of each library has the names that core uses."""
+def test_private_names_of_other_libraries_still_exist(path, make, names):
+    """The core package relies on some private or undocumented attributes of other libraries. Each
+    of those attributes exists in the installed version of its library.
+    """
     attrgetter(*names.split())(make(resolve_name(path)))

@@ -21,20 +21,26 @@ FOR_QUEUES_AND_STREAMS = {
 
 
 def test_task_names_are_the_same_under_both_paths():
-    """Each name of `alkstore_core.worker` that tasks use is also a name of `alkstore_core`."""
+    """Every public name of `alkstore_core.worker`, except those meant only for plain queues and
+    streams, can also be imported from `alkstore_core`, and is the same object there.
+    """
     assert set(worker.__all__) - set(alkstore_core.__all__) == FOR_QUEUES_AND_STREAMS
     for name in set(worker.__all__) - FOR_QUEUES_AND_STREAMS:
         assert getattr(alkstore_core, name) is getattr(worker, name)
 
 
 def test_an_unknown_name_is_an_error():
-    """A misspelled name raises `AttributeError`, which names the module that was asked."""
+    """Reading a misspelled name such as `alkstore_core.TaskReff` raises an `AttributeError` that
+    names `alkstore_core` and the misspelling.
+    """
     with pytest.raises(AttributeError, match="'alkstore_core' has no attribute 'TaskReff'"):
         alkstore_core.TaskReff  # noqa: B018 - the access raises.
 
 
-def test_task_names_load_only_what_the_app_loads():
-    """`dir` lists the names without importing them, and after `App` they import nothing more."""
+def test_listing_or_importing_public_names_loads_no_extra_modules():
+    """`dir(alkstore_core)` lists every public name without loading the modules for tasks. Once
+    `App` has been imported, `from alkstore_core import *` loads no further module.
+    """
     code = """
 import sys
 import alkstore_core

@@ -37,7 +37,9 @@ class Ends(random.Random):
 
 @pytest.mark.parametrize(("base", "attempt", "low", "high"), CURVE)
 def test_the_backoff_range_doubles_up_to_an_hour(base, attempt, low, high):
-    """A retry delay is drawn from `[d // 2, d]`, where `d = min(3600, base * 2**(attempt-1))`."""
+    """`backoff_delay` picks a retry's delay at random between half of a limit and that limit. The
+    limit starts at the backoff base and doubles with each attempt, up to 3,600 seconds.
+    """
     source = Ends()
     assert backoff_delay(base, attempt, source) == high
     assert source.asked == (low, high)

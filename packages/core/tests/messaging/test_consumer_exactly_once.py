@@ -113,9 +113,9 @@ async def test_an_event_is_retried_if_its_handler_rolls_back_and_returns(
     assert "rolled its transaction back and returned" in caplog.text
 
 
-async def test_a_handler_that_always_rolls_back_is_poison(store, consume):
-    """A handler that rolls back on its last attempt causes `PoisonedEvent`, with advice to raise
-    `Retry` or `Fail` instead.
+async def test_a_rollback_on_the_last_attempt_stops_the_consumer(store, consume):
+    """When an event's handler calls `tx.rollback()` and returns on its last attempt, the consumer
+    raises `PoisonedEvent`. Its cause advises raising `Retry` or `Fail` instead.
     """
     await store.stream("s").publish(1)
 
@@ -128,8 +128,8 @@ async def test_a_handler_that_always_rolls_back_is_poison(store, consume):
 
 
 async def test_an_event_at_or_below_the_saved_offset_is_not_handled(engine, store, consume):
-    """A transactional consumer rereads the offset in each transaction, and skips an event that the
-    saved offset has meanwhile passed.
+    """While handling event 1 of 3, a handler saves the consumer's offset as 2 in its transaction.
+    The consumer then skips event 2 and handles event 3.
     """
     await store.stream("s").publish_many([1, 2, 3])
     seen = []

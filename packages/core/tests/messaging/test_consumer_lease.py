@@ -26,8 +26,8 @@ async def other(clock, engine):
 async def test_a_standby_consumer_takes_over_when_the_live_one_stops(
     engine, store, other, consume, runs, seen
 ):
-    """Of two consumers with one name, only the first handles events. When it stops, the second
-    continues from its offset at once.
+    """Two consumers have the same name and stream, and only the first to start handles events. When
+    it stops, the second takes over without waiting for a lease to expire, and repeats no event.
     """
     first = consume(seen)
     await until(lambda: first.worker.live)
@@ -95,8 +95,9 @@ async def test_a_failed_lease_renewal_is_retried(engine, store, consume, seen, c
 
 @pytest.mark.parametrize("trouble", ["refused", "hangs"])
 async def test_a_lost_lease_cancels_the_handler(engine, store, consume, clock, caplog, trouble):
-    """When a consumer's lease is gone, or its renewal hangs until a second before expiry, the
-    running handler is cancelled and no offset is saved.
+    """A consumer holds a lock while it handles events. If that lock disappears, or renewing it
+    hangs until a second before it expires, the consumer cancels the running handler and saves no
+    offset.
     """
     await store.stream("s").publish(1)
     reasons = []
@@ -138,8 +139,9 @@ async def test_a_lost_lease_cancels_the_handler(engine, store, consume, clock, c
 async def test_an_event_whose_handler_the_consumer_cancelled_is_not_skipped(
     engine, store, consume, clock, caplog, cut, raised, in_tx
 ):
-    """When a lost lock or a shutdown cancels a handler, the event is neither skipped nor saved as
-    handled, whether the handler then raises or returns.
+    """A consumer with `max_attempts=1` and `on_poison="skip"` cancels a handler because it lost its
+    lock or is shutting down. Whether the handler then raises or returns, the event is not skipped
+    and its offset is not saved.
     """
     await store.stream("s").publish(1)
     begun = []
@@ -207,8 +209,8 @@ async def test_no_event_starts_after_the_lease_is_lost(engine, store, consume, c
 async def test_a_consumer_that_paused_until_its_lease_ran_out_starts_no_event(
     engine, store, consume, seen, clock
 ):
-    """If the lease has all but expired while events were being read, the consumer stops being live
-    and does not handle them.
+    """Reading events takes a consumer 29 seconds of the 30-second lease on its lock. The consumer
+    treats the lock as lost and does not handle the events that it read.
     """
     gate = engine.hold("after", "read")
 

@@ -44,8 +44,9 @@ def soon(monkeypatch):
 async def test_a_repeated_database_error_from_the_handler_counts_as_an_attempt(
     engine, store, consume, soon
 ):
-    """A `DatabaseError` caused by the handler's own invalid argument is retried once for free. The
-    second one counts, so the event is skipped.
+    """A handler raises `DatabaseError` every time for one event, although the database works. The
+    consumer puts the first error down to an outage but counts the second as a failed attempt, so
+    with `max_attempts=1` and `on_poison="skip"` it skips the event.
     """
     await store.stream("s").publish_many([2**70, 1])
     outcomes = []
@@ -69,8 +70,9 @@ async def test_a_repeated_database_error_from_the_handler_counts_as_an_attempt(
 
 
 async def test_a_commit_that_keeps_failing_counts_as_an_attempt(engine, store, consume, soon):
-    """A handler that swallows a failed statement cannot commit. The second such commit counts as an
-    attempt and poisons the event.
+    """On every call, a handler catches a database error in its transaction, so the consumer's
+    commit fails. The first failure uses no attempt but the second does, so with `max_attempts=1`
+    the consumer raises `PoisonedEvent` after two calls.
     """
     await store.stream("s").publish(1)
     calls = []
@@ -88,8 +90,8 @@ async def test_a_commit_that_keeps_failing_counts_as_an_attempt(engine, store, c
 
 
 async def test_handler_database_errors_do_not_count_while_writes_fail(engine, store, consume, soon):
-    """While the consumer's own writes fail too, a handler's `DatabaseError` counts as an outage and
-    uses up no attempt.
+    """A handler raises `DatabaseError` four times while the consumer's own writes fail too. The
+    consumer treats this as an outage, and calls the handler a fifth time despite `max_attempts=1`.
     """
     await store.stream("s").publish(1)
     handler = Failing(DatabaseError("away"), payload=1, times=4)
@@ -101,9 +103,12 @@ async def test_handler_database_errors_do_not_count_while_writes_fail(engine, st
     assert [] == engine.faults["save_offset"]
 
 
-async def test_isolated_database_errors_do_not_count_as_attempts(engine, store, consume, soon):
-    """A handler's `DatabaseError` uses up no attempt unless the previous call raised one too, even
-    if the database is back at once.
+async def test_non_consecutive_database_errors_do_not_count_as_attempts(
+    engine, store, consume, soon
+):
+    """A handler raises `DatabaseError` three times for one event, but never twice in a row: other
+    failures come in between. Those three errors use up no attempt, so the event still succeeds with
+    `max_attempts=2`.
     """
     await store.stream("s").publish(1)
     lost = DatabaseError("connection lost")
@@ -153,8 +158,8 @@ async def test_a_failed_subscription_to_notifications_is_retried(
 async def test_a_failed_database_call_is_logged_and_retried(
     engine, store, consume, seen, caplog, call
 ):
-    """When taking or renewing the lock, or reading the offset or events, fails once, the consumer
-    logs a retry and handles the event.
+    """One of a consumer's database calls fails once: taking its lock, renewing it, reading its
+    offset or reading events. The consumer logs that it is retrying, and still handles the event.
     """
     await store.stream("s").publish(1)
     engine.faults[call] += [DatabaseError("away")]
@@ -168,8 +173,8 @@ async def test_a_failed_database_call_is_logged_and_retried(
 async def test_backoff_grows_when_reads_fail_but_the_lock_is_available(
     engine, store, consume, seen, monkeypatch
 ):
-    """When a consumer gets its lock but repeatedly fails to read its offset, the pauses between its
-    retries still double.
+    """A consumer can take its lock, but reading its offset fails three times. The pause before each
+    retry still doubles, instead of being reset by the success with the lock.
     """
     monkeypatch.setattr(Backoff, "FIRST", 0.02)
     await store.stream("s").publish(1)

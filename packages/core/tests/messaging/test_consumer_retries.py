@@ -21,11 +21,12 @@ from alkstore_core.worker import Fail, PoisonedEvent, Retry
     ],
     ids=["error", "Retry", "cancelled"],
 )
-async def test_a_failing_event_blocks_with_backoff(
+async def test_a_failing_event_is_retried_before_later_events(
     engine, store, consume, clock, caplog, error, pauses
 ):
-    """An event whose handler raises is retried after growing pauses, or the delay of `Retry`. Later
-    events wait until it succeeds.
+    """When an event's handler keeps raising, the consumer retries it after pauses that double up to
+    60 seconds, or after the delay given to `Retry`. The next event is handled only once it
+    succeeds.
     """
     await store.stream("s").publish_many([1, 2, 3])
     handler = Failing(error, times=len(pauses))
@@ -50,8 +51,8 @@ async def test_a_failing_event_blocks_with_backoff(
     ids=["Fail", "attempts", "GeneratorExit"],
 )
 async def test_a_poison_event_stops_the_consumer(engine, store, consume, clock, error):
-    """After `max_attempts` failures, or at once on `Fail`, the consumer raises `PoisonedEvent`,
-    saves the preceding offset and releases its lock.
+    """When an event's handler fails `max_attempts` times, or raises `Fail` once, the consumer stops
+    with `PoisonedEvent`. It saves the offset of the previous event and releases its lock.
     """
     await store.stream("s").publish_many([1, 2, 3])
     handler = Failing(error)

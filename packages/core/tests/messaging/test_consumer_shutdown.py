@@ -69,8 +69,9 @@ async def unmoved(go):
 async def test_a_handler_that_ignores_cancellation_is_abandoned(
     engine, store, consume, clock, caplog
 ):
-    """Five seconds after the grace period a consumer returns without the handler, logs that, and
-    keeps the lock so that no other consumer overlaps.
+    """A consumer is stopped, and its handler ignores cancellation. Five seconds after the grace
+    period, the consumer logs this and returns. It keeps its lock, so that no other consumer runs
+    beside that handler.
     """
     await store.stream("s").publish(1)
     begun, go = asyncio.Event(), asyncio.Event()
@@ -97,8 +98,9 @@ async def test_a_handler_that_ignores_cancellation_is_abandoned(
 async def test_an_abandoned_handler_keeps_the_lock_when_saving_the_offset_hangs(
     engine, store, consume, clock
 ):
-    """When a handler ignores cancellation and the final offset save hangs, the consumer still
-    returns and does not release its lock.
+    """A consumer is stopped, its handler ignores cancellation, and saving its offset hangs too.
+    `Consumer.run` still returns, and keeps the consumer's lock because the handler is still
+    running.
     """
     await store.stream("s").publish_many([1, 2])
     begun, go = asyncio.Event(), asyncio.Event()

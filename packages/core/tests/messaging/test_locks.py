@@ -11,8 +11,8 @@ from alkstore_core import (
 
 
 async def test_lock_excludes_others(store):
-    """While one owner holds a lock, `try_lock` returns `None` to others. After the release, the
-    next owner gets a higher token.
+    """While one caller holds a lock, `try_lock` returns `None` to another. After the release, the
+    second caller gets the lock, with a fencing token one higher than the first's.
     """
     lock = await store.try_lock("l", "a", 10)
     assert ("l", "a", 1) == (lock.name, lock.owner, lock.token)
@@ -40,8 +40,8 @@ async def test_locking_again_does_not_extend_the_lease(clock, store):
 
 
 async def test_an_expired_lock_handle_cannot_renew_or_release(clock, store):
-    """After a lease has expired, its handle's `renew` and `release` return `False`, even if the
-    same owner has locked again.
+    """A lock expires, and the same owner takes it again. `renew` and `release` on the old lock
+    object return `False`, and the new one can still be renewed.
     """
     stale = await store.try_lock("l", "a", 10)
     await clock.advance(10)
@@ -65,8 +65,9 @@ async def test_leaving_a_lock_block_releases_the_lock(store):
 
 
 async def test_failed_release_does_not_hide_the_error(engine, store):
-    """If releasing a lock fails after its block raised, the block's error propagates. After a clean
-    block, the release's error does.
+    """Releasing a lock fails at the end of its `async with` block. If the block raised an
+    exception, the caller gets that exception. Otherwise the caller gets the release's
+    `DatabaseError`.
     """
     engine.faults["release_lock"] += [DatabaseError("connection lost")] * 2
     with pytest.raises(ValueError, match="mine"):

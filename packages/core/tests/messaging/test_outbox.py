@@ -83,8 +83,9 @@ async def test_failed_delivery_is_retried_with_backoff(outbox):
 
 
 async def test_a_synchronous_delivery_function_is_rejected_without_redelivery(outbox):
-    """If the delivery function turns out to be synchronous, `run_once` raises but deletes the
-    message, which has already been sent.
+    """When `Outbox.run_once` is given a synchronous delivery function, it calls the function and
+    then raises an error that asks for an async one. The message is deleted, so that it is not sent
+    twice.
     """
     sent = []
     await outbox.enqueue("hello")
@@ -154,8 +155,8 @@ async def test_cancelled_delivery_is_neither_acked_nor_failed(outbox):
 
 
 async def test_a_delivery_that_outlasts_its_claim_is_repeated(clock, outbox):
-    """When a delivery takes longer than its claim, `run_once` still returns `True` and the next
-    call delivers the message again.
+    """When delivering an outbox message takes so long that its claim expires, `run_once` still
+    returns `True`, and the next `run_once` delivers that message again.
     """
     await outbox.enqueue(1)
 

@@ -77,7 +77,9 @@ async def test_enqueue_tx_by_name_uses_the_default_options(store, queue):
 
 
 async def test_enqueue_many_is_one_round_trip_in_order(engine, queue):
-    """A batch costs one call of the engine, and its ids come in input order."""
+    """`enqueue_many` stores three payloads with one engine call, and returns their job ids in the
+    order of the payloads. An empty list makes no call.
+    """
     engine.calls.clear()
 
     assert [1, 2, 3] == await queue.enqueue_many(["a", "b", "c"])
@@ -162,7 +164,7 @@ async def test_an_acked_handle_does_nothing_more(engine, queue):
 
 
 async def test_a_failed_ack_can_be_repeated(engine, queue):
-    """When `ack` raises a database error, the handle stays unsettled and a second `ack`
+    """When `JobHandle.ack` raises a database error, the handle remains usable and a second `ack`
     succeeds.
     """
     handle = await claimed(queue)
@@ -302,8 +304,8 @@ async def test_an_expired_claim_cannot_be_released(clock, queue):
 
 
 async def test_ack_batch_counts_what_it_deleted(clock, store, queue):
-    """`ack_batch` takes handles and ids and returns how many jobs it deleted. It ignores
-    duplicates, unclaimed jobs and those of other workers or queues.
+    """Given a mix of job handles and ids, `ack_batch` deletes only the jobs that this worker has
+    claimed in this queue, and returns their number. A job that is listed twice counts once.
     """
     await queue.enqueue_many(range(6))
     other = store.queue("other")
@@ -325,8 +327,8 @@ async def test_ack_batch_counts_what_it_deleted(clock, store, queue):
 
 
 async def test_ack_batch_ignores_a_stale_handle(clock, queue):
-    """When a job was claimed again, even by the same worker, `ack_batch` acks the new handle but
-    not the old one.
+    """A job's claim expires, and the same worker claims the job again. `ack_batch` acks nothing
+    when given the first claim's handle, and acks the job when given the second's.
     """
     stale = await claimed(queue)
     await clock.advance(11)
@@ -364,8 +366,9 @@ async def test_ack_batch_that_failed_can_be_repeated(engine, queue):
 
 
 async def test_release_batch_releases_and_counts_live_claims(store, queue):
-    """`release_batch` releases and counts this queue's claims, ignores settled handles and those of
-    other queues, and rejects bare ids.
+    """`release_batch` releases the jobs that are still claimed in its queue, and returns their
+    number. It ignores a duplicate handle, an acked job and another queue's job, and raises if given
+    an id instead of a handle.
     """
     await queue.enqueue_many([1, 2, 3])
     a, b, c = await queue.claim_batch("w", 3)
@@ -460,8 +463,8 @@ async def test_jobs_are_listed_by_state_limit_and_id(queue):
 
 
 async def test_redrive_makes_a_fresh_job(queue):
-    """`redrive` turns a dead job into a new one with a new id and no attempts. For an id that is
-    not a dead job it returns `None`.
+    """`redrive` replaces a dead job with one that has a new id and has used no attempts, and
+    returns that id. Given an id that is not a dead job's, it returns `None`.
     """
     handle = await claimed(queue)
     await handle.fail()
@@ -473,8 +476,8 @@ async def test_redrive_makes_a_fresh_job(queue):
 
 
 async def test_purge_dead_deletes_jobs_that_died_before_a_time(engine, clock, queue):
-    """`purge_dead(before=...)` deletes all 1,200 jobs that died before that second, and none that
-    died in it.
+    """When 1,200 jobs have died in the same second, `purge_dead(before=...)` deletes none of them
+    if given that second, and all of them if given the next.
     """
     await queue.enqueue_many(range(1_200), EnqueueOpts(expires=5))
     await clock.advance(5)

@@ -25,8 +25,8 @@ LAST = 9_223_372_036_854_775_807
 def test_past_run_times_are_due_and_the_next_is_one_interval_later(
     next_fire_at, interval, now, fires, then
 ):
-    """Every run time up to and including now is due, and the next one is one interval after the
-    last of those.
+    """For a schedule with a fixed interval, `due_boundaries` returns every run time up to and
+    including now, and also the first run time after now.
     """
     assert due_boundaries(next_fire_at, interval, now) == (fires, then)
 
@@ -40,8 +40,8 @@ def test_64_missed_runs_are_all_due():
 
 
 def test_missed_runs_beyond_64_are_skipped():
-    """When more than 64 runs were missed, the earliest 64 are due and the schedule moves to its
-    first run time after now.
+    """When a schedule has missed more than 64 runs, `due_boundaries` returns only the earliest 64.
+    It skips the rest, and gives the first run time after now as the next.
     """
     due = due_boundaries(1000, 10, 101_005)
     assert len(due.fires) == 64
@@ -51,7 +51,9 @@ def test_missed_runs_beyond_64_are_skipped():
 
 
 def test_a_custom_cap_limits_the_missed_runs():
-    """With `cap=2`, only two missed runs are due and the next run time is still after now."""
+    """When a schedule has missed ten runs, `due_boundaries` with `cap=2` returns only the first
+    two, and a next run time that is after now.
+    """
     assert due_boundaries(0, 1, 9, cap=2) == ((0, 1), 10)
 
 
@@ -69,8 +71,8 @@ def test_the_largest_run_time_is_never_due():
 
 @given(st.integers(-(2**62), 2**62), st.integers(1, 2**40), st.integers(-(2**62), 2**62))
 def test_no_run_time_is_due_twice(next_fire_at, interval, now):
-    """For any schedule, the due run times are distinct and not in the future, and a second call at
-    the same time finds none.
+    """For any schedule, `due_boundaries` returns distinct run times, none in the future. Called
+    again at the same moment with the next run time that it gave, it returns none.
     """
     fires, then = due_boundaries(next_fire_at, interval, now)
     assert due_boundaries(then, interval, now) == ((), then)

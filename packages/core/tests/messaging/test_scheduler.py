@@ -80,8 +80,8 @@ async def test_schedule_is_stored_and_returned(store):
 
 
 async def test_updating_a_schedule_keeps_its_next_run_unless_the_spec_changes(clock, store):
-    """Scheduling a name again with the same spec updates its queue and payload but keeps the next
-    run time. A new spec counts from now.
+    """Calling `Store.schedule` again for an existing name updates the queue and payload. The next
+    run time is kept if the `@every` text is unchanged, and otherwise becomes one interval from now.
     """
     await store.schedule("s", "@every 60s", "q", 1)
     await clock.advance(30)
@@ -126,8 +126,8 @@ async def test_nothing_fires_without_a_runner(clock, engine, store):
 
 
 async def test_each_run_time_enqueues_one_job(clock, engine, store, run):
-    """At each of a schedule's run times the scheduler enqueues one job, with the schedule's options
-    and queue defaults for the rest.
+    """While `run_schedules` runs, a 10-second schedule enqueues one job every 10 seconds. The job
+    has the options given to the schedule, and default values for all others.
     """
     await store.schedule("s", "@every 10s", "q", {"n": 1}, ScheduleOpts(max_attempts=7, expires=5))
     run()
@@ -178,9 +178,9 @@ async def test_fired_jobs_wake_workers(clock, engine, store, run):
         assert "q" == (await wakes.recv()).channel
 
 
-async def test_nearer_schedule_wakes_a_sleeping_leader(clock, engine, store, run):
-    """A schedule that is added while the leader sleeps fires on time, even if it is due before the
-    leader would have woken.
+async def test_a_new_schedule_wakes_the_sleeping_scheduler(clock, engine, store, run):
+    """While `run_schedules` is sleeping for 20 seconds, a schedule that is due in one second is
+    added. Its job is enqueued after that one second.
     """
     run()
     await asleep(clock, 1_020)
@@ -192,8 +192,10 @@ async def test_nearer_schedule_wakes_a_sleeping_leader(clock, engine, store, run
     await until(lambda: fired(engine) == 1)
 
 
-async def test_stop_releases_the_leadership(engine, store, run):
-    """When its token is stopped, `run_schedules` releases the scheduler lock and returns `None`."""
+async def test_stopping_the_scheduler_releases_its_lock(engine, store, run):
+    """`run_schedules` holds a lock so that only one scheduler is active. When its `StopToken` is
+    stopped, `run_schedules` releases that lock and returns `None`.
+    """
     runner = run()
     await leading(engine)
     assert "__alkstore_scheduler" == (await store.locks())[0].name
@@ -244,8 +246,8 @@ async def test_second_runner_stands_by_and_takes_over(clock, engine, store, run)
 
 
 async def test_standby_takes_over_when_the_lease_expires(clock, engine, store, run):
-    """When a crashed leader still holds the lock, a standby takes over one second after the lease
-    expires and enqueues the missed runs.
+    """A crashed scheduler still holds the scheduler lock. A new scheduler enqueues nothing until
+    that lock has expired, and then enqueues the runs that were missed.
     """
     await engine.auto.acquire("__alkstore_scheduler", "dead", 60)
     await store.schedule("s", "@every 10s", "q", 1)
@@ -271,8 +273,8 @@ async def test_the_leader_renews_its_lease_every_20_seconds(clock, engine, store
 
 
 async def test_lost_lease_raises_and_fires_nothing(clock, engine, store, run):
-    """A leader that wakes only after its lease has expired raises `LeadershipLost` and enqueues no
-    job.
+    """A scheduler oversleeps until the lease on its lock has expired. `run_schedules` then raises
+    `LeadershipLost`, and enqueues no job for the schedule that came due.
     """
     await store.schedule("s", "@every 10s", "q", 1)
     runner = run()
@@ -285,8 +287,8 @@ async def test_lost_lease_raises_and_fires_nothing(clock, engine, store, run):
 
 
 async def test_lease_lost_between_renewal_and_firing_fires_nothing(clock, engine, store, run):
-    """If the lease expires just before the transaction that enqueues a job begins, the scheduler
-    raises `LeadershipLost` and enqueues nothing.
+    """A scheduler is about to enqueue a due job, but beginning the transaction takes so long that
+    the scheduler's lock expires. It raises `LeadershipLost` and enqueues nothing.
     """
     await store.schedule("s", "@every 10s", "q", 1)
     runner = run()
@@ -304,8 +306,8 @@ async def test_lease_lost_between_renewal_and_firing_fires_nothing(clock, engine
 
 
 async def test_a_run_fired_by_another_scheduler_is_not_fired_again(clock, engine, store, run):
-    """If a schedule's next run time has already been advanced when the scheduler tries to advance
-    it, the scheduler enqueues no job.
+    """A scheduler is about to enqueue a due run, but finds that the schedule has meanwhile moved on
+    to its next run time, as if another scheduler had been faster. It enqueues no job.
     """
     schedule = await store.schedule("s", "@every 10s", "q", 1)
     run()
@@ -384,8 +386,10 @@ async def test_a_failing_schedule_does_not_stop_the_others(
     assert [1_020, 1_010, 1_020] == [s.next_fire_at for s in await store.schedules()]
 
 
-async def test_short_outage_does_not_end_the_runner(clock, engine, store, run, monkeypatch):
-    """After three failed lease renewals, the scheduler keeps running and enqueues the due job."""
+async def test_a_short_outage_does_not_stop_the_scheduler(clock, engine, store, run, monkeypatch):
+    """When renewing the scheduler's lock fails three times with a database error, `run_schedules`
+    keeps running and still enqueues the job that is due.
+    """
     monkeypatch.setattr(scheduler_module, "RETRY_S", 0.001)
     await store.schedule("s", "@every 10s", "q", 1)
     runner = run()
@@ -400,7 +404,9 @@ async def test_short_outage_does_not_end_the_runner(clock, engine, store, run, m
 
 
 async def test_a_long_outage_raises_leadership_lost(clock, engine, store, run, monkeypatch):
-    """An outage that outlasts the lease ends a leader with `LeadershipLost`."""
+    """When a scheduler holds the scheduler lock and the database keeps failing for longer than that
+    lock's lease, `run_schedules` raises `LeadershipLost`, caused by the `DatabaseError`.
+    """
     monkeypatch.setattr(scheduler_module, "LEASE_S", 0)
     monkeypatch.setattr(scheduler_module, "RETRY_S", 0)
     engine.faults["list_schedules"] += [DatabaseError("connection lost")] * 100
@@ -411,8 +417,8 @@ async def test_a_long_outage_raises_leadership_lost(clock, engine, store, run, m
 
 
 async def test_a_standby_raises_the_error_of_a_long_outage(engine, store, run, monkeypatch):
-    """When taking the scheduler lock keeps failing for the length of a lease, `run_schedules`
-    raises the `DatabaseError`.
+    """When a scheduler's attempts to take the scheduler lock keep failing with `DatabaseError` for
+    as long as the lock's lease would last, `run_schedules` raises that error.
     """
     monkeypatch.setattr(scheduler_module, "LEASE_S", 0)
     monkeypatch.setattr(scheduler_module, "RETRY_S", 0)
@@ -470,9 +476,9 @@ async def test_runner_inside_a_transaction_is_rejected(store):
             await store.run_schedules(StopToken())
 
 
-async def test_close_does_not_wait_for_a_runner_behind_a_transaction(clock):
-    """While the scheduler waits for an open transaction, `Store.close` returns, and both the
-    scheduler and the commit raise `Closed`.
+async def test_close_does_not_wait_for_a_scheduler_blocked_by_a_transaction(clock):
+    """`run_schedules` is waiting for the write lock, which an open transaction holds. `Store.close`
+    still returns, and both `run_schedules` and the transaction's `commit` then raise `Closed`.
     """
     engine = DictEngine(clock)
     store = Store(engine)

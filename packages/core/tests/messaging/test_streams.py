@@ -205,8 +205,8 @@ async def test_failed_read_loses_no_event(engine, stream):
 
 
 async def test_a_receiver_ends_when_notifications_have_ended_and_reads_fail(engine, stream):
-    """A failed read makes `recv` raise. If the engine's notifications have ended as well, `recv`
-    returns `None` from then on.
+    """When reading a stream fails, a subscription's `recv` raises `DatabaseError`. If reading fails
+    again after the engine has shut down its notifications, `recv` returns `None` from then on.
     """
     async with stream.subscribe("c") as events:
         engine.faults["read"] += [DatabaseError("lost"), DatabaseError("lost")]
@@ -228,7 +228,9 @@ async def test_two_tasks_on_one_receiver_share_the_events(stream):
 
 
 async def test_iteration_ends_with_the_receiver(stream):
-    """`async for` gives events and stops when the receiver is closed."""
+    """An `async for` loop over a stream subscription yields the events in order, and ends when the
+    subscription is closed.
+    """
     await stream.publish_many(range(3))
     offsets = []
     async with stream.subscribe("c") as events:
@@ -241,8 +243,9 @@ async def test_iteration_ends_with_the_receiver(stream):
 
 
 async def test_a_closed_receiver_returns_no_buffered_events(stream):
-    """After a receiver is closed, `recv` returns `None` although events were read ahead. A new
-    subscription gets the unsaved events again.
+    """A stream subscription is closed after returning the first of three events. Its `recv` then
+    returns `None`, although it had already fetched the others. A new subscription starts at the
+    first event again, since no offset was saved.
     """
     await stream.publish_many(range(3))
     async with stream.subscribe("c") as events:

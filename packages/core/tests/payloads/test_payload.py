@@ -168,8 +168,8 @@ def test_every_json_value_round_trips(value):
     ids=range(24),
 )
 def test_a_value_that_json_would_change_is_rejected(value, message):
-    """Encoding a value that would not decode equal, such as a tuple or NaN, raises a `CodecError`
-    that gives its type and path.
+    """Encoding a payload that contains a value which JSON cannot preserve, such as a tuple or NaN,
+    raises a `CodecError` that says what the value is and where it is in the payload.
     """
     with pytest.raises(CodecError) as caught:
         encode_payload(value)
@@ -224,8 +224,8 @@ def test_typed_objects_can_be_nested_in_dicts_and_lists():
 
 
 def test_an_unencodable_field_of_a_typed_object_is_rejected():
-    """A `Decimal` in an untyped field of an attrs instance raises a `CodecError` with its path from
-    the root of the payload.
+    """A payload contains an attrs instance with a `Decimal` in a field of type `Any`. Encoding
+    raises a `CodecError` that gives the field's location, `$.a[0].child`.
     """
     with pytest.raises(CodecError, match=r"type Decimal, found at \$\.a\[0\]\.child in"):
         encode_payload({"a": [Node(decimal.Decimal(1))]})

@@ -24,8 +24,8 @@ VALUES = st.recursive(
 
 @given(VALUES)
 def test_payloads_are_indented_like_the_json_module(value):
-    """`laid_out` gives the same text as `json.dumps` with `indent=2` for any JSON value within the
-    size limit.
+    """`laid_out` formats a stored payload for display. For any JSON value that is short enough to
+    be shown in full, it gives the same text as `json.dumps` with `indent=2`.
     """
     expected = json.dumps(value, ensure_ascii=False, indent=2)
     if len(expected) <= BODY_LIMIT:

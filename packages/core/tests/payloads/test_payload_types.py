@@ -168,8 +168,9 @@ def test_typed_values_round_trip(annotation, value):
     ],
 )
 def test_the_stored_format_is_stable(annotation, value, stored):
-    """Each typed value is encoded as a fixed JSON form, which other releases and languages depend
-    on.
+    """Values such as a UUID, `Decimal` or `timedelta` in a payload's typed field are encoded as
+    exactly the JSON listed here. Other releases and languages read that format, so it must not
+    change.
     """
     assert encode_payload(holder(annotation)(value)) == encode_payload({"x": stored})
 
@@ -206,8 +207,8 @@ def test_the_stored_format_is_stable(annotation, value, stored):
     ],
 )
 def test_a_lossy_value_is_rejected(annotation, value, message):
-    """Encoding raises `CodecError` if decoding would lose data or change the type, as for a
-    subclass in a field declared as its base.
+    """Encoding a payload raises `CodecError` if a field would lose data or change its type when
+    decoded. An example is a subclass instance in a field that is declared as the base class.
     """
     with pytest.raises(CodecError, match=message):
         encode_payload(holder(annotation)(value))
@@ -227,8 +228,8 @@ def test_a_changed_field_without_init_is_rejected():
     ("annotation", "value"), [(int, "1"), (Decimal, 1.5), (dict, {"at": WHEN}), (Any, Refund(1))]
 )
 def test_a_value_must_match_its_annotation(annotation, value):
-    """`to_json` raises `CodecError` if the value would not decode to itself under the given
-    annotation.
+    """`to_json(value, annotation)` raises `CodecError` if decoding with that annotation would not
+    give the value back, as for the string "1" declared as `int`.
     """
     with pytest.raises(CodecError):
         to_json(value, annotation)
@@ -281,8 +282,9 @@ def test_every_well_typed_value_round_trips(typed, data):
 @settings(max_examples=200, deadline=None)
 @given(st.recursive(TYPED | LOSSY, _unions, max_leaves=4), st.data())
 def test_every_value_is_preserved_or_rejected(typed, data):
-    """With subclasses and arbitrary unions, encoding either raises `CodecError` or stores a payload
-    that decodes with every field intact.
+    """Payloads are generated with random field types, including unions and subclasses that are hard
+    to preserve. Each one is either rejected with `CodecError` on encoding, or decoded without
+    losing data.
     """
     value = holder(typed[0])(data.draw(typed[1]))
     try:
@@ -312,8 +314,9 @@ def test_pydantic_model_configuration_is_honoured(value):
 
 
 def test_an_invalid_union_member_is_not_decoded_as_another():
-    """A payload with an invalid `Gift` field is not decoded as the smaller `Item` of the union. The
-    error names the field but not its value.
+    """`Gift` is a subclass of `Item` with one more field. When JSON with an invalid value in that
+    field is decoded as `Item | Gift`, the result is a `CodecError` and not an `Item`. The error
+    names the field but does not quote its value.
     """
     with pytest.raises(CodecError, match=r"Gift\.until") as caught:
         structure(b'{"price":"1","until":"s3cret"}', Item | Gift)
@@ -322,8 +325,9 @@ def test_an_invalid_union_member_is_not_decoded_as_another():
 
 
 def test_sqlmodel_rows_round_trip():
-    """A SQLModel row round-trips with typed fields, even after a commit expired it. An expired row
-    without a session raises `CodecError`.
+    """A SQLModel row can be encoded as a payload and decoded with the same values, even if its
+    session must first reload it. If the row needs reloading and its session is closed, encoding
+    raises `CodecError`.
     """
     fields = {"id": ID, "total": PRICE, "due": DAY}
     engine = sqlmodel.create_engine("sqlite://")
@@ -342,8 +346,9 @@ def test_sqlmodel_rows_round_trip():
 
 
 def test_attrs_converters_get_a_value_they_accept():
-    """Decoding an attrs class works whether a field's converter expects the raw JSON value or the
-    declared type.
+    """A payload is decoded into an attrs class whose fields have converters. Decoding works both
+    for a converter that needs the raw JSON value, such as `UUID`, and for one that needs the
+    field's declared type, such as `abs` on a `Decimal`.
     """
 
     @attrs.define

@@ -28,8 +28,8 @@ async def test_a_claim_cancelled_in_flight_is_released(engine, store):
 
 
 async def test_a_claim_cancelled_before_its_caller_resumes_is_released(engine, store):
-    """When a task is cancelled after its claim has finished but before it resumes, the job is
-    released with its attempt refunded.
+    """An asyncio task calls `claim_batch`, and is cancelled after the claim has finished but before
+    it receives the result. The job becomes pending again, with no attempt used.
     """
     queue = store.queue("q")
     await queue.enqueue(1)
@@ -49,8 +49,8 @@ async def test_a_claim_cancelled_before_its_caller_resumes_is_released(engine, s
 
 
 async def test_releasing_a_cancelled_claim_wakes_the_queue(engine, store):
-    """When the job of a cancelled claim is released, a receiver of the queue's
-    `wakes()` is woken.
+    """When a `claim_one` call is cancelled after the database has claimed a job, the job is
+    released, and code that waits on the queue's `wakes()` is woken.
     """
     queue = store.queue("q")
     await queue.enqueue(1)
@@ -92,7 +92,9 @@ async def test_an_error_in_a_cancelled_claim_is_logged(engine, store, caplog):
 
 
 async def test_close_waits_for_cancelled_claims_to_be_released(engine):
-    """`Store.close` releases the job of a cancelled claim before it closes the engine."""
+    """A `claim_one` call is cancelled after the database has claimed a job, and the store is then
+    closed. `Store.close` releases that job before it closes the engine.
+    """
     store = Store(engine)
     await store.open()
     queue = store.queue("q")
@@ -112,8 +114,8 @@ async def test_close_waits_for_cancelled_claims_to_be_released(engine):
 
 
 async def test_releasing_a_cancelled_claim_waits_for_the_write_lock(engine, store):
-    """While a transaction holds the write lock, the job of a cancelled claim is released only after
-    that transaction ends.
+    """A `claim_one` call that has claimed a job is cancelled while a transaction holds the store's
+    write lock. The job is released only after that transaction has ended.
     """
     queue = store.queue("q")
     await queue.enqueue(1)
@@ -132,8 +134,8 @@ async def test_releasing_a_cancelled_claim_waits_for_the_write_lock(engine, stor
 
 
 async def test_a_late_release_does_not_affect_a_newer_claim(engine, clock, store):
-    """If a cancelled claim is released only after another worker has claimed the job again, the
-    newer claim stays valid.
+    """A `claim_one` call is cancelled, and releasing its job takes so long that the claim expires
+    and another worker claims the job. That worker can still ack it.
     """
     queue = store.queue("q", QueueOpts(visibility_timeout_s=5))
     await queue.enqueue(1)
@@ -172,8 +174,8 @@ async def test_cancelled_claims_leave_no_task_behind(engine, store):
 async def test_a_handle_is_unusable_after_a_release_with_an_unknown_outcome(
     engine, store, how, batch
 ):
-    """After a release is cancelled or raises, every call on the handle does nothing, because
-    another worker may hold the same attempt of the job.
+    """When releasing a job is cancelled or raises, the job may already belong to another worker.
+    Later calls on the old `JobHandle`, such as `ack`, therefore do nothing and return `False`.
     """
     queue = store.queue("q")
     await queue.enqueue(1)

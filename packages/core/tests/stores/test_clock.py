@@ -60,8 +60,8 @@ async def test_manual_time_is_clamped_to_64_bits():
 
 
 async def test_sleepers_have_run_when_advance_returns():
-    """When `advance` returns, the tasks that came due have resumed, earliest first, and later ones
-    are still asleep.
+    """Several asyncio tasks sleep on a `ManualClock`. When `advance` returns, those whose time has
+    come have resumed, earliest first, and the others are still asleep.
     """
     clock = ManualClock(start=1000)
     log = Log(clock)
@@ -87,9 +87,9 @@ async def test_a_sleeper_is_not_woken_early():
     assert task.done()
 
 
-async def test_the_parent_of_a_sleeper_has_run_too():
-    """When `advance` returns, a task that awaits a sleeper through `asyncio.wait_for` or
-    `asyncio.wait` has resumed as well.
+async def test_advance_resumes_a_task_that_awaits_a_sleep_indirectly():
+    """An asyncio task waits for a `ManualClock` sleep through `asyncio.wait_for` or `asyncio.wait`.
+    When an `advance` to the end of that sleep returns, the task has already resumed.
     """
     clock = ManualClock(start=1000)
     seen = []
@@ -131,8 +131,8 @@ async def test_a_loop_of_sleeps_advances_step_by_step():
 
 
 async def test_sleeping_until_a_past_time_yields_to_the_event_loop():
-    """On both clocks, `sleep_until` with a time that has passed lets other callbacks run once and
-    then returns.
+    """Given a time that has already passed, `sleep_until` on a `ManualClock` or a `SystemClock`
+    lets a pending event loop callback run before it returns.
     """
     clock = ManualClock(start=1000)
     for source, past in ((clock, 1000), (clock, -FOREVER), (SystemClock(), 0)):
@@ -154,8 +154,8 @@ async def test_a_cancelled_sleep_leaves_nothing_behind():
 
 
 async def test_a_sleep_cancelled_while_it_is_woken_ends_cancelled():
-    """When a sleeper is woken and cancelled in the same event loop iteration, it ends cancelled and
-    `advance` returns.
+    """An asyncio task that sleeps on a `ManualClock` is cancelled just as `advance` wakes it. The
+    task ends as cancelled, and `advance` does not hang.
     """
     clock = ManualClock(start=1000)
     task = asyncio.create_task(clock.sleep_until(1010))
@@ -167,7 +167,9 @@ async def test_a_sleep_cancelled_while_it_is_woken_ends_cancelled():
 
 
 async def test_advance_waits_for_sleepers_on_other_event_loops():
-    """When `advance` returns, due sleepers on the event loops of other threads have resumed."""
+    """Asyncio tasks in three other threads sleep on one `ManualClock`. When an `advance` to their
+    wake-up time returns, all three have resumed.
+    """
     clock = ManualClock(start=1000)
     ready = threading.Barrier(4)
     seen = []
@@ -195,7 +197,9 @@ async def test_advance_waits_for_sleepers_on_other_event_loops():
 
 
 async def test_advance_ignores_a_sleeper_whose_loop_is_closed():
-    """When a sleeper's event loop has been closed, `advance` drops the sleeper and returns."""
+    """A coroutine sleeps on a `ManualClock`, and its event loop is then closed. Advancing to its
+    wake-up time discards that sleep, without hanging or raising.
+    """
     clock = ManualClock(start=1000)
 
     def elsewhere():
@@ -215,7 +219,9 @@ async def test_advance_ignores_a_sleeper_whose_loop_is_closed():
 
 
 async def test_advance_returns_when_a_woken_sleeper_ends_its_loop():
-    """When waking a sleeper makes its thread's event loop finish, `advance` still returns."""
+    """A coroutine in another thread sleeps on a `ManualClock`, and its event loop ends as soon as
+    it wakes. The `advance` that wakes it returns instead of hanging.
+    """
     clock = ManualClock(start=1000)
     ready = threading.Event()
 
@@ -232,8 +238,8 @@ async def test_advance_returns_when_a_woken_sleeper_ends_its_loop():
 
 
 async def test_advance_times_out_if_a_sleepers_loop_is_not_running(monkeypatch):
-    """When a due sleeper's event loop is not running, `advance` moves the time and raises
-    `TimeoutError` instead of hanging.
+    """A coroutine sleeps on a `ManualClock`, and its event loop is then stopped but not closed.
+    Advancing to its wake-up time moves the clock and raises `TimeoutError` instead of hanging.
     """
     monkeypatch.setattr(clock_module, "_SETTLE_TIMEOUT", 0.01)
     clock = ManualClock(start=1000)

@@ -98,8 +98,9 @@ async def test_everything_is_copied_with_its_fields(filled, target):
 
 
 async def test_consumer_offsets_are_mapped_to_the_copied_events(filled, target):
-    """In the target, each consumer's offset is that of the last copied event that it had passed, or
-    0 if there is none.
+    """`copy_store` gives events new offsets, so it translates each consumer's saved offset. In the
+    target, that is the new offset of the last event the consumer had passed, or 0 if it had passed
+    none.
     """
     await copy_store(filled, target)
 
@@ -122,8 +123,8 @@ async def test_the_source_is_only_read(engine, filled, target):
 
 
 async def test_a_finished_copy_leaves_no_marker_or_lock(filled, target):
-    """After a successful copy, the target has neither the progress marker among its schedules nor
-    any lock.
+    """`copy_store` records its progress in a temporary schedule in the target. After a successful
+    copy, the target has only the source's own schedule, and no lock.
     """
     await copy_store(filled, target)
 
@@ -132,8 +133,8 @@ async def test_a_finished_copy_leaves_no_marker_or_lock(filled, target):
 
 
 async def test_map_to_receives_the_old_and_new_id_of_each_row(filled, target):
-    """`map_to` gets each job's and event's kind, name, and old and new number, either as calls or
-    as lines of JSON in a file.
+    """`copy_store` gives jobs and events new numbers, and reports each old and new number to its
+    `map_to` argument. A function gets one call per row, and a file gets one line of JSON.
     """
     calls, lines = [], io.StringIO()
     await copy_store(filled, target, map_to=calls.append)
@@ -147,8 +148,8 @@ async def test_map_to_receives_the_old_and_new_id_of_each_row(filled, target):
 
 
 async def test_progress_is_reported_up_to_the_total(filled, target):
-    """The last `progress` report of the reading, copying and verifying steps has the full row
-    count.
+    """`copy_store` calls its `progress` function while it reads, copies and verifies a store with
+    four jobs. The last call of each of those steps counts all four jobs as done.
     """
     told = []
     await copy_store(filled, target, progress=told.append, batch=1)
@@ -250,8 +251,8 @@ async def test_a_non_empty_target_is_refused(filled, target, other, use):
 @pytest.mark.parametrize("step", ["copying", "verifying"])
 @pytest.mark.parametrize("use", USES)
 async def test_a_source_that_changes_during_the_copy_is_refused(filled, target, use, step):
-    """A write to the source while it is copied or verified raises `CopyRefused`, and the next
-    attempt asks for an empty target.
+    """When the source is written to while `copy_store` is copying or verifying, it raises
+    `CopyRefused`. A second try is refused too, with advice to start with an empty target.
     """
     hits = asyncio.Event()
 
@@ -308,8 +309,9 @@ async def test_a_source_with_an_open_transaction_is_refused(filled, target, writ
 
 
 async def test_an_unfinished_copy_cannot_be_a_source(filled, target, other, engine):
-    """The target of an interrupted copy is reported by `diagnose` and refused as a source, and
-    resuming the copy clears the finding.
+    """When `copy_store` is interrupted, `diagnose` reports the target as an unfinished copy, and
+    copying from it to a third store is refused. Once the copy is finished, `diagnose` reports
+    nothing.
     """
     other.faults["delete_schedule"].append(DatabaseError("no"))
     with pytest.raises(DatabaseError, match="no"):
@@ -338,8 +340,8 @@ async def test_an_unfinished_copy_of_another_source_is_refused(filled, target, o
 
 @pytest.mark.parametrize("payload", [b"1", b'{"source":1}', b"no json"])
 async def test_an_unreadable_progress_marker_is_refused(filled, target, other, payload):
-    """If the target's progress marker has an unknown format, `copy_store` raises `CopyRefused` and
-    blames an incompatible release.
+    """An interrupted `copy_store` leaves a record of its progress in the target. If that record has
+    an unknown format, resuming raises `CopyRefused`, which mentions an incompatible release.
     """
     other.faults["delete_schedule"].append(DatabaseError("no"))
     with pytest.raises(DatabaseError, match="no"):
@@ -351,8 +353,8 @@ async def test_an_unreadable_progress_marker_is_refused(filled, target, other, p
 
 
 async def test_two_copies_into_one_target_do_not_mix(filled, other):
-    """When a second copy finishes while the first is paused, the first raises `CopyRefused` and
-    writes nothing more.
+    """One `copy_store` call is paused midway, and a second one finishes the copy into the same
+    target. When the first continues, it raises `CopyRefused` and writes nothing more.
     """
     stopped, go_on = asyncio.Event(), asyncio.Event()
     steps = []
@@ -495,8 +497,8 @@ async def test_a_batch_size_below_1_is_rejected(filled, target, batch):
 
 
 async def test_pages_shrink_with_large_payloads(store, target, monkeypatch, engine):
-    """With one-megabyte payloads, `copy_store` reduces its page size from 10 rows to 4 to limit
-    memory use.
+    """With `batch=10` and payloads of one megabyte, `copy_store` goes from reading 10 rows at a
+    time to reading 4, to limit its memory use.
     """
     await store.queue("q").enqueue_many(["x" * 1_000_000] * 40)
     limits = []
@@ -537,8 +539,8 @@ def kill_at(engine, moment):
 
 
 async def test_a_copy_resumes_correctly_after_an_interruption_at_any_point(filled, clock):
-    """After being killed before or after any call on the target, a second `copy_store` produces the
-    same data as an uninterrupted copy.
+    """A `copy_store` call is interrupted before or after any one of its database calls on the
+    target. Running it again leaves the same data as an uninterrupted copy would.
     """
     calm = DictEngine(clock)
     async with Store(calm) as target:
@@ -642,8 +644,8 @@ async def opened(*engines):
 )
 @settings(deadline=None, max_examples=60)
 def test_a_copy_keeps_unread_events_and_claim_order(actions, kills, batch):
-    """For random stores and interruptions, source and target end with the same unread events per
-    consumer and the same claim order per queue.
+    """A store with random contents is copied, with random interruptions. Each consumer then has the
+    same unread events in both stores, and each queue's jobs are claimed in the same order.
     """
 
     async def scenario():

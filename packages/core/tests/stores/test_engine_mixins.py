@@ -11,8 +11,9 @@ from alkstore_core import spi
     "part", ["RecordSession", "SearchSession", "BatchSession", "PreviewSession"]
 )
 def test_an_abstract_mixin_can_be_combined_with_session(part):
-    """A mixin that extends one part of `Session` and `ABC` can be combined with `Session`, and its
-    methods take precedence.
+    """An engine's author can derive an abstract mixin from a base class of `spi.Session`, such as
+    `RecordSession`. A class that inherits from the mixin and from `Session` gets the mixin's
+    method.
     """
 
     class Mixin(getattr(spi, part), ABC):

@@ -57,8 +57,8 @@ class Shout(str):
     ],
 )
 def test_anything_becomes_text(error, text):
-    """`storable_error` keeps strings, escapes unstorable characters and gives an exception's type
-    and message, even if its `__str__` fails.
+    """`storable_error` turns any value into text that a database can store. It escapes NUL and lone
+    surrogates, and names an exception's type even if `str` fails on that exception.
     """
     assert storable_error(error) == text
 

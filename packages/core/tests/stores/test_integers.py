@@ -98,8 +98,8 @@ def test_sums_saturate(a, b, total):
 
 @pytest.mark.parametrize(("wanted", "told"), [(EnqueueOpts, "an EnqueueOpts"), (QueueOpts, "a Qu")])
 def test_a_wrong_class_error_uses_the_right_article(wanted, told):
-    """The error of `check_class` says "an EnqueueOpts" but "a QueueOpts", and names the
-    given type.
+    """When `check_class` is given a dict in place of an options object, its error names both types
+    with the correct article: "must be an EnqueueOpts, not dict", but "a QueueOpts".
     """
     with pytest.raises(DatabaseError, match=f"opts must be {told}.*, not dict"):
         check_class("opts", {}, wanted)

@@ -188,8 +188,8 @@ async def test_close_leaves_no_task(engine):
 
 
 async def test_close_waits_for_a_begin_under_way(engine, store):
-    """If the store closes while `begin_tx` is in progress, that call raises `Closed` and its
-    transaction is rolled back first.
+    """When a store is closed while `begin_tx` is in progress, the new transaction is rolled back
+    before the engine closes, and `begin_tx` raises `Closed`.
     """
     gate = engine.hold("after", "begin")
     beginning = asyncio.ensure_future(enter_tx(store))
@@ -325,9 +325,9 @@ async def test_two_stores_in_one_loop_are_independent(clock):
         assert 1 == await one.queue("q").enqueue(1)
 
 
-async def test_check_raises_what_calls_would(engine):
-    """`Store.check` passes on an open store. It raises `Closed` before opening and after closing,
-    and `DatabaseError` on another event loop.
+async def test_check_raises_unless_the_store_is_usable(engine):
+    """`Store.check` returns normally on an open store. It raises `Closed` if the store is not open
+    yet or is closed, and `DatabaseError` if it is called from another event loop.
     """
     store = Store(engine)
     with pytest.raises(Closed, match="not open"):
@@ -345,8 +345,8 @@ async def test_check_raises_what_calls_would(engine):
 
 
 async def test_mark_and_sleep_until_follow_the_injected_clock(store, clock):
-    """With a `ManualClock`, `Store.sleep_until(mark + 10)` returns after the clock has advanced 10
-    seconds, and not after 9.
+    """On a store with a `ManualClock`, `sleep_until(store.mark() + 10)` returns once the clock has
+    advanced 10 seconds, and not after 9.
     """
     mark = store.mark()
     sleeping = asyncio.create_task(store.sleep_until(mark + 10))

@@ -80,8 +80,8 @@ async def test_every_method_rejects_an_invalid_name(engine, store, name):
 
 @pytest.mark.parametrize("name", RESERVED)
 async def test_every_method_rejects_a_reserved_name(engine, store, name):
-    """A queue, stream, outbox, channel, lock or schedule name that starts with `__alkstore_` raises
-    `ReservedName`, without an engine call.
+    """Every method that takes the name of a queue, stream, outbox, channel, lock or schedule raises
+    `ReservedName` if the name starts with `__alkstore_`. The engine is not called.
     """
     tx = await store.begin_tx()
     engine.calls.clear()
@@ -100,9 +100,9 @@ async def test_worker_ids_owners_and_keys_may_use_the_reserved_prefix(store):
     assert 1 == await store.stream("s").publish_with_key("__alkstore_k", 1)
 
 
-def test_bad_names_raise_where_the_handle_is_made(engine):
-    """`queue`, `stream` and `outbox` raise `InvalidName` for an empty name at once, even on a store
-    that is not open.
+def test_an_empty_name_is_rejected_before_the_store_is_opened(engine):
+    """`Store.queue`, `Store.stream` and `Store.outbox` raise `InvalidName` for an empty name as
+    soon as they are called, even on a store that is not open.
     """
     store = Store(engine)
     for make in (store.queue, store.stream, store.outbox):

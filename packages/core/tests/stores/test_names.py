@@ -65,8 +65,8 @@ def test_an_invalid_name_is_rejected(kind, name):
 @pytest.mark.parametrize("kind", LABELS)
 @pytest.mark.parametrize("value", ["", " ", "a\0b", "a\ud800", "x" * 256, None, 7, b"w"])
 def test_an_invalid_label_is_rejected(kind, value):
-    """A worker id, owner, consumer or key that is blank, unstorable, too long or not a string
-    raises `InvalidName`.
+    """`check_label` validates worker ids, lock owners, consumer names and event keys. It raises
+    `InvalidName` for a value that is blank, too long, not a string or impossible to store.
     """
     with pytest.raises(InvalidName):
         check_label(kind, value)
@@ -89,8 +89,8 @@ def test_a_label_may_be_under_the_reserved_prefix(kind):
 
 
 def test_a_name_accepted_as_a_label_is_still_reserved():
-    """A string with the reserved prefix is rejected as a queue name even after it was accepted as
-    an event key.
+    """A string that starts with `__alkstore_` is a valid event key. After it has been accepted as
+    one, using the same string as a queue name still raises `ReservedName`.
     """
     check_label("key", "__alkstore_once")
     with pytest.raises(ReservedName):

@@ -43,8 +43,8 @@ def test_an_outbox_uses_its_own_defaults():
 
 
 def test_calls_without_options_share_one_spec():
-    """Without enqueue options, `OptionResolver.resolve` returns the same `JobSpec` object each
-    time.
+    """`OptionResolver.resolve` combines a queue's options with those of one enqueue. Called twice
+    without enqueue options, it returns the same object instead of building a new one.
     """
     resolver = OptionResolver(QueueOpts())
     assert resolver.resolve() is resolver.resolve()
@@ -124,8 +124,9 @@ def test_queue_options_must_be_64_bit_integers(field, value):
 @pytest.mark.parametrize("field", ["delay", "run_at", "priority", "max_attempts", "expires"])
 @pytest.mark.parametrize("value", [True, 1.0, "1", 9_223_372_036_854_775_808])
 def test_enqueue_options_must_be_64_bit_integers(field, value):
-    """A bool, float, string or too large integer in `EnqueueOpts` raises `DatabaseError`, even in a
-    `run_at` that `delay` overrides.
+    """A bool, float, string or too large integer in a numeric field of `EnqueueOpts` raises a
+    `DatabaseError` that names the field. That includes a `run_at` that is unused because `delay` is
+    set.
     """
     with pytest.raises(DatabaseError, match=field):
         PLAIN.resolve(EnqueueOpts(**{"delay": 1, field: value}))

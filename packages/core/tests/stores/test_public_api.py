@@ -128,9 +128,9 @@ def parameters(function):
 
 
 @pytest.mark.parametrize("kind", SURFACE, ids=lambda kind: kind.__name__)
-def test_the_contracts_names_and_signatures_are_there(kind):
-    """Each public class has every method that the contract lists, with the listed parameters and
-    defaults.
+def test_public_methods_have_the_expected_signatures(kind):
+    """This file lists the methods that each public class must have. Each of those methods exists,
+    with exactly the listed parameters and defaults.
     """
     expected = SURFACE[kind]
 
@@ -138,9 +138,9 @@ def test_the_contracts_names_and_signatures_are_there(kind):
 
 
 @pytest.mark.parametrize("kind", READABLE, ids=lambda kind: kind.__name__)
-def test_the_contracts_properties_are_there(kind):
-    """The attributes that the contract lists as properties, such as `JobHandle.job`, are properties
-    and not methods.
+def test_public_properties_are_not_methods(kind):
+    """Public attributes that users read without calling them, such as `JobHandle.job`, are defined
+    as properties.
     """
     assert isinstance(inspect.getattr_static(kind, READABLE[kind]), property)
 
@@ -168,9 +168,9 @@ ABSENT = {
 
 
 @pytest.mark.parametrize("name", ABSENT)
-def test_methods_that_the_contract_excludes_do_not_exist(name):
-    """Methods that the contract deliberately omits, such as `claim_tx` or `commit` on a joined
-    transaction, do not exist.
+def test_deliberately_omitted_methods_do_not_exist(name):
+    """Methods that the public API leaves out on purpose do not exist. For example, a transaction
+    has no `claim_tx`, and a wrapper around the application's own transaction has no `commit`.
     """
     assert [] == [kind.__name__ for kind in ABSENT[name] if hasattr(kind, name)]
 
@@ -183,7 +183,7 @@ def test_subscribe_has_no_auto_save_option():
 
 
 def test_everything_that_is_exported_exists():
-    """Each name of `__all__` can be imported."""
+    """Every name in `alkstore_core.__all__` is an attribute of that package."""
     assert [] == [n for n in alkstore_core.__all__ if not hasattr(alkstore_core, n)]
 
 

@@ -66,8 +66,9 @@ async def test_enqueue_tx_rejects_objects_that_are_not_queues(store):
 
 
 def test_a_str_enum_member_is_treated_as_a_queue_name(blocking):
-    """`enqueue_tx` does not mistake a `StrEnum` member for a queue object, even if its enum has a
-    member named like the attribute `SyncQueue.wrapped`.
+    """When `enqueue_tx` is given a `StrEnum` member as its queue, the job goes to the queue of that
+    name. This holds even if the enum has a member called `wrapped`, which is also an attribute of
+    `SyncQueue`.
     """
     names = enum.StrEnum("names", ["mail", "wrapped"])
     with blocking.transaction() as tx:
@@ -77,8 +78,8 @@ def test_a_str_enum_member_is_treated_as_a_queue_name(blocking):
 
 
 def test_enqueue_tx_applies_the_options_of_a_sync_queue(blocking):
-    """In a `SyncStore` transaction, `enqueue_tx` and `enqueue_many_tx` store the options of the
-    given queue, and a stream is rejected.
+    """When `enqueue_tx` or `enqueue_many_tx` is given a `SyncQueue` in a synchronous transaction,
+    the jobs get that queue's options. A stream in place of the queue raises `InvalidName`.
     """
     queue = blocking.queue("q", SHORT)
     with blocking.transaction() as tx:

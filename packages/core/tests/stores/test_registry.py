@@ -74,8 +74,8 @@ def test_scheme_chooses_the_engine(installed, clock, scheme, url):
     ],
 )
 def test_missing_engine_is_named_with_its_install_line(installed, url, advice):
-    """For a URL without an installed engine, `open_store` raises an error that says what to install
-    or fix, and omits the password.
+    """When no installed engine supports a URL, `open_store` raises an error that names the package
+    to install, or says what is wrong with the URL. The error omits the URL's password.
     """
     with pytest.raises(DatabaseError) as caught:
         open_store(url)

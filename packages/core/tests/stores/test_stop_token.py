@@ -68,8 +68,8 @@ async def test_a_finished_wait_leaves_nothing_behind():
 
 
 async def test_a_wait_cancelled_while_it_is_woken_ends_cancelled():
-    """When a token is stopped and its waiter is cancelled in the same event loop iteration, the
-    task ends cancelled and the token still works.
+    """An asyncio task that waits on a `StopToken` is cancelled right after `stop`, before it can
+    resume. The task ends as cancelled, and a later `wait` still returns.
     """
     token = StopToken()
     task = asyncio.create_task(token.wait())

@@ -99,9 +99,9 @@ async def test_leaving_the_block_rolls_back(engine, store):
     assert 1 == await store.queue("q").enqueue(2)
 
 
-async def test_committed_block_keeps_what_was_committed(engine, store):
-    """Leaving a `begin_tx` block after `commit` makes no further engine call, and so no
-    rollback.
+async def test_leaving_a_committed_block_does_not_roll_back(engine, store):
+    """When a `begin_tx` block is left after `tx.commit()`, no rollback or other call is sent to the
+    engine.
     """
     async with store.begin_tx() as tx:
         await tx.enqueue_tx("q", 1)
@@ -149,7 +149,9 @@ async def test_with_tx_returns_the_value(engine, store):
 
 
 async def test_with_tx_rolls_back_on_cancellation(engine, store):
-    """A cancelled `with_tx` leaves nothing, and re-raises the cancellation."""
+    """When `with_tx` is cancelled after its function has enqueued a job, the job is rolled back,
+    `CancelledError` propagates and the next write succeeds.
+    """
     inside = asyncio.Event()
 
     async def work(tx):
@@ -213,8 +215,9 @@ async def test_dropped_handle_rolls_back(engine, store, call):
 
 
 async def test_dropped_handle_rolls_back_though_all_tasks_are_cancelled(engine, store):
-    """A garbage-collected transaction is rolled back even if its cleanup task is cancelled before
-    it starts, as frameworks may do.
+    """When an open transaction is garbage-collected, the store starts an asyncio task to roll it
+    back. The rollback happens even if that task is cancelled at once, as a framework may do to all
+    tasks.
     """
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", 1)
@@ -231,8 +234,9 @@ async def test_dropped_handle_rolls_back_though_all_tasks_are_cancelled(engine, 
 
 
 async def test_task_that_dropped_its_handle_waits_for_the_rollback(engine, store):
-    """A write just after the same task dropped its transaction handle waits for the rollback and
-    succeeds, instead of being rejected.
+    """An asyncio task drops its last reference to an open transaction, and then enqueues a job on
+    the store. The enqueue waits for the automatic rollback and succeeds, instead of being rejected
+    as a deadlock.
     """
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", "lost")
@@ -245,8 +249,8 @@ async def test_task_that_dropped_its_handle_waits_for_the_rollback(engine, store
 
 
 async def test_handle_dropped_after_a_failed_call_rolls_back(engine, store):
-    """A transaction whose handle is dropped after a failed call is still garbage-collected and
-    rolled back.
+    """A write in a transaction fails, and the caller drops the transaction without ending it. After
+    a garbage collection, the transaction is rolled back and the write lock is free.
     """
     engine.faults["insert_jobs"].append(DatabaseError("disk full"))
     tx = await store.begin_tx()
@@ -435,8 +439,9 @@ async def test_cancelled_call_rolls_the_transaction_back(engine, store):
 
 
 async def test_a_call_queued_behind_a_cancelled_one_is_rejected(engine, store):
-    """When a call on a transaction is cancelled, the next call waiting on that transaction raises
-    without reaching the engine.
+    """Two asyncio tasks write through one transaction, so the second write waits for the first.
+    When the first task is cancelled, the second write raises `DatabaseError` without reaching the
+    engine.
     """
     gate = engine.hold("before", "insert_jobs")
     tx = await store.begin_tx()
@@ -452,8 +457,8 @@ async def test_a_call_queued_behind_a_cancelled_one_is_rejected(engine, store):
 
 
 async def test_with_tx_raises_if_its_function_swallowed_a_cancelled_call(engine, store):
-    """If a `with_tx` function catches the timeout of a call and returns normally, `with_tx` raises
-    instead of appearing to commit.
+    """A function given to `with_tx` times out during `enqueue_tx`, catches the `TimeoutError` and
+    returns. `with_tx` raises `DatabaseError` instead of appearing to have committed.
     """
     engine.hold("after", "insert_jobs")
 

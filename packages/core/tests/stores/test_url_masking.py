@@ -57,8 +57,9 @@ def test_unescaped_passwords_are_fully_masked(template):
 
 
 def test_hiding_locals_clears_only_the_frames_of_the_new_error():
-    """`hiding_locals` clears the local variables in the traceback of an error raised inside it, but
-    not those of an error already being handled.
+    """`hiding_locals` keeps passwords out of error reports by clearing the local variables in the
+    traceback of an error raised in its block. An earlier error that is still being handled keeps
+    its variables.
     """
 
     def fail(value):
@@ -89,15 +90,15 @@ def test_without_secrets_masks_only_passwords(text, shown):
 
 
 def test_a_url_in_an_enum_uses_its_value():
-    """Given a member of a string enum, `SecretUrl` equals the member's value instead of
-    its name.
+    """A `SecretUrl` made from a member of a string enum equals the member's value, such as "mem:",
+    and not the member's name.
     """
     assert SecretUrl(enum.Enum("Urls", {"MAIN": "mem:"}, type=str).MAIN) == "mem:"
 
 
 def test_hiding_locals_does_not_close_a_suspended_generator():
-    """When an error's traceback includes a suspended generator, as of a pool's background task,
-    `hiding_locals` leaves that generator usable.
+    """`hiding_locals` clears the local variables in an error's traceback. If one of those frames
+    belongs to a suspended generator, the generator can still be resumed afterwards.
     """
 
     def background():

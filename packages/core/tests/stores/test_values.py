@@ -83,7 +83,9 @@ def test_option_classes_have_the_documented_defaults():
 
 @pytest.mark.parametrize("cls", VALUES)
 def test_value_classes_are_slotted_and_keyword_only(cls):
-    """Every value class takes its fields by keyword only, and has no `__dict__`."""
+    """Each of the library's data classes, such as `Job` and `EnqueueOpts`, takes its fields only as
+    keyword arguments and has no `__dict__`.
+    """
     assert all(field.kw_only for field in attrs.fields(cls))
     assert "__dict__" not in dir(cls)
 
@@ -103,8 +105,8 @@ def test_values_are_frozen(value):
 
 
 def test_new_job_equals_a_job_from_the_constructor():
-    """`new_job` builds, from positional fields, a `Job` with the same equality, hash and `repr` as
-    the constructor's.
+    """`new_job` builds a `Job` from the columns of a database row. The result equals a `Job(...)`
+    with the same values, and has the same hash and `repr`.
     """
     job = new_job(*ROW)
     assert type(job) is Job
@@ -150,7 +152,9 @@ def test_payloads_are_read_as_a_type():
 
 
 def test_a_payload_of_another_type_is_refused():
-    """`payload_as` raises `CodecError` on a mismatch."""
+    """`payload_as` on a job or an event raises `CodecError` if the stored payload does not match
+    the requested type.
+    """
     with pytest.raises(errors.CodecError):
         JOB.payload_as(list)
     with pytest.raises(errors.CodecError):
@@ -225,7 +229,8 @@ def test_errors_with_a_message_survive_pickling(error):
     ],
 )
 def test_standing_gives_the_status_of_a_job_at_a_time(changes, now, standing):
-    """`Job.standing` is exact to the second: a claim is live through its expiry second, and an
-    unclaimed job is expired from its own.
+    """`Job.standing(now)` gives a job's status, such as "ready" or "delayed", exactly to the
+    second. A claim is still valid in the second of its expiry, whereas a job without a valid claim
+    is "expired" as soon as `now` reaches its `expires_at`.
     """
     assert standing == attrs.evolve(JOB, **changes).standing(now)

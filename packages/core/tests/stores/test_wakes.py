@@ -80,8 +80,8 @@ async def test_cancelled_recv_loses_no_wake(store):
 
 
 async def test_a_reconnect_wakes_every_receiver(engine, store):
-    """When the engine reconnects, channel and queue receivers each get a wake on the reserved
-    reconnect channel.
+    """When the engine reports that it has reconnected, code that waits on `listen` or on a queue's
+    `wakes()` gets a wake whose channel is `RECONNECTED`.
     """
     async with store.listen("x") as wakes, store.queue("q").wakes() as due:
         engine.signals.fire_all(Fired.RECONNECTED)
@@ -92,8 +92,8 @@ async def test_a_reconnect_wakes_every_receiver(engine, store):
 
 @pytest.mark.parametrize("kind", ["listen", "wakes", "subscribe"])
 async def test_stop_token_ends_a_receiver(store, kind):
-    """When its token is stopped from another thread, a receiver returns `None` from then on, and so
-    does a new one with that token.
+    """A receiver from `listen`, `wakes` or `subscribe` is given a `StopToken`, which another thread
+    then stops. From then on `recv` returns `None`, also on a new receiver with the same token.
     """
     stop = StopToken()
     make = {
@@ -131,8 +131,8 @@ async def test_close_ends_a_receiver(store):
 
 @pytest.mark.parametrize("way", ["close", "drop", "cancel"])
 async def test_receivers_leave_nothing_behind(engine, store, way):
-    """After 300 receivers with a stop token are closed, dropped or cancelled, no task, subscription
-    or token waiter remains.
+    """After 300 receivers that share a `StopToken` are closed, garbage-collected or cancelled, none
+    of their asyncio tasks or subscriptions remain, and nothing waits on the token.
     """
     before = asyncio.all_tasks()
     stop = StopToken()
@@ -185,7 +185,9 @@ async def test_queue_wakes_on_enqueue_and_retry(store):
 
 
 async def test_delayed_job_wakes_when_due(clock, store):
-    """The receiver wakes when the nearest delayed job comes due."""
+    """When a job that was enqueued with a 30-second delay comes due, a receiver of its queue's
+    `wakes()` is woken and the job can be claimed.
+    """
     queue = store.queue("q")
     async with queue.wakes() as wakes:
         await queue.enqueue(1, EnqueueOpts(delay=30))
@@ -224,8 +226,8 @@ async def test_outbox_wakes_by_its_backing_queue(store):
 
 
 async def test_one_query_finds_the_due_times_of_all_queues(engine, store):
-    """The store makes one `next_due` query for all queues that have receivers, and none while there
-    is no receiver.
+    """While code waits on `wakes()`, the store asks the engine when the next job is due. It makes
+    one such query for three receivers on two queues, and none before the first receiver exists.
     """
     await store.queue("a").enqueue(1)
     assert "next_due" not in engine.calls
@@ -249,8 +251,8 @@ async def test_a_burst_of_enqueues_causes_few_due_time_queries(engine, store):
 
 
 async def test_a_woken_worker_claims_before_due_times_are_queried_again(engine, store, monkeypatch):
-    """After an enqueue wakes a receiver, its claim runs before the store makes another `next_due`
-    query.
+    """When an enqueue wakes a receiver of the queue's `wakes()`, the receiver can claim the job
+    before the store repeats its background query for the time of the next due job.
     """
     monkeypatch.setattr("alkstore_core._runtime.queue_wakes.ASK_AGAIN", 1e6)
     monkeypatch.setattr("alkstore_core._runtime.queue_wakes.ASK_AT_MOST", 3600)
@@ -266,9 +268,9 @@ async def test_a_woken_worker_claims_before_due_times_are_queried_again(engine, 
         assert 1 == engine.calls.count("next_due")
 
 
-async def test_timer_survives_a_failing_database(clock, engine, store, caplog):
-    """When the query for due times fails, the error is logged once and a queue's receiver still
-    gets the wake of an enqueue.
+async def test_an_enqueue_still_wakes_when_the_due_time_query_fails(clock, engine, store, caplog):
+    """When the store's background query for the time of the next due job fails, the error is logged
+    once, and an enqueue still wakes a receiver of the queue's `wakes()`.
     """
     engine.faults["next_due"] += [DatabaseError("connection lost")] * 2
     queue = store.queue("q")
@@ -286,8 +288,8 @@ async def test_timer_survives_a_failing_database(clock, engine, store, caplog):
 async def test_closing_the_store_before_the_first_due_time_query_logs_nothing(
     engine, store, caplog
 ):
-    """If the store closes right after `wakes()` is entered, no `next_due` query is made and nothing
-    is logged.
+    """`Queue.wakes()` starts a background query for the time of the next due job. If the store is
+    closed before that query has begun, it is never made and nothing is logged.
     """
     async with store.queue("q").wakes():
         await store.close()
@@ -298,9 +300,9 @@ async def test_closing_the_store_before_the_first_due_time_query_logs_nothing(
     assert 0 == engine.calls.count("next_due")
 
 
-async def test_engine_that_closes_a_topic_ends_queue_receivers(engine, store):
-    """When the engine closes its subscriptions, a waiting `recv` on a queue's receiver returns
-    `None`.
+async def test_a_queue_receiver_ends_when_the_engine_ends_notifications(engine, store):
+    """When the engine shuts down its notifications, a `recv` that is waiting on a queue's `wakes()`
+    returns `None` instead of hanging.
     """
     async with store.queue("q").wakes() as wakes:
         task = waiting(wakes)
@@ -312,8 +314,9 @@ async def test_engine_that_closes_a_topic_ends_queue_receivers(engine, store):
 
 @pytest.mark.parametrize("begun", [False, True])
 async def test_queue_receivers_whose_tasks_are_cancelled_end(store, begun):
-    """When the store's background tasks are cancelled from outside, its queue receivers end, and a
-    new receiver works normally.
+    """When other code cancels the background asyncio tasks behind `Queue.wakes()`, `recv` on the
+    existing receivers returns `None`. A receiver created afterwards is woken by an enqueue as
+    usual.
     """
     before = asyncio.all_tasks()
     async with store.queue("x").wakes() as wakes, store.queue("y").wakes() as others:
@@ -330,8 +333,9 @@ async def test_queue_receivers_whose_tasks_are_cancelled_end(store, begun):
 
 
 async def test_queue_receivers_whose_timer_is_cancelled_end(store, clock):
-    """When the timer for due jobs is cancelled, existing queue receivers end, and a new receiver is
-    still woken for a delayed job.
+    """The store has a background task that watches for delayed jobs coming due. If it is cancelled,
+    `recv` on an existing `Queue.wakes()` receiver returns `None`, and a new receiver is still woken
+    when a job comes due.
     """
     async with store.queue("x").wakes() as wakes:
         store._runtime.queue_wakes._timer.cancel()

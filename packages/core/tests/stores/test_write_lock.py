@@ -55,8 +55,8 @@ async def test_waiting_transactions_begin_in_arrival_order(store, slot):
 
 
 async def test_consecutive_waiting_writes_share_one_queue_entry(store, slot):
-    """Autocommit writes that queue for the write lock back to back share one entry, and all writers
-    still run in arrival order.
+    """Writes and transactions line up for the write lock behind an open transaction. Two
+    consecutive writes take one place in the line, and everything runs in the order of arrival.
     """
     log = []
     tx = await store.begin_tx()
@@ -71,8 +71,8 @@ async def test_consecutive_waiting_writes_share_one_queue_entry(store, slot):
 
 
 async def test_writes_run_concurrently_while_no_transaction_is_open(engine, store, slot):
-    """Without an open transaction, autocommit writes reach the engine concurrently and do not take
-    the write lock.
+    """While no transaction is open, three concurrent enqueues all reach the engine at the same
+    time, and none of them takes the write lock.
     """
     gate = engine.hold("before", "insert_jobs")
     tasks = [asyncio.create_task(store.queue("q").enqueue(n)) for n in range(3)]
@@ -83,9 +83,9 @@ async def test_writes_run_concurrently_while_no_transaction_is_open(engine, stor
     assert [1, 2, 3] == sorted(await asyncio.gather(*tasks))
 
 
-async def test_reads_do_not_wait(store):
-    """A read succeeds while the same task holds the write lock in a transaction, and does not see
-    the uncommitted job.
+async def test_a_read_does_not_wait_for_an_open_transaction(store):
+    """An asyncio task enqueues a job in a transaction, and reads the queue's statistics through the
+    store before committing. The read returns without waiting, and does not count the job.
     """
     async with store.begin_tx() as tx:
         await tx.enqueue_tx("q", 1)
@@ -122,8 +122,9 @@ async def test_a_second_transaction_in_one_task_is_rejected(store):
 
 
 async def test_a_child_task_waits_for_its_parents_transaction(store, slot):
-    """A write from a task that was created inside a transaction waits for the commit instead of
-    being rejected.
+    """An asyncio task with an open transaction starts a second task, which enqueues a job outside
+    that transaction. The enqueue waits for the commit and succeeds, instead of being rejected as a
+    deadlock.
     """
     async with store.begin_tx() as tx:
         child = asyncio.create_task(store.queue("q").enqueue(1))
@@ -202,8 +203,8 @@ async def test_a_lock_granted_to_a_cancelled_waiter_is_passed_on():
 
 
 async def test_a_multi_writer_engine_has_no_write_lock(clock):
-    """On an engine that allows concurrent writers, one task can hold two transactions and enqueue
-    beside them.
+    """On an engine that allows concurrent writers, one asyncio task can keep two transactions open
+    and still enqueue a job outside both.
     """
     engine = DictEngine(clock, single_writer=False)
     async with Store(engine) as store, store.begin_tx(), store.begin_tx():
@@ -211,8 +212,8 @@ async def test_a_multi_writer_engine_has_no_write_lock(clock):
 
 
 async def test_heartbeats_go_ahead_of_waiting_writers(store, slot):
-    """When the write lock is released, waiting heartbeats run before the transactions and writes
-    that queued earlier.
+    """A transaction, an enqueue and then two heartbeats wait for the write lock. When the lock
+    becomes free, the heartbeats run first although they came last.
     """
     log = []
     await store.queue("q").enqueue(1)
@@ -234,8 +235,9 @@ async def test_heartbeats_go_ahead_of_waiting_writers(store, slot):
 
 
 async def test_tasks_that_act_for_one_thread_are_one_caller(store):
-    """When a task acting for a thread holds a transaction, a write by another task of that thread
-    raises, while an unrelated task waits.
+    """`act_for` marks asyncio tasks as working for one thread. When one such task opens a
+    transaction, an enqueue outside it by another such task raises instead of deadlocking. An
+    unmarked task's enqueue waits for the commit.
     """
     thread = Thread("billing")
 

@@ -108,8 +108,9 @@ def test_enqueue_many_rejects_a_single_value(blocking, given):
 
 
 def test_errors_keep_their_type_and_show_both_sides(blocking):
-    """A synchronous call raises the store's own exception, with a traceback that has both the
-    caller's frames and the store's.
+    """When a `SyncStore` enqueue fails with `CodecError`, the caller gets that same type. Its
+    traceback shows both the calling code and the function that raised it on the store's event loop
+    thread.
     """
     with pytest.raises(CodecError, match="not finite") as caught:
         blocking.queue("q").enqueue(float("nan"))
@@ -247,8 +248,9 @@ def test_transactions_of_two_threads_both_commit(blocking):
 
 
 def test_leaving_a_locks_block_inside_a_transaction_is_refused(blocking):
-    """Leaving a lock's `with` block inside the thread's own transaction raises instead of
-    deadlocking, and the lock can be released later.
+    """A thread with an open transaction reaches the end of a lock's `with` block. Releasing the
+    lock would wait for that transaction forever, so it raises `DatabaseError`. The lock can be
+    released after the transaction.
     """
     lock = blocking.try_lock("l", "me", 60)
     with blocking.transaction(), pytest.raises(DatabaseError, match="releasing the lock"):

@@ -190,8 +190,9 @@ def test_a_receiver_interrupted_as_it_is_returned_is_closed(engine, blocking, la
     ids=["job", "jobs", "queue", "stream", "channel", "lock", "transaction", "block"],
 )
 def test_no_function_is_called_between_getting_a_result_and_returning_it(blocking, take):
-    """CPython raises `KeyboardInterrupt` at function calls, so a `SyncStore` makes none between
-    getting a claim, lock, receiver or transaction and returning it.
+    """Once a `SyncStore` call has obtained a job, lock, receiver or transaction, it returns that
+    without calling any other function. CPython can raise `KeyboardInterrupt` at any call, which
+    would lose the result.
     """
     blocking.queue("q").enqueue_many(["tea", "milk"])
     answered, called = [], []

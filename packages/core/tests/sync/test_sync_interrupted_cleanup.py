@@ -78,8 +78,8 @@ def assert_over(engine, blocking, tx):
 def test_a_block_interrupted_while_its_exit_waits_for_the_loop_rolls_back(
     engine, blocking, busy, begin
 ):
-    """When Ctrl-C arrives while a transaction block's exit is waiting for the busy event loop, the
-    transaction is rolled back.
+    """A `with` block on a `SyncStore` transaction is ending, and waits because the store's event
+    loop is busy. If Ctrl-C arrives during that wait, the transaction is rolled back.
     """
     with pytest.raises(KeyboardInterrupt), getattr(blocking, begin)() as tx:  # noqa: PT012
         tx.enqueue_tx("q", 1)
@@ -92,8 +92,8 @@ def test_a_block_interrupted_while_its_exit_waits_for_the_loop_rolls_back(
 def test_a_commit_or_rollback_interrupted_while_waiting_for_the_loop_rolls_back(
     engine, blocking, busy, end
 ):
-    """When Ctrl-C arrives while `commit` or `rollback` is waiting for the busy event loop, the
-    transaction is rolled back.
+    """`commit` or `rollback` on a `SyncStore` transaction is waiting because the store's event loop
+    is busy. If Ctrl-C arrives during that wait, the transaction is rolled back.
     """
     tx = blocking.begin_tx()
     tx.enqueue_tx("q", 1)
@@ -105,8 +105,9 @@ def test_a_commit_or_rollback_interrupted_while_waiting_for_the_loop_rolls_back(
 
 
 def test_a_receiver_is_closed_even_if_close_is_interrupted(blocking, busy):
-    """When Ctrl-C arrives while a receiver's `close` is waiting for the busy event loop, the
-    receiver still ends.
+    """Closing a receiver from `SyncStore.listen` has to wait because the store's event loop is
+    busy. If Ctrl-C arrives during that wait, the receiver is still closed, and `recv` returns
+    `None`.
     """
     with pytest.raises(KeyboardInterrupt), blocking.listen("c") as wakes:
         busy(SyncReceiver.close)
@@ -115,8 +116,8 @@ def test_a_receiver_is_closed_even_if_close_is_interrupted(blocking, busy):
 
 
 def test_a_lock_is_released_even_if_its_exit_is_interrupted(blocking, busy):
-    """When Ctrl-C arrives while a lock block's exit is waiting for the busy event loop, the lock is
-    still released.
+    """A `with` block on a `SyncStore` lock is ending, and waits because the store's event loop is
+    busy. If Ctrl-C arrives during that wait, the lock is still released.
     """
     with pytest.raises(KeyboardInterrupt), blocking.try_lock("l", "me", 60):
         busy(SyncLock.__exit__)
@@ -126,8 +127,9 @@ def test_a_lock_is_released_even_if_its_exit_is_interrupted(blocking, busy):
 
 @pytest.mark.parametrize("begin", ["transaction", "begin_tx"])
 def test_a_block_interrupted_on_entering_exit_rolls_back(engine, blocking, begin):
-    """When Ctrl-C arrives before the first line of a transaction's `__exit__`, the transaction is
-    rolled back once the exception is handled.
+    """Ctrl-C arrives at the end of a transaction's `with` block, before the first line of
+    `__exit__` has run. The transaction is still rolled back once the caller has caught the
+    `KeyboardInterrupt`.
     """
     tx = None
     try:
@@ -146,8 +148,8 @@ def test_a_block_interrupted_on_entering_exit_rolls_back(engine, blocking, begin
 def test_a_commit_or_rollback_interrupted_before_submission_rolls_back(
     engine, blocking, monkeypatch, end
 ):
-    """When Ctrl-C arrives before `commit` or `rollback` has been submitted to the event loop, the
-    transaction is still rolled back.
+    """Ctrl-C interrupts a synchronous `commit` or `rollback` before it has handed its work to the
+    store's event loop thread. The transaction is still rolled back.
     """
     reach, first = blocking._bridge._reach, []
 
@@ -167,8 +169,9 @@ def test_a_commit_or_rollback_interrupted_before_submission_rolls_back(
 
 
 def test_a_write_after_an_abandoned_commit_waits_for_it(engine, blocking, interrupt):
-    """After two Ctrl-Cs make a thread abandon a slow commit, its next write waits for that commit
-    instead of being rejected.
+    """Two Ctrl-Cs make a thread stop waiting for a slow commit, which continues in the background.
+    The thread's next enqueue waits for that commit and succeeds, instead of being rejected as a
+    deadlock.
     """
     gate = engine.hold("before", "commit")
     thread = interrupt_twice_at(blocking, gate, interrupt)

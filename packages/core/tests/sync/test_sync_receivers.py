@@ -50,8 +50,8 @@ def test_until_idle_yields_events_until_none_arrives(blocking):
 
 
 def test_until_idle_with_a_zero_timeout_loses_no_event(blocking):
-    """Repeated calls of `until_idle(0)` return every event, although each times out before its read
-    can finish.
+    """A stream subscription is polled repeatedly with `until_idle(0)`, whose timeout is too short
+    for a read to finish. Both published events still arrive, once each and in order.
     """
     stream = blocking.stream("s")
     stream.publish_many([1, 2])
@@ -63,9 +63,10 @@ def test_until_idle_with_a_zero_timeout_loses_no_event(blocking):
     assert [1, 2] == seen
 
 
-def test_offsets_are_saved_by_hand(blocking):
-    """A receiver's `save_offset` saves the last event received, or nothing if there was none, and a
-    new subscription continues after it.
+def test_save_offset_saves_the_last_event_received(blocking):
+    """`save_offset` on a synchronous stream subscription saves the offset of the last event
+    received, and a new subscription continues after that event. Before any event is received, it
+    saves nothing.
     """
     stream = blocking.stream("s")
     stream.publish_many([1, 2])
@@ -81,7 +82,9 @@ def test_offsets_are_saved_by_hand(blocking):
 
 
 def test_a_stop_token_ends_the_loop(blocking):
-    """A `for` loop over a receiver ends when another thread stops the receiver's token."""
+    """A `for` loop waits for notifications from `SyncStore.listen`. It ends when another thread
+    stops the `StopToken` that was passed to `listen`.
+    """
     stop = StopToken()
     threading.Timer(0.02, stop.stop).start()
 

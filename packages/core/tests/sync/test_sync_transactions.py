@@ -167,8 +167,9 @@ def test_a_dropped_handle_is_rolled_back(engine, blocking):
 
 @pytest.mark.usefixtures("without_collector")
 def test_a_handle_dropped_after_an_exception_is_rolled_back(engine, blocking):
-    """When an exception abandons an open transaction, it is rolled back once the exception is
-    handled, without the cycle collector.
+    """A function opens a transaction and raises without ending it. Once the exception has been
+    caught, the transaction is rolled back and the next write succeeds, even with the garbage
+    collector disabled.
     """
 
     def fail():

@@ -118,8 +118,9 @@ def test_a_second_signal_ends_the_grace_period(blocking):
 
 
 def test_signals_are_logged_with_their_effect(blocking, caplog):
-    """`SyncStore.run` logs the first signal, the second signal and the end with the same messages
-    and event names as the async `run`.
+    """`SyncStore.run` gets SIGINT twice while a job is running. For the first signal it logs how
+    long running jobs have left, and for the second that it is cancelling them. It then logs
+    "ended".
     """
     caplog.set_level("INFO", "alkstore_core")
     stop = StopToken()
@@ -148,8 +149,8 @@ def test_signals_are_logged_with_their_effect(blocking, caplog):
 
 
 def test_a_signal_after_a_stop_ends_the_grace_period(blocking, caplog):
-    """If the stop token is already stopped, the first SIGTERM makes `SyncStore.run` cancel and
-    release the running job.
+    """`SyncStore.run` has been stopped through its `StopToken`, and is waiting for a running job. A
+    single SIGTERM then makes it cancel that job, release it and return.
     """
     caplog.set_level("INFO", "alkstore_core.worker._service")
     stop = StopToken()
@@ -265,8 +266,8 @@ def test_schedules_run_until_stopped(engine, blocking):
 
 @pytest.mark.parametrize("where", ["entered", "left"])
 def test_a_signal_cancels_a_lifespan_that_hangs(blocking, where):
-    """`SyncStore.run` cancels a lifespan that hangs on startup at the first signal, or on shutdown
-    once a signal ends the grace period.
+    """Under `SyncStore.run`, an app's lifespan hangs. The lifespan is cancelled by one SIGTERM if
+    it hangs on startup, or by two if it hangs on shutdown. In both cases `run` returns.
     """
     told, stop = [], StopToken()
 
@@ -306,8 +307,8 @@ def test_a_signal_cancels_a_lifespan_that_hangs(blocking, where):
 
 
 def test_a_runners_error_is_raised_even_if_the_lifespan_is_cancelled(blocking):
-    """When a consumer fails and signals then cancel a hanging lifespan shutdown, `SyncStore.run`
-    still raises the consumer's error.
+    """A consumer fails with `PoisonedEvent`, and the app's lifespan then hangs on shutdown until
+    two SIGTERMs cancel it. `SyncStore.run` still raises the `PoisonedEvent`.
     """
 
     @contextlib.asynccontextmanager
@@ -331,8 +332,8 @@ def test_a_runners_error_is_raised_even_if_the_lifespan_is_cancelled(blocking):
 
 
 def test_a_signal_after_a_failure_ends_the_grace_period(blocking, caplog):
-    """When a consumer's failure has begun the shutdown, the first SIGTERM cancels and releases the
-    running job, and the failure is raised.
+    """A consumer has failed, so `SyncStore.run` is shutting down and waiting for a worker's running
+    job. A single SIGTERM then cancels and releases that job, and `run` raises the consumer's error.
     """
     caplog.set_level("INFO", "alkstore_core.worker._service")
     begun = StopToken()

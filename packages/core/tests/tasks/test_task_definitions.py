@@ -32,8 +32,8 @@ def _pay(cents: int, order: UUID | None = None, rate: float = 1.0) -> None:
     ],
 )
 def test_an_invalid_option_fails_at_definition(options):
-    """`app.task` raises a `ValueError` that quotes the value for an invalid cron, time zone, limit
-    or interval, or a duplicate name.
+    """Declaring a task with an invalid option, such as a malformed cron expression or a name that
+    is already taken, raises a `ValueError` that quotes the value.
     """
     app = App()
     app.task(_pay, name="taken")
@@ -74,14 +74,16 @@ def test_a_wrong_argument_is_rejected_at_enqueue(arguments, name):
 
 
 def test_a_task_looks_like_its_function():
-    """`help` and other introspection see the function's name and parameters."""
+    """A task has the same `__name__` and `inspect.signature` as the function that it was declared
+    from.
+    """
     task = App().task(_pay)
     assert (task.__name__, inspect.signature(task)) == ("_pay", inspect.signature(_pay))
 
 
 async def test_current_job_works_in_a_directly_called_task():
-    """When a task is called as a plain function, `current_job()` returns a usable stand-in. Outside
-    any task it raises `RuntimeError`.
+    """When a task is called directly instead of being enqueued, `current_job()` still works inside
+    it, and reports a first attempt. Outside any task, `current_job()` raises `RuntimeError`.
     """
     app = App()
 
@@ -114,9 +116,9 @@ async def test_current_job_works_in_a_directly_called_task():
         ("0 * * * *", "10-26", "02:00+02 02:00+01 03:00+01"),
     ],
 )
-def test_cron_times_across_daylight_saving_changes(cron, day, expected):
-    """A cron time that daylight saving skips runs once at the change. A repeated fixed time runs
-    once, while an hourly schedule runs every hour.
+def test_cron_runs_are_neither_lost_nor_doubled_by_daylight_saving(cron, day, expected):
+    """When clocks go forward, a cron job set for the skipped 02:30 runs at 03:00. When they go
+    back, it runs only at the first 02:30, whereas an hourly job runs in both 02:00 hours.
     """
     zone, timetable = ZoneInfo("Europe/Berlin"), Timetable(cron, "Europe/Berlin", 1)
     start = int(datetime.fromisoformat(f"2025-{day}T01:10").replace(tzinfo=zone).timestamp())
@@ -127,8 +129,8 @@ def test_cron_times_across_daylight_saving_changes(cron, day, expected):
 
 
 def test_skipped_times_are_caught_up_once():
-    """Two cron times within the hour that daylight saving skips become a single run, even with
-    catch-up enabled.
+    """A cron schedule is set for 02:00 and 02:30 on a day when clocks jump from 02:00 to 03:00. One
+    run is due at 03:00, not two, even if the schedule may catch up on missed runs.
     """
     three = int(datetime.fromisoformat("2025-03-30T03:00+02:00").timestamp())
     assert Timetable("*/30 2 * * *", "Europe/Berlin", 5).due(three - 3600, three + 10) == [three]
@@ -136,8 +138,8 @@ def test_skipped_times_are_caught_up_once():
 
 @pytest.mark.parametrize(("catch_up", "expected"), [(0, []), (1, [9000]), (2, [8000, 9000])])
 def test_catch_up_limits_the_missed_runs(catch_up, expected):
-    """After downtime, only the latest `catch_up` missed runs are due. A run that is on time is due
-    even with `catch_up=0`.
+    """When a periodic task has missed many runs, only the most recent are due, as many as its
+    `catch_up` option allows. A run that is on time is due even with `catch_up=0`.
     """
     timetable = Timetable(1000, "UTC", catch_up)
     assert timetable.due(0, 9500) == expected

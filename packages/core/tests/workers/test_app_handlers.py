@@ -13,8 +13,8 @@ pytestmark = pytest.mark.usefixtures("every_signal_counts")
 
 
 async def test_an_app_runs_its_handlers(engine, store, start):
-    """`App.run` sends jobs, outbox messages and events to their decorated handlers, with the app's
-    middlewares and each one's concurrency.
+    """`App.run` passes a job, an outbox message and a stream event to the handlers registered for
+    them. The app's middleware wraps the job and the message, but not the event.
     """
     around = []
 
@@ -74,8 +74,8 @@ def app_of_four():
     ],
 )
 async def test_runners_can_be_selected_by_queue_outbox_or_consumer(store, chosen, served):
-    """`App.runners` returns only the runners of the named queues, outboxes and consumers, or all of
-    them if there is no selection.
+    """`App.runners` returns an app's workers and consumers. Given names of queues, outboxes or
+    consumers, it returns only the matching ones, and otherwise all of them.
     """
     runners = app_of_four().runners(store, **chosen)
 
@@ -84,8 +84,9 @@ async def test_runners_can_be_selected_by_queue_outbox_or_consumer(store, chosen
 
 
 async def test_an_app_runs_only_the_selected_queues(store, caplog):
-    """`App.run(queues=[...])` leaves other queues' jobs alone. With an empty list it warns and runs
-    only schedules, or raises if those are off.
+    """`App.run(queues=["mine"])` handles that queue's job and leaves another queue's job pending.
+    With `queues=[]` it warns that only schedules will run, or raises `ValueError` if
+    `schedules=False`.
     """
     app, stop, seen = App(), StopToken(), []
 
@@ -109,8 +110,8 @@ async def test_an_app_runs_only_the_selected_queues(store, caplog):
 
 
 async def test_runners_concurrency_overrides_only_the_apps_default(store):
-    """`App.runners(concurrency=7)` replaces the app's default but not a decorator's own value, and
-    0 is rejected.
+    """`App.runners(concurrency=7)` gives 7 slots to a worker whose handler sets no concurrency,
+    while a handler declared with `concurrency=1` keeps 1. `concurrency=0` raises `ValueError`.
     """
     runners = app_of_four().runners(store, concurrency=7)
 
@@ -143,9 +144,9 @@ async def test_runners_rejects_an_invalid_selection(store, chosen, error, told):
         app_of_four().runners(store, **chosen)
 
 
-async def test_runners_of_an_empty_app(store):
-    """An `App` without handlers has no runners, and selecting a queue from it raises "handles
-    nothing".
+async def test_runners_is_empty_for_an_app_without_handlers(store):
+    """For an `App` without handlers, `App.runners` returns an empty list. Asking for a particular
+    queue raises a `ValueError` that says the app "handles nothing".
     """
     assert [] == App().runners(store)
     with pytest.raises(ValueError, match="handles nothing"):

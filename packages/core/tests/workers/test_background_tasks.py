@@ -30,8 +30,8 @@ async def traced():
 
 
 async def test_start_task_never_starts_eagerly(traced):
-    """With an eager task factory, `start_task` creates its task through that factory, but the task
-    has not finished when the call returns.
+    """On an event loop whose task factory starts tasks eagerly, `start_task` still uses that
+    factory, but returns before the coroutine has run.
     """
     task = start_task(nothing(1))
     assert not task.done()
@@ -68,8 +68,8 @@ async def test_a_background_task_that_returns_fails_the_worker(work, monkeypatch
 
 @pytest.mark.parametrize("name", ["Heartbeat.run", "check for paused queues"])
 async def test_a_cancelled_background_task_fails_the_worker(work, name):
-    """If the heartbeat task or the shared check for paused queues is cancelled, `Worker.run` raises
-    a `RuntimeError` that names it.
+    """When other code cancels one of a worker's background asyncio tasks (sending heartbeats, or
+    checking for paused queues), `Worker.run` raises a `RuntimeError` that names the task.
     """
 
     def named():

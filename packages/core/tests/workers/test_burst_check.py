@@ -5,8 +5,8 @@ from alkstore_core.errors import Closed
 
 
 async def test_a_store_that_closes_during_the_check_is_not_an_error(monkeypatch):
-    """If the backlog check of a burst worker raises `Closed`, as a shard's does under `--max-jobs`,
-    `until_idle` returns without an error.
+    """A `--burst` worker checks whether any jobs remain before it exits. If that check raises
+    `Closed` because a store has just closed, the wait for the remaining jobs ends without an error.
     """
     errors = [Closed("the store is closed")]
 

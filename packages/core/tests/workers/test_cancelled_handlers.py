@@ -109,8 +109,8 @@ class First:
 
 @pytest.mark.parametrize("first", CANCELLED)
 async def test_a_job_whose_handler_cancelled_itself_is_retried(engine, store, runs, first):
-    """A job whose handler cancels its own task is retried, even if the handler returns before
-    noticing, and middlewares see that outcome.
+    """When a handler cancels its own asyncio task, the job is retried, even if the handler returns
+    before `CancelledError` is raised. A middleware also sees the outcome as a retry.
     """
     queue = store.queue("q", QueueOpts(backoff_base_s=10))
     await queue.enqueue_many([1, 2])
@@ -173,8 +173,8 @@ async def test_a_transaction_whose_handler_cancelled_itself_is_rolled_back(
 async def test_a_handler_with_extra_parameters_that_cancels_itself_is_retried(
     engine, store, runs, clock, first
 ):
-    """A handler that also takes a `Job` or `StreamEvent` and cancels its own task fails its
-    attempt, under a worker and a consumer.
+    """A handler that takes a `Job` or `StreamEvent` as well as the payload cancels its own asyncio
+    task. The worker or consumer treats that as a failed attempt, to be retried.
     """
     by_job, by_event = two(first)
     await store.queue("q", QueueOpts(backoff_base_s=10)).enqueue(1)
@@ -190,8 +190,9 @@ async def test_a_handler_with_extra_parameters_that_cancels_itself_is_retried(
 
 @pytest.mark.parametrize("first", DONE)
 async def test_a_handler_that_handles_its_own_cancellation_succeeds(engine, store, runs, first):
-    """A handler that catches its own cancellation, timeout or `TaskGroup` failure and returns has
-    succeeded, under a worker and a consumer.
+    """A handler's asyncio task is cancelled from within: directly, by `asyncio.timeout` or by a
+    `TaskGroup`. If the handler catches the resulting exception and returns, its job or event
+    succeeds.
     """
     await store.queue("q").enqueue_many([1, 2])
     await store.stream("s").publish_many([1, 2])

@@ -36,8 +36,8 @@ def hearing():
 
 @pytest.mark.parametrize("scene", ENDINGS)
 async def test_ending_gives_the_outcome_of_a_job(engine, store, runs, clock, hearing, scene):
-    """For each way a job can end, `ending` gives a middleware the outcome that the worker applies,
-    and whether the job timed out.
+    """A middleware calls `ending()` to learn what will happen to its job. For each way that a
+    handler can end, it gets the outcome that the worker will apply, and whether the job timed out.
     """
     await Scenes(engine, store, runs, clock).play(scene, [hearing])
     outcome, timed_out, _ = ENDINGS[scene]
@@ -48,8 +48,8 @@ async def test_ending_gives_the_outcome_of_a_job(engine, store, runs, clock, hea
 async def test_a_handler_that_returns_after_its_timeout_is_reported_as_retried(
     engine, store, work, clock, hearing
 ):
-    """When a handler swallows the cancellation of its timeout and returns, `ending` reports the job
-    as timed out and retried.
+    """A handler is cancelled for exceeding its timeout, catches the cancellation and returns. A
+    middleware that calls `ending()` is told that the job timed out and will be retried.
     """
     await store.queue("q").enqueue(1)
     begun = []
@@ -83,8 +83,8 @@ EVENTS = {
 
 @pytest.mark.parametrize("scene", EVENTS)
 async def test_ending_gives_the_outcome_of_an_event(store, runs, hearing, scene):
-    """For each way an event's handler can end, `ending` gives a middleware the consumer's outcome:
-    acked, retried or dead.
+    """A consumer's middleware calls `ending()` to learn what will happen to its event. Depending on
+    how the handler ended, it is told that the event is acked, retried or dead.
     """
     error, options, outcome = EVENTS[scene]
     await store.stream("s").publish(1)
@@ -106,8 +106,9 @@ async def test_ending_gives_the_outcome_of_an_event(store, runs, hearing, scene)
 async def test_ending_reports_a_cancelled_event_as_lost_or_released(
     engine, store, runs, clock, hearing, cut, outcome, raised
 ):
-    """When a consumer cancels a handler, `ending` reports `LOST` for a lost lock and `RELEASED` for
-    a shutdown, whatever the handler raises.
+    """A consumer cancels a running handler. A middleware that calls `ending()` gets `LOST` if the
+    consumer lost its lock, or `RELEASED` if it is shutting down, even if the handler raises another
+    error.
     """
     await store.stream("s").publish(1)
     begun = []
@@ -147,15 +148,16 @@ async def test_ending_reports_a_cancelled_event_as_lost_or_released(
     ],
 )
 def test_outside_a_worker_ending_depends_only_on_the_error(error, outcome):
-    """Called outside a worker or consumer, `ending` derives the outcome from the
-    exception alone.
+    """Outside a worker or consumer, `ending(error)` derives a job's outcome from the error alone.
+    For example, `None` gives `ACKED`, `ValueError` gives `RETRIED` and `Fail` gives `DEAD`.
     """
     assert Ending(outcome=outcome) == ending(error)
 
 
 async def test_ends_the_loop_is_false_for_a_handlers_own_exceptions():
-    """`ends_the_loop` is true for a real Ctrl-C or a coroutine being closed, and false for
-    `SystemExit`, a handler's `GeneratorExit` or a thread's `KeyboardInterrupt`.
+    """`ends_the_loop` tells whether an exception must propagate instead of failing a job. It is
+    true for Ctrl-C in the main thread and for Python closing a coroutine. It is false for a
+    `KeyboardInterrupt`, `GeneratorExit` or `SystemExit` that can only be a handler's own.
     """
     task = asyncio.current_task()
     other = asyncio.ensure_future(asyncio.sleep(0))

@@ -9,7 +9,10 @@ from alkstore_core._process.timers import Retrier
 
 
 async def test_backoff_grows_and_resets():
-    """`Retrier` reports each error and doubles its wait up to 2 s. A success resets the wait."""
+    """Each time an `async with` block on a `Retrier` raises `DatabaseError`, the retrier reports
+    the error and sleeps. The sleep doubles from 0.1 s up to 2 s, and goes back to 0.1 s after a
+    success.
+    """
     reported, waits = [], []
 
     async def sleep(seconds):

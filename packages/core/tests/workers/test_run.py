@@ -37,8 +37,8 @@ def handler():
 async def test_workers_consumers_and_schedules_run_until_the_stop(
     engine, store, start, handler, clock
 ):
-    """`run` handles jobs, events and schedules until its token is stopped, and then releases all of
-    its locks.
+    """Given a worker, a consumer and a store's schedules, `run` handles jobs, events and scheduled
+    jobs. When its `StopToken` is stopped, it returns and leaves no lock held.
     """
     await store.schedule("tick", "@every 10s", "q", "tick")
     stop = StopToken()
@@ -66,8 +66,8 @@ async def test_workers_consumers_and_schedules_run_until_the_stop(
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
 async def test_a_signal_stops_and_a_second_one_aborts(engine, store, start, handler, number):
-    """After one SIGTERM or SIGINT, `run` lets the running job continue. A second releases the job,
-    and the old signal handler is restored.
+    """After a first SIGTERM or SIGINT, `run` waits for the running job. A second signal makes it
+    put that job back to pending and return, with the process's previous signal handler restored.
     """
     before = signal.getsignal(number)
     handler.go.clear()
@@ -90,8 +90,8 @@ async def test_a_signal_stops_and_a_second_one_aborts(engine, store, start, hand
 
 @pytest.mark.parametrize("order", list(itertools.permutations(range(3))), ids=str)
 async def test_overlapping_runs_restore_the_original_signal_handlers(store, start, handler, order):
-    """When three `run` calls overlap and end in any order, the last one left still gets SIGTERM,
-    and the original handlers are then restored.
+    """Three `run` calls are active at once, and any two of them are stopped. SIGTERM still stops
+    the third, after which the process has the signal handlers that it had before all three.
     """
     original = signal.signal(signal.SIGTERM, ignore := lambda *_: None)
     interrupting = signal.getsignal(signal.SIGINT)
@@ -136,8 +136,8 @@ async def test_a_signal_handler_installed_during_the_run_is_kept(store, start, h
 
 
 async def test_signals_are_logged_with_their_effect(store, start, handler, caplog):
-    """`run` logs the first signal with the longest grace period, the second as cancelling the
-    running jobs, and then its end.
+    """`run` gets SIGINT twice while a job is running. For the first signal it logs how long running
+    jobs have left, and for the second that it is cancelling them. It then logs "ended".
     """
     caplog.set_level("INFO", "alkstore_core.worker._service")
     handler.go.clear()
@@ -162,8 +162,8 @@ async def test_signals_are_logged_with_their_effect(store, start, handler, caplo
 
 
 async def test_a_signal_after_a_stop_ends_the_grace_period(store, start, handler, caplog):
-    """If the stop token is already stopped, the first SIGTERM makes `run` cancel the running jobs
-    and end.
+    """`run` has been stopped through its `StopToken`, and is waiting for a running job. A single
+    SIGTERM then makes it cancel that job and return.
     """
     caplog.set_level("INFO", "alkstore_core.worker._service")
     handler.go.clear()
@@ -353,8 +353,8 @@ async def test_a_hanging_scheduler_is_abandoned_after_six_seconds(
 async def test_a_hanging_scheduler_and_worker_time_out_concurrently(
     engine, store, start, handler, clock, caplog, unanswered
 ):
-    """When the scheduler and a worker both hang on the database, their shutdown timeouts run in
-    parallel, and both are logged.
+    """`run` is stopped while its scheduler and its worker both hang in database calls. It waits for
+    the two at the same time instead of one after the other, then gives up and logs each.
     """
     gate = engine.hold("before", "claim")
     stop = StopToken()

@@ -30,8 +30,8 @@ async def test_a_job_is_deleted_when_its_handler_returns(engine, store, work):
 
 
 async def test_a_worker_is_woken_by_an_enqueue(engine, store, work):
-    """An idle worker claims twice at startup and then waits, until an enqueue wakes it to handle
-    the new job.
+    """A worker on an empty queue tries to claim twice and then makes no more calls. When a job is
+    enqueued, the worker wakes and handles it.
     """
     done = asyncio.Event()
 

@@ -37,8 +37,9 @@ from alkstore_core.worker import Fail, Retry
 async def test_the_exception_decides_between_retry_and_dead_letter(
     engine, store, work, raised, state, error
 ):
-    """`Fail` dead-letters a job and any other exception retries it. The error is stored, and the
-    worker goes on to the next job.
+    """When a handler raises `Fail`, its job becomes dead, and any other exception leaves the job
+    pending for a retry. Either way, the job stores the error and the worker goes on to the next
+    job.
     """
     queue = store.queue("q", QueueOpts(backoff_base_s=10))
     await queue.enqueue("first")
@@ -113,8 +114,9 @@ def with_a_delay(delay):
 async def test_a_malformed_exception_still_settles_the_job(
     engine, store, work, raised, state, error
 ):
-    """When a handler raises a falsy exception or a broken `Retry` or `Fail`, the job is still
-    retried or dead-lettered instead of staying claimed.
+    """A handler raises a badly behaved exception, such as one that is falsy, or a `Retry` subclass
+    that skips the base constructor. The job still becomes pending or dead instead of staying
+    claimed.
     """
     await store.queue("q", QueueOpts(backoff_base_s=10)).enqueue("first")
 
@@ -137,8 +139,8 @@ class Unspeakable:
 
 @pytest.mark.parametrize("control", [Fail, Retry])
 async def test_an_unprintable_reason_still_settles_the_job(engine, store, work, control):
-    """When `str` fails on the reason of a `Fail` or `Retry`, the job is settled with an error text
-    and the worker handles the next job.
+    """A handler raises `Fail(reason)` or `Retry(reason)`, where `str(reason)` itself raises. The
+    job still gets an error text and does not stay claimed, and the worker handles the next job.
     """
     await store.queue("q").enqueue_many([1, 2])
 

@@ -263,8 +263,9 @@ async def test_a_middleware_that_does_not_await_call_next_fails_the_job(
 
 
 async def test_middlewares_wrap_the_handler(engine, store, work):
-    """Middlewares run in list order, outermost first, with the job's handle, and see the
-    `CodecError` of an undecodable payload.
+    """A worker calls its middlewares in list order, each with the job's handle, and then the
+    handler. When a payload cannot be decoded, the middlewares still run, and `call_next` raises
+    `CodecError`.
     """
     await store.queue("q").enqueue_many([{"to": "ada"}, 5])
     seen = []

@@ -99,9 +99,11 @@ class Extending:
             raise
 
 
-async def test_a_shorter_heartbeat_of_the_handler_is_renewed_in_time(engine, store, work, clock):
-    """After a handler shortens its claim with `heartbeat(30)`, the worker renews it by 30 s every
-    10 s.
+async def test_the_worker_keeps_renewing_a_claim_that_the_handler_shortened(
+    engine, store, work, clock
+):
+    """A handler shortens its job's 300-second claim by calling `heartbeat(30)`. The worker then
+    renews the claim every 10 seconds, so that it does not expire.
     """
     await store.queue("q", QueueOpts(visibility_timeout_s=300)).enqueue(1)
     handler = Extending(30)
@@ -154,8 +156,9 @@ async def test_a_longer_heartbeat_of_the_handler_is_not_shortened(
 async def test_after_concurrent_heartbeats_the_worker_assumes_the_shorter(
     engine, store, work, clock
 ):
-    """When the worker's heartbeat overlaps a shorter one from the handler, the worker schedules the
-    next one in time for the shorter.
+    """A worker's 300-second heartbeat is in progress when the handler calls `heartbeat(30)`. The
+    worker cannot know which was applied last, so it schedules its next heartbeat 10 seconds later,
+    in time for a 30-second claim.
     """
     await store.queue("q", QueueOpts(visibility_timeout_s=300)).enqueue(1)
     begun, beat, extended, go = (asyncio.Event() for _ in range(4))
@@ -241,7 +244,10 @@ async def test_a_handler_is_cancelled_before_its_claim_expires_if_heartbeats_fai
 
 
 async def test_a_late_heartbeat_does_not_interrupt_the_clean_up(engine, store, work, clock):
-    """A handler is cancelled once, although a slow heartbeat reports the lost claim again."""
+    """A heartbeat hangs until the job's claim expires, so the worker cancels the handler. When that
+    heartbeat finally reports the claim as lost, the handler, which is still cleaning up, is not
+    cancelled again.
+    """
     await store.queue("q", QueueOpts(visibility_timeout_s=30)).enqueue(1)
     gate, cleaned_up, tasks = engine.hold("before", "extend"), asyncio.Event(), []
 
@@ -309,8 +315,8 @@ async def test_a_failed_heartbeat_is_retried(
 async def test_a_job_that_takes_too_long_is_cancelled_and_retried(
     engine, store, work, clock, endless
 ):
-    """A handler that exceeds `timeout` is cancelled, its job is retried with a "timed out" error,
-    and the next job starts.
+    """When a handler runs longer than the worker's `timeout`, it is cancelled and its job is left
+    pending for a retry, with a "timed out" error. The worker then starts the next job.
     """
     await store.queue("q", QueueOpts(backoff_base_s=10)).enqueue_many([1, 2])
 
@@ -471,11 +477,11 @@ async def test_an_ack_after_the_claim_expired_is_logged_and_ignored(
     assert job(engine) is not None
 
 
-async def test_a_job_whose_claim_ran_out_before_it_arrived_is_not_started(
+async def test_a_job_whose_claim_is_about_to_expire_is_not_started(
     engine, store, work, clock, endless, caplog
 ):
-    """If a claim's result reaches the worker only a second before that claim expires, the worker
-    logs it and does not start the handler.
+    """The database takes 29 seconds to return a job whose claim lasts 30 seconds. The worker logs
+    that the job was not started, and does not call the handler.
     """
     await store.queue("q", QueueOpts(visibility_timeout_s=30)).enqueue(1)
     gate = engine.hold("after", "claim")

@@ -65,8 +65,8 @@ def crash(store, clock):
 async def test_jobs_run_alone_after_two_crashes_or_before_their_last_attempt(
     store, work, crash, times, max_attempts, expected
 ):
-    """A worker claims jobs one at a time if their claims expired twice, or once with only one
-    attempt left. Otherwise it runs them together.
+    """Three jobs were running when their worker crashed. A new worker runs them one at a time if
+    this has happened twice, or if they have only one attempt left. Otherwise it runs them together.
     """
     await crash("abc", times, max_attempts=max_attempts)
     work(handler := Gated())
@@ -75,9 +75,10 @@ async def test_jobs_run_alone_after_two_crashes_or_before_their_last_attempt(
     assert attempts == [times + (name in expected) for name in "abc"]
 
 
-async def test_other_queues_drain_pause_and_resume(store, runs, work, crash):
-    """A job suspected of crashing waits for running jobs of other queues, and new jobs wait until
-    all suspects have run alone.
+async def test_jobs_that_crashed_twice_run_alone_across_queues(store, runs, work, crash):
+    """Two jobs were running in two worker crashes, so each must now run alone in the process. They
+    wait for another queue's running job to finish, and newer jobs of both queues wait until both
+    have run.
     """
     await crash("ab", 2)
     await store.queue("other").enqueue("x")
@@ -92,11 +93,12 @@ async def test_other_queues_drain_pause_and_resume(store, runs, work, crash):
     await handler.after("b", "cdyz")
 
 
-async def test_a_suspect_waits_for_a_job_that_is_about_to_start(
+async def test_a_job_that_must_run_alone_waits_for_one_about_to_start(
     store, runs, work, crash, monkeypatch
 ):
-    """A job suspected of crashing waits for a job that another worker in the process has claimed
-    but not yet started.
+    """Job A was running in two worker crashes, so it must now run alone in the process. Another
+    worker in the process has claimed job X but not yet started it. A starts only after X has
+    finished.
     """
     claimed, may_start = asyncio.Event(), asyncio.Event()
 
@@ -118,8 +120,9 @@ async def test_a_suspect_waits_for_a_job_that_is_about_to_start(
 
 
 async def test_long_jobs_do_not_stall_the_process(store, runs, work, crash, monkeypatch):
-    """A suspected job and ordinary jobs wait for each other only for a limited time, but two
-    suspected jobs never run together.
+    """Jobs that were running in two worker crashes normally run alone in the process. After a time
+    limit, such a job and ordinary jobs stop waiting for each other and run together. Two jobs from
+    the crashes still never run at once.
     """
     monkeypatch.setattr(_isolation, "DRAIN_S", 0.01)
     monkeypatch.setattr(_isolation, "PAUSE_S", 0.02)
@@ -136,8 +139,9 @@ async def test_long_jobs_do_not_stall_the_process(store, runs, work, crash, monk
 
 
 async def test_a_stopped_worker_passes_its_turn_on(store, runs, work, crash):
-    """When a worker stops while it runs a suspected job alone, the suspected jobs of another queue
-    start once that job has finished.
+    """Two queues have jobs that must run alone in the process because of earlier crashes. The first
+    queue's worker is stopped while it runs one. When that job finishes, the second queue's worker
+    starts one of its own.
     """
     await crash("ab", 2)
     await crash("xy", 2, "other")
@@ -150,8 +154,9 @@ async def test_a_stopped_worker_passes_its_turn_on(store, runs, work, crash):
 
 
 async def test_isolation_resumes_after_a_failed_claim(engine, work, crash):
-    """When a claim fails between suspected jobs, the worker still runs the next one, and still runs
-    it alone.
+    """A worker is running jobs one at a time because they were running in two crashes. When its
+    claim of the next job fails with a database error, it claims again and still runs that job
+    alone.
     """
     await crash("abc", 2)
     work(handler := Gated())
@@ -177,8 +182,9 @@ async def test_ordinary_retries_are_not_isolated(store, work, clock, error, wait
 async def test_retries_without_a_reason_do_not_serialize_a_backlog(
     engine, work, store, clock, caplog
 ):
-    """Jobs whose handler keeps raising `Retry` without a reason store no error, but the worker does
-    not isolate them as crashes.
+    """A handler keeps raising `Retry` without a reason, so its jobs use up attempts and store no
+    error, as they would in a crash. The worker does not treat them as crashed jobs, which it would
+    run one at a time.
     """
     await store.queue("q", QueueOpts(max_attempts=9)).enqueue_many(list("abc"))
     calls = []
@@ -195,9 +201,9 @@ async def test_retries_without_a_reason_do_not_serialize_a_backlog(
     assert "isolation" not in caplog.text
 
 
-async def test_a_job_that_failed_before_the_crash_is_protected(store, work, crash):
-    """A job on its last attempt after a failure and a crash is not claimed until the other job from
-    that crash has finished.
+async def test_a_job_on_its_last_attempt_waits_for_another_from_the_same_crash(store, work, crash):
+    """Jobs A and P were running when their worker crashed. A had also failed once before, so it has
+    only one attempt left. A new worker runs P first, and claims A only after P has finished.
     """
     await store.queue("q").enqueue("a")
     await (await store.queue("q").claim_one("w")).retry("failed", 0)
@@ -223,8 +229,8 @@ def hanging():
 
 
 async def test_a_hung_job_frees_its_slot(engine, store, work, clock, hanging):
-    """A synchronous handler that hangs past its timeout is dead-lettered after two runs, and the
-    healthy job behind it still runs.
+    """In a worker with one slot, a synchronous handler hangs past its timeout on two attempts of a
+    job. That job becomes dead with a "timed out" error, and the next job in the queue still runs.
     """
     handler, calls = hanging
     await store.queue("q").enqueue_many(["hang", "healthy"])
@@ -242,8 +248,9 @@ async def test_a_hung_job_frees_its_slot(engine, store, work, clock, hanging):
 
 
 async def test_too_many_hung_threads_fail_the_worker(store, work, clock, hanging, monkeypatch):
-    """When more handler threads hang than the worker has spare, `Worker.run` raises `RuntimeError`
-    so that the process can be restarted.
+    """A worker has a limited number of spare threads to replace those of synchronous handlers that
+    hang. When more handlers hang than that, `Worker.run` raises `RuntimeError` so that the process
+    can be restarted.
     """
     monkeypatch.setattr(_slots, "SPARE_THREADS", 1)
     handler, calls = hanging

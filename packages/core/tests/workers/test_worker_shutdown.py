@@ -73,8 +73,8 @@ async def test_running_jobs_are_released_after_the_grace_period(
 async def test_a_handler_that_swallows_the_shutdown_cancellation_is_released(
     engine, store, work, clock
 ):
-    """When a handler catches the cancellation at the end of the grace period and returns, its job
-    is released instead of acked.
+    """A stopping worker cancels a handler when the grace period ends, and the handler catches the
+    cancellation and returns. Its job is not acked, but becomes pending again with no attempt used.
     """
     await store.queue("q").enqueue(1)
     begun = asyncio.Event()
@@ -96,8 +96,9 @@ async def test_a_handler_that_swallows_the_shutdown_cancellation_is_released(
 
 
 async def test_abort_ends_the_grace_period(engine, store, work, endless):
-    """Stopping the `abort` token makes a worker release its running job without waiting for the
-    grace period.
+    """A stopping worker is waiting for a running job. When the `StopToken` passed as `abort` is
+    stopped too, the worker puts the job back to pending at once, without waiting out the grace
+    period.
     """
     await store.queue("q").enqueue(1)
 
@@ -147,8 +148,8 @@ async def test_cancelling_run_releases_jobs_at_once(engine, store, work, endless
 async def test_a_claim_that_returns_after_the_worker_has_ended_is_released(
     engine, store, work, clock, monkeypatch
 ):
-    """When a worker ends while its claim is still waiting for the database, the job that the claim
-    later returns is released.
+    """A worker shuts down before the database has answered one of its claims. When the answer
+    finally arrives with a job, that job becomes pending again with no attempt used.
     """
     await store.queue("q").enqueue_many([1, 2])
     silence = asyncio.Event()
@@ -263,8 +264,8 @@ async def test_a_job_still_running_in_a_thread_is_not_released(engine, store, wo
 
 
 async def test_a_handler_that_ignores_cancellation_is_abandoned(engine, store, work, clock, caplog):
-    """Five seconds after the grace period, a worker ends without a handler that ignores
-    cancellation, and leaves its job claimed.
+    """A worker is stopped, and its handler ignores cancellation. Five seconds after the grace
+    period, `Worker.run` returns anyway, and the job stays claimed.
     """
     await store.queue("q").enqueue(1)
     begun, go = asyncio.Event(), asyncio.Event()
@@ -294,8 +295,9 @@ async def test_a_handler_that_ignores_cancellation_is_abandoned(engine, store, w
 
 
 async def test_an_outage_does_not_block_shutdown(engine, store, work, clock, caplog):
-    """When acks keep failing, a stopped worker gives up five seconds after the grace period and
-    logs the unsettled job.
+    """A worker is stopped while its attempts to ack a finished job keep failing. Five seconds after
+    the grace period it gives up, logs that one job "could not be settled", and leaves that job
+    claimed.
     """
     await store.queue("q").enqueue(1)
     engine.faults["ack"] += [DatabaseError("away")] * 10_000
