@@ -82,7 +82,10 @@ async def test_traced_calls_share_commits(store, sql):
 
 
 async def test_statements_are_bounded_by_bytes(store, sql, inserts, monkeypatch):
-    """Large concurrent calls are not merged, and one large call is split but stays atomic."""
+    """When the payloads of an `enqueue_many` or `publish_many` exceed the byte limit of one
+    statement, they are sent as several statements with one commit. Concurrent single calls are
+    divided by the same limit.
+    """
     monkeypatch.setattr(coalescing, "MAX_BYTES", 25_000)
     monkeypatch.setattr(session, "MAX_BYTES", 25_000)
     payloads = [*(str(n) * 10_000 for n in range(6)), "x" * 30_000]

@@ -82,8 +82,8 @@ async def test_only_one_concurrent_ack_of_a_claim_succeeds(store):
 
 
 async def test_a_statement_notifies_once_and_only_if_it_did_something(store, sql):
-    """`enqueue_many` sends one notification for five jobs, and a `retry` of a job that is already
-    acknowledged sends none.
+    """An `enqueue_many` of five jobs sends one notification for the queue. A `retry` that changes
+    nothing, because its job is already acknowledged, sends no notification.
     """
     queue = store.queue("q")
     await queue.enqueue(1)

@@ -83,8 +83,8 @@ async def after(server, seconds):
 
 
 async def test_calls_are_split_over_two_statements_after_a_fast_batch(server):
-    """After a batch that took little time per call, the next concurrent calls are sent as two
-    statements of equal size.
+    """Concurrent calls are merged into batches. If the previous batch took little time per call,
+    the next 40 calls are sent as two statements of 20 calls each.
     """
     second = await after(server, SWIFT / 2)
     assert [MANY / 2, MANY / 2] == await server.sizes()
@@ -93,8 +93,8 @@ async def test_calls_are_split_over_two_statements_after_a_fast_batch(server):
 
 
 async def test_calls_share_one_statement_after_a_slow_batch(server):
-    """After a batch that took long per call, as on a slow disk, the next concurrent calls are sent
-    as one statement.
+    """Concurrent calls are merged into batches. If the previous batch took a long time per call, as
+    on a slow disk, the next 40 calls are all sent as one statement.
     """
     second = await after(server, SWIFT * 2)
     assert [MANY] == await server.sizes()
@@ -103,8 +103,9 @@ async def test_calls_share_one_statement_after_a_slow_batch(server):
 
 
 async def test_a_split_batch_is_timed_over_the_calls_of_both_halves(server):
-    """The time per call of a split batch is computed from the calls of both statements, so the next
-    batch is split too.
+    """Concurrent calls are split over two statements only if the previous batch took little time
+    per call. When a batch ran as two statements, its time per call counts the calls of both, so a
+    fast split batch leads to another split.
     """
     second = await after(server, SWIFT / 2)
     assert [MANY / 2, MANY / 2] == await server.sizes()
@@ -122,7 +123,9 @@ async def test_a_split_batch_is_timed_over_the_calls_of_both_halves(server):
 
 
 async def test_few_calls_are_one_statement(server):
-    """Fewer than `SHARED` concurrent calls are sent as one statement, even after a fast batch."""
+    """When fewer than 20 (`SHARED`) concurrent calls are waiting, they are sent as one statement,
+    even if the previous batch was fast enough for a split over two.
+    """
     first = await after(server, SWIFT / 2)
     await server.sizes()
     server.end(0)
@@ -134,8 +137,8 @@ async def test_few_calls_are_one_statement(server):
 
 
 async def test_calls_are_not_split_while_other_calls_are_waiting(server):
-    """When concurrent calls have two different batch keys, each key gets one statement and neither
-    is split.
+    """When two sets of concurrent calls that cannot be merged with each other are waiting, each set
+    is sent as one statement, even if the previous batch was fast enough for a split over two.
     """
     second = await after(server, SWIFT / 2)
     others = server.call(MANY, "other")

@@ -43,8 +43,9 @@ def calls(store):
 
 @pytest.mark.slow
 async def test_cancelled_calls_leak_no_sessions_or_claims(postgres_url, sql):
-    """After 300 calls are cancelled at random moments, the store has stayed within its pool size,
-    no transaction is open, and the jobs of cancelled claims can be claimed again.
+    """After 300 store calls are cancelled at random moments, no transaction is left open and the
+    store has no extra connections. Jobs that a cancelled call had claimed are ready again, without
+    having used an attempt.
     """
     chance = random.Random(3)
     async with PostgresStore(postgres_url, opts=PostgresOpts(pool_size=5)) as store:

@@ -12,7 +12,9 @@ from alkstore_postgres._connection.pool import own_engine
 
 
 async def test_a_cancelled_setup_closes_the_connection(postgres_url):
-    """Cancelling a new connection while its "connect" event handler runs closes the connection."""
+    """When a task is cancelled while it opens a connection and SQLAlchemy's "connect" event handler
+    is still running, the half-opened connection is closed.
+    """
     engine, opened = own_engine(postgres_url, PostgresOpts()), asyncio.Queue()
 
     @event.listens_for(engine.sync_engine, "connect")
@@ -30,8 +32,8 @@ async def test_a_cancelled_setup_closes_the_connection(postgres_url):
 
 
 async def test_terminate_ends_an_unfinished_close(postgres_url):
-    """`terminate` closes the socket even while a graceful `close` is still waiting for a running
-    statement to be cancelled.
+    """A connection is running a long statement, and a graceful `close` has started but not
+    finished. Calling `terminate` on the connection closes its socket at once.
     """
     engine = own_engine(postgres_url, PostgresOpts())
     raw = await connect_like(engine)

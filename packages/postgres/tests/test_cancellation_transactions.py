@@ -79,8 +79,9 @@ async def test_cancelling_consecutive_transactions_leaks_no_lock(store, sql, how
 
 
 async def test_a_lost_connection_does_not_reconnect(store, sql):
-    """After a cancelled statement has invalidated `tx.connection`, further statements raise instead
-    of opening a new transaction that would keep its locks.
+    """A statement on `tx.connection` is cancelled, which invalidates the connection, and the
+    application rolls back. A further statement raises instead of reconnecting, so no lock is left
+    behind.
     """
     await sql.execute("CREATE TABLE bank AS SELECT 0 AS balance")
     tx = await store.begin_tx()

@@ -62,8 +62,8 @@ async def claimed(queue, n=1):
 
 
 async def test_later_claims_resume_from_the_cursor(always, behind, store):
-    """After a slow claim has set a cursor, later claims find their jobs after the cursor,
-    in order.
+    """After a slow claim, the store remembers the last job claimed (the cursor). The following
+    claims search from that job instead of from the start of the queue, and return jobs in order.
     """
     queue = store.queue("q")
     await queue.enqueue_many(range(6))
@@ -75,8 +75,9 @@ async def test_later_claims_resume_from_the_cursor(always, behind, store):
 
 @pytest.mark.parametrize("opts", [EnqueueOpts(priority=1), EnqueueOpts(run_at=1)])
 async def test_a_new_job_that_sorts_before_the_cursor_is_claimed_next(always, behind, store, opts):
-    """A job with a higher priority or an earlier run time, enqueued after the claim cursor was set,
-    is claimed next.
+    """A store resumes each claim from the last job that it claimed (the cursor). A new job that
+    belongs before that position, because of its priority or run time, is still the next one
+    claimed.
     """
     queue = store.queue("q")
     await queue.enqueue_many(range(4))
@@ -91,8 +92,9 @@ async def test_a_new_job_that_sorts_before_the_cursor_is_claimed_next(always, be
 async def test_a_job_committed_late_by_an_older_transaction_is_claimed_next(
     always, store, postgres_url
 ):
-    """A job from a long transaction is claimed as soon as it commits, although the claim cursor has
-    moved past its position.
+    """A transaction enqueues a job and stays open while newer jobs are claimed. Once it commits,
+    its job is claimed next, although claims resume from a remembered position (the cursor) beyond
+    that job.
     """
     queue = store.queue("q")
     async with store.begin_tx() as tx:
@@ -109,8 +111,8 @@ async def test_a_job_committed_late_by_an_older_transaction_is_claimed_next(
 
 
 async def test_a_released_or_retried_job_before_the_cursor_is_claimed_next(always, postgres_url):
-    """A job that is released or retried after the claim cursor has passed it is claimed before the
-    jobs after the cursor.
+    """A store resumes each claim from the last job that it claimed (the cursor). When an earlier
+    job is released or retried without a delay, that job is claimed again before any later one.
     """
     async with PostgresStore(postgres_url, clock=ManualClock(1_700_000_000)) as store:
         queue = store.queue("q")
@@ -123,8 +125,8 @@ async def test_a_released_or_retried_job_before_the_cursor_is_claimed_next(alway
 
 
 async def test_expired_claims_before_the_cursor_are_claimed_first(always, postgres_url):
-    """Jobs whose claims expire after the claim cursor has passed them are claimed again before the
-    jobs after the cursor.
+    """A store resumes each claim from the last job that it claimed (the cursor). When the claims on
+    earlier jobs expire, those jobs are claimed again before any later one.
     """
     clock = ManualClock(1_700_000_000)
     async with PostgresStore(postgres_url, clock=clock) as store:
@@ -139,8 +141,8 @@ async def test_expired_claims_before_the_cursor_are_claimed_first(always, postgr
 async def test_a_job_skipped_while_locked_is_claimed_when_no_others_remain(
     always, store, postgres_url
 ):
-    """A job that was locked when the claim cursor passed it is claimed once no jobs are left after
-    the cursor.
+    """A claim skips a job that another transaction has locked, and later claims resume beyond that
+    job. Once unlocked, the skipped job is claimed when the queue has no other jobs left.
     """
     queue = store.queue("q")
     await queue.enqueue_many(range(4))
@@ -157,8 +159,9 @@ async def test_a_job_skipped_while_locked_is_claimed_when_no_others_remain(
 async def test_jobs_claimed_after_the_cursor_are_returned_if_the_rescan_fails(
     always, monkeypatch, store
 ):
-    """If the scan from the start of the queue fails, a claim returns the jobs that it already took
-    after the cursor. If it took none, it raises.
+    """A claim finds too few jobs after its remembered position (the cursor), so it searches again
+    from the start of the queue. If that second search fails, the claim returns the jobs that it
+    already took, and raises only if it took none.
     """
     queue = store.queue("q")
     await queue.enqueue_many(range(3))
@@ -178,8 +181,8 @@ async def test_jobs_claimed_after_the_cursor_are_returned_if_the_rescan_fails(
 
 
 async def test_a_deadlock_in_the_middle_of_a_claim_is_retried(always, monkeypatch, store):
-    """When a claim's second statement is aborted by a deadlock, it is retried, and the jobs from
-    both statements are returned once each.
+    """A claim takes some jobs with one statement, and its second statement, which looks for more,
+    fails with a deadlock. The claim is retried and returns every job exactly once.
     """
     queue = store.queue("q")
     await queue.enqueue_many(range(3))
@@ -200,8 +203,8 @@ async def test_a_deadlock_in_the_middle_of_a_claim_is_retried(always, monkeypatc
 
 
 async def test_an_expired_cursor_is_ignored(always, monkeypatch, store, postgres_url):
-    """Once the claim cursor has expired, a claim scans from the start and finds a job that was
-    skipped while it was locked.
+    """A claim skips a locked job, and the store remembers a position beyond it (the cursor). Once
+    the cursor is too old, the next claim searches from the start and returns the skipped job.
     """
     queue = store.queue("q")
     await queue.enqueue_many(range(4))
@@ -217,9 +220,10 @@ async def test_an_expired_cursor_is_ignored(always, monkeypatch, store, postgres
 
 
 @pytest.mark.parametrize("seed", range(6))
-async def test_each_claim_takes_the_best(always, behind, postgres_url, seed):
-    """During random enqueues, releases, retries and acks by two stores with claim cursors, every
-    claim returns the first job by priority, run time and id.
+async def test_each_claim_returns_the_first_job_in_order(always, behind, postgres_url, seed):
+    """Two stores enqueue, claim, release, retry and ack at random, and each resumes its claims from
+    a remembered position. Every claim still returns the job that is first by priority, run time and
+    id.
     """
     chance = random.Random(seed)
     clock = ManualClock(1_700_000_000)
@@ -259,8 +263,9 @@ async def test_each_claim_takes_the_best(always, behind, postgres_url, seed):
 
 
 async def test_a_claim_from_the_cursor_reads_few_pages(store, sql, postgres_url):
-    """While an old snapshot keeps 10,000 finished jobs, a claim from the cursor reads less than a
-    quarter of the pages that a claim from the start does.
+    """An open snapshot keeps the rows of 10,000 finished jobs from being vacuumed. A claim that
+    resumes from the last job claimed (the cursor) reads under a quarter as many pages as a claim
+    from the start of the queue.
     """
     queue = store.queue("q")
     await queue.enqueue("x")
@@ -292,8 +297,8 @@ async def test_a_claim_from_the_cursor_reads_few_pages(store, sql, postgres_url)
 async def test_a_job_rescheduled_during_the_claim_does_not_set_the_cursor(
     always, store, sql, postgres_url
 ):
-    """The claim statement returns no cursor position for a job that was updated after its snapshot,
-    and returns one for each other job.
+    """The claim statement returns a position with each job, from which later claims can resume (the
+    cursor). For a job whose run time changed while the statement ran, it returns no position.
     """
     queue = store.queue("q")
     await queue.enqueue_many(range(4))
@@ -312,8 +317,8 @@ async def test_a_job_rescheduled_during_the_claim_does_not_set_the_cursor(
 
 
 async def test_the_cursor_is_the_last_job_that_has_a_position(store):
-    """`ClaimCursors.put` sets the cursor to the last claimed job that came with a cursor position,
-    and leaves it unchanged if none did.
+    """`ClaimCursors.put` records where the next claim resumes. Given claimed jobs of which only
+    some have a position, it records the last job that has one. If none has one, it changes nothing.
     """
     queue = store.queue("q")
     await queue.enqueue_many(range(3))
@@ -330,7 +335,9 @@ async def test_the_cursor_is_the_last_job_that_has_a_position(store):
 
 
 async def test_a_cursor_keeps_no_payload(store):
-    """A claim cursor holds only numbers, so it does not keep a job's payload in memory."""
+    """The position that a store remembers after a claim (the cursor) consists only of numbers, so
+    it does not keep the claimed job's payload in memory.
+    """
     queue = store.queue("q")
     await queue.enqueue("x")
     (handle,) = await queue.claim_batch("w", 1)

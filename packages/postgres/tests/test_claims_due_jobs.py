@@ -60,8 +60,9 @@ async def claim(store, shares):
 
 @shapes
 async def test_a_burst_is_promoted_in_steps_and_sorted_once(store, sql, clock, shares, used):
-    """When 120 delayed jobs come due at once, claims mark them ready a few at a time, sort all due
-    jobs only once, and return them in order.
+    """When 120 delayed jobs come due at once, successive claims return them in order. The claims
+    move only a few jobs at a time to the ready state, and the expensive sort of all due jobs runs
+    once.
     """
     ids = await store.queue("a").enqueue_many([1] * 120, EnqueueOpts(delay=1))
     await clock.advance(1)
@@ -77,8 +78,8 @@ async def test_a_burst_is_promoted_in_steps_and_sorted_once(store, sql, clock, s
 
 @shapes
 async def test_claim_order_holds_throughout_a_burst(store, sql, clock, shares):
-    """While many delayed jobs come due and more are enqueued, every claim returns the best jobs by
-    priority, run time and id.
+    """While many delayed jobs come due and more are enqueued, every claim returns the due jobs that
+    are first by priority, run time and id.
     """
     rng, queue = random.Random(1), store.queue("a")
     for _ in range(25):
@@ -109,9 +110,9 @@ async def test_locked_jobs_hide_no_others(store, sql, clock):
         assert await claim(store, SHAPES["one queue"]) == ids[50:53]
 
 
-async def test_a_claim_that_waited_for_a_promotion_takes_the_best(store, sql, clock):
-    """A claim that waited while another transaction marked the oldest due jobs ready still returns
-    a due job of higher priority first.
+async def test_a_claim_that_waited_for_a_promotion_keeps_priority_order(store, sql, clock):
+    """A claim waits while another transaction moves 50 old, due jobs to the ready state. It then
+    returns a due job of higher priority that was not moved, instead of one of those 50.
     """
     oldest = await store.queue("a").enqueue_many([1] * 50, EnqueueOpts(delay=1))
     urgent = await store.queue("a").enqueue_many([1] * 4, EnqueueOpts(delay=2, priority=1))
@@ -136,7 +137,9 @@ async def spread(store, queues, count):
 
 
 async def test_many_queues_are_promoted_together(store, clock, used):
-    """A claim from 100 queues takes three statements if jobs have come due, and otherwise one."""
+    """When a delayed job comes due in each of 100 queues, the first claim across all the queues
+    needs only three statements. Each later claim needs one.
+    """
     ids, shares = await spread(store, 100, 100)
     await clock.advance(1)
     for start in range(0, 100, 30):
@@ -146,8 +149,9 @@ async def test_many_queues_are_promoted_together(store, clock, used):
 
 
 async def test_a_burst_among_many_queues_keeps_the_order(store, sql, clock, monkeypatch):
-    """With jobs coming due in eight queues, a claim keeps priority order despite a burst in one
-    queue, a locked job and the limit on queues per statement.
+    """Delayed jobs come due in eight queues, which is more than one statement may make ready, and
+    one queue has 200 extra. A claim across the queues returns the highest-priority job first and
+    then the oldest ones, skipping a locked job.
     """
     monkeypatch.setattr(promotion, "MOST_QUEUES", 3)
     (held, *ids), shares = await spread(store, 8, 30)
@@ -161,8 +165,9 @@ async def test_a_burst_among_many_queues_keeps_the_order(store, sql, clock, monk
 
 @pytest.mark.parametrize("promotes", [True, False])
 async def test_a_claim_holds_no_queue_while_it_waits_for_one(store, sql, clock, used, promotes):
-    """While a claim from 20 queues waits for another transaction's lock on one, it holds no queue's
-    lock itself, and afterwards it returns every due job.
+    """A claim across 20 queues has to wait because another transaction holds the advisory locks of
+    some of them. While it waits, the claim holds no queue's lock. Afterwards it returns every due
+    job.
     """
     ids, shares = await spread(store, 20, 30)
     await clock.advance(1)

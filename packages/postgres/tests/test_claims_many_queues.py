@@ -72,8 +72,8 @@ def explain(sql, statement, given):
 
 
 async def test_locked_jobs_do_not_break_priority_order_across_queues(store, sql):
-    """When a queue's best jobs are locked, `claim_many` takes another queue's medium-priority jobs
-    before the first queue's low-priority ones.
+    """Queue A has high-priority jobs that another transaction has locked, and low-priority jobs.
+    Queue B has medium-priority jobs. `claim_many` returns B's jobs before A's low-priority ones.
     """
     held = await store.queue("a").enqueue_many(["held"] * 3, EnqueueOpts(priority=9))
     await store.queue("a").enqueue_many(["low"] * 3)
@@ -158,8 +158,8 @@ async def test_concurrent_workers_claim_every_job_once(request, store, clock, me
 
 @shapes
 async def test_the_byte_limit_wakes_other_workers(store, monkeypatch, shares):
-    """A claim that leaves jobs behind because of its byte limit schedules a wake for the queue,
-    since other workers may have skipped those jobs while they were locked.
+    """When `claim_many` reaches its limit on payload bytes and leaves a job unclaimed, it schedules
+    a wake for that queue. Other workers may have skipped the job while the claim had it locked.
     """
     await store.queue("a").enqueue_many(["xxxx"] * 2)
     deferred = []
@@ -195,8 +195,9 @@ async def test_claimed_jobs_survive_a_later_failure(store, sql, monkeypatch):
 
 
 async def test_a_cursor_misses_no_job(cursors, store, sql):
-    """A claim that resumes from a cursor still finds a job that an older transaction commits late,
-    and a job that was locked when the cursor passed it.
+    """`claim_many` resumes from a remembered position in each queue (a cursor). It still finds two
+    jobs before that position: one that was locked earlier, and one whose transaction committed
+    late.
     """
     shares = [Share({"a": 1, "b": 1}, 1)]
     async with store.begin_tx() as tx:
@@ -211,8 +212,9 @@ async def test_a_cursor_misses_no_job(cursors, store, sql):
 
 @pytest.mark.parametrize("shape", ["a share each", "one share"])
 async def test_cursors_skip_what_an_old_snapshot_keeps(cursors, store, sql, postgres_url, shape):
-    """While an old snapshot keeps deleted jobs from being vacuumed, a claim with cursors reads less
-    than a third of the pages that one without them does.
+    """An open snapshot keeps thousands of deleted jobs from being vacuumed. When `claim_many`
+    resumes from a remembered position in each queue (a cursor), it reads under a third as many
+    pages as when it searches from the start.
     """
     session, shares = store._runtime.session(), SHAPES[shape]
     for name in "ab":
@@ -235,8 +237,8 @@ async def test_cursors_skip_what_an_old_snapshot_keeps(cursors, store, sql, post
 
 
 async def test_only_repeated_slow_claims_start_cursors(store, monkeypatch):
-    """`claim_many` starts using cursors only after four slow claims in a row, and one fast claim
-    resets the count.
+    """`claim_many` begins to remember its position in a queue (a cursor) only after four slow
+    claims in a row. A fast claim in between restarts the count.
     """
     monkeypatch.setattr(claim_cursor, "LIFE_SECONDS", 1e9)
     await store.queue("a").enqueue_many(["x"] * 30)

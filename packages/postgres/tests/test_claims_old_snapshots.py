@@ -39,8 +39,9 @@ async def claim(store, queues):
 async def test_claims_do_not_rescan_the_deadlines_of_finished_jobs(
     store, sql, postgres_url, queues
 ):
-    """While an old snapshot keeps the expired claim deadlines of 500 finished jobs, only the claim
-    that sets the cursor reads those index entries.
+    """An open snapshot keeps the index entries of 500 finished jobs whose claim deadlines have
+    passed. The first claim reads those entries while it looks for expired claims, and the next
+    three do not read them all again.
     """
 
     async def entries_read():
@@ -65,8 +66,9 @@ async def test_claims_do_not_rescan_the_deadlines_of_finished_jobs(
 
 
 async def test_a_claim_that_expires_later_is_found(store, queues):
-    """With a claim cursor, a job is claimed again once its claim expires, even if the deadline was
-    the very second of the previous check.
+    """A search for expired claims runs in the very second of a job's claim deadline, when that
+    claim is still valid. The next search, which resumes where that one stopped, finds the job and
+    claims it again.
     """
     clock = store._runtime.engine.clock
     await store.queue("a", OPTS).enqueue_many(range(5))
@@ -83,8 +85,9 @@ async def test_a_claim_that_expires_later_is_found(store, queues):
 def test_a_cursor_lives_longer_after_a_slow_scan_up_to_a_limit(
     queues, monkeypatch, scan, age, expired
 ):
-    """A claim cursor that took a slow scan to find outlives the usual lifetime, but expires after
-    about ten lifetimes however slow the scan was.
+    """A remembered claim position (a cursor) normally expires after `LIFE_SECONDS`. If the scan
+    that found the position was slow, it lasts longer, but has always expired after eleven times
+    that long.
     """
     monkeypatch.setattr(claim_cursor, "LIFE_SECONDS", 1000)
     cursors, found_at = claim_cursor.ClaimCursors(), time.monotonic() - 1000 * age

@@ -113,8 +113,9 @@ async def test_upgrade_names_the_backend_that_holds_the_migration_lock(
 
 
 async def test_sql_prints_a_script_that_creates_the_schema(run, postgres_url):
-    """`sql` needs no database, and running its output creates a schema that passes `check`. From
-    the newest revision, the script is an empty transaction.
+    """`alkstore-postgres sql` prints a script without connecting to a database, and running the
+    script creates a schema that passes `check`. With `--since` set to the newest revision, the
+    script is an empty transaction.
     """
     schema = """It's "printed" 100% \\"""
     printed = run("sql", "--schema", schema, url=None)

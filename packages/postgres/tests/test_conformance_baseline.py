@@ -16,8 +16,8 @@ BY_NAME = {workload.name: workload for workload in WORKLOADS}
 @pytest.mark.slow
 @pytest.mark.parametrize("workload", get_args(RawWorkload))
 def test_plain_asyncpg_does_every_workload(workload, postgres_url, monkeypatch):
-    """Sampling each conformance workload gives a positive rate for both the plain asyncpg baseline
-    and the engine.
+    """The conformance suite compares the engine's speed with a baseline written in plain asyncpg.
+    At a tiny scale, each workload measures a rate above zero for both.
     """
     monkeypatch.setenv(SERVER, postgres_url)
     found = sample(PostgresHarness(), BY_NAME[workload], TINY)
@@ -26,8 +26,8 @@ def test_plain_asyncpg_does_every_workload(workload, postgres_url, monkeypatch):
 
 
 async def test_producers_share_a_pool_of_ten(store, postgres_url, sql):
-    """The baseline's `raw_pool` opens exactly `POOL` connections, and its enqueue stores a job that
-    the store sees as ready.
+    """`raw_pool`, the plain asyncpg producer that the engine's speed is compared with, opens ten
+    connections. A job that it enqueues is counted as ready by a real store.
     """
     count = "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database()"
     before = await sql.fetchval(count)
@@ -38,8 +38,8 @@ async def test_producers_share_a_pool_of_ten(store, postgres_url, sql):
 
 
 async def test_a_raw_claim_takes_the_jobs_that_a_claim_would_take(store, postgres_url):
-    """The plain asyncpg baseline claims the requested number of jobs in the store's order, and its
-    deletes remove them.
+    """`raw_rows`, the plain asyncpg worker that the engine's speed is compared with, claims the
+    first three of five jobs, as a store would. A real store then claims the fourth.
     """
     queue = store.queue("bench")
     ids = await queue.enqueue_many(range(5))

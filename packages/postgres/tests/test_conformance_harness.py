@@ -17,8 +17,8 @@ def harnesses(postgres_url, monkeypatch):
 
 @pytest.mark.slow
 async def test_two_processes_have_two_databases(harnesses):
-    """A notification or a severed connection in one harness's database does not wake a listener in
-    another harness's database.
+    """Two conformance harnesses, as in two test processes, use separate databases. Sending a
+    notification or cutting the connections in one does not wake a listener in the other.
     """
     mine, other = harnesses
     async with (
@@ -44,8 +44,8 @@ async def test_two_processes_have_two_databases(harnesses):
 
 
 async def test_homes_of_one_process_are_in_one_database(harnesses):
-    """Two calls of `home` on one harness return different locations in the same database, because
-    creating a database is slow.
+    """A conformance harness's `home` provides an empty place for one test's tables. Two calls on
+    the same harness give different places inside one database, because creating a database is slow.
     """
     async with harnesses[0].home() as one, harnesses[0].home() as two:
         assert one != two

@@ -81,9 +81,9 @@ async def test_a_quiet_listener_keeps_its_session_busy(postgres_url, sql, monkey
                     await until(lambda: proxy.traffic.count(b"SELECT 1") > 10)
 
 
-async def test_a_lost_sender_keeps_the_listener(store, monkeypatch):
-    """When the pooled connection that sends the listener's test notification is terminated, the
-    listener is not marked as failing.
+async def test_losing_the_test_notifications_sender_does_not_fail_the_listener(store, monkeypatch):
+    """The listener checks itself by having a pooled connection send it a test notification. When
+    that pooled connection is terminated, the listener is not marked as failing.
     """
     store._runtime.engine.signals._listener._liveness = 0.01
     holds, senders = probe.holds, []
@@ -100,8 +100,9 @@ async def test_a_lost_sender_keeps_the_listener(store, monkeypatch):
 
 
 async def test_index_build_warns_without_privileges_but_raises_on_a_lock(caplog):
-    """`build_or_warn` only logs a warning if the role does not own the tables, so Django's
-    `migrate` can go on. A lock timeout raises.
+    """When `build_or_warn` cannot build an index because the role lacks privileges, it logs a
+    warning and returns, so Django's `migrate` can go on. When it cannot get a lock, it raises
+    DatabaseError.
     """
     errors = asyncpg.InsufficientPrivilegeError("no owner"), asyncpg.LockNotAvailableError("busy")
     connect = AsyncMock(side_effect=errors)

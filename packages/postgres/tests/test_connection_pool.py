@@ -143,8 +143,8 @@ async def test_a_worker_limited_to_one_connection_polls(limited_to, postgres_url
 
 
 async def test_transactions_leave_a_connection_for_heartbeats(limited_to):
-    """At the role's connection limit, `begin_tx` raises instead of taking the last connection, so a
-    heartbeat still succeeds.
+    """A role may open three connections, and two are in open transactions. A third `begin_tx`
+    raises instead of taking the last connection, so a job's heartbeat still succeeds.
     """
     opts = PostgresOpts(pool_timeout=0.2)
     async with PostgresStore(await limited_to(3), opts=opts) as store:
@@ -170,8 +170,9 @@ async def test_the_listener_gives_up_its_connection_for_heartbeats(limited_to, c
 
 
 async def test_own_transactions_use_the_spare_connection(limited_to):
-    """With a limit of two connections and an open transaction, an enqueue with a unique key uses
-    the spare connection and still deduplicates.
+    """A role may open two connections, and an open transaction holds one. An enqueue with a unique
+    key needs a transaction of its own, and runs it on the other connection. Repeating the enqueue
+    returns the same job.
     """
     async with PostgresStore(await limited_to(2), opts=PostgresOpts(pool_timeout=2)) as store:
         mail = App(store).task(lambda: None, name="mail").using(unique_key="ada")

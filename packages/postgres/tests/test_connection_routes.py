@@ -40,15 +40,16 @@ def no_defaults(monkeypatch):
     ],
 )
 def test_a_url_matches_only_if_every_connection_parameter_does(url, is_same):
-    """A URL matches a connection's route only if the host, port, database, user and options are all
-    the same.
+    """When deciding whether an open connection leads to the database of a URL, the answer is yes
+    only if host, port, database, user and options all agree. Different spellings of the same values
+    still match.
     """
     assert any(is_same_name(ROUTE, host) for host in hosts_for(ROUTE, url)) is is_same
 
 
 def test_the_environment_supplies_defaults(monkeypatch):
-    """`hosts_for` takes the host, user and database that a URL omits from PGHOST, PGUSER and
-    PGDATABASE.
+    """When a URL omits the host, user and database, `hosts_for` takes them from PGHOST, PGUSER and
+    PGDATABASE to compare the URL with an open connection.
     """
     for name, value in {"PGHOST": "db.test", "PGUSER": "ada", "PGDATABASE": "shop"}.items():
         monkeypatch.setenv(name, value)
@@ -56,8 +57,9 @@ def test_the_environment_supplies_defaults(monkeypatch):
 
 
 def test_two_names_with_tls_may_be_two_databases():
-    """Two host names with one address match without TLS but not with it, because a proxy can choose
-    the database by the name in the handshake.
+    """A connection and a URL use different host names that resolve to one address. Without TLS they
+    count as the same server. With TLS they do not, because a proxy can choose the database by host
+    name.
     """
     encrypted = ROUTE._replace(is_encrypted=True)
     assert resolves_to_peer(ROUTE, "localhost")

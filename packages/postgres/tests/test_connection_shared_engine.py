@@ -75,8 +75,9 @@ async def test_a_transaction_left_open_in_the_pool_is_rolled_back(engine, sql):
 
 
 async def test_a_failing_checkin_handler_does_not_fail_the_call(engine, sql, caplog):
-    """When the application's "checkin" handler raises, the error is logged, and single, batched and
-    transactional enqueues each succeed once.
+    """When the application's "checkin" event handler raises as a connection returns to the pool,
+    the error is only logged. The enqueue that used the connection succeeds, and its job is stored
+    once.
     """
     async with PostgresStore(engine) as store:
         queue = store.queue("q")
@@ -150,8 +151,8 @@ async def test_connections_that_died_in_the_pool_are_replaced(engine, sql):
 
 
 async def test_closing_one_store_does_not_affect_another_on_the_same_engine(engine):
-    """After a second store on the engine has closed, the first still notices an invalidated
-    transaction, and closes cleanly after `engine.dispose`.
+    """Two stores share one SQLAlchemy engine, and one of them closes. The other still notices when
+    the connection of its transaction is invalidated, and raises "lost with its connection".
     """
     async with PostgresStore(engine) as store:
         async with PostgresStore(engine):

@@ -137,8 +137,8 @@ async def test_an_engine_keeps_no_silent_connection(hasty, store, postgres_url):
 
 
 async def test_begin_tx_raises_when_every_begin_ends_the_session(postgres_url):
-    """When each BEGIN terminates the session, `begin_tx` raises after a fixed number of attempts,
-    and transactions work again once that stops.
+    """When the session is terminated every time it sends BEGIN, `begin_tx` raises after a fixed
+    number of attempts. Once BEGIN works again, the same store can commit a transaction.
     """
     async with (
         Fatal(postgres_url) as proxy,

@@ -101,8 +101,8 @@ async def test_connect_timeout():
 
 
 def test_polling_and_listening_options():
-    """`poll_interval` and `listen_url` in the URL are applied, unless `PostgresOpts` already sets
-    either one.
+    """`poll_interval` and `listen_url` in the URL become the store's options. If `PostgresOpts`
+    already sets either option, both URL parameters are ignored.
     """
     url = f"{UNOPENED}?poll_interval=0.1&listen_url=postgres%3A%2F%2Fdirect%2Fd%3Fsslmode%3Dallow"
     expected = PostgresOpts(poll_interval=0.1, listen_url="postgres://direct/d?sslmode=allow")
@@ -141,17 +141,17 @@ def test_url_parameters_set_only_options_left_at_their_default():
         ("u@/d?host=/cloudsql/a:b:c", []),
     ],
 )
-def test_addresses(rest, expected):
-    """`places` combines the URL's address with its `host`, `hostaddr` and `port` parameters,
-    including socket directories.
+def test_address_parameters_are_combined_with_the_urls_host(rest, expected):
+    """When a URL has `host`, `hostaddr` or `port` query parameters, `places` combines them with the
+    URL's own host and port into the addresses to connect to. A host may be a socket directory.
     """
     assert expected == list(places(f"postgres://{rest}"))
 
 
 @pytest.mark.parametrize("password", ["a#b", "a@b", "[a]:b", "a%2Fb", "a+b"])
-def test_credentials(password):
-    """A password with special characters is passed to asyncpg intact, and is left out of the
-    database's description in messages.
+def test_a_password_with_special_characters_is_passed_on_but_not_shown(password):
+    """When a URL's password contains characters such as `#` or `@`, asyncpg receives it intact. The
+    text that names the database in error messages contains no part of it.
     """
     url = f"postgres://me@tenant:{password}@db.invalid/shop"
     credentials = urlsplit(for_asyncpg(url)[0]).netloc.partition("@")[0]
@@ -253,8 +253,8 @@ def test_a_misplaced_password(rest):
 
 @pytest.mark.parametrize(("host", "shown"), [("a", "a:7"), ("a:8", "a:8"), ("a,b", "a,b (port 7)")])
 def test_messages_name_the_port(host, shown):
-    """When the host and port are query parameters, as under Django, the database's description in
-    messages includes the port.
+    """When a URL gives its host and port as query parameters, as under Django, the text that names
+    the database in error messages includes the port.
     """
     assert f"Postgres database d at {shown}" == describe(f"postgres:///d?host={host}&port=7")
 

@@ -80,8 +80,9 @@ async def test_enqueueing_through_the_view_needs_an_explicit_grant(postgres_url,
 async def test_adding_the_view_waits_for_no_writer_and_uses_the_tables_owner(
     postgres_url, sql, role
 ):
-    """The upgrade that adds the enqueue view completes while a write transaction is open. The
-    view's function belongs to the tables' owner, and raises if the view's owner differs.
+    """The upgrade that adds the enqueue view completes while another write transaction is open. The
+    view's trigger function runs as the role that owns the tables, and an insert raises if the view
+    is later given to another role.
     """
     await old_postgres(postgres_url, to="0003")
     for table in "jobs", "records":
@@ -104,8 +105,8 @@ async def test_adding_the_view_waits_for_no_writer_and_uses_the_tables_owner(
 
 @pytest.mark.usefixtures("store")
 async def test_the_view_rejects_a_given_ref_and_replica_sessions(sql):
-    """An insert into the enqueue view raises if it supplies `ref`, or if `session_replication_role`
-    is `replica` and the trigger would not fire.
+    """An insert into the enqueue view raises if it sets the generated `ref` column. It also raises
+    when `session_replication_role` is `replica`, a mode that disables ordinary triggers.
     """
     with pytest.raises(asyncpg.DataError, match="ref is generated"):
         await sql.execute(f"INSERT INTO {VIEW} (task, ref) VALUES ('t', 'mine')")
@@ -129,8 +130,9 @@ async def test_dump_restore_and_rename(postgres_url, sql):
 
 
 async def test_a_late_commit_is_claimed_first(store, sql, monkeypatch):
-    """A job inserted into the view inside a savepoint of a long transaction is claimed next after
-    the commit, although the claim cursor has passed its position.
+    """A transaction inserts a job into the enqueue view inside a savepoint, and stays open while a
+    newer job is claimed. After the commit its job is claimed next, although claims resume from a
+    remembered position beyond it.
     """
     monkeypatch.setattr("alkstore_postgres._ops.claims.SLOW_SECONDS", -1)
     queue = store.queue("t")

@@ -42,8 +42,9 @@ CALLS = {
 
 @pytest.mark.parametrize("call", CALLS)
 async def test_a_lost_claim_changes_nothing(reissued, call):
-    """After a failover has reissued a job's id and attempt, calls with the handle from before
-    change nothing, and the same calls with the current handle succeed.
+    """A failover loses a claimed job, and a new job is claimed with the same id and attempt number.
+    Calls with the lost job's handle fail and leave the new job unchanged, while calls with the new
+    job's handle succeed.
     """
     store, lost, current = reissued
     queue = store.queue("q")
@@ -54,8 +55,8 @@ async def test_a_lost_claim_changes_nothing(reissued, call):
 
 @pytest.mark.parametrize("call", ["ack_batch", "release_batch"])
 async def test_a_batch_with_both_claims_uses_the_current_one(reissued, call):
-    """When a batch has both a handle from before a failover and the current one for the same job
-    id, batch calls act on the current handle, in either order.
+    """After a failover, a lost job's handle and a new job's handle have the same job id. A batch
+    heartbeat, ack or release that is given both acts on the new job, whichever handle comes first.
     """
     store, lost, current = reissued
     queue, mixed = store.queue("q"), [lost[0], *current, lost[1]]
@@ -64,8 +65,9 @@ async def test_a_batch_with_both_claims_uses_the_current_one(reissued, call):
 
 
 async def test_merged_acks_report_to_the_right_caller(reissued):
-    """Of concurrent acks that share a statement, those with handles from before a failover return
-    False, while a current handle and a plain `Claim` succeed.
+    """After a failover, handles of lost jobs have the same job ids as handles of new jobs. When
+    acks for both run concurrently, those for the lost jobs return False and those for the new jobs
+    succeed.
     """
     store, lost, current = reissued
     plain = store._runtime.engine.auto.ack("q", [Claim(2, 1)])

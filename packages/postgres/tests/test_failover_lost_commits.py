@@ -66,8 +66,9 @@ async def test_a_subscriber_gets_events_with_reused_offsets(
 
 @pytest.mark.parametrize("tail", [0, 1])
 async def test_the_offset_of_a_lost_event_is_not_saved(store, sql, tail):
-    """After a restore has lost the last event that a subscriber read, `save_offset` saves nothing,
-    and the subscriber gets the remaining and new events instead of buffered ones.
+    """A restore loses the last event that a subscriber has read. `save_offset` then saves nothing,
+    and the subscriber continues with the events now in the database instead of the lost ones in its
+    buffer.
     """
     stream = store.stream("s")
     await stream.publish_many(list("abcd"))
@@ -83,8 +84,8 @@ async def test_the_offset_of_a_lost_event_is_not_saved(store, sql, tail):
 
 
 async def test_a_subscriber_that_has_read_nothing_goes_back(store, sql):
-    """When a restore moves the saved offset back before a subscriber has read anything, the
-    subscriber still gets the next new event.
+    """A subscriber starts at saved offset 3, and before it reads anything a restore moves the
+    stream and the saved offset back to 1. The subscriber still gets the next event published.
     """
     stream = store.stream("s")
     await stream.save_offset("c", (await stream.publish_many(list("abc")))[-1])
@@ -95,8 +96,9 @@ async def test_a_subscriber_that_has_read_nothing_goes_back(store, sql):
 
 
 async def test_a_trim_is_not_a_loss(store, caplog):
-    """When the last event that a subscriber read has been trimmed, its offset is still saved,
-    nothing is redelivered and no loss is logged.
+    """When `trim_to` deletes the last event that a subscriber has read, the subscriber does not
+    mistake this for data lost in a failover. It saves its offset, gets the next event and logs no
+    loss.
     """
     stream = store.stream("s")
     await stream.publish_with_key("key", "a" * 5000)
@@ -130,8 +132,8 @@ async def test_a_handler_that_outlives_its_event_saves_no_offset(store, sql):
 
 
 async def test_a_lock_handle_cannot_use_a_reissued_token(store, sql):
-    """When a restore loses a lock and its token is issued to another owner, the old handle can
-    neither renew nor release the new lock.
+    """A restore loses a held lock, and another owner then takes the lock with the same fencing
+    token. The first owner's handle can neither renew nor release it.
     """
     lost = await store.try_lock("report", "first", 60)
     await sql.execute("TRUNCATE alkstore.__alkstore_locks, alkstore.__alkstore_sequences")
@@ -145,8 +147,9 @@ async def test_a_lock_handle_cannot_use_a_reissued_token(store, sql):
 
 @pytest.mark.slow
 async def test_effects_happen_exactly_once_across_a_real_failover(own_server):
-    """A joined stream read on a standby raises. After a failover that loses 40 events, a
-    transactional consumer applies each event on the new primary exactly once.
+    """A consumer writes one row per event, in the transaction that saves its offset. A failover
+    then loses 40 handled events. The new primary ends up with exactly one row for each event in its
+    stream.
     """
 
     async def handle(word: str, tx: TxHandle):

@@ -240,8 +240,8 @@ TWO = (Place("a", 1), Place("b", 2))
     ],
 )
 def test_multiple_hosts_are_parsed_from_every_url_form(url, expected):
-    """`places` returns the hosts and ports of each libpq and SQLAlchemy form of a multi-host URL,
-    and nothing for a single host.
+    """For each way in which libpq and SQLAlchemy write a URL with several hosts, `places` returns
+    every host with its port. For a URL with one host it returns an empty tuple.
     """
     assert expected == places(url)
 

@@ -83,7 +83,9 @@ def text(sql):
 
 @pytest.mark.parametrize("module", MODULES)
 def test_statements_match_the_golden_files(module):
-    """The statements of each module compile to the SQL in that module's golden file."""
+    """The SQLAlchemy statements of each source module compile to exactly the SQL that is recorded
+    for that module in the `golden` folder.
+    """
     compiler = Compiler(asyncpg.dialect()).for_schema("alkstore")
     content = "\n".join(
         f"-- {name}\n{text(compiler.request(statement, Anything()).sql)}"

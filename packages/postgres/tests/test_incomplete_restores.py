@@ -31,8 +31,9 @@ async def read(store):
 
 @pytest.mark.parametrize(("consume", "severity"), [(subscribe, "warning"), (read, "error")])
 async def test_a_consumer_reports_a_sequence_that_is_behind(store, sql, caplog, consume, severity):
-    """When the offset sequence is behind a consumer's saved offset, reading logs the repair SQL
-    once and `diagnose` reports it. After the repair, new events are received.
+    """After an incomplete restore, the Postgres sequence for event offsets is lower than a
+    consumer's saved offset. Reading logs this once, with SQL to repair it, and `diagnose` reports
+    the same. After that SQL is run, the consumer gets new events.
     """
     orders = store.stream("orders")
     last = [await orders.publish(number) for number in range(3)][-1]
@@ -59,16 +60,17 @@ async def test_a_consumer_reports_a_sequence_that_is_behind(store, sql, caplog, 
 
 
 async def test_reading_after_a_distant_offset_is_no_error(store, caplog):
-    """`read_since` with an offset far beyond the stream's end returns nothing, and logs no warning
-    about the sequence.
+    """`read_since` with an offset far beyond the stream's end returns no events. It logs nothing,
+    because such an offset is no evidence of an incomplete restore.
     """
     await store.stream("orders").publish(1)
     assert ([], "") == (await store.stream("orders").read_since(10**9, 10), caplog.text)
 
 
 async def test_diagnose_reports_job_ids_that_are_behind(store, sql):
-    """When the job id sequence is behind a dead job's id, `diagnose` gives the repair SQL, after
-    which a new job gets a higher id.
+    """After an incomplete restore, the Postgres sequence for job ids would issue a dead job's id
+    again. `diagnose` reports this with SQL to repair it, and after that SQL is run a new job gets
+    an unused id.
     """
     queue = store.queue("mail")
     await queue.enqueue(1)
@@ -81,8 +83,9 @@ async def test_diagnose_reports_job_ids_that_are_behind(store, sql):
 
 @pytest.mark.parametrize("migrate", [True, False])
 async def test_a_restore_without_rows_names_the_remedies(postgres_url, sql, capsys, migrate):
-    """When the revision tables were restored without rows, `open` and `upgrade` fail and say to
-    copy the rows. After copying them, the store opens.
+    """When the tables that record the schema's revision are empty, as after a restore without data,
+    `open` and `alkstore-postgres upgrade` fail and say to copy the rows. Once the rows are copied,
+    the store opens.
     """
     async with PostgresStore(postgres_url):
         pass

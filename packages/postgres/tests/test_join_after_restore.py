@@ -18,8 +18,8 @@ async def recreate_tables(url):
 
 
 async def test_join_works_after_a_restore(store, postgres_url):
-    """After the tables are recreated on the same server, a synchronous joined enqueue works, even
-    when it is called on the store's event loop.
+    """While a store stays open, its tables are dropped and recreated, as by a restore. The store
+    can still join a synchronous psycopg transaction and enqueue a job in it.
     """
     await recreate_tables(postgres_url)
     async with connect("raw-psycopg", postgres_url) as client, client.transaction():

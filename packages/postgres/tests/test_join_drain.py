@@ -13,8 +13,8 @@ from alkstore_sqlite import SqliteStore
 
 
 def test_drain_a_blocking_join_with_an_async_handler(tmp_path):
-    """`drain` on a joined sqlite3 connection advances the clock and runs an async handler.
-    `assert_enqueued` rejects a connection that was not joined.
+    """Given a joined sqlite3 transaction with a delayed job, `drain` advances the clock and runs an
+    async handler on the job. Given the bare connection instead, `assert_enqueued` raises TypeError.
     """
 
     async def handler(number: int, store: SqliteStore):

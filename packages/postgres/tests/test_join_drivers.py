@@ -109,8 +109,9 @@ def app(kind, stores, monkeypatch):
 
 @kinds()
 async def test_commit_shows_everything_and_wakes(app):
-    """On each driver, jobs and notifications of a joined transaction are invisible until the
-    commit. Then all its writes are visible and receivers wake.
+    """On each driver, a joined transaction's jobs and notifications cannot be seen from outside
+    before it commits. After the commit, all its writes are visible, and channel and queue receivers
+    wake.
     """
     queue = app.store.queue(app.name)
     async with (
@@ -258,8 +259,8 @@ async def test_a_lost_connection_is_reported_to_its_framework(app):
 
 @kinds("raw-aiosqlite", "raw-asyncpg", "raw-psycopg_async")
 async def test_tasks_share_an_autocommit_connection(app):
-    """When several asyncio tasks enqueue on one joined autocommit connection and the first is
-    cancelled, exactly the other tasks' jobs are committed.
+    """Six asyncio tasks enqueue at once on one joined autocommit connection, and the first task is
+    cancelled. The other five jobs are committed, and the cancelled task's job is not.
     """
     async with app.connect(autocommit=True) as client:
         calls = [app.store.join(client.subject).enqueue_tx(app.name, n) for n in range(6)]
@@ -328,8 +329,9 @@ UNPREPARED = ("connection-sqlite3", "connection-aiosqlite", "scoped-sqlite3", "s
 
 @kinds(*UNPREPARED)
 async def test_a_savepoint_before_begin_is_rejected(app):
-    """On an unprepared SQLite engine, a joined write raises inside a savepoint that began before
-    the driver's BEGIN, since its release would commit. Later savepoints work.
+    """On a SQLite engine without `prepare_engine`, a savepoint can begin before the driver has sent
+    BEGIN, and releasing it would commit. A joined enqueue inside such a savepoint raises. Inside a
+    savepoint after BEGIN, joined calls work.
     """
     async with app.connect() as client, client.transaction():
         async with client.savepoint(), client.savepoint():

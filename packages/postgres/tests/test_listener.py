@@ -48,8 +48,9 @@ async def listening(sql, number):
 async def test_subscribe_raises_if_the_listener_task_is_cancelled_before_it_starts(
     signals_on, postgres_url
 ):
-    """If the listener's task is cancelled before it runs, the waiting `subscribe` raises. Closing
-    does not hang, and without a close the next `subscribe` works.
+    """If the listener's background task is cancelled before it first runs, a `subscribe` call that
+    is waiting for it raises instead of hanging. A later `subscribe` works, unless the listener was
+    closed.
     """
     for closing in (True, False):
         signals = signals_on(postgres_url)
@@ -133,8 +134,9 @@ async def test_a_notification_reaches_only_the_channel_with_its_exact_name(
 
 
 async def test_topics_with_the_same_name_do_not_wake_each_other(signals_on, sql, postgres_url):
-    """A channel, queue, stream and schedule topic with one name are woken separately. Only channels
-    are shared between schemas.
+    """When a channel, a queue, a stream and a schedule subscription all use one name, a
+    notification for one wakes none of the others. A subscriber in another schema is woken only by
+    the channel's notification.
     """
     here, there = signals_on(postgres_url), signals_on(postgres_url, schema="other")
     topics = [Topic(kind, "x") for kind in ("channel", "queue", "stream", "schedules")]
@@ -179,8 +181,9 @@ async def test_hundreds_of_receivers_share_one_session(store, sql):
 async def test_the_listener_unlistens_and_disconnects_when_subscribers_leave(
     signals_on, sql, postgres_url
 ):
-    """When a topic's last subscription is closed or garbage-collected, the listener runs UNLISTEN.
-    With no topics left it disconnects, until the next `subscribe`.
+    """When the last subscription to a channel is closed or garbage-collected, the listener runs
+    UNLISTEN for it. When no subscriptions remain, the listener disconnects, and a new `subscribe`
+    connects it again.
     """
     signals = signals_on(postgres_url, liveness=0.3)
     first, second = await signals.subscribe(X), await signals.subscribe(X)

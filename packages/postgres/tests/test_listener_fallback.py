@@ -52,8 +52,9 @@ async def test_polling_until_listening_works(store, postgres_url, proxy_to, capl
 
 
 async def test_an_unreachable_pool_keeps_the_listener(store, postgres_url, proxy_to):
-    """While the pool's address is unreachable, so that no test notification can be sent, the
-    listener stays connected and receives notifications.
+    """The store's main URL becomes unreachable while its separate `listen_url` still works. The
+    listener can no longer send itself test notifications, but still receives another store's
+    notification.
     """
     proxy = await proxy_to(postgres_url)
     async with PostgresStore(proxy.url, opts=PostgresOpts(listen_url=postgres_url)) as waiting:
@@ -68,8 +69,9 @@ async def test_an_unreachable_pool_keeps_the_listener(store, postgres_url, proxy
 
 @pytest.mark.parametrize("writes", [True, False])
 async def test_the_listener_follows_a_planned_switchover(own_server, writes, monkeypatch):
-    """When a standby is promoted and the old primary is only made read-only, a subscriber gets
-    events from the new primary, whether or not its pool has moved there.
+    """A standby is promoted, and the old primary stays up but becomes read-only. A stream
+    subscriber gets an event published on the new primary, even if its own store has written nothing
+    since the switch.
     """
     monkeypatch.setattr(probe, "ARRIVAL_TIMEOUT", 0.2)
     async with PostgresStore(own_server.url):

@@ -291,8 +291,8 @@ async def test_a_standby_is_not_listened_to(impatient, signals_on, caplog, own_s
 
 
 async def test_closing_does_not_wait_for_the_server(signals_on, proxy_to, postgres_url, own_server):
-    """`signals.end` returns promptly and closes every subscription, whether the listener is
-    stalled, connecting or waiting to retry.
+    """Shutting a listener down returns promptly and ends its subscriptions, even if its connection
+    is stalled, it is still connecting, or the server is down.
     """
     proxy = await proxy_to(postgres_url)
     silent, connecting = signals_on(proxy.url), signals_on(proxy.url)

@@ -96,8 +96,9 @@ async def test_a_call_frozen_before_its_commit_is_aborted(store, postgres_url, s
 
 
 async def test_waiting_for_one_lock_delays_no_other(store, sql):
-    """While one `try_lock` waits for a locked row, `try_lock` for another name succeeds and gets
-    the lower token.
+    """One `try_lock` has to wait, because a transaction has locked that name's row in the locks
+    table. A `try_lock` for another name succeeds meanwhile, and gets a lower fencing token than the
+    waiting call does.
     """
     await store.try_lock("stuck", "first", 60)
     await sql.execute(EXPIRE)
@@ -110,8 +111,8 @@ async def test_waiting_for_one_lock_delays_no_other(store, sql):
 
 
 async def test_only_transactions_of_the_expired_lease_are_aborted(store, sql):
-    """A transaction under a valid lock can still commit after another owner has failed to take that
-    lock, and has taken over a different, expired one.
+    """Taking over an expired lock aborts only transactions that were begun under that lock. A
+    transaction that the same holder began under a second, still valid lock can commit.
     """
     await store.try_lock("expired", "first", 60)
     await sql.execute(EXPIRE)
@@ -127,8 +128,9 @@ async def test_only_transactions_of_the_expired_lease_are_aborted(store, sql):
 async def test_takeover_by_an_ordinary_role_terminates_only_its_own_backends(
     store, postgres_url, sql, caplog, same_role
 ):
-    """An ordinary role that takes an expired lock terminates the old holder's transaction if it has
-    the same role. Otherwise it logs that it needs `pg_signal_backend`.
+    """A role without special privileges takes over an expired lock whose previous holder still has
+    a transaction open. That session is terminated if it belongs to the same role. Otherwise it
+    survives, and the log says to grant `pg_signal_backend`.
     """
     role, parts = f"app_{secrets.token_hex(4)}", urlsplit(postgres_url)
     await sql.execute(

@@ -87,8 +87,8 @@ async def test_workers_share_few_connections(postgres_url, pooled_url, opts):
 
 
 async def test_wakes_go_past_the_pooler(pooled_url, opts):
-    """With a direct `listen_url`, a notification or event that another store commits through
-    PgBouncer wakes this store's receivers.
+    """A store connects through PgBouncer, and its `listen_url` leads directly to the server. It
+    receives the notifications and stream events that another store commits through PgBouncer.
     """
     async with (
         PostgresStore(pooled_url, opts=opts) as listening,
@@ -197,8 +197,9 @@ async def leftovers(pooled_url):
 
 @pytest.mark.parametrize("settings", UNDECLARED.values(), ids=UNDECLARED)
 async def test_an_undeclared_transaction_pooler_is_detected(postgres_url, settings, caplog):
-    """Behind PgBouncer without `pgbouncer=True`, the store polls for jobs without a warning,
-    `listen` raises NotSupported, and no state is left in pooled sessions.
+    """A store connects through PgBouncer in transaction mode without `pgbouncer=True`. It detects
+    the pooler and polls for new jobs without a warning, and `listen` raises NotSupported. No
+    settings or locks remain in PgBouncer's sessions.
     """
     with PgBouncer(postgres_url, settings) as pooler:
         async with PostgresStore(pooler.url) as store:
@@ -211,9 +212,12 @@ async def test_an_undeclared_transaction_pooler_is_detected(postgres_url, settin
     assert "" == caplog.text
 
 
-async def test_a_pooler_that_looks_like_a_session(postgres_url, pooled_url, monkeypatch):
-    """When the store cannot detect that a pooler shares sessions, enqueues still wake the queue's
-    receiver, and no state is left in the pooled sessions.
+async def test_queue_wakes_arrive_when_pooler_detection_fails(
+    postgres_url, pooled_url, monkeypatch
+):
+    """A store connects through PgBouncer in transaction mode and fails to detect the pooler. An
+    enqueue still wakes the queue's receiver, and no settings or locks remain in PgBouncer's
+    sessions.
     """
     monkeypatch.setattr(probe, "ROUNDS", 0)
     monkeypatch.setattr(probe, "ARRIVAL_TIMEOUT", 0.05)
@@ -261,8 +265,9 @@ async def test_rejected_startup_parameters(postgres_url, sql):
 
 
 async def test_undeclared_pooler_of_an_applications_engine(postgres_url, pooled_url):
-    """On an application's engine behind an undeclared pooler, queue wakes arrive, `listen` raises
-    NotSupported, and no state is left in the shared sessions.
+    """A store uses an application's engine that connects through PgBouncer, without
+    `pgbouncer=True`. An enqueue still wakes the queue's receiver, `listen` raises NotSupported, and
+    no settings or locks remain in PgBouncer's sessions.
     """
     engine = create_async_engine(sqlalchemy_url(pooled_url), connect_args=NO_STATEMENTS)
     async with PostgresStore(engine) as store:
@@ -319,8 +324,9 @@ async def test_listen_url_in_the_url(postgres_url, pooled_url):
 
 @pytest.mark.parametrize("by", ["command", "stores"])
 async def test_upgrade_through_the_pooler(postgres_url, pooled_url, by, caplog):
-    """Through PgBouncer, the command or an opening store upgrades a 0.1 schema until it passes
-    `check`, and leaves no state in the pooled sessions.
+    """A schema from release 0.1 is upgraded through PgBouncer, either by `alkstore-postgres
+    upgrade` or by opening a store. It then passes `check`, and no settings or locks remain in
+    PgBouncer's sessions.
     """
     await old_postgres(postgres_url)
 
@@ -352,8 +358,9 @@ def test_missing_pooler_is_no_silent_skip(monkeypatch, tmp_path):
 
 
 async def test_an_engines_statement_cache_is_bypassed(pooled_url, sql):
-    """Behind a pooler, `tx.connection` stores correct values after a column's type changes, even on
-    an engine that caches statements.
+    """Behind PgBouncer, on an engine that caches prepared statements, the same INSERT runs on
+    `tx.connection` before and after its column changes from bigint to float. Both values are stored
+    correctly, because the cached statement is not reused.
     """
     caching = NO_STATEMENTS | {"prepared_statement_cache_size": 100}
     engine = create_async_engine(

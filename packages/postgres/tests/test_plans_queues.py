@@ -205,8 +205,9 @@ async def plans(sql, statement):
 
 @pytest.mark.parametrize("planned", [believed_empty, known, believed_ready, tiny], indirect=True)
 async def test_worker_statements_use_only_their_expected_indexes(planned):
-    """With correct or misleading statistics, the custom and generic plans of each queue and stream
-    statement use the expected indexes and no sequential scan.
+    """Whether the table statistics are accurate or misleading, Postgres plans each queue and stream
+    statement with only the indexes listed for it, and never with a sequential scan of jobs or
+    events.
     """
     wrong = []
     for name, (statement, expected) in PLANS.items():
@@ -269,8 +270,9 @@ def everywhere(node):
 
 
 async def test_publish_takes_its_advisory_lock_before_drawing_offsets(store, sql):
-    """In the plan of each publish statement, `nextval` depends on the CTE that takes the advisory
-    lock which holds readers back.
+    """A publisher must take the advisory lock that hides uncommitted offsets from readers before it
+    gets its offsets. In the query plan of each publish statement, `nextval` therefore depends on
+    the step that takes the lock.
     """
     arguments = {
         **dict.fromkeys(("headers", "key", "now")),
@@ -329,7 +331,9 @@ async def rows_read(sql, statement, settings):
 
 @pytest.mark.parametrize("statistics", STALE_STATISTICS)
 @pytest.mark.parametrize("burst", ["ready", "due"])
-async def test_burst_after_an_idle_period(store, sql, statistics, burst):
+async def test_statements_read_few_rows_after_a_burst_into_an_empty_table(
+    store, sql, statistics, burst
+):
     """After 60,000 jobs arrive in a table whose statistics say that it is empty, no queue or stream
     statement reads more than 2,000 rows.
     """

@@ -193,8 +193,9 @@ async def wasteful(sql):
 
 @pytest.mark.parametrize("analyzed_at", [None, 0, 10, ROWS])
 async def test_lookups_read_few_rows(store, sql, analyzed_at):
-    """Each record and ref statement reads at most 100 of 5,000 rows, with missing, stale or current
-    statistics and with cached, generic or custom plans.
+    """In tables of 5,000 rows, each statement that looks up an internal key-value record or a job
+    by its ref reads at most 100 rows. This holds whether the table statistics are missing, stale or
+    current.
     """
     for table in TABLES:
         await sql.execute(f"ALTER TABLE {table} SET (autovacuum_enabled = false)")

@@ -33,8 +33,9 @@ ARGUMENTS = {
 
 @pytest.mark.parametrize("state", ["ready", "delayed"])
 async def test_other_queues_are_not_read(store, sql, state):
-    """Search and listing statements read at most 100 rows when one queue has 5,000 jobs, with or
-    without the pool's planner settings.
+    """When one queue has 5,000 jobs, the statements that search or list the jobs of another queue
+    read at most 100 rows. This also holds without the planner settings that the store gives its own
+    connections.
     """
     await fill(sql, 1, ROWS)
     await sql.execute(

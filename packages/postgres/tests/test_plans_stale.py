@@ -75,8 +75,9 @@ def flusher(store):
 async def test_stale_plans_are_replaced_on_an_applications_engine(
     postgres_url, scenario, isolation
 ):
-    """On an application's engine, claims and acks that were planned for a tiny table stop scanning
-    a new backlog once a statement has been slow.
+    """On an application's engine, Postgres caches plans for claims and acks while the jobs table is
+    tiny, and they scan the whole table after many jobs arrive. Once the store sees one slow
+    statement, the scans stop.
     """
     settings = {"server_settings": {"default_transaction_isolation": isolation}}
     engine = create_async_engine(
@@ -94,8 +95,9 @@ async def test_stale_plans_are_replaced_on_an_applications_engine(
 
 
 async def test_stale_plans_are_replaced_in_the_stores_transactions(postgres_url, scenario):
-    """In `store.transaction`, a read that was planned for a tiny table stops scanning a new backlog
-    once a statement has been slow.
+    """Postgres caches a plan for `get_job_tx` in `store.transaction` while the jobs table is tiny,
+    and it scans the whole table after many jobs arrive. Once the store sees one slow statement, the
+    scans stop.
     """
     async with PostgresStore(postgres_url, opts=OPTS) as store:
 
@@ -110,8 +112,9 @@ async def test_stale_plans_are_replaced_in_the_stores_transactions(postgres_url,
 async def test_stale_plans_are_replaced_in_joined_transactions(
     postgres_url, scenario, kind, monkeypatch
 ):
-    """On each driver, a joined read does not keep scanning a new backlog after a statement has been
-    slow, and its transactions still commit.
+    """On each driver, `get_job_tx` runs in joined transactions while the jobs table is tiny, and
+    then many jobs arrive. Once the store has seen one slow statement, the call does not scan the
+    whole table, and every transaction still commits.
     """
     monkeypatch.setenv("DJANGO_ALLOW_ASYNC_UNSAFE", "1")
     async with PostgresStore(postgres_url, opts=OPTS) as store, connect(kind, postgres_url) as app:
@@ -135,8 +138,8 @@ async def test_stale_plans_are_replaced_in_joined_transactions(
 
 
 async def test_plans_are_discarded_only_if_the_table_has_grown(postgres_url, scenario, sql):
-    """Slow joined reads leave the application's cached plans alone until the jobs table has grown,
-    and a lock on another table does not block that check.
+    """After a slow read on a joined connection, the store discards that connection's cached query
+    plans only if the jobs table has grown. A lock on the events table does not block the check.
     """
     async with (
         PostgresStore(postgres_url, opts=OPTS) as store,

@@ -8,8 +8,8 @@ from sqlalchemy.ext.asyncio import create_async_engine
 
 
 async def test_private_names_exist(postgres_url):
-    """The installed SQLAlchemy and asyncpg have the private attributes that the engine uses. The
-    comment beside each assertion names the module that needs it.
+    """The installed SQLAlchemy and asyncpg still have every undocumented attribute that alkstore's
+    Postgres engine uses.
     """
     engine = create_async_engine(sqlalchemy_url(postgres_url), max_overflow=7)
     assert 7 == engine.pool._max_overflow  # overflow.py

@@ -46,8 +46,9 @@ async def pages_read(records, sql):
 
 @pytest.mark.parametrize(("rate", "concurrency"), [(None, 5), (Rate(50, 3600), None)])
 async def test_a_limit_skips_its_old_versions(records, sql, rate, concurrency):
-    """While an old snapshot keeps 200 pages of old versions of a rate or concurrency limit's
-    record, ten admissions do not each read them all.
+    """A task's rate or concurrency limit is kept in one row, and an open snapshot keeps 200 pages
+    of that row's old versions. Admitting ten jobs under the limit does not read all those pages
+    each time.
     """
     limits = Limits("t", "limit/t", rate, concurrency)
 
@@ -68,8 +69,9 @@ async def test_a_limit_skips_its_old_versions(records, sql, rate, concurrency):
     [("value = '2'", True), ("version = 'other'", False), ("expires_at = 1", False)],
 )
 async def test_a_swap_sees_the_write_that_it_waited_for(store, sql, change, swapped):
-    """After waiting for another transaction's update of the record, `swap_record` succeeds unless
-    that update changed the version or expired the record.
+    """`swap_record` replaces a record that has an expected version, and here waits for another
+    transaction's update of that record. The swap fails if the update changed the version or expired
+    the record, and otherwise succeeds.
     """
     session = Records(store).reader()
     await session.put_records([RecordWrite("k", "1", "v", None, None)])

@@ -134,7 +134,9 @@ async def test_the_schema_is_created_under_any_name(engine, name):
 
 @pytest.mark.timeout(300)
 async def test_eight_processes_make_one_schema(engine, postgres_url):
-    """Eight processes that open an empty database at once all succeed; there is one version."""
+    """When eight processes open an empty database at once, all succeed, and the schema records the
+    newest revision exactly once.
+    """
     running = [opening(postgres_url) for _ in range(8)]
     errors = [process.communicate(timeout=240)[1].decode() for process in running]
 
@@ -200,7 +202,7 @@ async def test_serializable_default_makes_one_schema(engine, postgres_url):
     assert [(HEAD,)] == await execute(engine, f"SELECT * FROM alkstore.{REVISION_TABLE}")
 
 
-async def test_missing_is_refused_without_migrate(engine):
+async def test_a_missing_schema_is_refused_without_migrate(engine):
     """With `migrate=False`, a missing schema raises an error that says to run `alkstore-postgres
     upgrade`.
     """
@@ -362,8 +364,8 @@ with SyncStore(PostgresStore({postgres_url!r})):
 
 
 def test_revision_lookups_without_alembic_agree_with_alembic():
-    """`is_current` and `added_indexes`, which can work without Alembic, give the same newest
-    revision and indexes as Alembic's scripts.
+    """`is_current` and `added_indexes` answer without loading Alembic. The revision that they treat
+    as the newest, and the indexes that they list, match Alembic's migration scripts.
     """
     known = migrations.scripts()
     current = [s.revision for s in known.walk_revisions() if migrations.is_current(s.revision)]

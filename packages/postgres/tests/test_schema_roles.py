@@ -274,9 +274,10 @@ async def test_grants_come_with_later_tables(roles):
 
 
 @pytest.mark.parametrize("upgrader", ["owner", "dba"])
-async def test_roles_through_an_upgrade(roles, upgrader, caplog):
-    """The application's role works on an old schema but cannot upgrade it. After the owner or a
-    superuser upgrades, both roles can use the new tables.
+async def test_only_the_owner_or_a_superuser_can_upgrade(roles, upgrader, caplog):
+    """The application's database role can use an old schema but cannot upgrade it. After the
+    schema's owner or a superuser upgrades it, the application's role and the owner can both use the
+    new tables.
     """
     await old_postgres(roles.owner, create_schema=False)
     async with PostgresStore(roles.app) as store:

@@ -68,8 +68,9 @@ def query(path, sql):
 
 @pytest.mark.parametrize("kind", KINDS)
 async def test_records_before_and_after_the_upgrade(kind, request, tmp_path, monkeypatch):
-    """On every driver, record calls on the schema of release 0.1 raise NotSupported without
-    aborting the transaction, and work once another store has upgraded it.
+    """The schema of release 0.1 has no table for internal key-value records. On every driver, calls
+    that need that table raise NotSupported and leave the transaction usable. They work once another
+    store has upgraded the schema.
     """
     monkeypatch.setenv("DJANGO_ALLOW_ASYNC_UNSAFE", "1")
     if "sqlite" in kind:
@@ -102,8 +103,9 @@ async def test_records_before_and_after_the_upgrade(kind, request, tmp_path, mon
 
 
 async def test_postgres_concurrent_upgrades(postgres_url, sql):
-    """When eight stores upgrade a 0.1 schema at once, all open, the jobs table is not rewritten,
-    and the version that release 0.1 checks is unchanged.
+    """When eight stores open a schema from release 0.1 at once, all succeed and the schema is
+    upgraded without rewriting the jobs table. The version number that release 0.1 checks stays the
+    same.
     """
     await old_postgres(postgres_url)
     file = "SELECT pg_relation_filenode('alkstore.__alkstore_jobs')"
@@ -121,8 +123,9 @@ async def test_postgres_concurrent_upgrades(postgres_url, sql):
 
 @pytest.mark.parametrize("ending", ["commit", "kill", "close"])
 async def test_postgres_behind_a_long_transaction(postgres_url, sql, monkeypatch, ending):
-    """While a long transaction blocks the upgrade's index build, the store opens and works, and
-    `diagnose` reports it. A later `upgrade` finishes even an interrupted build.
+    """A long transaction blocks the index build of a schema upgrade. The store still opens and runs
+    jobs, and `diagnose` reports that the schema is behind. Afterwards `upgrade` completes the
+    build, even if it was interrupted.
     """
     monkeypatch.setattr(_engine, "OPEN_WAIT_S", 0)
     monkeypatch.setattr(cli, "LOCK_TIMEOUT", 0.1)
@@ -178,7 +181,9 @@ async def test_postgres_fillfactor(postgres_url, sql, monkeypatch, before, expec
 
 
 async def test_postgres_waiting_upgrade_lets_others_work(postgres_url, sql):
-    """An upgrade that waits behind an open transaction does not hold up other processes."""
+    """While a schema upgrade waits for another session's open transaction, a store can still
+    enqueue, claim and ack. The upgrade succeeds once that transaction commits.
+    """
     await old_postgres(postgres_url, to="0002")
     await sql.execute("BEGIN; SELECT FROM alkstore.__alkstore_jobs")
     async with PostgresStore(postgres_url, opts=PostgresOpts(migrate=False)) as store:

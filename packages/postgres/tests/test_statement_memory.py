@@ -9,7 +9,10 @@ PARTS = ("endings", "records", "deletions", "follow_ups", "finished", "copies")
 
 
 def test_shapes_share_their_parts():
-    """Once each part exists, a new combination of parts keeps only a few more objects alive."""
+    """The statement that saves job outcomes is built from six optional parts, and is cached for
+    each combination. The combinations share their parts, so each keeps fewer than 200 further
+    Python objects alive on average.
+    """
     shapes = [
         Shape(**dict(zip(PARTS, chosen, strict=True)))
         for chosen in itertools.product([False, True], repeat=len(PARTS))

@@ -29,8 +29,9 @@ def offsets(events):
 
 
 async def test_repeated_joins_take_one_lock_per_stream(store, connection):
-    """Publishing twice to each of 70 streams in a joined transaction takes one advisory lock per
-    stream, and the next transaction's event is hidden until it commits.
+    """A joined transaction that publishes twice to each of 70 streams holds only one advisory lock
+    per stream. An event from the connection's next transaction is still hidden from readers while
+    it is uncommitted.
     """
     streams = [f"s{n}" for n in range(70)]  # More than there are settings.
     async with connection.begin():
@@ -41,9 +42,10 @@ async def test_repeated_joins_take_one_lock_per_stream(store, connection):
         assert offsets(await store.stream("s0").read_since(0, 9)) == published[::70]
 
 
-async def test_a_new_join_sees_only_its_own_events_beyond_the_watermark(store, connection):
-    """While an earlier publisher is uncommitted, a joined transaction reads only its own events,
-    including those of savepoints, and other readers see none until it ends.
+async def test_a_joined_read_sees_only_its_own_events_after_an_uncommitted_one(store, connection):
+    """Another transaction has an uncommitted event in a stream. Of the events published after it, a
+    joined transaction reads those that it published itself, except in a rolled-back savepoint. It
+    does not read one that someone else committed.
     """
     async with store.begin_tx() as slow, connection.begin():
         await slow.publish_tx("s", "uncommitted")
@@ -61,8 +63,9 @@ async def test_a_new_join_sees_only_its_own_events_beyond_the_watermark(store, c
 
 @pytest.mark.parametrize("by_offset", [False, True])
 async def test_a_joined_reader_waits_for_the_consumer(store, connection, sql, by_offset):
-    """A second transaction that reads for the same consumer waits for the first to commit, then
-    continues after its saved offset. Other consumers do not wait.
+    """While one transaction has read a stream as a named consumer, a joined transaction that reads
+    as the same consumer waits. After the first saves its offset and commits, the second gets the
+    next event. Reading as another consumer does not wait.
     """
 
     async def read(tx, consumer="c"):
@@ -93,9 +96,9 @@ async def test_a_read_only_transaction_does_not_wait(store):
         assert await report.get_offset_tx("s", "c") == 0
 
 
-async def test_a_page_is_bounded_by_bytes_and_by_the_watermark(store):
-    """`read_page` stops at the event that reaches the byte limit, and never reads past an
-    uncommitted offset.
+async def test_a_page_ends_at_the_byte_limit_or_before_an_uncommitted_event(store):
+    """`read_page` returns a stream's events up to and including the one that reaches its byte
+    limit. However large the limit, it stops before an event whose transaction is still open.
     """
     published = await store.stream("s").publish_many(["x" * 98] * 4)
     async with store.begin_tx() as slow:
@@ -110,8 +113,8 @@ async def test_a_page_is_bounded_by_bytes_and_by_the_watermark(store):
 async def test_a_consumer_does_not_read_its_own_event_past_an_uncommitted_one(
     store, postgres_url, joined
 ):
-    """`read_from_consumer_tx` hides the transaction's own event while a lower offset is
-    uncommitted, and returns both in order after that commit.
+    """Transaction B publishes an event while transaction A's earlier event is uncommitted. In B,
+    `read_from_consumer_tx` returns neither event until A commits, and then both in order.
     """
     other = await store.begin_tx()
     lower = await other.publish_tx("s", "lower")

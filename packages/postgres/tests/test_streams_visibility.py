@@ -125,8 +125,9 @@ async def test_streams_do_not_hold_each_other_back(store):
 
 
 async def test_uncommitted_events_hold_readers_back_at_offsets_above_31_bits(store, sql):
-    """At offsets around and above 2**31, which exceed the publisher's advisory lock key, an open
-    publisher still hides later events until it commits.
+    """An open transaction's event hides later events from readers until it commits. This also works
+    for offsets around and above 2**31, although the advisory lock that does the hiding stores only
+    31 bits of the offset.
     """
     name = "alkstore.__alkstore_events_offset_seq"
     for start in (2**31 - 2, 5 * 2**31 - 1, 2**40):

@@ -106,8 +106,8 @@ async def test_committed_acks_are_not_sent_again(store, sql):
 
 
 async def test_a_workflow_finds_its_committed_transaction(store, sql):
-    """When a workflow's `transaction` step commits but gets an error in reply, the step runs only
-    once and the job returns its result.
+    """A workflow's `transaction` step commits, but the server answers the commit with an error. The
+    step's row is written only once, and the workflow returns the step's result.
     """
     await sql.execute("CREATE TABLE charges ()")
     await on_commit(sql, "INSERT ON charges")
@@ -155,8 +155,8 @@ async def test_transactions_and_joined_connections_report_an_unknown_outcome(sto
     "action", [None, "PERFORM pg_cancel_backend(pg_backend_pid()), pg_sleep(30)"]
 )
 async def test_a_proven_rollback_is_not_written(store, sql, action):
-    """When a deferred constraint or a cancelled trigger fails the commit, the error has
-    `not_written` set and no job is stored.
+    """When the commit of an enqueue fails because of a deferred constraint or a cancelled trigger,
+    the rollback is certain. No job is stored, and the DatabaseError has `not_written` set.
     """
     if action:
         await on_commit(sql, f"INSERT ON {JOBS}", action)
@@ -169,8 +169,8 @@ async def test_a_proven_rollback_is_not_written(store, sql, action):
 
 @pytest.mark.parametrize("setting", ["statement_timeout", "lock_timeout"])
 async def test_a_timeout_behind_a_table_lock_is_not_written(direct, sql, setting):
-    """An enqueue and a release that time out behind a table lock raise with `not_written` set, and
-    repeating the release restores the job's attempt.
+    """When an enqueue and a job's release time out waiting for a table lock, both raise errors with
+    `not_written` set. Repeating the release afterwards succeeds, and the job has used no attempt.
     """
     queue = direct.queue("q")
     await queue.enqueue(0)
@@ -185,8 +185,9 @@ async def test_a_timeout_behind_a_table_lock_is_not_written(direct, sql, setting
 
 
 async def test_the_second_waiter_for_a_row_fails_only_its_own_ack(direct, postgres_url, sql):
-    """When batched acks time out behind another session that is also waiting for a locked job, only
-    that job's ack fails, with `not_written` set.
+    """One job's row is locked, and a second session is already waiting for it. When concurrent acks
+    of that job and two others time out as one batch, only the locked job's ack raises, with
+    `not_written` set.
     """
     ids = await direct.queue("q").enqueue_many(range(3))
     handles = await direct.queue("q").claim_batch("w", 3)
@@ -231,8 +232,9 @@ async def test_a_job_stored_despite_a_cancel_request_is_not_reported_as_not_writ
 
 @pytest.mark.parametrize("store", ["implicit"], indirect=True)
 async def test_a_cancellation_is_unknown_if_the_session_is_lost(store, proxy, sql, monkeypatch):
-    """If a cancellation error follows a commit and the connection is lost before the store can
-    check the cause, the enqueue reports an unknown outcome.
+    """An enqueue commits, but the server answers with a "query cancelled" error, and the connection
+    is lost before the store can check what happened. The enqueue raises an error that says the
+    outcome is unknown.
     """
     await on_commit(sql, f"INSERT ON {JOBS}")
     proxy.state = b"57014"

@@ -109,8 +109,8 @@ async def none_running(sql):
 
 @pytest.mark.parametrize("schema", ["alkstore", 'My "jobs" 100%'])
 async def test_space_is_reused(postgres_url, sql, schema):
-    """When dead rows pile up three times, the store vacuums each time, and the jobs table is
-    neither truncated nor keeps growing.
+    """Three times over, many rows are deleted from the jobs table and a job is run. The store
+    vacuums each time, and the table's file neither shrinks nor grows to 2.5 times its first size.
     """
     table, sizes = qualified(schema, "__alkstore_jobs"), []
     async with PostgresStore(postgres_url, opts=PostgresOpts(schema=schema, pool_size=1)) as store:
@@ -123,8 +123,9 @@ async def test_space_is_reused(postgres_url, sql, schema):
 
 
 async def test_trimming_a_stream_vacuums_its_large_values(store, sql):
-    """After ten large events are deleted, `trim_to` triggers a vacuum of the events table because
-    of its dead TOAST rows, and none of the jobs table.
+    """Ten large events have been deleted, which leaves few dead rows in the events table but many
+    in its TOAST table. The next `trim_to` makes the store vacuum the events table, and not the jobs
+    table.
     """
     stream = store.stream("s")
     await stream.publish_many([secrets.token_hex(40_000) for _ in range(10)])
@@ -180,8 +181,8 @@ async def test_a_backlog_raises_the_threshold(store, sql):
 
 
 async def test_processes_share_the_pause(postgres_url, sql, monkeypatch):
-    """Of four stores that find dead rows, only one vacuums, and none vacuums again until the pause
-    is over.
+    """When four stores find many dead rows in the jobs table at once, only one vacuums. During the
+    pause that follows each vacuum, none of the four vacuums again, although more dead rows appear.
     """
     monkeypatch.setattr(_vacuum, "REST", 1e9)
     monkeypatch.setattr(_vacuum, "FUTILE_REST", 1e9)
@@ -195,8 +196,8 @@ async def test_processes_share_the_pause(postgres_url, sql, monkeypatch):
 
 
 async def test_an_old_snapshot_suspends_vacuums(store, sql, postgres_url):
-    """After one vacuum has freed nothing because of an old snapshot, the store tries again only
-    when that snapshot has ended.
+    """When a vacuum frees nothing because another transaction holds an old snapshot, the store does
+    not vacuum again until that transaction has ended.
     """
     reader = await asyncpg.connect(postgres_url)
     await reader.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1")
@@ -211,8 +212,9 @@ async def test_an_old_snapshot_suspends_vacuums(store, sql, postgres_url):
 
 
 async def test_a_futile_vacuum_is_followed_by_a_long_pause(store, sql, postgres_url, monkeypatch):
-    """After a vacuum that an old snapshot made useless, the store does not vacuum again during the
-    pause, even if a different snapshot is now the oldest.
+    """When a vacuum frees nothing because another transaction holds an old snapshot, the store
+    takes a long pause from vacuuming. It keeps pausing even if that transaction ends and another
+    one takes its place.
     """
     monkeypatch.setattr(_vacuum, "FUTILE_REST", 1e9)
     await leave_dead_rows(sql)
@@ -229,8 +231,8 @@ async def test_a_futile_vacuum_is_followed_by_a_long_pause(store, sql, postgres_
 
 
 async def test_alter_table_cancels_a_running_vacuum(postgres_url, sql):
-    """Jobs still run on a pool of one connection during a slow vacuum, and the store cancels the
-    vacuum when an ALTER TABLE waits for it.
+    """While the store runs a slow vacuum, it can still run jobs with `pool_size=1`. When an ALTER
+    TABLE has to wait for the vacuum, the store cancels the vacuum.
     """
     async with PostgresStore(postgres_url, opts=PostgresOpts(pool_size=1)) as store:
         await slow_down(sql)
@@ -313,9 +315,10 @@ async def test_vacuum_works_on_an_applications_engine(postgres_url, sql):
     await engine.dispose()
 
 
-async def test_a_role_that_may_not_vacuum(store, sql, postgres_url, caplog):
-    """A store whose role may not vacuum logs one warning and does not keep other stores from
-    vacuuming. Once granted the privilege, it vacuums.
+async def test_a_role_that_may_not_vacuum_warns_once(store, sql, postgres_url, caplog):
+    """When a store's role lacks the privilege to vacuum, the store logs one warning and records
+    nothing that would make other stores skip their vacuums. Once the role is granted the privilege,
+    the store vacuums.
     """
     await sql.execute("CREATE ROLE worker IN ROLE pg_read_all_data, pg_write_all_data")
     await leave_dead_rows(sql)

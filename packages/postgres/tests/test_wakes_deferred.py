@@ -69,8 +69,9 @@ async def joined(store, url):
 
 @pytest.mark.usefixtures("dead_notifier")
 async def test_only_the_gate_holder_notifies(store, postgres_url, gate_holder, heard):
-    """While one transaction holds the notify gate, an advisory lock, other enqueues and publishes
-    do not run NOTIFY themselves. Only `notify_tx` still does.
+    """Only the transaction that holds a certain advisory lock (the notify gate) runs NOTIFY for its
+    jobs and events. While one holds it, other enqueues and publishes run no NOTIFY themselves, but
+    an explicit `notify_tx` still does.
     """
     await store.queue("q").enqueue(1)
     await asyncio.gather(store.queue("q").enqueue(1), store.queue("r").enqueue(1))
@@ -89,8 +90,9 @@ async def test_only_the_gate_holder_notifies(store, postgres_url, gate_holder, h
 
 @pytest.mark.usefixtures("gate_holder")
 async def test_deferred_wakes_reach_a_plain_listener(store, postgres_url, heard):
-    """While another transaction holds the notify gate, writes in autocommit mode and in own or
-    joined transactions still reach a plain LISTEN after they commit.
+    """While another transaction holds the advisory lock that permits NOTIFY, a write leaves its
+    notification to be sent after its commit. A session that runs LISTEN still receives it, whether
+    the write was a single call or part of a transaction.
     """
     await asyncio.gather(store.queue("q").enqueue(1), store.queue("r").enqueue(1))
     assert {"q", "r"} == {(await heard()).name, (await heard()).name}
@@ -113,8 +115,9 @@ async def test_deferred_wakes_reach_a_plain_listener(store, postgres_url, heard)
 
 @pytest.mark.usefixtures("gate_holder")
 async def test_open_and_rolled_back_transactions_wake_nobody(store, heard):
-    """A deferred notification is sent only after its transaction commits, never after a rollback,
-    and does not delay those of later commits.
+    """When a transaction's notification is left to be sent in the background, it is sent only after
+    that transaction commits, and never after a rollback. While the transaction is open,
+    notifications of other commits still arrive.
     """
     async with store.begin_tx() as slow:
         await slow.enqueue_tx("q", 1)
@@ -129,7 +132,9 @@ async def test_open_and_rolled_back_transactions_wake_nobody(store, heard):
 
 @pytest.mark.usefixtures("gate_holder")
 async def test_close_sends_pending_wakes(postgres_url, heard, monkeypatch):
-    """Closing a store right after an enqueue sends the notification that was still deferred."""
+    """When an enqueue has left its notification to be sent in the background and the store closes
+    first, `close` sends the notification.
+    """
     monkeypatch.setattr(Notifier, "_start", lambda _: None)
     monkeypatch.setattr("alkstore_postgres._notify.notifier.CLOSE_TIMEOUT", 20)
     async with PostgresStore(postgres_url) as script:
@@ -138,8 +143,8 @@ async def test_close_sends_pending_wakes(postgres_url, heard, monkeypatch):
 
 
 async def test_a_claim_that_leaves_locked_jobs_wakes_the_queue(store, heard):
-    """A claim that leaves jobs behind because of its byte limit notifies the queue, since other
-    workers may have skipped those jobs while they were locked.
+    """When a claim reaches its limit on payload bytes and leaves jobs unclaimed, it notifies the
+    queue. Other workers may have skipped those jobs while the claim had them locked.
     """
     await store.queue("q").enqueue_many(["x" * 100] * 3)
     assert QUEUE == await heard()
@@ -152,8 +157,8 @@ async def test_a_claim_that_leaves_locked_jobs_wakes_the_queue(store, heard):
 
 
 async def test_a_failed_notification_is_retried(caplog):
-    """When sending a deferred notification fails twice, the notifier tries until it succeeds and
-    logs the outage once.
+    """When sending a notification in the background fails twice, `Notifier` sends it successfully
+    on the third attempt, and logs the failure only once.
     """
     attempts, sent = [], asyncio.Event()
 
@@ -174,8 +179,9 @@ async def test_a_failed_notification_is_retried(caplog):
 
 @pytest.mark.usefixtures("dead_notifier", "gate_holder")
 async def test_lost_wakes_are_recovered(store, postgres_url, monkeypatch):
-    """When a producer's notification is never sent, the listener's catch-up poll wakes the
-    subscriber, even while its pool is exhausted.
+    """When the notification for an enqueue or publish is never sent, another store's periodic poll
+    finds the write and wakes its subscriber. This works even while that store's only pooled
+    connection is busy.
     """
     monkeypatch.setattr(listener, "POLL_INTERVAL", 0.02)
     other = PostgresStore(postgres_url, opts=PostgresOpts(pool_size=1))
@@ -190,8 +196,9 @@ async def test_lost_wakes_are_recovered(store, postgres_url, monkeypatch):
 
 
 async def test_the_poll_reports_each_commit_once(store, poll):
-    """The catch-up poll reports a queue or stream once for each commit, including a transaction
-    that commits after a later one.
+    """The listener polls for writes whose notification was lost. A poll reports a queue or stream
+    once after a commit adds work to it, even if that transaction began before one that an earlier
+    poll reported.
     """
     await poll()
     async with store.transaction() as slow:
@@ -209,8 +216,9 @@ async def test_the_poll_reports_each_commit_once(store, poll):
 
 
 async def test_the_poll_survives_a_locked_or_missing_table(store, postgres_url, poll):
-    """While a table is locked, the catch-up poll postpones its report. If a table is missing, it
-    wakes every topic.
+    """The listener polls for writes whose notification was lost. While the events table is locked,
+    a poll reports nothing, and the next one reports the missed job. If the table is missing, a poll
+    reports every watched queue and stream.
     """
     await poll()
     await store.queue("q").enqueue(1)
@@ -225,8 +233,8 @@ async def test_the_poll_survives_a_locked_or_missing_table(store, postgres_url, 
 
 
 async def test_the_poll_does_not_read_the_backlog(store, sql, poll):
-    """With 300 watched queues and thousands of old rows, the catch-up poll reads at most ten rows
-    to find one new job.
+    """The listener polls for writes whose notification was lost. With 300 watched queues and
+    thousands of old rows, a poll reads at most ten rows to find one new job.
     """
     topics = [STREAM, *(Topic("queue", f"q{n}") for n in range(300))]
     await store.stream("s").publish_many(range(1000))
@@ -246,8 +254,8 @@ async def test_the_poll_does_not_read_the_backlog(store, sql, poll):
 
 
 def test_ended_between_returns_the_transactions_that_ended_between_snapshots():
-    """For random pairs of snapshots, `ended_between` covers exactly the transaction ids that have
-    ended in the later one and not in the earlier one.
+    """Given two Postgres snapshots, `ended_between` returns ranges with exactly the ids of the
+    transactions that ended after the first snapshot and before the second.
     """
     rng = random.Random(1)
 

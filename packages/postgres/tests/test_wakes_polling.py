@@ -91,8 +91,9 @@ async def test_events_wake(polling, other):
 
 @pytest.mark.parametrize("ends", ["commit", "rollback"])
 async def test_late_commits_are_seen(polling, other, ends):
-    """A subscriber on a polling store gets no event while an earlier publisher's transaction is
-    open, and gets every committed one in order when it ends.
+    """On a store that polls instead of listening, a subscriber gets no event while the transaction
+    of an earlier event is still open. Once that transaction commits or rolls back, the subscriber
+    gets every committed event in order.
     """
     async with polling.stream("s").subscribe("c") as events:
         tx = await other.begin_tx()
@@ -144,8 +145,8 @@ async def test_listen_raises_on_a_polling_store(polling):
 
 
 async def test_core_channels_wake_after_a_commit(polling, other):
-    """On a polling store, the internal channels for results, cancellations and pauses wake after
-    another store signals them.
+    """On a store that polls instead of listening, a subscription to one of alkstore's internal
+    channels wakes each time another store signals that channel.
     """
     async with Records(polling).listen(channel("anything")) as wakes:
         for _ in range(2):
@@ -173,8 +174,8 @@ async def test_a_polling_store_opens_no_listener_session(polling, sql):
 
 
 async def test_only_changes_after_subscribe_wake_a_polling_subscriber(tables):
-    """The poller does not wake a subscriber for data from before `subscribe`, and wakes it once for
-    a later change.
+    """On a store that polls instead of listening, a new subscription is not woken by events or
+    schedules that already existed. A later change wakes it exactly once.
     """
     tables.seen = {S: 7, SCHEDULES: (1, 100, 0)}
     events, schedules = [await tables.signals.subscribe(topic) for topic in (S, SCHEDULES)]
@@ -218,8 +219,8 @@ async def test_an_outage_ends_in_a_reconnect_wake(tables, monkeypatch):
 
 
 async def test_a_long_outage_does_not_delay_the_next_poll(tables, monkeypatch):
-    """After 40 failed polls, the poller's delay plus a worker's longest backoff is still under five
-    seconds.
+    """After 40 polls in a row have failed, the delay before the next poll is still short. Added to
+    a worker's longest wait after an error, it is under five seconds.
     """
     pauses, sleep = [], asyncio.sleep
     subscription = await tables.signals.subscribe(S)
@@ -249,8 +250,8 @@ async def test_polling_resumes_after_a_server_restart(own_server):
 
 
 async def test_ending_the_poller_closes_every_subscription(tables):
-    """After `signals.end`, existing and new subscriptions report CLOSED, and background polling has
-    stopped.
+    """After a store's polling is shut down with `signals.end`, both existing and new subscriptions
+    report CLOSED, and no more polls run in the background.
     """
     subscription = await tables.signals.subscribe(S)
     await tables.signals.end()

@@ -32,9 +32,9 @@ def cooling(monkeypatch):
     return hub, cooldown.Cooldown(hub)
 
 
-async def test_repeated_misses_merge_notifications(cooling):
-    """After several claims have found nothing, further notifications for the queue are merged into
-    one wake that is delivered later.
+async def test_notifications_are_merged_after_repeated_empty_claims(cooling):
+    """When claims keep finding a queue empty, only its first few notifications wake receivers at
+    once. The next ten are merged into a single delayed wake.
     """
     hub, wakes = cooling
     for _ in range(cooldown.FREE_MISSES + 10):
@@ -45,8 +45,8 @@ async def test_repeated_misses_merge_notifications(cooling):
 
 
 async def test_a_successful_claim_ends_the_cooldown(cooling):
-    """When a claim finds a job after many that found none, the delayed notification and the next
-    one are delivered at once.
+    """After many claims have found a queue empty, its notifications are delayed. When a claim then
+    finds a job, a delayed notification is delivered at once, and so is the next new one.
     """
     hub, wakes = cooling
     for _ in range(100):

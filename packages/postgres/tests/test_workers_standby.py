@@ -121,8 +121,9 @@ def allow_timeouts(monkeypatch):
 @pytest.mark.realtime
 @pytest.mark.parametrize("kind", ["handler", "tasks"])
 async def test_only_the_worker_on_duty_claims(fleet, store, monkeypatch, kind):
-    """Among many idle workers, only the one on duty claims new jobs. The others stay on standby,
-    and no job waits for a timeout.
+    """When many idle workers serve the same queues, one of them (the worker on duty) watches for
+    jobs and the rest wait on standby. Jobs that arrive one at a time are all claimed by that
+    worker, and the rest send no claims.
     """
     monkeypatch.setattr(standby, "BUSY_S", NEVER)
     monkeypatch.setattr(standby, "BUSY_ROUNDS", 1000)
@@ -152,8 +153,8 @@ async def test_only_the_worker_on_duty_claims(fleet, store, monkeypatch, kind):
 
 
 async def test_a_few_workers_do_not_take_turns(fleet, store):
-    """With only a few workers, none goes on standby: a job runs, and the workers exchange only
-    their initial hello messages.
+    """Many idle workers take turns to watch for jobs, but a few do not. With only a few, a new job
+    runs, and the workers send each other nothing but their initial hello messages.
     """
     await fleet.add(rotation.FEW)
     await until(lambda: all(len(m._rotation.others) == rotation.FEW - 1 for m in fleet.members))
@@ -165,8 +166,9 @@ async def test_a_few_workers_do_not_take_turns(fleet, store):
 
 @pytest.mark.parametrize("together", [False, True])
 async def test_long_jobs_reach_every_worker(fleet, store, together):
-    """When as many long jobs arrive as there are workers, one by one or together, every worker on
-    standby starts one without waiting for a timeout.
+    """Many idle workers take turns to watch for jobs. When as many long-running jobs arrive as
+    there are workers, one by one or together, every worker starts one job without waiting for a
+    timeout.
     """
     await fleet.add(CROWD)
     await fleet.settled()
@@ -178,8 +180,8 @@ async def test_long_jobs_reach_every_worker(fleet, store, together):
 
 
 async def test_others_claim_for_a_frozen_worker(fleet, store, monkeypatch):
-    """When the worker on duty freezes, a worker on standby claims a new job after a
-    short timeout.
+    """Among many idle workers, one watches for jobs on behalf of the rest. When that worker
+    freezes, another runs a newly enqueued job after a short timeout.
     """
     await fleet.add(CROWD)
     freeze(await fleet.settled())
@@ -189,8 +191,8 @@ async def test_others_claim_for_a_frozen_worker(fleet, store, monkeypatch):
 
 
 async def test_others_watch_due_times_for_a_frozen_worker(fleet, store, sql, monkeypatch):
-    """When the worker on duty freezes, a worker on standby notices the silence and runs a delayed
-    job that came due without a notification.
+    """Among many idle workers, one watches for jobs on behalf of the rest. When that worker
+    freezes, another runs a delayed job that has come due, although no notification announces it.
     """
     await fleet.add(CROWD)
     await store.queue("q").enqueue(1, EnqueueOpts(delay=3600))
@@ -204,8 +206,8 @@ async def test_others_watch_due_times_for_a_frozen_worker(fleet, store, sql, mon
 
 
 async def test_a_stopping_worker_passes_the_duty_on(fleet, store):
-    """When the worker on duty stops, a worker on standby runs the next job without waiting for a
-    timeout.
+    """Among many idle workers, one watches for jobs on behalf of the rest. When that worker stops,
+    another takes over and runs the next job without waiting for a timeout.
     """
     await fleet.add(CROWD)
     leaving = await fleet.settled()
@@ -215,8 +217,8 @@ async def test_a_stopping_worker_passes_the_duty_on(fleet, store):
 
 
 async def test_a_worker_with_other_queues_is_not_relied_on(fleet, store):
-    """A worker for a different queue does not take turns with the other workers, and runs its own
-    queue's job.
+    """Many idle workers on one queue take turns to watch for jobs. A worker that serves a different
+    queue takes no part in those turns, and runs a job from its own queue.
     """
     await fleet.add(CROWD)
     await fleet.settled()
@@ -228,15 +230,16 @@ async def test_a_worker_with_other_queues_is_not_relied_on(fleet, store):
 
 @pytest.mark.parametrize("text", ["", "stay", "stay a z", "later a 0", "stay a 0 more"])
 def test_unknown_messages_are_ignored(text):
-    """`Message.parse` returns None for a malformed or unknown message on the workers' standby
-    channel.
+    """Idle workers send each other messages to agree on which one watches for jobs. `Message.parse`
+    returns None for such a message if it is malformed or of an unknown kind.
     """
     assert rotation.Message.parse(text) is None
 
 
 async def test_a_worker_that_was_on_duty_does_its_next_check(store):
-    """A worker on standby may skip its periodic check, unless it has been on duty within the
-    check's interval.
+    """Among many idle workers, one is on duty to watch for jobs, and the rest may skip their
+    periodic database checks. `can_skip_check` still returns False for a worker that has itself been
+    on duty within the check's interval.
     """
     records, wakes = Records(store), store._runtime.queue_wakes
     wakes.stand_by(print, ["q"])

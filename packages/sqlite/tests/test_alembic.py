@@ -10,8 +10,8 @@ from alkstore_sqlite.migrations import leave_out
 
 @pytest.mark.usefixtures("store")
 async def test_autogenerate_sees_only_the_applications_tables(path, sql):
-    """With `leave_out`, Alembic's autogenerate proposes changes to the application's table only,
-    and none to alkstore's.
+    """When an application passes `leave_out()` as Alembic's `include_name`, autogenerate proposes
+    changes to the application's own table and none to alkstore's tables.
     """
     sql("CREATE TABLE obsolete (n INTEGER)")
     engine = create_engine(f"sqlite:///{path}")

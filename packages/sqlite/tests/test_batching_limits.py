@@ -59,8 +59,9 @@ async def test_different_options_share_one_statement(store, writes):
 
 @pytest.mark.parametrize("kind", ["jobs", "events"])
 async def test_statements_and_commits_are_bounded_by_bytes(store, writes, monkeypatch, kind):
-    """Concurrent large writes are split into statements and commits by size, an oversized one
-    commits alone, and ids keep the order of the calls.
+    """When concurrent enqueues or publishes have large payloads, they are divided over several
+    statements and commits by size. A payload above the size limit commits alone, and ids follow the
+    order of the calls.
     """
     monkeypatch.setattr(runner, "MERGE_BYTES", 25_000)
     monkeypatch.setattr(runner, "GROUP_BYTES", 50_000)
@@ -104,7 +105,9 @@ async def test_purge_searches_without_the_write_lock(store, clock, path, sql, mo
 
 
 async def test_bulk_deletes_are_bounded_by_bytes(store, clock, writes, monkeypatch):
-    """Five large rows take three transactions to sweep, purge or trim."""
+    """When five large rows exceed the byte limit of one delete, `sweep_expired`, `purge_dead` and
+    `trim_to` each remove them in three transactions.
+    """
     monkeypatch.setattr(_cleanup, "BATCH_BYTES", 25_000)
     monkeypatch.setattr(_cleanup, "MAX_DEFERRALS", 0)
     queue, stream, payloads = store.queue("q"), store.stream("s"), ["x" * 10_000] * 5

@@ -19,8 +19,8 @@ def _bench(*arguments):
 
 @pytest.mark.timeout(300)
 def test_every_workload_is_measured(tmp_path):
-    """Run at a tiny scale, each SQLite benchmark workload except `contract` reports a positive
-    figure.
+    """When the benchmark script runs on SQLite at a tiny scale, every workload reports a figure
+    above zero. The workload named `contract` is left out.
     """
     names = {line.split()[0] for line in _bench("--list").splitlines()} - {"contract"}
     if importlib.util.find_spec("alkstore_mem") is None:

@@ -52,8 +52,8 @@ def sleep(path): time.sleep(0)
 async def test_the_detector_reports_a_library_call_on_the_event_loop(
     path, blocking_calls, name, call
 ):
-    """When an alkstore module calls sqlite3 or `time.sleep` on a running event loop, the detector
-    records that call by name.
+    """When an alkstore module calls sqlite3 or `time.sleep` on a running event loop, the
+    `blocking_calls` fixture records that call by name.
     """
     in_the_library(path)[name](path)
 
@@ -63,8 +63,8 @@ async def test_the_detector_reports_a_library_call_on_the_event_loop(
 
 
 async def test_the_detector_ignores_calls_in_other_threads(path, blocking_calls):
-    """The detector records nothing when an alkstore module blocks in a thread without an event
-    loop.
+    """When an alkstore module calls sqlite3 or `time.sleep` in a thread without an event loop, the
+    `blocking_calls` fixture records nothing.
     """
 
     def work() -> None:
@@ -82,8 +82,8 @@ async def test_the_detector_ignores_calls_in_other_threads(path, blocking_calls)
 
 
 async def test_the_detector_ignores_a_tests_own_calls(path, blocking_calls):
-    """The detector records nothing when the test itself calls sqlite3 or `time.sleep` on the event
-    loop.
+    """When a test, rather than alkstore, calls sqlite3 or `time.sleep` on the event loop, the
+    `blocking_calls` fixture records nothing.
     """
     _once(path).execute("SELECT 1").fetchall()
     time.sleep(0)  # noqa: ASYNC251 - the test checks that this is allowed

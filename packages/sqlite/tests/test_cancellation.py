@@ -208,8 +208,8 @@ async def _begun(store) -> None:
 
 
 async def test_a_started_commit_finishes_despite_cancellation(store, descriptors):
-    """A commit that has started completes before CancelledError is raised, however often its task
-    is cancelled, and leaks no file descriptor.
+    """When a task is cancelled repeatedly after its `tx.commit` has started, the commit completes
+    before the task raises CancelledError. No file descriptor leaks.
     """
     opened = []
     for number in range(40):
@@ -231,8 +231,9 @@ async def test_a_started_commit_finishes_despite_cancellation(store, descriptors
 
 @pytest.mark.parametrize("kind", ["AsyncSession", "AsyncConnection"])
 async def test_a_joined_transaction_can_commit_after_a_cancelled_call(store, path, ways, kind):
-    """After a joined `publish_many_tx` is cancelled, the application can commit its earlier job,
-    with all of that call's events or none.
+    """A joined transaction enqueues a job, and its next call, `publish_many_tx`, is cancelled. The
+    application can still commit, which stores the job and either all of the cancelled call's events
+    or none.
     """
     dice = random.Random(13)
     for number in range(30):

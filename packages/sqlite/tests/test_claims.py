@@ -141,8 +141,8 @@ async def test_a_stale_handle_of_the_same_worker_does_nothing(store, clock, call
 
 
 async def test_an_expired_claim_stays_processing_until_the_next_claim(store, clock):
-    """When a claim expires, the queue's receiver wakes and `stats` counts the job as `lapsed`, but
-    its state stays `processing` while nothing claims it.
+    """When a job's claim expires and no worker claims it again, `queue.wakes` fires and `stats`
+    counts the job as `lapsed`. `get_job` still shows the state `processing`.
     """
     queue = store.queue("x", QueueOpts(visibility_timeout_s=60))
     job_id = await queue.enqueue(1)

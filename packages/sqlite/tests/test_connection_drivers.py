@@ -54,8 +54,8 @@ def run(connection):
 
 
 async def test_operations_work_on_an_async_sqlalchemy_connection(run):
-    """Queue, dead-letter, stream and lock operations return the expected values through
-    `AsyncConnectionDriver` on aiosqlite.
+    """The engine's SQL operations for queues, dead letters, streams and locks return correct
+    results when they run on a SQLAlchemy `AsyncConnection` with aiosqlite.
     """
     payloads = [b"1", '"\\u0000 😀"'.encode(), b"3"]
     assert [1, 2, 3] == await run(queues.insert_jobs, "q", payloads, SPEC)

@@ -83,8 +83,9 @@ def test_locked_database_is_waited_for(path, store):
 
 @pytest.mark.parametrize("through_task", [False, True])
 def test_interruption_never_leaves_a_lock_held(path, store, task, through_task):
-    """When a signal handler enqueues and raises KeyboardInterrupt at any point of a synchronous
-    enqueue, the write lock is released and no job is stored twice.
+    """A synchronous enqueue is interrupted at each possible point by a handler that enqueues
+    another job and raises KeyboardInterrupt. Each time the write lock is free afterwards, and no
+    job is stored twice.
     """
     queue, before = store.queue("q"), sys.gettrace()
     enqueue = task.enqueue_sync if through_task else queue.enqueue

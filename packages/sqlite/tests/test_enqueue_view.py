@@ -36,8 +36,9 @@ def stored(client, column):
 
 @pytest.mark.skipif(SHELL == "off", reason="ALKSTORE_TEST_SQLITE3 is off")
 def test_the_sqlite3_shell_enqueues_through_the_view(tmp_path):
-    """The sqlite3 shell can enqueue through the view from an application's trigger, and into an
-    attached file.
+    """The sqlite3 command-line shell can create jobs by inserting into the `__alkstore_enqueue`
+    view, both from a trigger on an application's table and when the store's file is attached to
+    another database.
     """
     attached = "ATTACH 'a.db' AS jobs; INSERT INTO jobs.__alkstore_enqueue (task) VALUES ('t')"
     # The shell needs its own library, also when Python runs on the oldest one.
@@ -68,9 +69,9 @@ def test_values_as_drivers_bind_them(client, column, value, expected):
 
 
 @pytest.mark.parametrize("conflict", ["ABORT", "IGNORE", "REPLACE", "FAIL"])
-def test_invalid_values(client, conflict):
-    """An invalid value in an insert into the enqueue view raises under every conflict clause, and
-    the statement's earlier rows are not stored.
+def test_an_invalid_value_fails_the_whole_insert(client, conflict):
+    """When the second row of an insert into the enqueue view has an invalid value, the insert
+    raises and neither row is stored, even with OR IGNORE, OR REPLACE or OR FAIL.
     """
     not_text = [f"CAST(x'{each}' AS TEXT)" for each in ("61e9", "80", "c080", "eda080", "610062")]
     client.execute("BEGIN")
@@ -95,8 +96,9 @@ def test_invalid_values(client, conflict):
 
 @pytest.mark.parametrize("dropped", [False, True])
 def test_upgrade_from_revision_4(tmp_path, monkeypatch, dropped):
-    """After an upgrade from revision 4, the application's trigger still enqueues through the view,
-    even if the view had been dropped.
+    """A file at schema revision 4 has an application's trigger that inserts into the enqueue view.
+    After a store upgrades the file, the trigger still enqueues jobs, even if the view had been
+    dropped before the upgrade.
     """
     with monkeypatch.context() as patch:
         patch.setattr(_schema, "REVISION", 4)

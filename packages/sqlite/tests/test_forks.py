@@ -10,8 +10,8 @@ WAYS = ("store", "symbolic link", "hard link", "engine", "sync engine")
 
 @pytest.mark.interpreter
 async def test_a_child_cannot_open_a_file_that_was_open_at_the_fork(path, spawn, integrity):
-    """In a forked child, a new store or prepared engine raises for a file that the parent had open,
-    even through a link, and the parent's store keeps working.
+    """A process forks while it has a store open. In the child, opening the same file with a new
+    store or a prepared engine raises, even through a link. The parent's store keeps working.
     """
     process = spawn("fork_opener.py", path, "store", *WAYS)
 

@@ -9,8 +9,8 @@ from alkstore_core import EnqueueOpts, QueueOpts
 
 
 async def test_job_standing_agrees_with_queue_stats(store, clock):
-    """As time passes, the number of jobs for which `Job.standing` gives each status equals that
-    status's count in `queue.stats`.
+    """A queue has ready, delayed, running, expired and dead jobs, and jobs with expired claims. As
+    the clock advances, counting the jobs by `Job.standing` gives the same numbers as `queue.stats`.
     """
     queue = store.queue("q", QueueOpts(visibility_timeout_s=10))
     await queue.enqueue_many(range(1))

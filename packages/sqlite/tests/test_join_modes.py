@@ -17,8 +17,8 @@ if sys.version_info >= (3, 12):
 @pytest.mark.parametrize("driver", [sqlite3, aiosqlite])
 @pytest.mark.parametrize(("options", "commits"), MODES)
 async def test_a_call_commits_when_an_insert_would(store, path, ways, driver, options, commits):
-    """A joined enqueue commits at once if the sqlite3 or aiosqlite connection is in autocommit
-    mode. Otherwise, closing without a commit discards the job.
+    """On a joined sqlite3 or aiosqlite connection in autocommit mode, an enqueue commits at once.
+    In the other transaction modes, closing the connection without a commit discards the job.
     """
     connection = await ways.settled(driver.connect(path, **options))
     try:

@@ -45,8 +45,8 @@ async def test_an_exception_in_a_lock_block_inside_a_transaction_propagates(pati
 
 
 async def test_a_stale_lock_does_nothing(store, clock):
-    """After an owner takes an expired lock again, its old handle can neither renew nor release the
-    new lock.
+    """A lock expires, and the same owner takes it again. The handle from the first time can neither
+    renew nor release the lock.
     """
     stale = await store.try_lock("x", "me", 60)
     await clock.advance(61)

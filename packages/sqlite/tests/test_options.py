@@ -92,7 +92,9 @@ def test_seconds_are_above_zero(name, value):
     ("opts", "seconds"), [(SqliteOpts(), 0.001), (SqliteOpts(poll_interval=0.02), 0.02)]
 )
 async def test_the_watcher_sleeps_for_poll_interval(path, opts, seconds, monkeypatch):
-    """The watcher thread sleeps for `poll_interval` between polls, 1 ms by default."""
+    """The thread that watches the file for commits sleeps for `poll_interval` between polls, which
+    is 1 ms by default.
+    """
     naps = asyncio.Queue()
     loop = asyncio.get_running_loop()
     sleep = time.sleep

@@ -44,8 +44,9 @@ def test_autocommit_commits_each_statement(engine, sql, of):
 
 
 def test_autocommit_waits_for_the_lock(engine, path, sql):
-    """An AUTOCOMMIT connection of a prepared engine uses SQLite's own `busy_timeout`. Switched to
-    SERIALIZABLE, it turns that off and can roll back.
+    """On a prepared engine, an AUTOCOMMIT connection has SQLite's `busy_timeout` set to 5 s, so its
+    statements wait for the write lock. After the connection switches to SERIALIZABLE,
+    `busy_timeout` is 0 and an insert can be rolled back.
     """
     sql("CREATE TABLE t (x)")
     found = engine(**AUTOCOMMIT)
@@ -61,8 +62,9 @@ def test_autocommit_waits_for_the_lock(engine, path, sql):
 
 @pytest.mark.parametrize("level", ["SERIALIZABLE", "READ UNCOMMITTED", "AUTOCOMMIT"])
 def test_the_drivers_own_transactions_stay_off(engine, sql, level):
-    """After one user of a pooled connection sets an isolation level, sqlite3's implicit
-    transactions are off for the next user, so a rollback undoes a released savepoint.
+    """A connection of a prepared engine is given an isolation level and returned to the pool. On
+    its next use, sqlite3's implicit transactions are still off, so a rollback also undoes the
+    writes of a released savepoint.
     """
     sql("CREATE TABLE t (x)")
     found = engine()

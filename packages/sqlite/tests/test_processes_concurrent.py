@@ -54,7 +54,9 @@ async def start_worker(spawn, path, clock, number, form):
 @pytest.mark.timeout(240)
 @pytest.mark.slow
 async def test_each_job_is_handled_once(path, spawn, shared_clock, integrity, scaled):
-    """Six batch-claiming workers handle and ack each job of four producers exactly once."""
+    """When four producer processes and six worker processes that claim in batches share one file,
+    every job is handled and acknowledged exactly once.
+    """
     each = scaled(300, 6000)
     tally = Tally(PRODUCERS * each)
     # The workers' clock is stopped, so no claim expires however slow the machine is.
@@ -81,7 +83,9 @@ async def test_each_job_is_handled_once(path, spawn, shared_clock, integrity, sc
 @pytest.mark.timeout(240)
 @pytest.mark.slow
 async def test_killed_workers_lose_no_job(path, spawn, shared_clock, integrity, scaled):
-    """Jobs in flight in killed workers are handled by others; each job is acked once."""
+    """When worker processes are killed at random and replaced, every job is still handled, and no
+    job is acknowledged twice.
+    """
     each = scaled(300, 6000)
     kills = scaled(5, 40)
     dice = random.Random(6)

@@ -23,7 +23,9 @@ pytestmark = pytest.mark.slow
 )
 @pytest.mark.realtime
 async def test_a_program_that_forgets_to_close_ends(path, spawn, how, status, complaint):
-    """A script that never closes its store ends within 5 s with its own status and error."""
+    """A script that never closes its store exits within 5 s, whether it returns, raises or calls
+    `sys.exit`. Its exit status and error message are the usual ones for that ending.
+    """
     child = spawn("endings.py", path, how)
     await child.expect("ending")
     began = time.monotonic()

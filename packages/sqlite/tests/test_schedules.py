@@ -56,8 +56,9 @@ async def starter(spawn, path, time):
 
 
 async def test_two_processes_fire_each_scheduled_run_once(path, spawn, shared_clock):
-    """With two scheduler processes and a clock that jumps past their leases, each scheduled run
-    time enqueues exactly one job.
+    """Two processes run the scheduler for a schedule that is due every 10 s. While the clock
+    advances 390 s, sometimes by more than the scheduler's lease at once, exactly 39 jobs are
+    enqueued.
     """
     start = shared_clock.now()
     handled = []
@@ -86,8 +87,8 @@ async def test_two_processes_fire_each_scheduled_run_once(path, spawn, shared_cl
 
 
 async def test_a_killed_leader_is_replaced_after_its_lease(path, spawn, shared_clock):
-    """After the leading scheduler is killed, a standby takes over and fires the missed runs when
-    the lease expires, and not before.
+    """The scheduler process that holds the leadership lease is killed. A second scheduler does
+    nothing until the lease expires, and then takes over and enqueues the missed runs.
     """
     async with SqliteStore(path, clock=shared_clock) as store:
         await store.schedule("s", "@every 10s", "q", 1)
@@ -117,8 +118,8 @@ async def _jobs(store, count) -> bool:
 async def test_a_nearer_schedule_of_another_process_wakes_the_leader(
     store, path, clock, run, spawn
 ):
-    """When another process adds a schedule that is due before the leader's next renewal, the leader
-    wakes and fires it on time.
+    """The leading scheduler is asleep for 20 seconds when another process adds a schedule that is
+    due in one second. The scheduler wakes and enqueues the job on time.
     """
     other = await starter(spawn, path, 1_000_000)
     run()
@@ -151,8 +152,8 @@ async def test_a_released_leadership_of_another_process_wakes_a_standby(
 
 
 async def test_renewals_do_not_wake_the_leader(store, path, clock, run, monkeypatch):
-    """With nothing due, the leading scheduler renews its lease and reads the schedules once every
-    20 seconds, and its own renewals do not wake it.
+    """With no schedule due, the leading scheduler renews its lease and reads the schedules once
+    every 20 seconds. The commit of a renewal does not wake the scheduler for an extra read.
     """
     calls = collections.Counter()
     session = store._runtime.engine.auto

@@ -112,8 +112,8 @@ async def test_a_newer_schema_is_refused_untouched(path, sql):
 
 
 async def test_a_restore_without_rows_names_the_remedy(path, sql):
-    """Opening a file whose `__alkstore_meta` table is empty raises an error that says to copy its
-    rows.
+    """When the `__alkstore_meta` table is empty, as after a restore without data, opening the file
+    raises an error that says to copy that table's rows.
     """
     await enqueue_once(path)
     sql("DELETE FROM __alkstore_meta")

@@ -93,8 +93,9 @@ async def ended(coroutine, reached=None) -> str:
 
 @pytest.mark.parametrize("way", HANDLES + BLOCKS + JOINED)
 async def test_a_commit_shows_every_write_to_another_process(way, ways, store, path, witness):
-    """Another process is woken only when a transaction commits, and then sees its row, job, event
-    and saved offset.
+    """A transaction writes an application's row, a job, an event, a notification and a consumer's
+    offset. Another process notices nothing before the commit, and afterwards is woken and sees the
+    writes.
     """
 
     async def inside(_owner) -> bool:
@@ -191,7 +192,9 @@ async def test_with_tx_returns_what_its_function_returns(store):
 
 @pytest.mark.parametrize("kind", JOINED)
 async def test_a_released_savepoint_goes_with_the_outer_rollback(kind, ways, store, path, witness):
-    """What was written inside a released savepoint is undone by the outer rollback."""
+    """When a joined transaction writes inside a savepoint, releases the savepoint and then rolls
+    back, none of the writes are stored.
+    """
     async with ways.owner_of(kind, path) as owner:
         await ways.settled(owner.begin())
         tx = store.join(owner)
@@ -223,7 +226,9 @@ async def test_a_rolled_back_savepoint_takes_only_its_own_writes(kind, ways, sto
 
 @pytest.mark.parametrize("kind", JOINED)
 async def test_a_joined_transaction_may_begin_by_itself(kind, ways, store, path, witness):
-    """`join` works with the transaction that SQLAlchemy begins at the first statement."""
+    """When SQLAlchemy has begun a transaction implicitly, with a first statement instead of
+    `begin`, `store.join` accepts it, and the joined writes commit with it.
+    """
     async with ways.owner_of(kind, path) as owner:
         await ways.settled(owner.execute(text("SELECT count(*) FROM orders")))
         await ways.write_five(store.join(owner), owner.execute)
@@ -300,8 +305,9 @@ async def test_a_transaction_on_another_file_is_refused(kind, ways, store, path,
 async def test_a_joined_object_raises_after_its_transaction_ends(
     kind, ending, ways, store, path, witness
 ):
-    """After the application commits or rolls back, calls on the old joined object raise, even once
-    a new transaction has begun on the connection.
+    """After the application commits or rolls back, an enqueue on the object that `store.join`
+    returned for that transaction raises. It still raises once a new transaction has begun on the
+    same connection.
     """
     async with ways.owner_of(kind, path) as owner:
         await ways.settled(owner.begin())

@@ -33,8 +33,8 @@ async def test_a_url_names_the_same_file_as_in_sqlalchemy(tmp_path, monkeypatch,
 
 @pytest.mark.parametrize("query", ["cache=shared", "mode=rwc", "journal_mode=WAL", ""])
 async def test_an_option_creates_no_second_database(path, query):
-    """For a URL with a known or empty query, `open_store` opens the file named before the `?` and
-    creates no other.
+    """When a URL ends in a supported parameter such as `?cache=shared`, or in a bare `?`,
+    `open_store` opens the file named before the `?` and creates no other file.
     """
     async with open_store(f"sqlite:///{path}?{query}"):
         pass
@@ -43,8 +43,8 @@ async def test_an_option_creates_no_second_database(path, query):
 
 @pytest.mark.parametrize("query", ["cache=shared", "mode=ro", "foreign_keys=on"])
 async def test_an_existing_file_with_an_option_in_its_name_opens(path, query):
-    """If a file exists whose name includes the URL's query, as earlier releases created,
-    `open_store` opens that file and finds its jobs.
+    """Earlier releases treated a URL's query as part of the file name. If a file such as
+    `app.db?cache=shared` exists, `open_store` with that URL opens it and finds its jobs.
     """
     async with SqliteStore(f"{path}?{query}") as store:
         await store.queue("q").enqueue(1)
@@ -53,8 +53,8 @@ async def test_an_existing_file_with_an_option_in_its_name_opens(path, query):
 
 
 def test_parameters_apply_unless_they_are_part_of_an_existing_name(path):
-    """`?timeout=30` in a URL sets `busy_timeout`, unless a file exists whose name ends in that
-    text, in which case that file is opened.
+    """A URL that ends in `app.db?timeout=30` normally means the file `app.db` with a `busy_timeout`
+    of 30. If a file named `app.db?timeout=30` exists, the URL means that file instead.
     """
     literal = path.with_name("app.db?timeout=30")
     found, opts = parse(f"sqlite:///{literal}")
@@ -87,8 +87,8 @@ def test_a_url_that_cannot_be_honoured_is_rejected(url, cause):
 
 
 def test_two_possible_files_cause_a_warning(path, caplog):
-    """If files exist both with and without the URL's query in their name, the one with the query is
-    used and a warning names the other.
+    """When files named `app.db` and `app.db?cache=shared` both exist, a URL that ends in
+    `app.db?cache=shared` uses the second file, and a warning says that the first exists too.
     """
     (literal := path.with_name(f"{path.name}?cache=shared")).touch()
     assert (parse(f"sqlite:///{literal}")[0], caplog.text) == (str(literal), "")

@@ -68,8 +68,9 @@ async def test_a_value_that_is_not_a_64_bit_integer_is_rejected(store, everythin
 
 @pytest.mark.parametrize("call", NUMBERS)
 async def test_every_64_bit_integer_is_accepted(store, everything, call):
-    """Every integer argument accepts the extremes of the 64-bit range, except a lock duration of 0
-    or less, and no value overflows into a stored float.
+    """Every integer argument accepts the smallest and largest 64-bit values, -1, 0 and 1, and
+    nothing is stored as a float through overflow. The exception is `try_lock`, which rejects a
+    duration of 0 or less.
     """
     for value in (FIRST, -1, 0, 1, LAST):
         await store.queue("x").enqueue(1)
@@ -113,8 +114,8 @@ async def test_the_largest_limit_returns_everything(store):
 
 
 async def test_trim_to_and_save_offset_accept_extreme_offsets(store):
-    """`trim_to` removes nothing for a negative offset and everything for the largest. `save_offset`
-    ignores a negative offset, and never moves back from the largest.
+    """`trim_to` deletes no events for a negative offset, and all events for 2**63-1. `save_offset`
+    ignores a negative offset, and once 2**63-1 is saved, a lower offset does not replace it.
     """
     stream = store.stream("x")
     await stream.publish_many([1, 2, 3])
@@ -130,8 +131,9 @@ async def test_trim_to_and_save_offset_accept_extreme_offsets(store):
 
 
 async def test_times_saturate(store, clock):
-    """Delays, expiries, claims and locks of 2**63-1 seconds are capped at the largest time instead
-    of overflowing, and never come due.
+    """When a delay, expiry, visibility timeout or lock duration is 2**63-1 seconds, the resulting
+    time is capped at 2**63-1 instead of overflowing. Decades later, the job is not due and the
+    claim and lock still hold.
     """
     queue = store.queue("x", QueueOpts(visibility_timeout_s=LAST))
     never = await queue.enqueue(1, EnqueueOpts(delay=LAST))
@@ -196,8 +198,8 @@ async def test_max_attempts_is_at_least_one(store, asked, stored):
     [(FIRST, 0, 0), (0, 0, 0), (1, 0, 1), (5, 2, 5), (3600, 1800, 3600), (LAST, 1800, 3600)],
 )
 async def test_backoff_stays_in_its_range(store, base, least, most):
-    """The first retry is delayed by between half and all of `backoff_base_s`, by at most an hour,
-    and not at all for a base of 0 or less.
+    """A job's first retry is delayed by between half of `backoff_base_s` and all of it, up to one
+    hour. With a `backoff_base_s` of 0 or less, there is no delay.
     """
     queue = store.queue("x", QueueOpts(backoff_base_s=base))
     job_id = await queue.enqueue(1)

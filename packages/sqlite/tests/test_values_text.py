@@ -38,7 +38,9 @@ async def test_payloads_are_kept_byte_for_byte(store, sql, kind):
 
 
 async def test_payloads_are_kept_in_bulk_and_in_groups(store, sql):
-    """Payloads are stored as the same bytes by bulk calls, concurrent calls and transactions."""
+    """Whether payloads are written by `enqueue_many` and `publish_many`, by concurrent single calls
+    or in a transaction, each is stored as a BLOB with exactly the expected JSON bytes.
+    """
     values = [value for value, _ in PAYLOADS.values()]
     expected = [bytes_ for _, bytes_ in PAYLOADS.values()]
     queue, stream = store.queue("x"), store.stream("x")

@@ -44,7 +44,9 @@ WRITES = {
 
 @pytest.mark.parametrize("write", WRITES)
 async def test_own_commits_wake(store, write, receiver_for):
-    """Each kind of write wakes both of two receivers on the same store."""
+    """When two receivers wait on the same channel, queue or stream, a notify, enqueue or publish
+    through their own store wakes both.
+    """
     async with receiver_for(write, store) as one, receiver_for(write, store) as two:
         await WRITES[write](store)
 
@@ -54,7 +56,9 @@ async def test_own_commits_wake(store, write, receiver_for):
 
 @pytest.mark.parametrize("write", WRITES)
 async def test_commits_of_another_process_wake(store, path, receiving_process, write):
-    """Each kind of write wakes its receivers in another process."""
+    """A notify, enqueue or publish, whether alone or in a transaction, wakes a receiver that waits
+    on that channel, queue or stream in another process.
+    """
     receiving_process.tell(path, write)
     await receiving_process.expect("waiting")
     await WRITES[write](store)
@@ -111,7 +115,9 @@ async def test_a_wake_names_what_was_listened_to(store):
 
 @pytest.mark.parametrize("where", ["here", "elsewhere"])
 async def test_a_channel_is_not_woken_by_a_queue_or_stream_of_the_same_name(store, path, where):
-    """`listen("x")` does not fire for a queue, an outbox or a stream named `x`."""
+    """A listener on the channel `x` is not woken by writes to a queue, an outbox or a stream that
+    is also named `x`.
+    """
     async with SqliteStore(path) as other, store.listen("x") as x, store.listen("fence") as fence:
         writer = store if where == "here" else other
         await writer.queue("x").enqueue(1)
@@ -180,9 +186,9 @@ async def test_a_delayed_job_wakes_when_it_comes_due(store, clock):
         assert b'"sooner"' == (await queue.claim_one("me")).job.payload
 
 
-async def test_a_delayed_job_of_another_process_wakes_when_it_comes_due(store, path, clock):
-    """When another store enqueues a delayed job, `queue.wakes` fires at the time the job
-    comes due.
+async def test_a_delayed_job_of_another_store_wakes_when_it_comes_due(store, path, clock):
+    """When another store on the same file enqueues a delayed job, this store's `queue.wakes` fires
+    at the time the job comes due.
     """
     async with SqliteStore(path, clock=clock) as other, store.queue("x").wakes() as wakes:
         await other.queue("x").enqueue("later", EnqueueOpts(delay=100))
@@ -265,7 +271,9 @@ async def test_receivers_end(path, tmp_path, kind, end):
 
 
 async def test_a_subscription_misses_nothing_between_read_and_wait(store, path):
-    """Events published while a subscriber reads are delivered, in order, without a gap."""
+    """While two stores take turns to publish 300 events, a subscriber that is reading at the same
+    time gets every event, in order.
+    """
     async with SqliteStore(path) as other:
 
         async def publish() -> None:
@@ -293,8 +301,8 @@ async def rolled_back_savepoint(store, call, *args) -> None:
 
 
 async def test_a_rolled_back_savepoint_hides_no_event(store):
-    """When a savepoint with published events is rolled back, a subscriber still gets the next
-    event, which reuses their offset.
+    """An event is published in a savepoint that is rolled back. The next event gets the same
+    offset, and a waiting subscriber still receives it.
     """
     stream = store.stream("x")
     async with stream.subscribe("me") as events:
@@ -307,8 +315,8 @@ async def test_a_rolled_back_savepoint_hides_no_event(store):
 
 
 async def test_a_rolled_back_savepoint_hides_no_notify(store):
-    """When a savepoint with notifications is rolled back, a listener still gets each later
-    notification, although it reuses their sequence numbers.
+    """After a notification is sent in a savepoint that is rolled back, a listener on that channel
+    is still woken by each of the next three notifications.
     """
     async with store.listen("x") as wakes:
         await rolled_back_savepoint(store, "notify_tx", "x", None)

@@ -11,8 +11,8 @@ from alkstore_sqlite import SqliteStore, _log_monitor
 
 @pytest.mark.skipif(sys.platform != "linux", reason="inotify exists only on Linux")
 def test_write_ends_an_idle_sleep(tmp_path, monkeypatch):
-    """An idle `LogMonitor.sleep` lasts beyond the poll interval, and returns when the write-ahead
-    log is written to.
+    """While nothing writes to the database, `LogMonitor.sleep` keeps sleeping beyond the poll
+    interval. It returns when the write-ahead log is written to.
     """
     monkeypatch.setattr(_log_monitor, "COMMIT_SECONDS", 0)
     monkeypatch.setattr(_log_monitor, "IDLE_SECONDS", 60)
@@ -33,8 +33,8 @@ def test_write_ends_an_idle_sleep(tmp_path, monkeypatch):
 
 @pytest.mark.parametrize("events", ["delivered", "unavailable", "lost"])
 async def test_idle_listener_is_woken(path, tmp_path, monkeypatch, events):
-    """An idle listener gets another store's notification, whether inotify events are delivered,
-    unavailable or lost.
+    """A store uses inotify to learn of writes to its file. An idle listener gets another store's
+    notification when inotify works, and also when it is unavailable or its events never arrive.
     """
     watch, unrelated = _log_monitor._watch, tmp_path / "unrelated"
     if events == "lost":

@@ -23,8 +23,8 @@ from alkstore_sqlite._probe import TableProbe
 
 
 async def test_subscribe_waits_until_the_watcher_has_started(store, path, monkeypatch):
-    """While the watcher thread is still starting, neither of two `subscribe` calls returns, and
-    afterwards both get another store's event.
+    """While the thread that watches the file for commits is still starting, two `subscribe` calls
+    both wait. Once it has started, both subscribers get an event that another store publishes.
     """
     gate = threading.Event()
 
@@ -71,8 +71,8 @@ class FailsOnce:
 
 @pytest.mark.parametrize("table", ["__alkstore_events", "__alkstore_jobs", "__alkstore_schedules"])
 async def test_a_poll_that_fails_halfway_loses_no_change(store, path, table):
-    """When one query of the watcher's poll finds the database locked, the next poll still reports
-    every changed topic.
+    """A poll for changes fails halfway because one of its queries finds the database locked. The
+    next poll still reports the changes to every watched channel, stream, queue and schedule.
     """
     topics = [
         Topic("channel", "x"),
@@ -96,8 +96,8 @@ async def test_a_poll_that_fails_halfway_loses_no_change(store, path, table):
 
 
 async def test_a_listener_added_during_a_poll_gets_its_notification(path, monkeypatch):
-    """A listener that attaches while the watcher is in the middle of a poll still gets a
-    notification sent during that poll.
+    """A listener attaches, and its channel is notified, while the thread that watches the file is
+    in the middle of a poll. The listener still receives that notification.
     """
     looking, go_on = threading.Event(), threading.Event()
     read = TableProbe._rows
@@ -124,8 +124,9 @@ async def test_a_listener_added_during_a_poll_gets_its_notification(path, monkey
 async def test_a_listener_suspended_for_an_hour_is_still_woken(
     path, sql, monkeypatch, which, where, first
 ):
-    """When the watcher is suspended or the clock jumps by an hour, a listener is still woken for a
-    notification whose row has been pruned meanwhile.
+    """The thread that watches the file is suspended for an hour, during which a notification is
+    sent and its row is deleted as too old. When the thread resumes, the channel's listener is still
+    woken.
     """
     stopped, go_on = threading.Event(), threading.Event()
     passed = 0.0

@@ -59,8 +59,9 @@ def locked(monkeypatch, path):
 
 @pytest.mark.parametrize("way", ["auto", "own", "async engine", "sync engine"])
 async def test_every_writer_checkpoints_under_the_write_lock(store, path, locked, sql, way):
-    """On a SQLite with the WAL-reset bug, every kind of connection checkpoints only under the write
-    lock, the log stays small, and no row is lost.
+    """Some SQLite versions can lose data when a checkpoint overlaps a write (the WAL-reset bug). On
+    those, writes through the store or a prepared engine checkpoint only while holding the write
+    lock, and the write-ahead log still stays small.
     """
     sql("CREATE TABLE t (x)")
     insert = text("INSERT INTO t VALUES (:x)").bindparams(x=BLOCK)
@@ -92,15 +93,17 @@ async def test_every_writer_checkpoints_under_the_write_lock(store, path, locked
 
 
 async def test_no_checkpoint_runs_without_the_lock(store, path, locked):
-    """A checkpoint that cannot get the write lock is postponed."""
+    """While a transaction holds the write lock, `Checkpointer` returns without checkpointing the
+    write-ahead log.
+    """
     async with store.transaction():
         assert await Checkpointer(str(path)).run_in_thread() is None
     assert [] == locked
 
 
-async def test_an_idle_worker_checkpoints_once(store, locked):
-    """After a large write has been checkpointed, transactions that write nothing do not start
-    another checkpoint.
+async def test_calls_that_write_nothing_start_no_further_checkpoint(store, locked):
+    """A large enqueue causes one checkpoint of the write-ahead log. Later calls that change
+    nothing, such as cancelling an unknown job, cause no further checkpoint.
     """
     await store.queue("q").enqueue(BLOCK * 5)
     for _ in range(5):
@@ -126,8 +129,9 @@ async def test_the_log_shrinks_after_a_large_write(path):
     + [(version, False) for version in ("3.44.6", "3.50.7", "3.51.3", "3.53.0")],
 )
 def test_only_affected_versions_get_the_workaround(monkeypatch, path, version, affected):
-    """Only on SQLite versions with the WAL-reset bug are automatic checkpoints turned off, with an
-    advisory that names the version.
+    """On SQLite versions in which a checkpoint can lose a concurrent write (the WAL-reset bug),
+    automatic checkpoints are off and `advisories` names the version. Fixed versions keep automatic
+    checkpoints and get no advisory.
     """
     pretend(monkeypatch, version)
     with closing(connect(str(path), "FULL", 5)) as connection:

@@ -9,8 +9,9 @@ pytestmark = pytest.mark.slow
 @pytest.mark.parametrize("form", ["auto", "handle", "group"])
 @pytest.mark.realtime
 async def test_saturating_processes_share_the_file(path, spawn, scaled, form):
-    """When several processes write continuously, the slowest does at least a fifth as many writes
-    as the fastest and none waits 2.5 s. At full stress scale the limits are a half and 1 s.
+    """When six processes write to one file continuously, the slowest completes at least a fifth as
+    many writes as the fastest, and no write waits 2.5 s. Stress runs use more processes and
+    stricter limits.
     """
     processes, seconds, part, longest = scaled((6, 3, 0.2, 2500), (10, 8, 0.5, 1000))
     children = [spawn("saturator.py", path, seconds, form) for _ in range(processes)]

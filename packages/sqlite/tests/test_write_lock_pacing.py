@@ -38,8 +38,9 @@ def time(monkeypatch):
 @pytest.mark.parametrize("seconds", [0.01, 0.09, 0.59, 2])
 @pytest.mark.parametrize("offset", [0, 0.13, 0.29])
 async def test_all_loops_pause_together(store, time, seconds, offset):
-    """Whenever a paced loop starts, its batches run in the same part of each clock period, with
-    pauses between, and it works for over 40% of the time.
+    """A loop of bulk writes under `paced` pauses regularly to free the write lock. Whenever the
+    loop starts, its batches settle into the same part of each clock period, so all processes pause
+    together. It still works over 40% of the time.
     """
     time.now += offset
     began, starts = time.now, []
@@ -52,8 +53,8 @@ async def test_all_loops_pause_together(store, time, seconds, offset):
 
 
 async def test_waiting_for_the_lock_counts(time):
-    """Time spent inside the pacer, as when waiting for the write lock, counts as running time, so
-    even a first batch can find a pause due.
+    """`Pacer` makes bulk writes pause after they have run for a while. Time spent waiting for the
+    write lock counts as running, so a pause can be due before the first batch has written anything.
     """
     async with (pacing := pacer.Pacer()):
         assert not pacing.is_pausing()
@@ -62,7 +63,9 @@ async def test_waiting_for_the_lock_counts(time):
 
 
 async def test_light_work_never_pauses(time):
-    """The pacer never pauses for short batches that are separated by longer gaps."""
+    """`Pacer` makes bulk writes pause to free the write lock. When 10 ms batches are already
+    separated by 20 ms gaps, it adds no pause.
+    """
     pacing = pacer.Pacer()
     for _ in range(100):
         async with pacing:
@@ -76,8 +79,8 @@ async def test_light_work_never_pauses(time):
     ["finished", "forget", "pending", "sweep", "unclaimed", "dead", "retired", "trim", "records"],
 )
 async def test_every_bulk_delete_is_paced(store, clock, time, monkeypatch, kind):
-    """Each kind of bulk delete removes five large rows in three batches, with a pause between
-    batches.
+    """When a sweep, purge, trim or other bulk delete needs three slow batches to remove five large
+    rows, it pauses between the batches so that others can get the write lock.
     """
     monkeypatch.setattr(_cleanup, "BATCH_BYTES", 25_000)
     monkeypatch.setattr("alkstore_core.sql.session.RECORD_BATCH_BYTES", 25_000)
@@ -113,8 +116,8 @@ async def test_every_bulk_delete_is_paced(store, clock, time, monkeypatch, kind)
 
 
 async def test_a_batch_is_put_off_during_a_pause_but_not_forever(store, monkeypatch):
-    """If the pacer is always pausing, a `trim_to` batch is deferred `MAX_DEFERRALS` times and then
-    runs anyway.
+    """A batch of `trim_to` is put off while bulk writes are pausing to free the write lock. If the
+    pause never ends, the batch runs anyway after being put off `MAX_DEFERRALS` times.
     """
     checks = itertools.count(1)
     monkeypatch.setattr(pacer.Pacer, "is_pausing", lambda _: next(checks))

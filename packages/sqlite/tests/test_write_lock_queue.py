@@ -89,8 +89,8 @@ def test_threads_read_and_write_without_polling(path, sql):
 @pytest.mark.usefixtures("no_polling")
 @pytest.mark.parametrize("end", ["commit", "rollback", "close", "invalidate"])
 async def test_the_lock_passes_over_cancelled_waiters(connections, sql, end):
-    """When some tasks waiting for the write lock are cancelled, the others commit in order, however
-    the holder's transaction ends.
+    """Several tasks wait for the write lock, and every second one is cancelled. The rest commit in
+    arrival order, whether the lock's holder commits, rolls back, closes or loses its connection.
     """
     holder, *others = connections
     await holder.begin()

@@ -62,8 +62,9 @@ async def transact(owner, kind, time, seconds):
 async def test_sessions_of_a_prepared_engine_yield_the_write_lock(
     path, ways, time, kind, seconds, gap, count, pauses
 ):
-    """A session on a prepared engine pauses for 3 ms after holding the write lock for long in
-    back-to-back transactions, but not if there were gaps between them.
+    """When a session on a prepared engine holds the write lock for a long time in back-to-back
+    transactions, it pauses for 3 ms so that other processes can write. With enough idle time
+    between the transactions, it does not pause.
     """
     async with ways.owner_of(kind, path) as owner:
         for _ in range(count):
@@ -78,8 +79,9 @@ async def test_sessions_of_a_prepared_engine_yield_the_write_lock(
 async def test_a_long_lived_connection_yields_the_write_lock(
     path, ways, time, kind, seconds, gap, count, pauses
 ):
-    """A connection that never returns to the pool pauses for 3 ms after holding the write lock for
-    long in back-to-back transactions, but not if there were gaps.
+    """When one connection of a prepared engine holds the write lock for a long time in back-to-back
+    transactions, it pauses for 3 ms so that other processes can write. With enough idle time
+    between the transactions, it does not pause.
     """
     async with ways.owner_of(kind, path) as owner:
         for _ in range(count):
@@ -94,8 +96,9 @@ async def test_a_long_lived_connection_yields_the_write_lock(
 async def test_the_stores_transactions_yield_the_write_lock(
     store, monkeypatch, time, end, seconds, gap, count, pauses
 ):
-    """The store pauses for 3 ms after holding the write lock for long in back-to-back transactions,
-    whether they commit or roll back, but not if there were gaps.
+    """When back-to-back `begin_tx` transactions hold the write lock for a long time, the store
+    pauses for 3 ms so that other processes can write. With enough idle time between the
+    transactions, it does not pause.
     """
     asked = []
     fairness = store._runtime.engine._transactions._fairness
@@ -111,8 +114,9 @@ async def test_the_stores_transactions_yield_the_write_lock(
 
 
 async def test_waiting_for_the_write_lock_resets_the_time_held(path, ways, time):
-    """After a transaction has waited for another connection's write lock, the time held before does
-    not count, so the next short transactions do not pause.
+    """After holding the write lock for a long time without a break, a session pauses to let other
+    processes write. Waiting for another connection's lock counts as a break, so short transactions
+    after such a wait do not pause.
     """
     other = sqlite3.connect(path, isolation_level=None)
 
@@ -135,8 +139,9 @@ async def test_waiting_for_the_write_lock_resets_the_time_held(path, ways, time)
 
 @pytest.mark.parametrize("kind", ["Session", "Connection"])
 async def test_a_slow_commit_counts_as_holding_the_write_lock(path, ways, time, kind):
-    """The time that a commit takes counts as holding the write lock, so back-to-back transactions
-    with slow commits still pause.
+    """After holding the write lock for a long time without a break, a connection pauses to let
+    other processes write. The duration of its commits counts as holding the lock, so short
+    transactions with slow commits also cause pauses.
     """
     async with ways.owner_of(kind, path) as owner:
         dialect = owner.get_bind().dialect if kind == "Session" else owner.dialect
