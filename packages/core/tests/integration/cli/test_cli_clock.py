@@ -106,8 +106,8 @@ def test_ages_are_computed_with_the_stores_clock(do, alkstore, clock):
 
 
 def test_jobs_and_status_agree_on_expired_jobs_and_claims(do, alkstore, clock):
-    """`jobs` gives an expired job or claim the status under which `status` counts it, and shows how
-    long ago it expired.
+    """One job has an expired claim, and another is past its `expires`. `alkstore jobs` and
+    `alkstore status` classify both in the same way, and `jobs` shows how long ago each expired.
     """
 
     async def fill(store):

@@ -73,8 +73,9 @@ class TestCopy:
     def test_copy_writes_a_map_and_a_second_run_verifies(
         self, do, path, tmp_path, alkstore, monkeypatch
     ):
-        """`copy` reads a URL from `@VARIABLE`, copies every job and writes the id map. A second run
-        reports that the copy is already complete.
+        """`alkstore copy --map FILE` copies every job and lists the old and new job ids in that
+        file. Its source URL can come from the environment as `@VARIABLE`. Running it again reports
+        that the copy is complete.
         """
         do(lambda store: store.queue("mail").enqueue_many(range(9)))
         urls = [f"sqlite:///{path}", f"sqlite:///{tmp_path / 'copy.db'}"]
@@ -97,8 +98,9 @@ class TestCopy:
 
     @pytest.mark.slow
     def test_copy_errors_have_an_exit_status_and_leave_no_map(self, do, path, tmp_path, alkstore):
-        """`copy` fails with a specific status for identical databases, live claims, a missing
-        source, an unset variable or an unwritable map, and leaves no map file.
+        """`alkstore copy` exits with 1 if the source is also the target or has claimed jobs, and
+        with other statuses for a missing source, an unset variable or an unwritable file. A failed
+        copy leaves no `--map` file.
         """
         do(fill)
         numbers = tmp_path / "numbers.jsonl"
@@ -243,8 +245,9 @@ class TestMapFile:
         assert not (tmp_path / "new.db").exists()
 
     def test_a_copy_whose_map_fills_the_disk_can_be_resumed(self, copy, tmp_path, monkeypatch):
-        """If writing the map fails on a full disk, `copy` exits with 74, leaves no map and says to
-        run it again, which completes the copy.
+        """If the disk fills up while `alkstore copy` writes its `--map` file, the command exits
+        with 74, removes the file and says to run it again. The second run completes the copy and
+        the file.
         """
         with monkeypatch.context() as patch:
             patch.setattr(mapfile, "Path", FullDisk)
@@ -258,8 +261,9 @@ class TestMapFile:
         assert [1, 2, 3] == numbers_in(tmp_path / "numbers.jsonl")
 
     def test_a_map_that_fails_after_the_copy_is_reported_as_such(self, copy, tmp_path, monkeypatch):
-        """If the map cannot be synced after all jobs are copied, the error says that the copy is
-        complete, and no temporary file remains.
+        """All jobs are copied, but the `--map` file cannot be flushed to disk. `alkstore copy`
+        exits with 74, says that the copy is complete but its map is not, and leaves no temporary
+        file.
         """
 
         def full(_):

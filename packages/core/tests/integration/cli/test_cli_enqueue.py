@@ -47,8 +47,9 @@ def test_invalid_or_conflicting_options_are_a_usage_error(alkstore, path, option
 
 
 def test_invalid_line_keeps_only_the_completed_batches(do, alkstore):
-    """`enqueue --lines` stops at a line that is not JSON, names that line, and reports the batches
-    that it had committed.
+    """`enqueue --lines` stops at an input line that is not JSON. Batches that were already
+    committed stay enqueued, and the error gives the bad line's number and the number of jobs
+    enqueued.
     """
     done = alkstore(
         "enqueue", "q", "--lines", "--batch", 2, "--create", stdin='1\n\n{"a":2}\n3\nNaN\n5\n'

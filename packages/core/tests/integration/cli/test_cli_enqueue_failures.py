@@ -61,8 +61,8 @@ def test_a_database_error_reports_its_batch_as_uncertain(enqueue, sqlite_sql, ou
 
 
 def test_a_database_error_in_the_first_batch(enqueue, sqlite_sql):
-    """If the first batch fails, the message starts with the lines that may or may not have been
-    enqueued.
+    """If the database fails on the very first batch of `enqueue --lines`, the error begins by
+    naming that batch's lines and saying that they may or may not have been enqueued.
     """
     enqueue("1\n")
     sqlite_sql(

@@ -116,8 +116,8 @@ def test_input_that_exhausts_memory_is_rejected(enqueue, mode):
 
 @pytest.mark.usefixtures("small_limit")
 def test_the_size_limit_applies_to_each_stored_payload(enqueue):
-    """Indentation, escapes and other lines do not count towards a payload's size limit, and lines
-    that span several reads stay intact.
+    """`enqueue` applies its size limit to each payload as it is stored. Input that is larger only
+    because it is indented, uses escapes or has many lines is accepted and stored intact.
     """
     numbers = [10**digits for digits in range(25)]
     enqueue("-", json.dumps(["é" * 20, 1], indent=200))
@@ -127,8 +127,9 @@ def test_the_size_limit_applies_to_each_stored_payload(enqueue):
 
 @pytest.mark.parametrize("end", ["", "\\", "\\\n"])
 def test_a_truncated_string_is_scanned_once(end):
-    """The pattern for JSON strings covers an unterminated string in one match, which avoids
-    quadratic time on escaped quotes.
+    """The regular expression that finds strings in `enqueue`'s JSON input consumes an unterminated
+    string in one match. It does not start again at each escaped quote, which would take quadratic
+    time.
     """
     assert _input._STRING.sub("S", '{"a": "' + '\\"' * 5 + end).strip() == "{S: S"
 

@@ -44,8 +44,8 @@ def wait_for(text, line):
 
 
 def test_pause_and_resume_show_in_status_and_doctor(store):
-    """A pause shows in `status` and `doctor`, even for an empty outbox, and a mistyped name gets a
-    suggestion.
+    """A paused queue or outbox is marked as paused in `status`, and `doctor` says how to resume the
+    queue. `pause` with a misspelled name suggests the right one.
     """
     store.queue("mail").enqueue(1, EnqueueOpts(run_at=1))
     assert cli("pause mail") == "queue 'mail' paused\n"
@@ -89,8 +89,8 @@ def test_run_now_and_cancel(store):
 
 
 def test_commands_show_what_a_live_worker_reports(store, monkeypatch):
-    """`workers`, `schedules` and `jobs` show a worker's running jobs, periodic tasks and escaped
-    tracebacks.
+    """While a worker runs, `workers` lists its running job and `schedules` lists its periodic task.
+    After the job fails, `jobs --id` shows the traceback without raw terminal control characters.
     """
     monkeypatch.setattr(reporter, "REPORT_S", 0.02)
     app, stop, finish = App(), StopToken(), threading.Event()

@@ -51,8 +51,11 @@ def alkstore(tmp_path):
         ("--queue q2 --queue q10 --queue q1", ["q2", "q10", "q1"], []),
     ],
 )
-def test_worker_options(alkstore, flags, queues, last):
-    """`--queue` and `--exclude-queue` select the queues, and `--in-order` orders them."""
+def test_worker_flags_select_and_order_queues(alkstore, flags, queues, last):
+    """`alkstore worker --in-order` runs only the named queues that `--queue` or `--exclude-queue`
+    select. It empties them one after another, in the order of the flags or else of their
+    declaration.
+    """
     printed = alkstore(f"worker shop:app --burst --concurrency 1 --in-order {flags}")
     assert printed.split() == [queue for queue in queues for _ in range(2)] + last
 

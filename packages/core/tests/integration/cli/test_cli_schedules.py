@@ -85,7 +85,9 @@ def test_task_schedules_are_listed_run_and_removed(tmp_path):
 
 
 def test_doctor_reports_late_schedules(tmp_path):
-    """One warning names the schedule that is most overdue, and counts the other late ones."""
+    """When twelve schedules are overdue, `doctor` gives a single warning. It names the most overdue
+    schedule and says that 11 more are late.
+    """
     url = f"sqlite:///{tmp_path}/app.db"
 
     def warnings():
@@ -106,8 +108,8 @@ def test_doctor_reports_late_schedules(tmp_path):
 
 
 def test_pausing_a_schedule_and_warnings_about_undeclared_tasks(tmp_path):
-    """`doctor` does not report a paused schedule as late, and the commands warn about a schedule
-    whose task no worker declares.
+    """After `schedules pause`, `doctor` does not report an overdue schedule as late. Separately,
+    `schedules` and `doctor` warn if no worker declares a schedule's task.
     """
     url = f"sqlite:///{tmp_path}/app.db"
 

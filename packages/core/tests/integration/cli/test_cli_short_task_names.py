@@ -42,8 +42,8 @@ def test_pause_resolves_a_short_task_name(store):
 
 
 def test_resume_prefers_a_pause_stored_under_the_short_name(store):
-    """If both the short and the full name are paused, `resume` ends the short name's pause first
-    and the task's on a second call.
+    """Both "invoice" and the task "shop.invoice" are paused. The first `resume invoice` ends the
+    pause of "invoice" and says that the task is still paused. A second call resumes the task.
     """
     for name in ("invoice", "shop.invoice"):
         SyncFleet(store).pause(name)
@@ -62,8 +62,9 @@ def test_job_commands_resolve_a_short_task_name(store):
 
 
 def test_writing_commands_do_not_resolve_a_short_name(store):
-    """`dead purge` and `dead redrive` leave a task's jobs alone when given its short name, and
-    `enqueue` and `schedules add` require `--exact`.
+    """Given "invoice" for the task "shop.invoice", `dead purge` and `dead redrive` change nothing
+    and ask for the full name. `enqueue` and `schedules add` reject such a short name unless
+    `--exact` is given.
     """
     task = store.queue("shop.invoice")
     task.enqueue({})
@@ -99,9 +100,9 @@ def test_a_queue_with_the_exact_name_wins_over_a_short_name(store):
     assert "full name" not in cli("enqueue emails {}") + cli("sweep emails")
 
 
-def test_task_that_shares_a_queue(store):
-    """For a task of `django.tasks`, which cannot be paused alone, `jobs` and `pause` name the queue
-    that it shares.
+def test_commands_name_the_queue_that_a_task_shares(store):
+    """A task from `django.tasks` shares its queue with other tasks. `jobs TASK` names that queue,
+    and `pause TASK` fails with advice to pause the queue instead.
     """
     call = {"task": "shop.receipt", "backend": "default", "args": [], "kwargs": {}}
     store.queue("default").enqueue({"call": call})

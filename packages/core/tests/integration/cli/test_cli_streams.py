@@ -43,8 +43,8 @@ def test_stream_read_follows_until_a_signal(do, start, number):
 
 
 def test_trim_spares_what_a_consumer_has_not_read(do, told, alkstore):
-    """`stream trim --consumed` deletes only events that were read, and `--to` names the consumers
-    that would lose events before it asks.
+    """`stream trim --consumed` deletes only events that the consumers have read. `stream trim --to`
+    warns which consumers would lose unread events, and deletes nothing if the user declines.
     """
     do(fill)
 

@@ -52,8 +52,9 @@ def declare(store, calls):
 
 
 async def test_commands_show_a_workflows_waits_and_send_signals(tmp_path, monkeypatch):
-    """`jobs --id` shows a workflow's steps, waits and children without a far-future due date, and
-    `signal` delivers a value or explains why it cannot.
+    """`jobs --id` shows a waiting workflow's steps, its children and what it waits for.
+    `alkstore signal` delivers a value to the workflow, and explains the reason when a signal cannot
+    be delivered.
     """
     monkeypatch.setenv("ALKSTORE_URL", url := f"sqlite:///{tmp_path}/app.db")
     monkeypatch.setenv("COLUMNS", "300")
@@ -91,7 +92,10 @@ async def test_commands_show_a_workflows_waits_and_send_signals(tmp_path, monkey
 
 
 async def test_copy_to_postgres_and_back(tmp_path, postgres_url, monkeypatch):
-    """Waits, signals, children and the order of a group survive two copies, each interrupted."""
+    """Workflows that wait for a sleep, a signal or children are copied from SQLite to Postgres and
+    back, and each copy is interrupted once. All finish with the right results, and a group's jobs
+    keep their order.
+    """
     first, last = (f"sqlite:///{tmp_path}/{name}.db" for name in "ab")
     clock, calls, add = ManualClock(start=int(time.time())), [], _keyed_records._add
 

@@ -92,8 +92,8 @@ async def holds_the_same(one, other):
 
 
 async def test_copy_from_sqlite_to_postgres_keeps_everything(source, postgres_url, clock):
-    """Jobs, events, consumers and schedules arrive in order, even under names that the server's
-    collation sorts differently.
+    """After `copy_store` from SQLite to Postgres, the target has the same jobs, events, consumers
+    and schedules as the source, including those whose names the two databases sort differently.
     """
     async with PostgresStore(postgres_url, clock=clock) as target:
         report = await copy_store(source, target, batch=30)
@@ -158,8 +158,8 @@ async def test_a_copy_resumes_after_lost_connections(source, postgres_url, clock
 
 
 async def test_copy_is_refused_while_a_publishing_transaction_is_open(postgres_url, tmp_path):
-    """`copy_store` raises `CopyRefused` while an earlier event may still commit, and copies the
-    events in order once it has.
+    """An open Postgres transaction has published an event, and a later event is already committed.
+    `copy_store` raises `CopyRefused`. After the commit, it copies both events in order.
     """
     async with (
         PostgresStore(postgres_url) as source,

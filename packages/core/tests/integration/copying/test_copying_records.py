@@ -65,8 +65,8 @@ async def test_records_are_copied_through_every_engine(source, target, postgres_
 
 @pytest.mark.parametrize("done", [1, 3, 5])
 async def test_resume_after_records_expired(source, target, clock, done):
-    """An interrupted copy resumes although records have expired meanwhile, and keeps the expired
-    records that a live job owns.
+    """A copy is interrupted, and some of the source's records expire before it is run again. The
+    second run completes, and keeps expired records that belong to a job that still exists.
     """
 
     def interrupt(at):
@@ -118,8 +118,9 @@ async def test_a_target_with_records_is_not_empty(source, target):
 
 
 async def test_a_target_that_cannot_store_records(source, target, monkeypatch):
-    """`copy_store` rejects a target engine without records before it writes, unless the source has
-    only transient records.
+    """If the target's engine cannot store records, such as results and checkpoints, `copy_store`
+    raises `CopyRefused` before it writes. It succeeds if the source's only records are monitoring
+    data, which is never copied.
     """
 
     async def unsupported(*_):

@@ -144,9 +144,9 @@ class TestConcurrencyLimits(WithProbes):
             await refs[1].result()
 
 
-async def test_one_write_admits_the_jobs_of_all_workers(store, monkeypatch):
-    """When eight workers update a `global_concurrency` limit at once, all eight jobs are admitted
-    within two rounds of writes.
+async def test_simultaneous_workers_are_admitted_in_two_rounds_of_writes(store, monkeypatch):
+    """Eight workers each ask to start a job at the same moment, under a `global_concurrency` of
+    100. Their writes to the shared counter conflict, yet none needs more than two tries.
     """
     assert await compete(store, monkeypatch, 100, 8) == (8, 8, 2)
 
@@ -159,8 +159,8 @@ async def test_competing_workers_keep_the_limit(store, monkeypatch):
 
 
 async def test_prefetched_jobs_take_at_most_half_of_the_limit(store, monkeypatch):
-    """When twelve workers compete to admit prefetched jobs under a `global_concurrency` of 8, at
-    most four are admitted.
+    """Twelve workers each try to prefetch a job of a task with `global_concurrency=8`. At most four
+    succeed, so that half of the limit stays free for jobs that can start now.
     """
     admitted, listed, _ = await compete(store, monkeypatch, 8, 12, prefetched=1)
     assert 0 < admitted <= 4
@@ -169,8 +169,9 @@ async def test_prefetched_jobs_take_at_most_half_of_the_limit(store, monkeypatch
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
 async def test_sent_job_keeps_its_share_when_it_is_replaced(store, monkeypatch):
-    """A job from `App.send` is replaced by a copy with the same ref. A late confirmation of that
-    does not free the running copy's share of the limit.
+    """A worker replaces a job from `App.send` with a copy that has the task's options. If the
+    deletion of the original is confirmed only after the copy has started, the copy still counts
+    towards `global_concurrency`.
     """
     app, stop, runs, admissions = App(store), StopToken(), [], []
     committed = TaskAdmission.committed

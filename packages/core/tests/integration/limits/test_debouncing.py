@@ -48,8 +48,9 @@ class TestReplacing(OnEveryEngine):
 
     @pytest.mark.parametrize("headers", [{"a": "1"}, {"b": 'é"'}], ids=["same", "other"])
     async def test_pending_job_takes_the_new_arguments_and_options(self, rig, clock, headers):
-        """With `replace=True`, the pending job keeps its id and gets the new call. An option that
-        the new call omits returns to its default.
+        """A call with `replace=True` has the unique key of a pending job. That job keeps its id and
+        takes the call's arguments and options. Options that the call omits return to their
+        defaults.
         """
         first = await rig.task.using(delay=30, expires=40, headers={"a": "1"}).enqueue(1)
         [old] = await rig.queue.jobs()
@@ -68,8 +69,9 @@ class TestReplacing(OnEveryEngine):
 
     @pytest.mark.parametrize("options", [{}, {"queue": "bulk", "lock": "a"}], ids=["same", "other"])
     async def test_replacing_a_delayed_job_with_a_due_one_wakes_a_worker(self, rig, options):
-        """If a call without a delay replaces a delayed job, an idle worker runs it, and a caller
-        that waits on the first ref gets the new result.
+        """A job is delayed by a day, and a call with `replace=True` and no delay replaces it. An
+        idle worker runs it now, and a caller that waits on the original ref gets the result for the
+        new arguments.
         """
         async with running(rig.app):
             first = await rig.task.using(delay=DAY).enqueue(1)
@@ -95,8 +97,9 @@ class TestReplacing(OnEveryEngine):
 
     @pytest.mark.parametrize("then", ["claimed", "lost", "dead", "expired", "cancelled"])
     async def test_claimed_or_ended_job_is_not_replaced(self, rig, clock, then):
-        """If the key's job is claimed, lost, dead, expired or cancelled, a replacing call creates a
-        new job, which later calls replace.
+        """A call with `replace=True` creates a new job if the job with its unique key is claimed,
+        has lost its claim, or is dead, expired or cancelled. The next such call replaces the new
+        job.
         """
         first = await rig.task.using(expires=2 * DAY).enqueue(1)
         handle = await rig.queue.claim_one("worker")
@@ -112,8 +115,9 @@ class TestReplacing(OnEveryEngine):
         assert await rig.versions() == ([3] if then == "dead" else [1, 3])
 
     async def test_released_or_lock_waiting_job_is_replaced(self, rig, store, clock):
-        """A job that was released unstarted or waits for a lock is replaced, and the lock becoming
-        free does not end its new delay.
+        """`replace=True` updates a job that a worker claimed but gave back unstarted, or that waits
+        for a lock. If the replacing call sets a delay, the job stays delayed when the lock becomes
+        free.
         """
         task, records = rig.task.using(lock="a"), Records(store)
         await task.enqueue(1)
@@ -130,8 +134,8 @@ class TestReplacing(OnEveryEngine):
     async def test_new_delay_survives_a_race_with_a_lock_handover(
         self, rig, store, monkeypatch, step
     ):
-        """If a job is replaced with a delay while `promote_waiters` is waking it for its lock, the
-        job stays delayed.
+        """A job waits for a lock that has become free. While a worker is making it ready, a call
+        with `replace=True` gives it a delay of one day. The job stays delayed.
         """
         task, records = rig.task.using(lock="a"), Records(store)
         await task.enqueue(1)
@@ -180,8 +184,9 @@ class TestReplacing(OnEveryEngine):
 
     @pytest.mark.parametrize("options", [{}, {"unique_until": "started", "group": "g"}], ids=str)
     async def test_unreplaceable_holder_runs_beside_one_new_job(self, rig, options):
-        """If the job that holds the key cannot be replaced, it runs unchanged, and all replacing
-        calls share one new job with the last arguments.
+        """A unique key is held by a job that cannot be replaced, such as one enqueued without
+        `replace=True`. That job runs unchanged. Three calls with `replace=True` share one new job,
+        which runs with the last call's arguments.
         """
         first = await rig.plain.using(unique_key="doc", **options).enqueue(1)
         second = await rig.task.enqueue(2)
@@ -190,9 +195,10 @@ class TestReplacing(OnEveryEngine):
         async with running(rig.app):
             assert [await first.result(), await second.result()] == [1, 4]
 
-    async def test_starting_the_new_job_leaves_an_unreplaceable_holder_its_key(self, rig, store):
-        """When the job that was created beside an unreplaceable holder starts, the next replacing
-        call gets a new job, and the holder keeps its key.
+    async def test_starting_a_debounced_job_does_not_free_another_jobs_key(self, rig, store):
+        """Job A holds a unique key and cannot be replaced, so a call with `replace=True` creates
+        job B. Once B starts, the next such call creates a third job, while a call without `replace`
+        is still a duplicate of A.
         """
         keeps = rig.plain.using(unique_key="doc", delay=DAY)
         first, second = await keeps.enqueue(1), await rig.task.enqueue(2)
@@ -204,8 +210,9 @@ class TestReplacing(OnEveryEngine):
         assert await rig.versions() == [1, 2, 3]
 
     async def test_batch_keeps_the_last_replacing_call_of_each_key(self, rig):
-        """In `enqueue_many`, each key's job gets the last call with `replace=True`, and duplicates
-        without `replace` change nothing.
+        """If a batch for `enqueue_many` has several calls with one unique key, the job gets the
+        arguments of the last call that has `replace=True`. A later duplicate without `replace`
+        changes nothing.
         """
         await rig.plain.using(unique_key="doc", unique_until="started").enqueue(0)
         new = rig.task.using(unique_key="new")

@@ -17,8 +17,9 @@ class TestGroupLimits(OnEveryEngine):
     """The limits on every engine."""
 
     async def test_group_concurrency_limits_the_jobs_in_progress(self, app, store):
-        """No more of a group's jobs run than `group_concurrency` allows, and the lowest value among
-        them applies.
+        """With `group_concurrency=3`, three jobs of a group run at a time. A job with
+        `group_concurrency=1` in the same group waits for the earlier jobs to finish, and then runs
+        alone.
         """
         started, gates = [], [asyncio.Event() for _ in range(6)]
 
@@ -66,8 +67,9 @@ class TestGroupLimits(OnEveryEngine):
         assert all(later - earlier >= 100 for earlier, later in zip(slow, slow[2:], strict=False))
 
     async def test_unserved_job_reserves_only_one_start_of_the_rate(self, app, store, clock):
-        """A job that no worker serves reserves one start of its group's rate limit, and the group's
-        other jobs run on the remainder.
+        """A group may start two jobs per period, and its first job belongs to a task that no worker
+        runs. That job takes up only one of the two starts: the second job runs now, and the third
+        runs later.
         """
         options = {"group": "g", "group_concurrency": 5, "group_rate_limit": "2/100s"}
         work = app.task(lambda: None, name="work", keep_result="1d").using(**options)
@@ -120,8 +122,9 @@ class TestInMemory(OnEveryEngine):
         ],
     )
     async def test_lowest_concurrency_counts(self, app, hold, started, limits, totals):
-        """If a group's jobs have different `group_concurrency` values, the lowest among those in
-        progress applies until its job ends.
+        """The jobs of one group have different `group_concurrency` values. The lowest value among
+        the jobs in progress limits the group, and more jobs start once the job with that value
+        ends.
         """
         refs = await app.enqueue_many(
             hold.using(group="g", group_concurrency=limit).bind(n) for n, limit in enumerate(limits)

@@ -73,8 +73,8 @@ class TestGroups(OnEveryEngine):
         assert calls == ["first"] * 3 + ["second"]
 
     async def test_every_ending_frees_the_place(self, app, store, clock):
-        """A group continues past jobs that died, expired, were cancelled or were deleted, whether
-        they were first or waiting.
+        """In one group, the earlier jobs are cancelled, expire, die or are deleted. The group's
+        last job still runs, and no records of the group are left.
         """
         calls = []
 
@@ -100,8 +100,9 @@ class TestGroups(OnEveryEngine):
         assert await leftovers(store) == []
 
     async def test_group_is_rechecked_when_an_expired_jobs_claim_ends(self, app, store, clock):
-        """If a job has expired but is still claimed, its group's next check is set for just after
-        the claim expires.
+        """A group's job has passed its expiry, but a killed worker's claim on it lasts ten more
+        seconds. The next check of whether the group can continue is scheduled for a second after
+        that claim expires.
         """
         work = app.task(lambda: None, name="work", visibility_timeout=20)
         ref = await work.using(expires=5).enqueue()
@@ -111,8 +112,9 @@ class TestGroups(OnEveryEngine):
         assert [check.seconds for check in progress.later] == [11]
 
     async def test_redriven_and_promoted_jobs_wait_their_turn(self, app, store):
-        """A redriven job goes to the back of its group, even if no worker noticed its death, and a
-        promoted job does not pass earlier ones.
+        """A group has the jobs a, b and c. Job a dies and is redriven, and c is made due ahead of
+        its turn. They run in the order b, c, a: the redriven job goes last, and c does not overtake
+        b.
         """
         calls = []
 
@@ -130,8 +132,9 @@ class TestGroups(OnEveryEngine):
         assert calls == ["b", "c", "a"]
 
     async def test_copy_keeps_the_order(self, app, store, clock):
-        """After `copy_store`, where job ids are lower, a group's waiting workflow continues first,
-        and a new job still goes to the back.
+        """A store is copied while a group's first job waits for a child, and the copy gives jobs
+        lower ids. In the copy, the group's jobs finish in their original order, and a newly
+        enqueued job runs last.
         """
         calls = []
 
@@ -201,8 +204,8 @@ class TestWithoutPooler(OnEveryEngine):
     """Behaviour that depends on how an engine sorts."""
 
     async def test_order_when_a_group_refills(self, app):
-        """A group's jobs run in the order in which they were enqueued, in a first batch of twelve
-        and each time that the emptied group gets more.
+        """A group gets three batches of jobs, and runs empty after each. All jobs run in the order
+        in which they were enqueued, although later ones have higher priorities.
         """
         calls = []
         work = app.task(lambda number: calls.append(number), name="work")  # noqa: PLW0108
@@ -219,8 +222,8 @@ class TestOnPostgres(OnEveryEngine):
     """Behaviour that needs an engine with concurrent writers."""
 
     async def test_uncommitted_job_does_not_block_its_group(self, app, store, hold, started):
-        """A group's job starts while an earlier one is still uncommitted. After its commit, the
-        earlier job waits for the started one to finish.
+        """Job A is enqueued in a group in a transaction that stays open, and job B is then enqueued
+        in the same group. B starts without waiting. After the commit, A waits until B has finished.
         """
         async with store.transaction() as tx:
             await hold.using(group="g", tx=tx).enqueue(0)
@@ -396,8 +399,8 @@ class TestInMemory(OnEveryEngine):
     async def test_group_continues_after_a_raw_cancel_or_ack(
         self, app, store, clock, hold, started, how
     ):
-        """A group's next job starts at once after `Queue.cancel` of the current job, and at the
-        next periodic check after a raw `ack`.
+        """A group's current job is ended through the plain queue API, outside a task worker. The
+        group's next job starts at once after `Queue.cancel`, and within a minute after `ack`.
         """
         remote, queue = App(store).task(lambda: None, name="remote"), store.queue("remote")
         refs = []
@@ -413,8 +416,8 @@ class TestInMemory(OnEveryEngine):
                 await ref.signal("end")
 
     async def test_check_reaches_every_group(self, app, store, clock, hold, started):
-        """With 600 groups, more than one periodic check covers, every group whose first job is
-        deleted still continues.
+        """There are 600 groups, more than a worker examines in one periodic check. When the first
+        job of some groups is deleted, the next job of each of those groups still starts.
         """
         remote = App(store).task(lambda: None, name="remote")
         heads = await app.enqueue_many(remote.using(group=n).bind() for n in range(600))
@@ -450,8 +453,8 @@ class TestInMemory(OnEveryEngine):
                     await app.ref(ref.id).signal("end")
 
     async def test_redrive_in_a_copy_joins_at_the_back(self, app, store, clock, hold, started):
-        """In a copied store, expired jobs of a group that are redriven wait
-        behind the group's other jobs.
+        """Two jobs of a group expire, and the store is copied. When they are redriven in the copy,
+        they wait behind the group's third job, which was enqueued after them.
         """
         refs = [await hold.using(group="g", expires=5).enqueue(n) for n in range(2)]
         await drain(app)

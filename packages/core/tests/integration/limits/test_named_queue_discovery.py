@@ -45,8 +45,9 @@ class TestPairsInUse(OnEveryEngine):
     """A pair is a task in a named queue, stored as the queue `task@queue`."""
 
     async def test_task_in_a_new_queue_is_found_and_remembered(self, store, monkeypatch):
-        """A worker runs a task's first job in a named queue that is not its default, and a later
-        worker serves that `task@queue` from its start.
+        """A job is enqueued in a named queue that its task has never used. A running worker finds
+        and runs it, and a worker that starts later watches that queue for the task from the
+        beginning.
         """
         monkeypatch.setattr(discovery, "NEW_PAIRS_S", 0.02)
         app, tasks = build(store)
@@ -61,8 +62,9 @@ class TestPairsInUse(OnEveryEngine):
             assert set(worker.tasks()) == {*usual, "t0@q3"}
 
     async def test_the_worker_that_finds_a_pair_tells_the_others(self, store, monkeypatch):
-        """When one worker discovers jobs in a new `task@queue`, an idle worker starts serving that
-        queue too, without searching for it.
+        """A job is enqueued in a named queue that its task has never used. When one worker finds
+        it, a second, idle worker starts watching that queue for the task too, without a search of
+        its own.
         """
         app, tasks = build(store)
         monkeypatch.setattr(discovery, "NEW_PAIRS_S", 3600)
@@ -76,8 +78,9 @@ class TestPairsInUse(OnEveryEngine):
     async def test_worker_serves_a_queue_that_no_task_uses_by_default(
         self, store, monkeypatch, burst
     ):
-        """A worker of a named queue that is no task's default starts without subscriptions, but
-        runs a job sent there, also as a burst worker.
+        """A worker serves only the named queue "urgent", which is no task's default. It runs a job
+        that is enqueued with `queue="urgent"`, and leaves the same task's job in another queue
+        pending.
         """
         monkeypatch.setattr(discovery, "NEW_PAIRS_S", 3600 if burst else 0.02)
         app, tasks = build(store, [*QUEUES, "urgent"])
@@ -94,8 +97,9 @@ class TestPairsInUse(OnEveryEngine):
     async def test_a_worker_without_queues_searches_while_a_handler_stands_by(
         self, store, monkeypatch
     ):
-        """A task worker with no subscriptions finds a new job in its named queue even while a
-        handler on the same store is on standby.
+        """A worker serves only a named queue that has had no jobs yet. It finds and runs the first
+        job there, even while a plain queue's handler on the same store is idle and waiting for a
+        wake.
         """
         monkeypatch.setattr(discovery, "NEW_PAIRS_S", 0.02)
         monkeypatch.setattr(discovery, "FULL_SEARCH_S", 3600)

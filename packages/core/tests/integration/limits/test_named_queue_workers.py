@@ -78,8 +78,9 @@ async def test_priority_then_age_across_many_tasks(store):
     ids=["declared", "listed", "tasks last", "tasks first"],
 )
 async def test_in_order_follows_the_listed_or_declared_order(store, queues, expected):
-    """With `in_order=True`, a worker serves queues in the order of `queues`, or else in declaration
-    order with the tasks' own queues last.
+    """With `in_order=True`, a worker empties its queues in the order given in `queues`. Without
+    `queues`, it takes the named queues in the order of their declaration, and then the tasks that
+    have no named queue.
     """
     site = Site(store, QUEUES)
     await site.app.enqueue_many([site.task("own", priority=9).bind()] * 2)
@@ -210,8 +211,9 @@ async def test_a_name_of_a_task_and_a_queue_covers_both(store):
 
 
 async def test_old_jobs_of_a_moved_task_follow_it_unless_their_queue_remains(store):
-    """After a task moves to another named queue, that queue's workers run its old jobs, except
-    those in a queue that is still declared.
+    """A deploy moves a task to the named queue "new". Workers of "new" also run the task's older
+    jobs from queues that are no longer declared. Jobs in a queue that is still declared are left to
+    that queue's workers.
     """
     before = Site(store, ["kept", *QUEUES]).task("t")
     for queue in ("kept", *QUEUES):
@@ -243,8 +245,8 @@ async def test_moved_jobs_obey_the_pause_of_the_new_queue(store):
 
 
 async def test_a_worker_looks_for_moved_jobs_every_30_seconds(store, clock, monkeypatch):
-    """Within 30 seconds, a running worker finds jobs that older code enqueues for its task in a
-    named queue that is no longer declared.
+    """A task has moved to a new named queue, but older code keeps enqueuing it in queues that are
+    no longer declared. A running worker finds each such job within 30 seconds.
     """
     before, site = Site(store, QUEUES).task("t"), Site(store)
     site.task("t", queue="new")
@@ -266,9 +268,9 @@ async def test_a_worker_looks_for_moved_jobs_every_30_seconds(store, clock, monk
         await worker
 
 
-async def test_the_record_of_a_queue_lasts_about_a_week(store, clock):
-    """`Fleet.stats` of a named queue counts a raw job in `task@queue` six days after a worker last
-    declared the queue, but not after nine.
+async def test_a_named_queue_is_remembered_for_about_a_week(store, clock):
+    """A job is enqueued directly in the plain queue `send@mail`. `Fleet.stats("mail")` counts it
+    six days after a worker last declared the named queue "mail", but no longer after nine days.
     """
     site, fleet = Site(store), Fleet(store)
     site.task("send", queue="mail")

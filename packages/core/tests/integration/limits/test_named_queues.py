@@ -191,8 +191,9 @@ class TestNamedQueues(OnEveryEngine):
         await counts(store.queue("t@foreign"), ready=1)
 
     async def test_former_queue_is_remembered(self, app, store, clock):
-        """After a task moves, workers still run raw jobs in its former named queue, and delete the
-        expired dead jobs there.
+        """A deploy moves two tasks from the named queue "a" to "b". A new worker still runs a job
+        that was put directly into "a", and deletes a dead job there once its `keep_dead` has
+        passed.
         """
         old, log = Log(App(store)), Log(app)
         dies = old.app.task(lambda: 1 / 0, name="u", queue="a", max_attempts=1, keep_dead=30)
@@ -256,8 +257,8 @@ class TestNamedQueues(OnEveryEngine):
             assert [await ref.result(20) for ref in refs] == [7, 7]
 
     async def test_long_name_hides_no_queue(self, store):
-        """If a task's name is too long to combine with one named queue, the worker still serves the
-        task in the queues declared after that one.
+        """A task's name is so long that `task@queue` exceeds the length limit for the first named
+        queue. The worker still runs the task's jobs in a second named queue with a shorter name.
         """
         app = App(store, queues={"q" * 60: None, "short": None})
         task = app.task(lambda: 7, name="t" * 230, keep_result=60)
@@ -300,8 +301,9 @@ def test_invalid_or_unknown_queue_names_are_rejected():
 
 @pytest.mark.parametrize("seed", range(5))
 def test_slots_go_to_the_queue_with_the_fewest(seed):
-    """For random queues, `divide` gives the same result as handing each free slot to the
-    best-ranked queue with the fewest running jobs.
+    """`divide` distributes a worker's free slots among queues. For random inputs it agrees with a
+    simple model, which gives one slot at a time to the queue of the best rank that has the fewest
+    running jobs.
     """
     draw, store = random.Random(seed), open_store("mem:")
     for _ in range(200):

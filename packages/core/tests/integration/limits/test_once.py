@@ -52,9 +52,9 @@ class TestOnce(OnEveryEngine):
         async with running(app):
             assert await ref.result() == [(ref.id, True), (ref.id, False)]
 
-    async def test_once_outlives_its_ttl(self, app, store, clock):
-        """`once` stays false for as long as its dead job exists. After the job and the marker are
-        deleted, `once` raises `ClaimLost`.
+    async def test_once_is_remembered_while_its_job_exists(self, app, store, clock):
+        """A job commits a `once` call and then dies. Days later, the same `once` call still returns
+        false. After the dead job is purged and old records are pruned, it raises `ClaimLost`.
         """
         jobs = []
 

@@ -200,8 +200,8 @@ class TestClockCorrection:
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
 async def test_retry_counts_against_a_rate_from_its_real_start(store, monkeypatch):
-    """A retry's start is counted against the rate limit only after the worker has read the job's
-    earlier attempts.
+    """Before a worker runs a retry, it reads the job's earlier attempts. It records the start for
+    `rate_limit` after that read, so that a slow read cannot make the recorded time too early.
     """
     app, stop, events = App(store, keep_finished="1h"), StopToken(), []
     read, started = executor.read_history, Limiter.started

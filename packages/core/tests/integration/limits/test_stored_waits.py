@@ -131,8 +131,8 @@ class TestWaits(OnEveryEngine):
     @engine_independent
     @pytest.mark.parametrize("delay", [Retry(delay=500), Snooze(500)])
     async def test_signal_ends_no_other_delay(self, app, store, clock, delay):
-        """If a workflow receives a signal and then raises `Retry` or `Snooze`, neither that signal
-        nor a later one shortens the delay.
+        """A workflow receives a signal and then raises `Retry` or `Snooze` with a delay of 500
+        seconds. The job keeps that full delay, even when another signal arrives.
         """
         runs = []
 
@@ -153,8 +153,9 @@ class TestWaits(OnEveryEngine):
 
     @engine_independent
     async def test_idle_sweep_reads_few_waiters_but_resumes_due_groups(self, app, store, clock):
-        """An idle worker's sweep reads only a few of 40 waiting groups and parents, yet resumes all
-        rate-limited groups when their period ends.
+        """20 groups wait for their rate limit, and 20 workflows wait for children. An idle worker's
+        periodic check examines only a few of them. When the rate limit's period ends, it makes the
+        next job of all 20 groups ready.
         """
         work = declare(app, done := [])
         limited = [work.using(group=n, group_rate_limit="1/h").bind("rate") for n in range(20)]
@@ -179,8 +180,9 @@ class TestWaits(OnEveryEngine):
     async def test_all_groups_are_checked_after_the_last_0_3_worker_stops(
         self, app, store, clock, monkeypatch
     ):
-        """Soon after the last worker of release 0.3 has gone, the audit checks every group once,
-        because that release schedules no rechecks.
+        """Workers of release 0.3 do not schedule checks for stalled groups. Soon after the last
+        such worker has stopped, a current worker therefore checks each of ten groups once, a page
+        at a time.
         """
         monkeypatch.setattr(audit, "PAGE", 4)
         work, records = declare(app, []), Records(store)
@@ -211,8 +213,8 @@ class TestWaits(OnEveryEngine):
 
 @pytest.mark.parametrize("engine", ["sqlite", "postgres"])
 async def test_waits_work_on_a_schema_that_cannot_store_them(engine, request, tmp_path, clock):
-    """On an older schema without wait columns, a wait's reason and start are derived from the
-    records, and the waits still end.
+    """An older schema has no columns for why and since when a job waits. Both are still reported
+    correctly for each kind of wait, and jobs that wait for a lock, signal or group still continue.
     """
     if engine == "sqlite":
         path = await old_sqlite(tmp_path / "app.db", revision=2)
@@ -227,8 +229,9 @@ async def test_waits_work_on_a_schema_that_cannot_store_them(engine, request, tm
 
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
 async def test_open_transaction_delays_only_its_own_jobs(url, store, clock):
-    """Workers skip waiting jobs that an open transaction has deleted, continue with the others, and
-    handle the skipped ones after a rollback.
+    """An open Postgres transaction has deleted some jobs that wait for a lock, a signal or their
+    group. A worker runs the other waiting jobs without blocking. After a rollback, it ends the
+    waits of the restored jobs too.
     """
     app, records = App(store), Records(store)
     work = declare(app, done := [])

@@ -116,8 +116,9 @@ class TestLocks(WithProbes):
 
     @pytest.mark.parametrize("named", [False, True])
     async def test_free_locks_waiter_is_found_behind_a_held_locks_backlog(self, app, store, named):
-        """`promote_waiters` wakes the first waiter of a free lock, even if a held lock has more
-        waiters than one read returns.
+        """Many jobs wait for a held lock, more than one database read returns, and two wait for a
+        free lock. `promote_waiters` still finds the free lock, and makes exactly one of its jobs
+        ready.
         """
         task, queue, records = app.task(lambda: None, name="t"), store.queue("t"), Records(store)
         first, second = sorted("ab", key=keys.digest)
@@ -174,8 +175,8 @@ class TestLocks(WithProbes):
             assert await ref.result() == 1
 
     async def test_waiter_record_of_a_job_claimed_by_release_0_2_is_kept(self, store):
-        """`promote_waiters` keeps the waiter record of a job that is still claimed, since release
-        0.2 writes the record before it delays the job.
+        """Release 0.2 records that a job waits for a lock before it gives up its claim on the job.
+        If `promote_waiters` runs in between, it does not delete that record.
         """
         await App(store).task(lambda: None, name="t").using(lock="a").enqueue()
         ref = (await store.queue("t").claim_one("0.2")).job.headers["alkstore-ref"]
@@ -203,8 +204,8 @@ class TestLocks(WithProbes):
                 await until(lambda name=name: done.count(name) == 41)
 
     async def test_lock_stays_with_a_job_whose_claim_expired(self, app, clock):
-        """If a lock holder's claim expires, the holder runs again before a higher-priority job gets
-        the lock, since it may still be running.
+        """The claim of a job that holds a lock expires while its function is still running. That
+        job runs again before a higher-priority job with the same lock can start.
         """
         order, gate = [], threading.Event()
 

@@ -148,8 +148,9 @@ def serialization_failure():
 async def test_enqueue_fails_if_the_keys_job_ended_after_the_snapshot(
     steps, begin, level, until, ending
 ):
-    """If the key's job ends after a transaction's snapshot, the enqueue raises a serialization
-    failure, and a new transaction creates a job.
+    """A Postgres transaction takes its snapshot, and then the job that holds a unique key ends.
+    Enqueuing with that key in the transaction raises a serialization failure. In a new transaction
+    it creates a job.
     """
     first = await steps.enqueue(unique_until=until)
     tx = await begin(level)
@@ -165,8 +166,9 @@ async def test_enqueue_fails_if_the_keys_job_ended_after_the_snapshot(
 
 @pytest.mark.parametrize("level", LEVELS)
 async def test_transaction_takes_a_key_freed_after_its_snapshot(steps, begin, level):
-    """A transaction takes a unique key that a worker freed after its snapshot, and its second
-    enqueue is a duplicate of its own job.
+    """After a transaction has begun, a job with `unique_until="started"` starts and frees its key.
+    Enqueuing with that key in the transaction creates a new job, and a second enqueue there is a
+    duplicate of the new job.
     """
     await steps.enqueue(unique_until="started")
     tx = await begin(level)
@@ -197,8 +199,9 @@ async def test_a_duplicate_leaves_the_job_unlocked(steps, begin, level, until):
 
 @pytest.mark.parametrize("level", LEVELS)
 async def test_only_the_job_with_a_locked_key_waits(steps, begin, level):
-    """If an open transaction has locked one of three keys, `free_keys` frees the other two and
-    reports the third as waiting until the commit.
+    """A worker is about to start three jobs with `unique_until="started"`, and an open transaction
+    has locked the key of one. The other two keys are freed at once, and the locked one only after
+    the commit.
     """
     refs = [await steps.enqueue(key, unique_until="started") for key in range(3)]
     tx = await begin(level)
@@ -222,8 +225,9 @@ async def test_only_the_job_with_a_locked_key_waits(steps, begin, level):
 async def test_redriven_job_waits_for_the_transaction_that_took_its_key(
     steps, clock, begin, level, commits, record
 ):
-    """A redriven job waits while an open transaction has its unique key. It is a duplicate after a
-    commit, and runs after a rollback.
+    """An open transaction enqueues a job with the unique key of a dead job, which is then redriven.
+    The redriven job waits. It becomes a duplicate if the transaction commits, and gets the key back
+    if it rolls back.
     """
     dead = await steps.bury()
     if record != "its own":
@@ -247,8 +251,9 @@ async def test_redriven_job_waits_for_the_transaction_that_took_its_key(
 
 @pytest.mark.parametrize("pruned", [True, False])
 async def test_taking_a_key_back_does_not_wait(steps, clock, begin, monkeypatch, pruned):
-    """If a transaction takes a redriven job's key just after the worker found it free,
-    `confirm_keys` reports it as busy instead of blocking.
+    """A worker finds that a redriven job's unique key is free, but an open transaction takes the
+    key before the worker can. The worker's `confirm_keys` reports the key as busy instead of
+    blocking.
     """
     dead = await steps.bury()
     await steps.enqueue()
@@ -271,8 +276,9 @@ async def test_taking_a_key_back_does_not_wait(steps, clock, begin, monkeypatch,
 async def test_enqueue_does_not_take_the_key_of_a_job_redriven_meanwhile(
     steps, begin, monkeypatch, level
 ):
-    """If a dead job is redriven and starts during an enqueue with its key, the enqueue returns that
-    job or fails to serialize, and adds no job.
+    """An enqueue uses the unique key of a dead job, and that job is redriven and started in the
+    middle of the call. No second job is created: the enqueue returns the redriven job, or raises a
+    serialization failure.
     """
     dead, lock = await steps.bury(), JoinedSession.add_or_lock_records
 
@@ -292,8 +298,9 @@ async def test_enqueue_does_not_take_the_key_of_a_job_redriven_meanwhile(
 
 @pytest.mark.parametrize("level", SNAPSHOT_LEVELS)
 async def test_enqueue_fails_if_a_seemingly_expired_job_has_started(steps, clock, begin, level):
-    """If a transaction's snapshot shows the key's job as expired but the job has started since, the
-    enqueue raises a serialization failure.
+    """A job with a unique key starts after a transaction's snapshot, and then passes its expiry
+    time. To the transaction it looks expired, but enqueuing with its key there raises a
+    serialization failure.
     """
     await steps.enqueue(expires=5)
     tx = await begin(level)
@@ -356,8 +363,8 @@ async def test_a_batch_takes_its_keys_in_order(steps, begin, until, joined):
 @pytest.mark.parametrize("level", LEVELS)
 @pytest.mark.parametrize("until", ["finished", "started"])
 async def test_a_batch_costs_the_same_at_any_size(steps, begin, sent, level, until):
-    """`enqueue_many` sends no more statements for 16 unique keys than for 4, with new, held, stale
-    and dead keys mixed.
+    """`enqueue_many` sends no more SQL statements for 16 unique keys than for 4. The batches mix
+    unused keys with keys of pending, finished and dead jobs.
     """
     costs = []
     for size in (1, 4):
@@ -380,8 +387,8 @@ async def test_a_batch_costs_the_same_at_any_size(steps, begin, sent, level, unt
 @pytest.mark.parametrize("level", LEVELS)
 @pytest.mark.parametrize("until", ["finished", "started"])
 async def test_one_enqueue_is_one_statement(steps, begin, sent, level, until):
-    """In a joined transaction, an enqueue with a new, held or stale unique key, or with a group,
-    sends one statement.
+    """In an application's transaction, an enqueue sends exactly one SQL statement, whether it has a
+    group, a new unique key, or the key of a pending or finished job.
     """
     for state in STATES[:3]:
         await steps.prepare([state], state, unique_until=until)
@@ -432,7 +439,9 @@ async def test_new_keys_do_not_conflict(steps, begin):
 
 @pytest.mark.parametrize("plain", [True, False])
 async def test_unrelated_effects_do_not_conflict(store, url, begin, plain):
-    """SERIALIZABLE jobs that overlap, call `once` and enqueue succeed at their first attempt."""
+    """Three jobs run at the same time, and each calls `once` and enqueues a job in its own
+    SERIALIZABLE transaction. All three commit at their first attempt.
+    """
     app, follow_up = App(store), Steps(store).task
     barrier = (threading if plain else asyncio).Barrier(3)
 
@@ -462,8 +471,8 @@ async def test_unrelated_effects_do_not_conflict(store, url, begin, plain):
 
 @pytest.mark.parametrize("level", LEVELS)
 async def test_once_raises_after_its_marker_was_pruned(store, clock, begin, level):
-    """If a frozen worker calls `once` after its job finished and the marker was pruned, the call
-    raises, with an old or a new snapshot.
+    """A job finishes, and two days later the record of its `once` call is pruned. If a frozen
+    worker then repeats the call for that job, `once` raises instead of returning true again.
     """
     app, jobs = App(store), []
 
@@ -490,8 +499,9 @@ async def test_once_raises_after_its_marker_was_pruned(store, clock, begin, leve
 @pytest.mark.parametrize("lock", [None, "a"], ids=["at once", "in steps"])
 @pytest.mark.parametrize("rival", ["replace", "claim", "start"])
 async def test_replace_races_with_another_replace_or_a_claim(steps, begin, level, lock, rival):
-    """If the job is replaced, claimed or started concurrently, a replacing call ends up in an
-    unstarted job, at worst after a serialization failure.
+    """A call with `replace=True` races with another replacement of the same job, or with a worker
+    that claims or starts it. Exactly one waiting job ends up with the call's options, though the
+    call may need a retry after a serialization failure.
     """
     first = await steps.enqueue(replace=True)
     tx, other = await begin(level), await begin()
@@ -517,8 +527,8 @@ async def test_replace_races_with_another_replace_or_a_claim(steps, begin, level
 
 
 async def test_ready_job_is_found_again_after_a_replacement_rolls_back(steps, begin, clock):
-    """While an open replacement locks a ready job, claims skip the job but `next_due` reports it,
-    so that a worker finds it after the rollback.
+    """While an open transaction replaces a ready job, workers cannot claim that job. `next_due`
+    tells them to look again in two seconds, so they find the job after the transaction rolls back.
     """
     session, tx = steps.records.reader(), await begin()
     await steps.enqueue(replace=True)
@@ -534,8 +544,8 @@ async def test_ready_job_is_found_again_after_a_replacement_rolls_back(steps, be
 
 
 async def test_lock_passes_over_waiters_that_are_being_replaced(steps, begin):
-    """While a transaction replaces a lock's first two waiters, the third gets the lock. After the
-    rollback, the first waiter gets it next.
+    """Four jobs wait for one lock, and an open transaction is replacing the first two. The third
+    job is made ready in their place. After a rollback, the first job is next.
     """
     tx, gate, options = await begin(), digest("a"), {"replace": True, "lock": "a"}
     refs = await steps.enqueue_many(range(4), **options)
@@ -551,8 +561,8 @@ async def test_lock_passes_over_waiters_that_are_being_replaced(steps, begin):
 
 
 async def test_job_claimed_during_a_replacement_stays_unlocked(steps, begin):
-    """If a job is claimed while a replacing call waits for its key, the call creates a new job and
-    leaves the claimed row unlocked.
+    """A worker claims a job while a call with `replace=True` is blocked on that job's unique key.
+    The call then creates a new job, and its open transaction holds no row lock on the claimed one.
     """
     await steps.enqueue(replace=True)
     tx, other = await begin(), await begin()

@@ -127,8 +127,9 @@ class Caller:
 
 @pytest.mark.parametrize("kind", KINDS)
 async def test_only_the_first_commit_counts(sites, kind):
-    """With each driver and isolation level, `once` and unique keys are used up by the first
-    transaction that commits, and not by a rollback.
+    """With each driver and isolation level, a transaction that rolls back does not use up a `once`
+    name or a unique key. After one transaction commits them, `once` returns false and the enqueue
+    is a duplicate.
     """
     async with Caller(sites, kind).connect() as client:
         for level in LEVELS if kind in POSTGRES else [None]:
@@ -203,8 +204,8 @@ async def test_batches_and_schedules_commit_with_the_caller(sites, kind):
 
 @pytest.mark.parametrize("kind", PSYCOPG)
 async def test_once_and_unique_keys_work_in_a_psycopg_pipeline(sites, kind):
-    """`once` and unique keys detect repeats in a psycopg pipeline, although it reports row counts
-    only when it is synchronized.
+    """In psycopg's pipeline mode, a statement's row count is not available right away. `once` and
+    unique keys still tell a first call from a repeated one.
     """
     caller = Caller(sites, kind)
     async with caller.connect() as client:
@@ -219,8 +220,8 @@ async def test_once_and_unique_keys_work_in_a_psycopg_pipeline(sites, kind):
 
 @pytest.mark.parametrize("kind", ["raw-psycopg", "raw-psycopg_async"])
 async def test_autocommit_pipeline_is_a_transaction_only_after_begin(sites, kind):
-    """In a psycopg pipeline in autocommit mode, `once` raises although a statement is pending, and
-    works after an explicit BEGIN.
+    """On a psycopg connection in autocommit mode, a pipeline with a queued statement does not count
+    as a transaction, so `once` raises. After an explicit BEGIN, `once` works.
     """
     caller = Caller(sites, kind)
     async with caller.connect(autocommit=True) as client, entered(client.subject.pipeline()):
@@ -349,8 +350,8 @@ FROM pg_class WHERE relname = '__alkstore_records'"""
 @pytest.mark.parametrize("level", LEVELS[1:])
 @pytest.mark.parametrize("committed", [False, True])
 async def test_repeated_calls_leave_nothing_behind(sites, level, committed):
-    """Repeating `once` and unique enqueues in one Postgres transaction adds no row versions or
-    locks, even with a savepoint around each call.
+    """One Postgres transaction repeats the same `once` call and unique enqueues many times, each in
+    a savepoint. Its number of locks and row versions does not keep growing.
     """
     caller = Caller(sites, "raw-psycopg")
     async with caller.connect() as client:

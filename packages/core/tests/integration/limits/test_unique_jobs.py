@@ -123,8 +123,8 @@ class TestUniqueJobs(OnEveryEngine):
             assert store.queue("t").stats().ready == 2
 
     async def test_enqueue_takes_a_key_that_is_freed_meanwhile(self, app, monkeypatch):
-        """If a unique key is taken at the first write but free when it is read, `enqueue_many`
-        tries again and its job takes the key.
+        """`enqueue_many` fails to take a unique key, but the key is free again when it looks for
+        the job that holds it. It tries again, and creates a job that holds the key.
         """
         task = app.task(lambda: None, name="t").using(unique_key=1)
         transaction, answers = Records.transaction, [0]
@@ -148,8 +148,9 @@ class TestUniqueJobs(OnEveryEngine):
 
 @pytest.mark.parametrize("options", [{}, {"rate_limit": "3/h"}])
 async def test_open_transaction_delays_only_its_jobs(postgres_url, options):
-    """Jobs whose unique keys an open transaction has enqueued again wait for its commit, without
-    using a slot, an attempt or the rate limit.
+    """An open transaction has enqueued duplicates of two pending jobs with
+    `unique_until="started"`. Those jobs start only after the commit, at their first attempt.
+    Meanwhile a worker with one slot runs another job.
     """
     app, starts = App(postgres_url, concurrency=1), []
 

@@ -56,8 +56,8 @@ async def save(store, **timing):
 
 @all_engines
 async def test_overlapping_bursts_run_each_occurrence_once(store, clock):
-    """Three concurrent burst workers run each due time of a periodic task, task schedule and queue
-    schedule once, although another holds the scheduler lock.
+    """Three burst workers start at once, while a killed process still holds the scheduler's lock.
+    Every due run of a periodic task, a task schedule and a queue schedule happens exactly once.
     """
     timing = {"every": 120, "catch_up": 9}
     await save(store, every=150, catch_up=9)
@@ -97,8 +97,9 @@ async def test_burst_applies_catch_up_to_missed_runs(
 
 
 async def test_due_run_is_left_to_the_next_burst_unless_the_schedule_changed(store, clock):
-    """A due run that a burst may not fire, because it is paused or not selected, runs in a later
-    burst. A changed or removed schedule drops its due run.
+    """A burst worker skips a periodic task's due run if the schedule is paused or the worker's
+    options exclude it. A later burst worker makes up that run, unless the schedule has been changed
+    or removed.
     """
     fleet, timing = Fleet(store), {"every": 60}
     await burst(store, timing)
@@ -135,8 +136,9 @@ async def test_burst_ends_although_a_job_outlasts_its_interval(store, clock):
 async def test_burst_waits_for_a_scheduling_lease_only_until_it_would_expire(
     store, clock, monkeypatch, is_renewed, expected
 ):
-    """A burst fires a due run once a killed worker's scheduling lease expires, but exits without
-    firing if the holder keeps renewing the lease.
+    """A periodic task is due, but another worker holds the lock for enqueuing periodic tasks. A
+    burst worker waits for that lock to expire and then runs the task. If the lock keeps being
+    renewed, it exits without running the task.
     """
     await burst(store, {"every": 600})
     await clock.advance(600)
@@ -154,8 +156,8 @@ async def test_burst_waits_for_a_scheduling_lease_only_until_it_would_expire(
 
 
 async def test_a_held_lease_is_soon_tried_only_once_a_second(store, clock, monkeypatch):
-    """While a killed worker holds the scheduling lease, a burst tries to take it five times
-    quickly, and then once a second.
+    """Another worker holds the lock for enqueuing periodic tasks. A burst worker retries the lock
+    five times quickly and then once a second, and runs the due task when the lock expires.
     """
     await burst(store, {"every": 600})
     await clock.advance(600)

@@ -40,8 +40,9 @@ def clock():
 async def test_schedule_continues_after_the_clock_is_set_back(
     store, kind, restart, times, ahead, expected
 ):
-    """When the clock is set back far, a schedule resumes from the corrected time. After a small
-    correction it repeats no run.
+    """A schedule fires while the clock is ahead, and the clock is then corrected. After a large
+    correction, such as a day, runs resume from the corrected time. After a small one, the schedule
+    waits so that no run is repeated.
     """
     process = await Process.start(store, kind, **times)
     assert len(await process.runs_at(ahead)) == 1
@@ -79,8 +80,9 @@ async def test_lease_from_a_clock_that_ran_ahead_does_not_block_schedules(store,
 
 @both_kinds
 async def test_a_frozen_worker_does_not_rewind(store, kind):
-    """A worker that resumes with a time that it read a day ago does not take it for a clock
-    correction, and repeats no run.
+    """A worker reads the time, freezes for a day while another worker fires the schedule, and then
+    continues with the old time. It does not conclude that the clock was set back, so no run is
+    repeated.
     """
     frozen, other = [await Process.start(store, kind, every=MINUTE) for _ in range(2)]
     assert await other.runs_at(DAY) == [DAY]
@@ -89,8 +91,8 @@ async def test_a_frozen_worker_does_not_rewind(store, kind):
 
 
 async def test_signal_ends_a_copied_wait_after_a_clock_correction(store, clock):
-    """A workflow that began to wait just after the clock was set back still receives its signal in
-    a copy of the store.
+    """The clock is set back a few seconds just before a workflow starts to wait for a signal, and
+    the store is then copied. Sending the signal in the copy lets the workflow finish.
     """
     app = App(store)
 

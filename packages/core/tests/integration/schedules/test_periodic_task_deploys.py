@@ -93,8 +93,8 @@ async def test_changed_schedule_catches_up_only_since_the_change(store, clock):
     ("new", "minutes"), [({"every": 180}, [2, 3, 4, 6, 8, 9, 10]), ({}, [2, 4, 6, 8, 10])]
 )
 async def test_two_versions_side_by_side(store, clock, new, minutes, order):
-    """While two versions of a periodic task run during a deploy, each schedule keeps its runs, and
-    a time that both have runs once.
+    """During a deploy, one worker has a periodic task's old schedule and another has the new one.
+    The task runs at the times of both schedules, and only once at a time that is in both.
     """
     processes, runs = [Process(store, every=120), Process(store, **new)][::order], []
     await clock.advance(5)
@@ -106,8 +106,9 @@ async def test_two_versions_side_by_side(store, clock, new, minutes, order):
 
 
 async def test_running_worker_outlasts_an_outage_during_a_deploy(store, clock):
-    """After an outage during a deploy, a worker with the old schedule enqueues its missed run,
-    although the new schedule was declared last.
+    """One worker has a task's old nightly schedule, and a newer worker has a monthly one. After
+    both were unable to check for a day, the old worker still enqueues the nightly run that it
+    missed.
     """
     old, new = Process(store, **NIGHTLY), Process(store, **MONTHLY)
     await old.check()
@@ -129,8 +130,9 @@ async def test_frozen_worker_does_not_catch_up_on_a_replaced_schedule(store, clo
 
 
 async def test_replaced_schedule_stays_in_the_record_for_a_few_minutes(store, clock):
-    """The record's `since` field lists a replaced schedule for seven minutes and then drops it,
-    because release 0.2 catches up on any schedule listed there.
+    """After a deploy changes a periodic task's schedule, the task's stored record lists the old
+    schedule for seven more minutes. Then it is dropped, because release 0.2 would enqueue missed
+    runs for it.
     """
 
     async def known():
@@ -147,8 +149,8 @@ async def test_replaced_schedule_stays_in_the_record_for_a_few_minutes(store, cl
 
 @pytest.mark.parametrize(("latest", "runs"), [(NIGHTLY, [15 * HOUR]), (MONTHLY, [])])
 async def test_only_the_latest_schedule_in_a_0_2_record_catches_up(store, clock, latest, runs):
-    """If a record from release 0.2 lists two schedules, a periodic task catches up only if its
-    schedule is the one that was declared last.
+    """Release 0.2 stored two schedules for one periodic task. After a day of downtime, a worker
+    enqueues a missed run only if the worker's schedule is the one that was declared last.
     """
     since = {f"{each['cron']} (UTC)": START for each in (NIGHTLY, MONTHLY)}
     state = {"last": START, "since": since, "spec": f"{latest['cron']} (UTC)", "listed": True}

@@ -189,8 +189,8 @@ async def test_schedules_with_different_times(app, report):
 
 @pytest.mark.usefixtures("report")
 async def test_a_worker_follows_the_options_of_a_task_that_it_lacks(app, store, clock):
-    """A worker fires the schedule of a task that it does not declare with the queue and priority
-    that the task's own workers declared last.
+    """A worker fires a saved schedule for a task that only other workers declare. The job gets the
+    named queue and priority that those workers declared most recently.
     """
     await App(store).task(_report, name="invoice").bind(1).schedule("n", every=MINUTE)
     await Fleet(store).pause("invoice")
@@ -214,8 +214,8 @@ async def test_a_worker_follows_the_options_of_a_task_that_it_lacks(app, store, 
 
 
 async def test_broken_schedules_are_logged_and_stay_overdue(app, report, store, caplog):
-    """55 schedules with an unknown named queue are each logged, stop no other schedule, and run
-    once the queue is declared again.
+    """55 saved schedules use a named queue that the worker does not know. Each is logged and stays
+    overdue, while a valid schedule runs. A worker that knows the queue then runs all 55.
     """
     restored = App(store, queues=["gone"])
     former = restored.task(_report, name="report").using(queue="gone")

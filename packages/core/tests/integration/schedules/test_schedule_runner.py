@@ -55,8 +55,8 @@ async def test_a_long_catch_up_takes_several_transactions(store, monkeypatch, ki
 
 
 async def test_idle_cost_does_not_depend_on_schedules(store, clock, monkeypatch):
-    """With 60 schedules that are not due or are broken, each check of a worker reads at most four
-    records, also after a new one is saved.
+    """A store has 60 schedules, each either not due or impossible to fire. A worker's regular check
+    for due schedules reads at most four records, even after another schedule is saved.
     """
     app, former = App(store), App(store, queues=["gone"]).task(lambda: None, name="t")
     task = app.task(lambda: None, name="t")
@@ -84,8 +84,8 @@ async def test_idle_cost_does_not_depend_on_schedules(store, clock, monkeypatch)
 
 
 async def test_a_running_worker_takes_over_a_broken_schedule(store, clock):
-    """If one worker cannot fire a schedule because it lacks the named queue, a worker that has the
-    queue still fires every run.
+    """A schedule uses a named queue that one of two workers does not know. Although that worker
+    always checks first and fails, the other worker enqueues every run.
     """
     able, unable = App(store, queues=["new"]), App(store)
     unable.task(lambda: None, name="t")
@@ -99,8 +99,9 @@ async def test_a_running_worker_takes_over_a_broken_schedule(store, clock):
 
 
 async def test_a_running_worker_lists_its_task_again(store):
-    """If `forget_periodic` or a worker with other code unlists a periodic task, a running worker
-    that declares it lists it again.
+    """A periodic task is removed from `Fleet.periodic`, by `forget_periodic` or by a worker whose
+    code has no schedule for it. A running worker that still has the schedule puts it back at its
+    next check.
     """
     process, fleet = await Process.start(store, "periodic", cron="@yearly"), Fleet(store)
     for change in (fleet.forget_periodic("t"), Process.start(store, "periodic")):
@@ -111,8 +112,9 @@ async def test_a_running_worker_lists_its_task_again(store):
 
 
 async def test_every_job_passes_the_hooks_once(store):
-    """`on_enqueue` runs once for a periodic run, for `Fleet.run_periodic` and for a raw job, whose
-    own headers take precedence.
+    """`on_enqueue` hooks run exactly once for a scheduled run, for a run from `Fleet.run_periodic`,
+    and for a job that is put directly on the task's queue. A header that such a job already has is
+    not overwritten.
     """
     numbers = itertools.count(1)
     app = App(
@@ -132,8 +134,8 @@ async def test_every_job_passes_the_hooks_once(store):
 
 
 async def test_workers_of_different_tasks_share_a_lease(store, monkeypatch):
-    """Workers with different periodic tasks use the same scheduling lease, so that one can end the
-    transaction of another that froze.
+    """Two workers with different sets of periodic tasks take the same lock to enqueue them. If one
+    freezes while it holds that lock, the other can then end the frozen transaction.
     """
     leases, leased = [], firing.leased
     monkeypatch.setattr(firing, "leased", lambda r, name: leases.append(name) or leased(r, name))

@@ -125,8 +125,9 @@ async def test_cron_and_every_fire_at_the_expected_times(site, kind, times, expe
     ids=str,
 )
 async def test_catch_up_after_each_downtime(site, clock, kind, options, late, count):
-    """After 15 missed runs, a worker enqueues the latest `catch_up`. With 0, it enqueues the last
-    run only if that is under a minute late.
+    """An hourly schedule misses 15 runs while no worker is up. The next worker enqueues only the
+    most recent ones, as many as `catch_up`. With `catch_up=0`, it enqueues the last run only if
+    that is less than a minute late.
     """
     app = await site.deploy(kind, every=HOUR, **options)
     async with running(app):
@@ -159,7 +160,9 @@ async def test_new_or_changed_schedule_starts_from_now(site, clock, kind, other,
 
 @both_kinds
 async def test_the_same_times_keep_the_next_run(site, clock, kind):
-    """Declaring a schedule again at each start loses no run that is due, and repeats none."""
+    """A nightly schedule is declared again with the same times whenever a worker starts, twice a
+    day. Each night's run is still enqueued exactly once.
+    """
     for day in range(4):
         for _ in range(2):
             async with running(await site.deploy(kind, **NIGHTLY, **BERLIN, catch_up=day + 1)):
@@ -188,8 +191,9 @@ async def test_two_workers_enqueue_each_run_of_many_schedules_once(site, clock, 
 async def test_restored_task_catches_up_only_if_it_was_deleted_entirely(
     site, clock, is_deleted, missed
 ):
-    """A restored periodic task starts from now if a deploy had declared it without its schedule,
-    but catches up if no worker declared it at all.
+    """A periodic task comes back after five days without its schedule. If the task was missing from
+    the code altogether, it catches up on missed runs. If it was still declared, but with no
+    schedule, it does not.
     """
     names = sorted(f"t{number}" for number in range(12))
     for day in (0, 5, 10):
@@ -251,8 +255,9 @@ async def test_a_paused_task_is_still_scheduled(site, store, clock, kind):
     ],
 )
 async def test_which_workers_fire(site, store, clock, options, fired):
-    """Unless it has `schedules=False`, any worker fires task and queue schedules, but a periodic
-    task only if it serves that task's queue.
+    """A worker fires every saved task schedule and queue schedule, whichever queues it serves. It
+    fires a periodic task only if it serves that task's queue. With `schedules=False` it fires
+    nothing.
     """
     app = await site.deploy("saved", ["saved"], every=MINUTE)
     app.task(lambda: None, name="periodic", queue="mail", every=MINUTE)
@@ -271,8 +276,8 @@ async def test_which_workers_fire(site, store, clock, options, fired):
 
 
 async def test_queue_schedules_after_each_downtime(store, clock):
-    """After 100 missed runs, `App.run` enqueues 64 for each queue schedule, and their `expires`
-    counts from the enqueue.
+    """After a queue schedule has missed 100 runs, a worker enqueues 64 of them, the maximum. None
+    is already expired, because `expires` counts from when the job is enqueued.
     """
     names = [f"q{number}" for number in range(12)]
     app = App(store)

@@ -22,8 +22,8 @@ from alkstore_core._state.timetable import Timetable
     ],
 )
 def test_cron_spellings_are_normalized(given, standard):
-    """Long names, `?`, wrapping ranges and extra spaces are rewritten to a cron form that release
-    0.3 reads. Text that it accepted is unchanged.
+    """Alternative cron spellings, such as "monday", `?` or "SAT-SUN", are rewritten to a standard
+    form that release 0.3 can read too. An expression that 0.3 already accepted stays as it is.
     """
     assert Timetable(given, "europe/berlin", 1).spec == f"{standard} (Europe/Berlin)"
 
@@ -60,8 +60,8 @@ async def test_oversized_schedule_option_is_rejected(options, text):
 
 
 async def test_unusable_schedule_is_rejected():
-    """Oversized arguments, an overlong name, or a contradictory or pointless `overlap=False` raise
-    before the store is opened.
+    """A schedule is rejected if its arguments exceed 1 MiB or its name is too long. So is
+    `overlap=False` together with `unique_until`, or on a task that has no schedule.
     """
     task = App().task(lambda text: text, name="t")
     with pytest.raises(InvalidArgument, match=r"arguments are 2,000,0.. bytes .* 1,048,576"):

@@ -43,9 +43,9 @@ async def _work(seconds: int) -> int:
 
 
 @pytest.mark.parametrize("query", ["", "?pgbouncer=true&poll_interval=0.1"])
-async def test_a_hundred_tasks(pooled, query, caplog):
-    """Through PgBouncer, a worker runs an App of 100 tasks while another store enqueues, cancels
-    and pauses them, and no warning is logged.
+async def test_worker_with_a_hundred_tasks_runs_through_the_pooler(pooled, query, caplog):
+    """A worker with 100 tasks and a second App both connect only through PgBouncer. Enqueuing,
+    results, cancelling, pausing and schedules all work, and no warning is logged.
     """
     url = pooled + query
 
@@ -93,7 +93,9 @@ async def test_a_hundred_tasks(pooled, query, caplog):
 @pytest.mark.parametrize("level", ["REPEATABLE READ", "SERIALIZABLE"])
 @pytest.mark.parametrize("plain", [True, False])
 async def test_once_while_handlers_hold_every_server_connection(pooled, level, plain):
-    """`once` does not wait for a connection that only the end of its transaction would free."""
+    """Running jobs hold all of PgBouncer's server connections in their own transactions. Each job's
+    `once` call still returns true, because it needs no further connection.
+    """
     barrier = (threading if plain else asyncio).Barrier(SERVER_CONNECTIONS)
     isolate = f"SET TRANSACTION ISOLATION LEVEL {level}"
 
@@ -118,7 +120,9 @@ async def test_once_while_handlers_hold_every_server_connection(pooled, level, p
 
 
 def test_django_with_a_supervised_worker(pooled, tmp_path):
-    """`DATABASES` alone is enough to migrate, run jobs in its transactions and get results."""
+    """A Django project's only database setting is a `DATABASES` entry that points to PgBouncer. It
+    can migrate, enqueue jobs, run them in a supervised worker and read their results.
+    """
     address = urlsplit(pooled)
     database = {
         "ENGINE": "django.db.backends.postgresql",
@@ -146,7 +150,9 @@ def test_django_with_a_supervised_worker(pooled, tmp_path):
 
 
 async def test_overlapping_unique_keys(pooled):
-    """Concurrent batches and single enqueues agree on the holders of new, held and stale keys."""
+    """Through PgBouncer, two batches and several single enqueues use the same six unique keys at
+    the same time. Each key ends up with one job, and every caller gets that job's id.
+    """
     async with open_store(pooled) as store:
         task = (app := App(store)).task(_work, name="work")
         modes = enumerate(["finished", "started"] * 3)

@@ -71,8 +71,8 @@ def best(waiting, shares, max_bytes):
 @pytest.mark.repeat_on("pgbouncer-1")
 @pytest.mark.parametrize("seed", range(2))
 async def test_claims_match_a_model(cursors, store, clock, seed):
-    """On random queues with delays and expiries, `claim_many` returns the jobs that a model
-    predicts from order, caps and bytes, and the empty queues.
+    """For random queues and limits, `claim_many` claims the same jobs in the same order as a simple
+    Python model. It never reports a queue as empty while that queue has a claimable job.
     """
     rng, session, total = random.Random(seed), store._runtime.session(), 0
     for _ in range(40):
@@ -111,8 +111,8 @@ async def test_claims_match_a_model(cursors, store, clock, seed):
 
 
 async def test_every_empty_queue_is_reported(store):
-    """`claim_many` reports all 1,299 empty queues of a share, although one queue fills the share's
-    limit.
+    """`claim_many` is asked for ten jobs from 1,300 queues, and finds all ten in one queue. It
+    still reports each of the other 1,299 queues as empty.
     """
     names = [f"q{n}" for n in range(1300)]
     await store.queue("q700").enqueue_many(range(20))
@@ -123,8 +123,8 @@ async def test_every_empty_queue_is_reported(store):
 
 
 async def test_more_due_jobs_than_one_claim_makes_ready(store, clock, monkeypatch):
-    """If more delayed jobs are due than one statement makes ready, `claim_many` still returns them
-    by priority and reports no queue as empty.
+    """30 delayed jobs become due at once, more than the engine makes ready in one statement.
+    `claim_many` still returns the highest priorities first, and reports no queue as empty.
     """
     monkeypatch.setattr(shared_claims, "CHUNK", 2)
     for n in range(30):
@@ -137,16 +137,18 @@ async def test_more_due_jobs_than_one_claim_makes_ready(store, clock, monkeypatc
         assert not empty
 
 
-async def test_no_shares(store):
-    """`claim_many` with no shares, or an empty one, returns no jobs and no empty queues."""
+async def test_claiming_from_no_queues_returns_nothing(store):
+    """If `claim_many` is given no queues to claim from, it returns no jobs and reports no queue as
+    empty.
+    """
     for shares in ([], [Share({}, 1)]):
         jobs, empty = await claim_many(store, shares)
         assert (jobs, list(empty)) == ([], [])
 
 
-async def test_burst_behind_other_queues(cursors, store):
-    """A large `claim_many` keeps the claim order when most jobs are in the queue whose first job
-    ranks last.
+async def test_oldest_jobs_are_claimed_when_one_queue_has_most(cursors, store):
+    """Several queues have two jobs each, and the last queue has 60. Asked for 40 jobs from all of
+    them, `claim_many` returns the 40 oldest in order.
     """
     ids = []
     for name in [*NAMES, *NAMES]:
@@ -158,8 +160,8 @@ async def test_burst_behind_other_queues(cursors, store):
 
 @pytest.mark.parametrize("shape", [["a"], ["abcdefgh"], ["a", "b"]])
 async def test_claim_ahead_uses_its_slots(store, shape):
-    """`claim_ahead` takes exactly `slots` jobs that may not be prefetched, counted across all
-    shares, before it stops.
+    """Some jobs must not be prefetched, such as those with a single attempt. `claim_ahead(slots=n)`
+    claims jobs in order, and takes at most n such jobs from all queues together.
     """
     names, ids, session = "".join(shape), [], store._runtime.session()
     for n in range(30):

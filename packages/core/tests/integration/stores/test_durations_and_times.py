@@ -93,20 +93,26 @@ def declared(**options):
         pytest.param(wait_limit, id="wait_for_database"),
     ],
 )
-def test_durations_in_python(read):
-    """An option reads each clear duration, and rejects each unclear one with its cause."""
+def test_options_accept_durations_as_text(read):
+    """Options such as `timeout` and `keep_result` convert each valid duration text to seconds. For
+    ambiguous or malformed text, they raise an error that says what is wrong.
+    """
     check(read, DURATIONS, BAD_DURATIONS)
 
 
 def test_period_of_a_rate_limit():
-    """The period is a duration of whole seconds, whose number may be left out if it is 1."""
+    """In a rate limit such as "5/Hour", the part after the slash can be any duration of whole
+    seconds, or just a unit. A period such as "500ms", "0s" or the ambiguous "M" is rejected.
+    """
     rejected = {text: cause for text, cause in BAD_DURATIONS.items() if not text.isalpha()}
     rejected |= {"M": "minutes or months", "500ms": "whole seconds", "0s": "whole seconds"}
     check(lambda text: parse_rate(f"5/{text}").period, DURATIONS | {"Hour": 3600}, rejected)
 
 
 async def test_delay_and_run_at_of_a_call(store):
-    """A job is due at the time that the text names, and `using` rejects unclear text."""
+    """With `delay` or `run_at` given as text, `using` enqueues a job that is due at the stated
+    time. Ambiguous or malformed text raises an error.
+    """
     task = App(store).task(lambda: None, name="t")
     due = {("delay", text): NINE - 1 + seconds for text, seconds in DURATIONS.items()}
     due |= {("run_at", text): moment for text, moment in TIMES.items()}
@@ -120,8 +126,8 @@ async def test_delay_and_run_at_of_a_call(store):
 
 
 def test_times_of_a_search():
-    """`JobFilter(since=...)` accepts a time, or a duration that counts back from now, and rejects
-    unclear text.
+    """`JobFilter(since=...)` accepts text for a point in time, or a duration that counts back from
+    now. Ambiguous or malformed text raises an error.
     """
     accepted = TIMES | {"now": 0, "0": 0}
     for suffix in "", " ago":
@@ -130,8 +136,10 @@ def test_times_of_a_search():
     check(lambda text: JobFilter(since=text).period(0)[0], accepted, rejected)
 
 
-def test_environment_variable(monkeypatch):
-    """`ALKSTORE_WAIT_FOR_DATABASE` takes the same durations as the option."""
+def test_wait_for_database_variable_accepts_durations(monkeypatch):
+    """The environment variable `ALKSTORE_WAIT_FOR_DATABASE` accepts durations as text, and rejects
+    ambiguous or malformed ones with the reason.
+    """
 
     def read(text):
         monkeypatch.setenv("ALKSTORE_WAIT_FOR_DATABASE", text)
@@ -140,8 +148,10 @@ def test_environment_variable(monkeypatch):
     check(read, DURATIONS, BAD_DURATIONS)
 
 
-def test_django_settings():
-    """Each setting reads the durations, and its error has the setting's name and the cause."""
+def test_django_settings_accept_durations_as_text():
+    """The durations in Django's `ALKSTORE` setting can be given as text. For invalid text, the
+    error names the setting's key and says what is wrong.
+    """
     texts = json.dumps([*DURATIONS, *BAD_DURATIONS])
     output = subprocess.check_output([sys.executable, "-c", DJANGO], input=texts, text=True)
     for key, results in json.loads(output).items():
@@ -159,8 +169,10 @@ def test_django_settings():
     ],
     ids=["duration", "time"],
 )
-def test_enqueue_command(tmp_path, option, column, accepted, rejected):
-    """The job gets the value that the text names, rounded up. Unclear text is a usage error."""
+def test_enqueue_command_accepts_durations_and_times(tmp_path, option, column, accepted, rejected):
+    """`alkstore enqueue` accepts a duration for `--backoff` and a time for `--run-at`, and stores
+    them rounded up to whole seconds. Ambiguous or malformed text is a usage error.
+    """
     path = tmp_path / "a.db"
 
     def read(text):
@@ -183,15 +195,17 @@ def test_enqueue_command(tmp_path, option, column, accepted, rejected):
     ],
     ids=["worker", "status", "top", "purge", "search"],
 )
-def test_other_commands(line, rejected):
-    """Every command rejects unclear text with the same cause, before it opens a database."""
+def test_commands_reject_invalid_durations_and_times(line, rejected):
+    """`worker`, `status`, `top`, `dead purge` and `search` each reject an ambiguous or malformed
+    duration or time in an option, with an error that says what is wrong.
+    """
     *words, option = line.split()
     check(lambda text: command(*words, f"{option}={text}"), {}, rejected)
 
 
-async def test_status_page(store):
-    """The Jobs page's `until` field reads each spelling of a time, and shows the cause for an
-    invalid one.
+async def test_status_page_filters_jobs_by_a_time_in_text(store):
+    """On the status page, the job list's `until` filter accepts each supported way of writing a
+    time. For invalid text, the page says what is wrong.
     """
     await store.queue("q").enqueue({"note": "needle"})
     transport = httpx.ASGITransport(status_app(store, token=None, insecure_without_token=True))
@@ -206,8 +220,8 @@ async def test_status_page(store):
 
 @pytest.mark.parametrize("text", ["20370305", "2037-03-05 00:00", str(NINE + 15 * 3600)])
 async def test_a_workflow_sleeps_until_a_time_in_text(store, text):
-    """`job.sleep` reads text as a time, and does not take a date without hyphens for a number of
-    seconds.
+    """A workflow passes `job.sleep` a date or a Unix timestamp as text, and sleeps until that time.
+    "20370305" is read as a date, and not as a number of seconds.
     """
     app = App(store)
 
@@ -221,5 +235,7 @@ async def test_a_workflow_sleeps_until_a_time_in_text(store, text):
 
 
 def test_a_subclass_of_retry_gets_only_the_given_delay():
-    """A class attribute named `delay` is not the delay of the retry."""
+    """A subclass of `Retry` has the class attribute `delay = 3600`. An instance that is created
+    without a delay ignores that attribute, and has `delay` set to `None`.
+    """
     assert type("Throttled", (Retry,), {"delay": 3600})("busy").delay is None

@@ -122,9 +122,9 @@ async def test_each_action_changes_its_own_job(session, clock):
 
 @pytest.mark.parametrize("alike", [True, False])
 @pytest.mark.parametrize("queues", [1, 3])
-async def test_plain_acks_are_fenced(session, clock, queues, alike):
-    """`settle` acknowledges only claims that are live, current and given with their own queue's
-    name.
+async def test_settle_acknowledges_only_valid_claims(session, clock, queues, alike):
+    """`settle` is given a batch of acknowledgements. It deletes the jobs with valid claims, and
+    leaves those whose claim has expired, belongs to another attempt or names the wrong queue.
     """
     expired = await running(session, "q0", visibility_timeout_s=1)
     jobs = [await running(session, f"q{number % queues}") for number in range(6)]
@@ -144,9 +144,9 @@ async def test_plain_acks_are_fenced(session, clock, queues, alike):
     assert await session.settle([]) == 0
 
 
-async def test_plain_finishes_in_any_batch(session):
-    """`settle` keeps each `PlainFinish` whose claim is live as a finished job with its own values,
-    whatever else is in the batch.
+async def test_settle_keeps_finished_jobs_in_a_mixed_batch(session):
+    """One `settle` call mixes successful jobs with other entries, such as a retry or an invalid
+    claim. Each successful job that should be kept is stored as a finished job with its own values.
     """
     for other in ("plain", "not kept", "row", "retry", "stale", "same ref"):
         refs, batch = [new_id() for _ in range(4)], []
@@ -171,8 +171,8 @@ async def test_plain_finishes_in_any_batch(session):
 
 @pytest.mark.parametrize("action", ACTIONS)
 async def test_writes_belong_to_live_claims(session, clock, action):
-    """`settle` applies a live claim's records, deletions and follow-up jobs, and skips those of an
-    expired claim.
+    """`settle` ends two jobs, each with records to write and delete and a follow-up job to enqueue.
+    One job's claim has expired, so only the other job's changes are applied.
     """
     lost, live = await running(session, visibility_timeout_s=1), await running(session)
     batch = [await with_writes(session, job, action) for job in (lost, live)]
@@ -194,7 +194,9 @@ async def test_records_are_replaced_and_deleted_by_version(session, clock, size)
 
 
 async def test_settle_wakes_every_topic(store, session):
-    """`settle` wakes all 121 topics that it is given, although it ends only one job."""
+    """`settle` releases one job and is asked to wake the subscribers of one queue and 120 channels.
+    All 121 subscribers are woken.
+    """
     topics = [Topic("queue", "q"), *(channel(f"c{number}") for number in range(120))]
     job = await running(session)
     signals = Records(store).runtime.engine.signals
@@ -207,8 +209,8 @@ async def test_settle_wakes_every_topic(store, session):
 
 
 async def test_a_refunded_job_runs_again_after_its_deadline(store, session, clock):
-    """A refunded job counts as running until its deadline, and is then claimed again with its
-    attempt restored.
+    """`settle` refunds a job's only attempt, with a delay of 30 seconds. The job counts as running
+    during that delay. Afterwards it can be claimed again, as attempt 1.
     """
     job = await running(session, max_attempts=1)
     assert await session.settle([ending(job, "refund", delay=30)]) == 1
@@ -223,8 +225,8 @@ async def test_a_refunded_job_runs_again_after_its_deadline(store, session, cloc
 
 
 async def test_a_refund_does_not_revive_the_previous_claim(session, clock):
-    """After a refund gives a job its previous attempt number, the expired claim with that number
-    still cannot settle or extend it.
+    """A job's first claim expires, and its second attempt is refunded, so its attempt count is 1
+    again. The expired first claim still cannot be extended or used to end the job.
     """
     first = await running(session)
     await clock.advance(31)
@@ -264,8 +266,8 @@ async def test_follow_up_jobs_are_traced(store, session):
 
 
 async def test_a_supervisor_can_return_a_refunded_job(store, session):
-    """A refunded job that is read from the database, as a supervisor does, can be retried and
-    claimed again at once.
+    """A job's attempt is refunded while the job is still marked as running. A supervisor that reads
+    the job from the database can retry it, and it can then be claimed at once, as attempt 1.
     """
     await session.settle([ending(await running(session, max_attempts=1), "refund")])
     (listed,) = await session.list_jobs("q", JobState.PROCESSING, 9, 0)
@@ -290,8 +292,9 @@ async def test_extend_many_answers_for_each_claim(session, clock):
 
 
 async def test_promote_to_restores_a_place_in_line(session, clock):
-    """`promote_to` makes a delayed job due at the given past time, or now for a future one, and
-    leaves a ready job unchanged.
+    """`promote_to` makes a delayed job ready, and backdates it to a given past time so that it is
+    claimed before newer jobs. A future time counts as now, and a job that is already ready is
+    unchanged.
     """
     now = clock.now()
     (ready,) = await session.insert_jobs("q", [b"1"], SPEC)
@@ -341,9 +344,9 @@ async def test_jobs_are_found_without_their_payloads(store, session, clock):
 
 @pytest.mark.parametrize("kind", [k for k in KINDS if k.startswith(("raw", "connection"))])
 @pytest.mark.slow_on("asyncpg|psycopg|postgres")
-async def test_joined_connections(kind, request, tmp_path, monkeypatch):
-    """On a joined connection, the writes of `settle` commit with the application's transaction,
-    even with custom codecs.
+async def test_settle_commits_with_a_joined_transaction(kind, request, tmp_path, monkeypatch):
+    """`settle` runs in an application's transaction, on each driver. Its changes become visible
+    only at the commit, even if the application has customized the connection's type conversions.
     """
     on_sqlite = "sqlite" in kind
     address = str(tmp_path / "a.db") if on_sqlite else request.getfixturevalue("postgres_url")
@@ -380,8 +383,8 @@ async def test_joined_connections(kind, request, tmp_path, monkeypatch):
 
 @pytest.mark.parametrize("engine", ["sqlite", "postgres"])
 async def test_a_schema_without_records(engine, request, tmp_path):
-    """On the schema of 0.1, `settle` raises `NotSupported` and changes nothing if the batch touches
-    records, and works otherwise.
+    """The schema of release 0.1 has no records table. There, `settle` raises `NotSupported` and
+    ends no job if its batch deletes a record. The same batch without that deletion succeeds.
     """
     if engine == "sqlite":
         store = SqliteStore(await old_sqlite(tmp_path / "a.db"), opts=SqliteOpts(migrate=False))
@@ -409,8 +412,8 @@ async def blocked(sql, count=1):
     "change", ["DELETE FROM {}", "UPDATE {} SET attempts = 2", "UPDATE {} SET claimed_at = 1"]
 )
 async def test_a_claim_that_is_lost_during_the_call(postgres_url, sql, change, action):
-    """If another transaction is changing one job, `settle` waits without locking later jobs or
-    records, and then skips the lost claim.
+    """`settle` is ending two jobs while another transaction deletes or reclaims one of them. It
+    waits for that transaction without holding row locks, and then ends only the other job.
     """
     table = "alkstore.__alkstore_jobs"
     async with open_store(postgres_url) as store:
@@ -428,8 +431,8 @@ async def test_a_claim_that_is_lost_during_the_call(postgres_url, sql, change, a
 
 
 def test_an_engines_own_methods_are_not_bypassed():
-    """A `SqlSession` subclass that overrides `ack` gets the default `settle`, which calls that
-    override.
+    """A third-party subclass of `SqlSession` overrides `ack`. It gets the generic `settle`, which
+    calls `ack`, instead of the SQL version, which would bypass the override.
     """
 
     class Older(SqlSession):

@@ -9,8 +9,8 @@ pytestmark = pytest.mark.pooler
 
 
 async def test_keys_and_namespaces(store):
-    """`KeyValues` accepts any characters in a key, scans only its prefix and namespace, and rejects
-    an overlong key or a non-JSON value.
+    """`KeyValues` stores keys with unusual characters, and `scan` returns only the keys of its own
+    namespace that have the given prefix. An overlong key or a value that is not JSON is rejected.
     """
     keys = KeyValues(store, "a")
     for key in ("x/é\0%", "x/2", "y"):
@@ -26,8 +26,8 @@ async def test_keys_and_namespaces(store):
 
 
 async def test_swap_and_expiry(store, clock):
-    """`KeyValues.swap` succeeds only with the current entry, and treats an expired
-    key as absent.
+    """`KeyValues.swap` writes a key only if the entry that the caller read is still the current
+    one. Once a key's `ttl` has passed, the key counts as absent.
     """
     keys = KeyValues(store, "a")
     assert (True, False) == (await keys.swap("k", None, 1), await keys.swap("k", None, 2))
@@ -71,9 +71,9 @@ async def test_purge_pending(store):
     assert 1 == len(await store.queue("other").jobs())
 
 
-async def test_deaths(store, clock):
-    """`Deaths.unreported` lists a dead job until it is marked as reported, even days later, but not
-    one that died long before the first call.
+async def test_dead_job_is_listed_until_it_is_marked_as_reported(store, clock):
+    """`Deaths.unreported` lists a job that died days ago, until `mark_reported` is called for it.
+    It ignores a job that died two hours before `unreported` was first called for the queue.
     """
     queue = store.queue("q")
 

@@ -99,34 +99,37 @@ async def check_fields(store):
     assert waits == sorted(wait[:2] for _, wait in await session.locate_waits(REFS))
 
 
-async def test_current_engine(store):
-    """A bundled engine's sessions are used without the compatibility adapter, and honour
-    `max_bytes`, `wait` and `finished`.
+async def test_bundled_engine_needs_no_compatibility_adapter(store):
+    """A store uses one of alkstore's own engines directly, without the adapter for older engines.
+    The features added after release 0.4 work: a byte limit on claims, stored wait reasons and
+    finished jobs.
     """
     assert optional(store._runtime.session()) is store._runtime.engine.auto
     assert store._runtime.adapter is None
     await check_fields(store)
 
 
-async def test_wrapping_engine(url):
-    """`max_bytes`, `wait` and `finished` keep their effect when an engine with the signatures of
-    0.4 wraps a bundled one.
+async def test_older_engine_that_wraps_a_bundled_one_keeps_newer_features(url):
+    """A third-party engine has the method signatures of release 0.4, and forwards to one of
+    alkstore's own engines. Byte limits on claims, stored wait reasons and finished jobs still work
+    through it.
     """
     async with Store(WrappingEngine(open_store(url)._runtime.engine)) as store:
         await check_fields(store)
 
 
-async def test_inheriting_engine():
-    """A subclass of a bundled engine does not inherit `reads_named_fields`, so its sessions with
-    the signatures of 0.4 keep working.
+async def test_older_subclass_of_a_bundled_engine_keeps_working():
+    """A third-party subclass of the memory engine has the method signatures of release 0.4.
+    alkstore calls it in that older form, and byte limits on claims, stored wait reasons and
+    finished jobs still work.
     """
     async with Store(InheritingEngine(None, None)) as store:
         await check_fields(store)
 
 
 async def test_subclass_of_a_newer_engine():
-    """If a subclass does not declare `reads_named_fields`, a session that reads only the named
-    fields still gets their values.
+    """A subclass of the memory engine reads the arguments that were added after release 0.4, but
+    does not declare that with `reads_named_fields`. It still receives their values.
     """
 
     class Subclass(MemEngine):
@@ -139,7 +142,9 @@ async def test_subclass_of_a_newer_engine():
 
 
 async def test_default_claim_many_limits_bytes(store):
-    """An engine that has only `claim` does not load more than `max_bytes`."""
+    """The default `claim_many`, for engines that implement only `claim`, obeys `max_bytes`. With a
+    limit of one byte, it claims just one of three jobs.
+    """
     for _ in range(3):
         await store.queue("q").enqueue({})
     shares = [Share({"q": 9}, 9)]

@@ -49,7 +49,9 @@ print([m.__name__ for m in list(sys.modules.values()) if m.__name__.startswith(i
 
 @pytest.mark.parametrize("setup", [PLAIN, DJANGO], ids=["plain", "django"])
 def test_enqueuing_loads_no_worker(setup, tmp_path):
-    """Declaring, enqueuing, scheduling and inspecting jobs imports nothing that runs them."""
+    """A process that only declares tasks, enqueues, schedules and inspects jobs does not import
+    alkstore's worker modules, with or without Django.
+    """
     command = [sys.executable, "-c", setup + ENQUEUE]
     printed = subprocess.check_output(command, text=True, cwd=tmp_path)
     assert printed.splitlines() == ["pending True True", "[]"]

@@ -18,8 +18,9 @@ CREATE TABLE report (id INTEGER PRIMARY KEY, token BIGINT, body TEXT);
 
 @pytest.mark.slow
 async def test_two_processes_run_every_recipe(postgres_store, postgres_url, sql, spawn):
-    """When two processes run the recipes at once, each event is counted once, each dead job is
-    redriven once, and the newest fencing token wins.
+    """Two processes run the manual's example recipes on one database at once. Each event is counted
+    once and each dead job is redriven once. A row that both write under a lock keeps the write with
+    the highest fencing token.
     """
     await sql.execute(TABLES)
     await postgres_store.stream("orders").publish_many([{"event": "placed"}] * 100)

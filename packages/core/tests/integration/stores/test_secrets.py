@@ -180,8 +180,8 @@ def test_a_connection_error_hides_the_password(closed_port):
 
 
 async def test_a_running_app_hides_the_secret(postgres_url, closed_port, sql):
-    """The password appears in no object's text, page, metric, span or stored row, even while a
-    shard is down.
+    """A worker runs with a password in its database URLs, and one shard is unreachable. The
+    password appears in no object's text, status page, metric, trace span or database row.
     """
     url, down = map(with_secrets, (postgres_url, f"postgresql://me@127.0.0.1:{closed_port}/eu"))
     exporter, provider = InMemorySpanExporter(), TracerProvider()

@@ -24,8 +24,9 @@ MINUTE = timedelta(minutes=1)
 
 
 def test_timedelta_and_datetime_options_convert_to_seconds():
-    """Stored durations and `run_at` round up to whole seconds; local timeouts
-    keep their fraction.
+    """Options accept a `timedelta` or `datetime` and convert it to seconds. Values that are stored,
+    such as `delay` and `run_at`, are rounded up, while `busy_timeout` keeps its fraction of a
+    second.
     """
     assert EnqueueOpts(delay=timedelta.resolution, expires=MINUTE) == EnqueueOpts(
         delay=1, expires=60
@@ -128,8 +129,9 @@ async def test_an_oversized_payload_is_rejected_before_sending(sqlite_store, mon
 
 
 def test_transaction_accepts_a_queue_object_and_a_none_key(path):
-    """`get_job_tx` accepts a `Queue` of its own store but not of another, and `publish_with_key_tx`
-    accepts `None` as the key.
+    """In a transaction, `get_job_tx` accepts a `Queue` object in place of a queue name, but rejects
+    one from another store. `publish_with_key_tx` with the key `None` publishes an event without a
+    key.
     """
     with SyncStore(SqliteStore(path)) as store, store.transaction() as tx:
         queue = store.queue("q")

@@ -29,13 +29,17 @@ def violations(**writes):
     ],
 )
 def test_a_new_kind_of_record_under_a_known_prefix_is_reported(listed, unlisted):
-    """Of two keys that start alike, only the one without a pattern is a violation."""
+    """The simulation tests check record keys against a list of known key patterns. Given a listed
+    key and an unlisted one with the same prefix, that check reports only the unlisted one.
+    """
     (text,) = violations(records=[record(listed, None), record(unlisted, None)])
     assert f" {unlisted} " in text
 
 
 def test_a_new_header_is_reported():
-    """Of a new job's two headers, only the one without a constant is a violation."""
+    """The simulation tests check that each internal header of a job is listed in `stored_names.py`.
+    For a job with `alkstore-ref` and the unknown `alkstore-new`, the check reports only the latter.
+    """
     options = EnqueueOpts(headers={"alkstore-ref": REF, "alkstore-new": "1"})
     job = FollowUp("queue", b"{}", OptionResolver(QueueOpts()).resolve(options))
     assert violations(jobs=[job]) == ["the header alkstore-new is not in stored_names.py"]

@@ -135,7 +135,9 @@ class TestOnSqlite:
         assert [2, 3] == [job.payload_as(int) for job in store.queue("q").jobs()]
 
     def test_call_runs_an_async_function_on_the_stores_loop(self, store):
-        """`SyncStore.call` runs `overview` on the wrapped store and returns its result."""
+        """`SyncStore.call` lets synchronous code run an async function, here one that lists the
+        store's queues, and returns that function's result.
+        """
         store.queue("q").enqueue(1)
 
         assert ["q"] == [queue.name for queue in store.call(overview, store.wrapped).queues]

@@ -186,8 +186,9 @@ class _Receipt:
 @settings(max_examples=200, deadline=None, database=None)
 @given(TYPED, st.data())
 def test_supported_types_survive_a_round_trip(typed, data):
-    """For generated annotations, a job's argument and its stored result equal the original value,
-    with the same types and set fields.
+    """For randomly generated types and values, a task that returns its argument receives a value
+    equal to the enqueued one, and so does the caller who reads the result. Nested types are kept
+    too.
     """
     value, received = data.draw(typed[1]), []
 
@@ -230,8 +231,8 @@ def test_an_omitted_argument_stays_omitted(function, args, kwargs):
 
 
 def test_a_gap_before_a_positional_argument_gets_its_default():
-    """If `App.send` omits a parameter that precedes a given positional one or `*args`, the job gets
-    that parameter's default.
+    """`App.send` gives a task's second positional parameter, or its `*args`, but omits the
+    parameters before that. The function gets the defaults for the omitted ones.
     """
     app = App("mem:")
     app.task(lambda first=1, second=2, /, third=3, *more: [first, second, third, *more], name="t")
@@ -283,8 +284,8 @@ class Open:
     ],
 )
 def test_a_value_that_would_change_is_rejected(annotation, value, message):
-    """`bind` raises a `TypeError` that names the argument if a value would not
-    be decoded as it was given.
+    """If a task would receive a different value than the caller passed, such as the key 7 for the
+    key "7", `bind` raises a `TypeError` that names the argument.
     """
 
     def take(value): ...
@@ -381,8 +382,8 @@ class TestStoredCalls(OnEveryEngine):
     """Typed arguments and results on every engine."""
 
     async def test_typed_arguments_and_result_round_trip(self, app, store, clock):
-        """A task's typed arguments are stored by name, and its typed result is available through
-        its own task's ref until `keep_result` ends.
+        """A task with UUID and Decimal arguments returns a typed object. The caller reads an equal
+        object through the job's ref, and gets `ResultUnavailable` once `keep_result` has passed.
         """
 
         @app.task(keep_result=100)

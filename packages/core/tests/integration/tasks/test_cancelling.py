@@ -42,8 +42,8 @@ class TestCancelling(WithProbes):
                 assert not await ref.cancel()
 
     async def test_cancelled_job_does_not_run_after_a_release_or_retry(self, app, store):
-        """If a worker releases or retries a job without noticing its cancellation, the next worker
-        cancels the job instead of running it.
+        """A claimed job is cancelled, but its worker does not notice and releases or retries it.
+        The next worker marks the job as cancelled without running it.
         """
         ran = []
         task = app.task(lambda: ran.append(1), name="t")
@@ -80,8 +80,8 @@ class TestCancelling(WithProbes):
         assert not ran
 
     async def test_redrive_runs_a_job_that_died_before_its_cancellation(self, app, store):
-        """If a job dies before its worker notices a cancellation, the cancellation is discarded,
-        and the job runs when it is redriven.
+        """A claimed job is cancelled, but fails for good before its worker notices. The request to
+        cancel is discarded, so the job runs normally after a redrive.
         """
         ref = await app.task(lambda: 7, name="t", keep_result=60).enqueue()
         queue = store.queue("t")

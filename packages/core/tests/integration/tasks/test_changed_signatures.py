@@ -35,8 +35,8 @@ class TestDeploys(OnEveryEngine):
             assert await add.ref(old.id).result() == 11
 
     async def test_job_with_undecodable_arguments_fails_after_an_hour(self, app, store, clock):
-        """A job whose arguments do not fit the worker's task is postponed a minute at a time, and
-        fails only when it is an hour old.
+        """A job was enqueued with an argument that the worker's version of the task does not take.
+        The worker postpones the job by a minute at a time, and fails it once it is an hour old.
         """
         ref = await App(store).task(echo, name="t", max_attempts=1, **LONG_CLAIM).enqueue(1)
         app.task(lambda: None, name="t")

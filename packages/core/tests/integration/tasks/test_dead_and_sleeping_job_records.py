@@ -41,8 +41,8 @@ class TestRecords(OnEveryEngine):
 
     @pytest.mark.parametrize("end", ["finish", "cancel", "purge", "redrive"])
     async def test_records_are_unchanged_until_their_job_is_deleted(self, store, clock, end):
-        """Pruning does not keep rewriting the records of a dead or sleeping job, and deletes them
-        once the job is finished, cancelled or purged.
+        """The records that are stored for a dead or sleeping workflow, such as its checkpoints, are
+        not rewritten by 20 days of pruning. They are deleted after the job finishes or is removed.
         """
         app, order = declare(store, [])
         ref = await order.enqueue(end in {"purge", "redrive"})
@@ -85,8 +85,8 @@ class TestDeaths(OnEveryEngine):
     """How a store remembers that a dead job has been reported."""
 
     async def test_a_reported_death_is_not_read_again(self, store):
-        """After a dead job's `on_dead` alert has run, `list_unreported` no
-        longer returns the job.
+        """After the `on_dead` task has run for a dead job, the query for dead jobs that still need
+        an alert (`list_unreported`) no longer returns that job.
         """
         app, order = declare(store, alerts := [])
         await order.enqueue(True)
@@ -125,8 +125,8 @@ class TestDeaths(OnEveryEngine):
         assert alerts == [ref.id]
 
     async def test_older_schema_reads_only_recent_dead_jobs(self, store, clock, monkeypatch):
-        """On a schema that cannot mark dead jobs as reported, each gets one alert, and a restarted
-        worker does not read the old ones again.
+        """An older schema cannot mark a dead job as reported. Three jobs that die a day apart still
+        trigger `on_dead` once each, and a later check no longer reads them.
         """
         session, read = Records(store).reader(), []
         monkeypatch.setattr(session, "schema_revision", 2)

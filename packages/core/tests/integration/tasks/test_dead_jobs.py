@@ -59,8 +59,8 @@ class TestLog(OnEveryEngine):
     async def test_failing_log_handler_is_not_taken_for_a_failed_commit(
         self, app, store, caplog, monkeypatch
     ):
-        """If a log handler raises while a dead job is logged, the worker logs `dead_unreported`
-        once and no failure to save the outcome.
+        """A logging handler raises while the worker logs that a job has died. The worker logs one
+        `dead_unreported` event, and does not claim that saving the job's outcome failed.
         """
         handler = logging.Handler(logging.ERROR)  # Its `emit` is not implemented.
         monkeypatch.setattr(logging.getLogger("alkstore_core"), "handlers", [handler])
@@ -200,8 +200,9 @@ class TestOnDead(OnEveryEngine):
     async def test_jobs_that_die_outside_a_worker_are_reported_once(
         self, app, store, clock, alerts, caplog
     ):
-        """Jobs that die from a crash, a lost claim, expiry or an older worker get one ERROR and one
-        alert each, even if three workers check at once.
+        """Four jobs die without a current worker seeing them fail: through a crash, a lost claim,
+        their `expires` time, or a worker of an older release. Three concurrent checks for dead jobs
+        log each one once, and run `on_dead` once for each.
         """
 
         @app.task(name="t", max_attempts=1)
@@ -320,8 +321,8 @@ class TestOnDead(OnEveryEngine):
 
 
 def test_drain_runs_on_dead_inside_a_joined_transaction(tmp_path):
-    """In the test's own transaction, `drain` runs `on_dead` for a job that it fails and for a job
-    that was already dead.
+    """`drain` runs inside an open application transaction. It calls the `on_dead` task both for a
+    job that dies during the drain and for a job that was dead before.
     """
     received, path = [], tmp_path / "a.db"
     app = App(f"sqlite:///{path}", on_dead="alert")
@@ -352,8 +353,9 @@ def test_drain_runs_on_dead_inside_a_joined_transaction(tmp_path):
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
 async def test_a_bad_on_dead_is_rejected(store):
-    """An `on_dead` of the wrong type or signature raises at definition. An unknown name or a wrong
-    annotation raises when a worker starts.
+    """An `on_dead` that is not a task with one parameter is rejected when it is passed to `App` or
+    `App.task`. An unknown task name, or a parameter that is not a `DeadJob`, is rejected when a
+    worker starts.
     """
     app = App(store, on_dead="missing")
 

@@ -299,8 +299,9 @@ class TestShapes(OnEveryEngine):
             await reaches(ref, state="failed" if timeout else "cancelled")
 
     async def test_a_payload_written_by_hand_runs(self, app, store):
-        """A decorated task runs from a raw payload that has only the caller's arguments, and not
-        those that the decorator supplies.
+        """A task's decorator supplies its `session` argument. A JSON payload without `session`,
+        enqueued directly on the task's queue, runs with its values converted to the annotated
+        types.
         """
         days = asyncio.Queue()
 
@@ -335,8 +336,8 @@ async def stored(function, *args, **kwargs):
     ],
 )
 async def test_payload_records_positions_only_if_needed(function, payload):
-    """A decorated task's payload has its arguments by name. The key `*` is added only if the
-    decorator supplies arguments itself.
+    """The payload of a decorated task stores the arguments by name. Only if the decorator adds
+    arguments of its own does the payload also record, under `*`, which were passed by position.
     """
     assert await stored(function, DAY) == payload
 
@@ -367,8 +368,8 @@ async def test_wrong_call_of_a_decorated_task_fails_at_enqueue(function):
 
 
 async def test_closure_is_checked_against_its_own_signature():
-    """A `*args` closure that refers to another function can be enqueued without that function's
-    required argument.
+    """A task takes only `*args`, and is a closure over a function that has a required parameter. It
+    is not mistaken for that function's wrapper, so it can be enqueued without arguments.
     """
     helper = plain
 
@@ -379,8 +380,8 @@ async def test_closure_is_checked_against_its_own_signature():
 
 
 def test_a_periodic_task_may_get_its_arguments_from_a_decorator():
-    """A periodic task is accepted if its decorator supplies every required argument, and rejected
-    if one is left over.
+    """A periodic task is called without arguments. Declaring one succeeds if its decorator supplies
+    every required parameter, and raises `TypeError` if a required parameter remains.
     """
     app = App("mem:")
     assert app.task(adds_first(first), every=60).name.endswith(".first")

@@ -51,8 +51,9 @@ async def test_rounding_never_shortens_a_delay_or_extends_an_expiry(store):
 
 
 def test_enqueue_sync_rounds_times_like_enqueue(url):
-    """`enqueue_sync` never shortens a delay or extends an expiry, while a plain queue counts both
-    from the whole second of `created_at`.
+    """A task's `enqueue_sync` rounds times so that the job starts no earlier and expires no later
+    than requested. A plain queue instead adds `delay` and `expires` to the job's whole-second
+    `created_at`.
     """
     with SyncStore(open_store(url)) as store:
         task, queue = task_on(store), store.queue("t")
@@ -117,8 +118,8 @@ async def test_manual_clock_needs_exactly_the_delay(store, clock):
 async def test_run_at_rounds_up_and_expiry_rounds_down(
     monkeypatch, fraction, options, run_at, expires_at
 ):
-    """Within a second, `run_at` rounds up and the expiry down, unless rounding alone would leave
-    the job no time to start.
+    """For a job that is enqueued partway through a second, `run_at` is rounded up and the expiry
+    down to whole seconds, unless that would make the job expire before it can start.
     """
     monkeypatch.setattr(time, "time", lambda: SECOND + fraction)
     async with MemStore() as store:

@@ -108,8 +108,9 @@ async def test_values_at_the_limits_run(client, store):
 
 
 async def test_the_simulator_stores_the_same_rows(client, store):
-    """The view and the simulator's model of it store identical jobs, for omitted or NULL columns
-    and for headers with unusual characters.
+    """The simulation tests use a Python imitation of the SQL view for enqueuing. Given the same
+    values, the imitation stores the same job as an INSERT into the real view, also for NULL columns
+    and unusual headers.
     """
     insert(client)
     insert(client, arguments=None, queue=None, priority=None, run_at=None, headers=None)
@@ -194,8 +195,8 @@ async def test_run_at_accepts_the_command_lines_date_formats(client):
 @pytest.mark.slow
 @pytest.mark.parametrize("clock", [None])
 async def test_inserted_job_equals_one_from_alkstore_enqueue(client, store, url):
-    """A job from the view and one from `alkstore enqueue` get the same task options and hook
-    headers, and both run their steps and retry.
+    """The same call is enqueued with an SQL INSERT and with `alkstore enqueue`. When a worker runs
+    the jobs, they have the same options and headers, and return the same result.
     """
     seen = []
     app = App(store, on_enqueue=[lambda _, headers: headers.update(hook="yes", own="hook's")])
@@ -228,8 +229,9 @@ async def test_inserted_job_equals_one_from_alkstore_enqueue(client, store, url)
 
 
 async def test_unusual_json_blocks_nothing(client, store, clock):
-    """Jobs whose JSON does not fit the task's signature end up dead, while the other inserted jobs
-    run and are kept as finished.
+    """Rows with unusual JSON arguments are inserted with SQL, such as a missing argument, a
+    5,000-digit number or deep nesting. Every job either runs or ends up dead, and none blocks the
+    rest.
     """
     app, ran = App(store, keep_finished="1d"), []
 
@@ -286,8 +288,8 @@ async def test_an_idle_worker_finds_the_job(client, store):
 
 
 async def test_assert_enqueued_in_the_tasks_queue(store, client):
-    """`assert_enqueued` finds a row that names no queue in its task's default
-    queue, and in no other.
+    """A job is inserted with SQL and names no queue. `assert_enqueued` finds it in the named queue
+    that its task declares, and not in another one.
     """
     task = App(store, queues=["other"]).task(lambda: None, name="t", queue="urgent")
     insert(client)

@@ -223,8 +223,9 @@ class Either:
 
 
 def test_a_recursive_union_is_not_converted_once_for_each_path():
-    """`from_sql` converts a recursive union of 30 levels without trying each of
-    its billion paths.
+    """An argument from SQL is nested 30 levels deep, and each level could be one of several union
+    members. `from_sql` converts the innermost values without trying every combination, which would
+    never finish.
     """
     tree = {"paid": 1, "price": 5}
     for _ in range(30):

@@ -72,8 +72,8 @@ class TestEnqueueMany(OnEveryEngine):
         assert first.id < other.id < second.id
 
     async def test_unique_keys_hold_inside_and_across_batches(self, app, note, seen):
-        """A call is a duplicate if a pending job or an earlier call of the batch has its unique
-        key, but not if that job has finished.
+        """In `enqueue_many`, a call is a duplicate if a pending job or an earlier call in the batch
+        has the same unique key. The key of a job that has finished can be used again.
         """
 
         def keyed(key, value):

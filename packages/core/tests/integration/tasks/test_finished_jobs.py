@@ -58,8 +58,9 @@ class TestWorkers:
     """Jobs that run."""
 
     async def test_finished_row_describes_the_call_and_its_last_attempt(self, app, store, clock):
-        """A kept job has its arguments, headers, attempts, last error and times but no result. Its
-        status is unknown after `keep_finished`.
+        """A job succeeds at its second attempt and is kept as finished. Its row has the arguments,
+        headers, attempt count, last error and times, but not the return value. Once `keep_finished`
+        has passed, its status is unknown.
         """
 
         @app.task(name="invoice", queue="mail", backoff=0, priority=4)
@@ -95,8 +96,8 @@ class TestWorkers:
         assert (await ref.status()).state == "unknown"
 
     async def test_every_successful_job_is_kept_once(self, app, store):
-        """A job is kept as succeeded also if a middleware acknowledged it, if it was sent by name
-        or if it was redriven.
+        """With `keep_finished`, a successful job is stored as succeeded in the unusual cases too: a
+        middleware acknowledged it, it came from `App.send`, or it died first and was redriven.
         """
         fail = [True]
 
@@ -241,8 +242,9 @@ class TestCancelling:
 
     @pytest.mark.parametrize("secret_in", ["producer", "worker"])
     async def test_keep_finished_none_on_either_side_keeps_nothing(self, store, secret_in):
-        """If either the producer or the worker declares a task with `keep_finished=None`, neither
-        its successful nor its cancelled jobs are kept.
+        """The enqueuing App and the worker's App both keep finished jobs. If just one of them
+        declares a task with `keep_finished=None`, that task's succeeded and cancelled jobs are not
+        kept.
         """
 
         async def reset(token: str) -> None: ...
@@ -301,8 +303,8 @@ async def test_unusual_payloads_are_kept_as_valid_json(app, store):
 
 
 async def test_copy_store_copies_finished_jobs(app, store, clock):
-    """`copy_store` copies every finished job in either direction, resumes after an interruption,
-    and refuses a target with extra ones.
+    """`copy_store` copies all finished jobs, also when it is interrupted and run again. It raises
+    `CopyRefused` if the target has a finished job that the source lacks.
     """
 
     async def nothing(n: int) -> None: ...
@@ -410,7 +412,9 @@ async def test_keep_finished_needs_the_upgraded_schema(tmp_path):
 
 
 async def test_restarted_child_is_no_longer_kept_as_cancelled(app, store):
-    """A cancelled child is no longer kept once its redriven parent has started it again."""
+    """A workflow's child is cancelled and stored as a finished job, and the parent dies. When the
+    redriven parent starts that child again, the cancelled entry is removed from the finished jobs.
+    """
     seen = []
 
     @app.task(name="child")
@@ -432,8 +436,9 @@ async def test_restarted_child_is_no_longer_kept_as_cancelled(app, store):
 
 
 async def test_on_dead_job_of_an_unkept_task_is_not_kept():
-    """If a task has `keep_finished=None`, the `on_dead` job that carries its
-    arguments is not kept either.
+    """An App keeps finished jobs, but one task opts out with `keep_finished=None`. When that task's
+    job dies, the resulting `on_dead` job is not kept either, since it contains the dead job's
+    arguments.
     """
     async with open_store("mem:") as store:
         app = App(store, keep_finished=DAY, on_dead="alert")
@@ -466,8 +471,8 @@ async def test_finished_job_is_kept_in_its_own_shard():
 
 
 async def test_plain_finish_matches_finished_job(app, store):
-    """The fast path `plain_finish` builds the same row as `finished_job`, and returns `None` for a
-    job with custom headers.
+    """`plain_finish` is a shortcut for building a finished job's row. It gives the same row as the
+    general `finished_job`, and returns `None` for a job with custom headers.
     """
 
     @app.task(name="t")

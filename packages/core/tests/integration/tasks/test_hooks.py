@@ -30,8 +30,8 @@ class TestHooks(OnEveryEngine):
     """Hooks that run when a job is enqueued, and around each attempt."""
 
     async def test_on_enqueue_runs_in_the_callers_context(self, store):
-        """For every way to enqueue, an `on_enqueue` hook sees the caller's context variables and
-        headers, and can add a header to the job.
+        """An `on_enqueue` hook copies a context variable of the caller into a header. The job gets
+        that header with `enqueue`, `enqueue_sync`, `enqueue_many` and `send`.
         """
         app = App(store, on_enqueue=[add_tenant])
         task, given = app.task(name="t")(lambda: None), {"a": "b"}
@@ -62,8 +62,9 @@ class TestHooks(OnEveryEngine):
     @pytest.mark.parametrize("is_async", [True, False])
     @pytest.mark.parametrize("in_worker", [True, False])
     async def test_around_hooks_nest_in_order_and_share_context(self, store, is_async, in_worker):
-        """The App's `around` hooks wrap the task's. Sync and async hooks both see the task's
-        exception and pass on context variables.
+        """The App's `around` hooks are entered before the task's own, and exited after them. Inner
+        hooks and the task see context variables that outer hooks set, and every hook sees the
+        task's exception.
         """
         steps, threads = [], set()
 

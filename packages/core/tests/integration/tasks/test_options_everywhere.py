@@ -132,13 +132,17 @@ async def job_from(way, options):
 
 
 def test_each_call_option_has_an_example():
-    """`EXAMPLES` and `NOT_STORED` together list all of `CallOptions`."""
+    """Every option in `CallOptions` either has an example value in this module or is listed as not
+    stored, so that a new option cannot go untested.
+    """
     assert EXAMPLES.keys() | NOT_STORED == CallOptions.__optional_keys__, "add it to EXAMPLES"
 
 
 @pytest.mark.parametrize("option", EXAMPLES)
 async def test_each_way_to_enqueue_applies_a_call_option(option):
-    """Sending, scheduling and rerunning give the same job as `using`, unless they exclude it."""
+    """Each option of `using` has the same effect on a job that comes from `App.send`, a schedule or
+    a rerun as on one from `enqueue`. The exceptions are listed in `REJECTED` and `DROPPED`.
+    """
     options = EXAMPLES[option]
     expected = await job_from(enqueue, options)
     without = await job_from(enqueue, {k: v for k, v in options.items() if k != option})
@@ -157,7 +161,9 @@ async def test_each_way_to_enqueue_applies_a_call_option(option):
 
 
 def test_the_django_backend_accepts_or_excludes_each_task_option():
-    """The backend's `OPTIONS` accept every task option that is not listed here."""
+    """The `OPTIONS` setting of the `django.tasks` backend accepts exactly the options of
+    `@app.task`, apart from the exclusions that this test lists.
+    """
     from_django = {"name", "queue", "priority"}
     for_one_function = {"cron", "timezone", "every", "catch_up", "overlap"}
     unsupported = {"on_dead", "middlewares", "around", "interrupt"}
@@ -169,7 +175,9 @@ def test_the_django_backend_accepts_or_excludes_each_task_option():
 
 
 def test_workers_publish_each_task_option_that_a_sender_needs():
-    """`app.send` gets every task option from the store, except those that only workers use."""
+    """A worker saves its tasks' options in the database, so that `App.send` can apply them in
+    another process. It saves every task option except those that only workers use.
+    """
     for_workers = {
         *("max_backoff", "retry_on", "on_dead", "timeout", "keep_result", "interrupt"),
         *("concurrency", "global_concurrency", "rate_limit", "middlewares", "around"),

@@ -73,8 +73,9 @@ async def test_status_loads_neither_result_nor_payload(store, records):
 @pytest.mark.parametrize("task", ["t", 'a,"result":'])
 @pytest.mark.parametrize("order", [1, -1])
 async def test_status_of_a_large_outcome_is_read_in_any_field_order(records, task, order):
-    """`read_status` gets the state and attempts from a long outcome record, whatever its field
-    order, even if the task's name looks like JSON.
+    """A succeeded job has a large result. `read_status` returns the right state and attempt count
+    whether the result comes first or last in the stored JSON, even if the task's name contains JSON
+    syntax.
     """
     fields = {"task": task, "state": "succeeded", "attempts": 3, "result": {"a": 1, "result": 0}}
     fields["result"]["text"] = "x" * PREVIEW_LENGTH
@@ -115,8 +116,8 @@ async def test_large_results_are_read_in_batches(store, records, reader, tmp_pat
 
 
 async def test_scan_returns_whole_values_in_order(records):
-    """`scan` and `get_many` return complete values in order, also for multi-byte text near the
-    length of a preview.
+    """Records are first read as a preview of limited length. `scan` and `get_many` still return
+    whole values in key order, for ASCII and multi-byte text just below and above that length.
     """
     lengths = [0, *range(PREVIEW_LENGTH - 3, PREVIEW_LENGTH + 1), PREVIEW_LENGTH // 2]
     values = [f'"{letter * length}"' for length in lengths for letter in "aé\U0001f375"]
@@ -151,8 +152,8 @@ async def test_pruning_deletes_a_bounded_size_per_transaction(records, clock, mo
     ("task", "queue"), [("t", "t"), ("t", "t@mail"), ("a@b", "a@b"), ("a@b", "a@b@mail")]
 )
 async def test_refs_belong_to_the_task_in_any_queue(store, records, task, queue, monkeypatch):
-    """In any named queue, a job's status and cancellation reach callers that ask under its task's
-    name, and not those of another task.
+    """Whichever named queue a job is in, a caller that gives the job's id and task name sees it as
+    pending and then as cancelled. With another task's name, the status is unknown.
     """
     monkeypatch.setattr(waiters, "RECHECK_S", 600)
     ref = await enqueued(store, queue)

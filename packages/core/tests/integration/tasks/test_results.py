@@ -145,8 +145,9 @@ class TestResults(WithProbes):
         assert (await ref.status()).attempts == 1
 
     async def test_result_is_committed_with_its_ack(self, app, store, monkeypatch):
-        """Each acknowledgement carries its job's result, even while the writes are randomly slow
-        or fail and other jobs keep finishing.
+        """A worker finishes 100 jobs while its database writes are randomly slow or fail. Each
+        job's result is written in the same call that acknowledges the job, and every caller gets
+        the right result.
         """
         rng, session = random.Random(0), Records(store).reader()
         settle, versions = session.settle, {}
@@ -178,8 +179,9 @@ class TestResults(WithProbes):
     async def test_result_is_not_stored_without_its_acknowledgement(
         self, app, store, clock, monkeypatch
     ):
-        """If an attempt's acknowledgement does not apply, its result is not stored, and `result`
-        returns that of the next attempt.
+        """A job returns a value, but the database does not accept the worker's acknowledgement, as
+        after a lost claim. That value is not stored, and `result` returns the value of the next
+        attempt.
         """
         values = [2, 1]
         task = app.task(lambda: values.pop(), keep_result=70)  # noqa: PLW0108
@@ -203,8 +205,9 @@ class TestResults(WithProbes):
     async def test_result_is_saved_in_a_transaction_if_settle_is_not_atomic(
         self, probe, app, session, monkeypatch
     ):
-        """If the engine's `settle` is not atomic, the worker calls it only in a transaction, so
-        that the result commits with the acknowledgement.
+        """An engine declares that its `settle` method, which saves job outcomes, is not atomic. The
+        worker then never calls it outside a transaction, so a result and its acknowledgement still
+        commit together.
         """
         settle, outside = session.settle, []
 
@@ -221,8 +224,9 @@ class TestResults(WithProbes):
     async def test_result_stored_by_release_0_2_before_a_crash_is_reused(
         self, app, store, session, monkeypatch, clock
     ):
-        """If a 0.2 worker stored a result but did not acknowledge the job, the function does not
-        run again, even if the first read of the result fails.
+        """A worker of release 0.2 stored a job's result and crashed before acknowledging the job. A
+        current worker uses that result instead of running the task again, even if its first read of
+        the result fails.
         """
         ref = await app.task(lambda: "again", name="t", keep_result=60).enqueue()
         key, queue = f"job/{ref.id}/outcome", store.queue("t")

@@ -124,8 +124,8 @@ class TestRetries(OnEveryEngine):
             await counts(raw, ready=0, processing=0, delayed=0, dead=0)
 
     async def test_redriven_job_keeps_its_ref_and_once_marker(self, app, store):
-        """Each failed attempt is listed with its traceback. After a redrive, the same ref gives the
-        result, and a committed `once` stays false.
+        """A job commits a transaction guarded by `once`, and later dies. After a redrive, `once`
+        returns false, so the write is not repeated, and the original ref returns the job's result.
         """
         firsts = []
 

@@ -58,8 +58,9 @@ class TestSend(OnEveryEngine):
     """A sent job behaves as if its task had enqueued it."""
 
     async def test_send_uses_the_options_that_a_worker_declared(self, app, charge, sender, store):
-        """Once a worker has declared a task, `send` from an App without it stores the same job as
-        `enqueue`, and rejects an unknown queue.
+        """After a worker has declared a task, another App that lacks the task calls `send` with its
+        name. The job has the same payload and options as one from `enqueue`. An unknown `queue`
+        raises.
         """
         await declare(app, store)
         sent = await sender.send("charge", {"amount": Decimal("1.10"), "day": date(2027, 1, 5)})
@@ -76,8 +77,9 @@ class TestSend(OnEveryEngine):
     async def test_job_sent_before_any_worker_gets_the_tasks_options(
         self, app, charge, sender, ran
     ):
-        """The first worker applies its task's options to a job that was sent earlier, except those
-        that the sender gave, and uses no extra attempt.
+        """A job is enqueued with `App.send` before any worker has declared its task. The first
+        worker runs it with the task's options, without using an extra attempt. Options given to
+        `send` take precedence.
         """
         given = {"priority": -1, "max_attempts": 4, "queue": "money", "unique_key": 1}
         plain = await sender.send("charge", {"amount": "1"}, headers={"a": "b"})
@@ -108,8 +110,9 @@ class TestSend(OnEveryEngine):
         assert f"no worker has declared a task {name!r}" in caplog.text
 
     async def test_cancel_follows_a_sent_job_that_was_replaced(self, charge, sender, store):
-        """If a sent job is replaced by a copy with its task's options after the canceller read it,
-        the cancellation is still recorded for its ref.
+        """A worker may replace a job from `App.send` with a copy that has the task's options. If
+        that happens after `cancel` has read the original job, the cancellation is still recorded
+        under the ref that both share.
         """
         ref = await sender.send("charge", {"amount": "1"})
         (before,) = await store.queue("charge").jobs()
@@ -150,8 +153,8 @@ class TestRef(OnEveryEngine):
     """`App.ref` needs only a job's id, and not its task."""
 
     async def test_app_ref_gives_status_result_and_cancel(self, app, charge, sender):
-        """`App.ref(id)` reads and cancels a job. Its result is typed in an App that has the task,
-        and plain JSON in another.
+        """`App.ref(id)` gives a job's status and result, and can cancel it. The result has its
+        annotated type if the App declares the job's task, and is plain JSON otherwise.
         """
         good, bad, unwanted = [await charge.enqueue(Decimal(n)) for n in (1, -1, 2)]
         assert app.ref(good.id) == good

@@ -30,8 +30,8 @@ async def test_sync_task_runs_steps_in_its_own_event_loop(store):
 
 
 async def test_pool_thread_is_reusable_after_its_callers_loop_closed():
-    """If an event loop closes while its call runs in the worker's thread pool, the thread becomes
-    free afterwards and serves other loops.
+    """An event loop starts a call in the worker's thread pool, and closes before the call returns.
+    The thread becomes free when the call ends, and another event loop can use the pool.
     """
     threads, ended = Threads("test"), threading.Event()
 

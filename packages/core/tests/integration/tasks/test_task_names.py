@@ -93,8 +93,9 @@ class TestFormerNames(OnEveryEngine):
     async def test_jobs_under_a_scripts_former_name_run(
         self, app, store, tmp_path, queue, module, old
     ):
-        """A worker runs jobs that a script stored as `jobs.mail` for its task `shop.jobs.mail`, and
-        the other way round.
+        """The file `shop/jobs.py` can be run as a script, so its task may be named `jobs.mail` or
+        `shop.jobs.mail`. A worker that knows the task by one name also runs jobs stored under the
+        other.
         """
         function = imported(module, write(tmp_path, "shop/jobs.py", JOBS + MAIN, ["shop"]))
         script = App(store).task(function, name=f"{old}.mail", queue=queue, keep_result=60)
@@ -108,8 +109,9 @@ class TestFormerNames(OnEveryEngine):
     async def test_jobs_that_may_be_another_programs_are_not_claimed(
         self, app, store, tmp_path, monkeypatch, why
     ):
-        """A worker of `shop.jobs.mail` does not claim jobs of `jobs.mail` if that name could belong
-        to another task, module or plain queue.
+        """A worker has the task `shop.jobs.mail`, and jobs wait under the shorter name `jobs.mail`.
+        The worker leaves them unclaimed if that name could belong to another task, module or plain
+        queue.
         """
         text = JOBS if why == "no script" else JOBS + MAIN
         function = imported("shop.jobs", write(tmp_path, "shop/jobs.py", text, ["shop"]))

@@ -108,8 +108,8 @@ async def _concurrency_limit(fleet):
 @pytest.mark.repeat_on("pgbouncer")
 @pytest.mark.realtime
 async def test_unique_keys_and_limits_hold_across_processes(fleet):
-    """Four worker processes respect unique keys, rate limits and `global_concurrency`, and a killed
-    worker's share of the limit is freed.
+    """Four worker processes together obey unique keys, rate limits and `global_concurrency`. When a
+    worker is killed, its jobs stop counting towards `global_concurrency`, and a waiting job starts.
     """
     await fleet.grow(4)
     for check in (_unique_key, _rate_limit, _concurrency_limit):

@@ -54,8 +54,8 @@ class TestTimeouts(OnEveryEngine):
             assert "timed out after 20" in (await reaches(long, state="failed")).last_error
 
     async def test_the_supervisor_keeps_to_max_backoff(self, app, store):
-        """When the supervisor recovers a dead process, its timed-out job waits at most
-        `max_backoff`, and its other job is due at once.
+        """A worker process dies with two jobs, one of which had timed out. The supervisor retries
+        the timed-out job after at most `max_backoff`, and makes the other job due at once.
         """
 
         @app.task(name="t", backoff=1000)
@@ -70,8 +70,9 @@ class TestTimeouts(OnEveryEngine):
         assert (4 <= slow.run_at - now <= 8, other.run_at) == (True, now)
 
     async def test_timeout_of_a_call_overrides_the_tasks(self, app, store, clock):
-        """A job with `using(timeout=2)` times out after 2 seconds instead of its task's 1,000, and
-        is reported to the supervisor with that timeout.
+        """A task has a timeout of 1,000 seconds, and one job is enqueued with `using(timeout=2)`.
+        That job fails with "timed out after 2 s", and the worker reports it as stuck with the
+        2-second timeout.
         """
         started, release = threading.Event(), threading.Event()
 
@@ -124,8 +125,9 @@ class TestTimeouts(OnEveryEngine):
     async def test_timed_out_thread_frees_its_slot_but_keeps_its_lock(
         self, app, store, clock, guard
     ):
-        """A synchronous job that hangs past its timeout frees its worker slot, but keeps its lock
-        or `global_concurrency` share until it returns.
+        """A synchronous job keeps running after its timeout. The worker uses its slot for other
+        tasks, but a job that needs the same lock or `global_concurrency` limit waits until the
+        function returns.
         """
         gate, jobs = threading.Event(), []
         limit = 1 if guard == "limit" else None
@@ -153,8 +155,8 @@ class TestTimeouts(OnEveryEngine):
 
 
 def test_an_interruption_never_outlives_its_call():
-    """When an interruption races with the end of a call, `JobInterrupted` is raised inside that
-    call or not at all.
+    """One thread makes many short interruptible calls while another keeps interrupting it.
+    `JobInterrupted` is only ever raised inside a call, never in the code between two calls.
     """
     current, escaped, interrupted = [Interrupter()], [], []
 

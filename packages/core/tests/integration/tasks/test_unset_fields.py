@@ -107,8 +107,9 @@ class TestTasks(OnEveryEngine):
         assert seen == [facts(change)] * 2
 
     async def test_forwarded_headers_do_not_unset_another_jobs_fields(self, app, update, seen):
-        """If a job passes its own headers to a new job, the fields that were unset in its argument
-        stay set in the new job's.
+        """A job whose pydantic argument has unset fields enqueues a second job, and passes on its
+        own headers. The second job's argument, which sets every field, arrives with every field
+        set.
         """
         complete = Change(name="a", email="b", active=False, token=uuid4())
 
@@ -121,8 +122,9 @@ class TestTasks(OnEveryEngine):
         assert seen == [facts(complete)]
 
     async def test_many_models_leave_room_for_headers(self, app, store):
-        """The header that lists the unset fields of 500 models is compressed, and does not count
-        towards the size limit of the caller's headers.
+        """A job's arguments are 500 pydantic models with unset fields. The internal header that
+        lists those fields stays under 1,000 characters, and does not count towards the size limit
+        for the caller's headers.
         """
         names = random.Random(1).choices(["name", "email"], k=500)
         changes = [Change(**{name: "a"}) for name in names]
@@ -186,8 +188,8 @@ class TestTasks(OnEveryEngine):
         assert (step.state, step.preview[:12]) == ("received", '[{"name":"a"')
 
     async def test_decorated_task_keeps_unset_fields(self, app):
-        """Models in a dataclass argument keep their unset fields if the task's decorator takes a
-        keyword argument of its own.
+        """A task's decorator takes a keyword argument of its own. A pydantic model that is nested
+        in the task's dataclass argument still arrives with the same fields unset.
         """
 
         @app.task
@@ -263,8 +265,9 @@ async def test_queue_payloads_keep_unset_fields(store):
 
 
 async def test_stream_events_keep_unset_fields(store):
-    """A published model is read back with the same unset fields. Plain JSON that is published with
-    its headers does not inherit them.
+    """A pydantic model that is published to a stream is read back with the same fields unset.
+    Reusing that event's headers for a plain JSON event does not copy the header that lists those
+    fields.
     """
     changes = [Change(name="a"), Change(email=None)]
     stream = store.stream("s")

@@ -19,8 +19,8 @@ class TestCallers(WithProbes):
     """Callers outside a job, whose waits share database reads."""
 
     async def test_each_of_many_callers_is_woken_with_its_result(self, app, monkeypatch):
-        """100 concurrent `result` calls return without polling, although another call for one of
-        the jobs has timed out.
+        """100 callers wait in `result` for 100 jobs, with polling effectively off. Each gets its
+        result, although one more caller for one of those jobs timed out earlier.
         """
         monkeypatch.setattr("alkstore_core.tasks._refs.waiters.RECHECK_S", 1000)
         echo = app.task(_echo, keep_result=60)
@@ -44,8 +44,8 @@ class TestCallers(WithProbes):
             await waiting
 
     async def test_waiters_share_reads(self, app, store, monkeypatch):
-        """400 concurrent `result` calls cost one query, and each caller gets
-        its own copy of its result.
+        """400 concurrent `result` calls for 200 finished jobs share one database lookup of the
+        jobs. Each caller gets its own copy of the result.
         """
         task = app.task(lambda number: [number], keep_result=60)
         refs = await asyncio.gather(*map(task.enqueue, range(200)))
@@ -85,8 +85,8 @@ class TestCallers(WithProbes):
         await asyncio.wait([result for result in results if result.cancel()])
 
     async def test_old_waiters_do_not_delay_new_ones(self, app, monkeypatch):
-        """Between sweeps, a notification rereads the job of a recent `result` caller, and not the
-        job of one that has waited for long.
+        """Two callers wait in `result`, one for a long time and one only briefly. When the newer
+        caller's job ends, that caller is woken without the older caller's job being read again.
         """
         for name, value in (("RECENT_S", 0), ("SWEEP_S", 10**6), ("RECHECK_S", 3600)):
             monkeypatch.setattr(waiters, name, value)
@@ -109,8 +109,8 @@ class TestCallers(WithProbes):
         await asyncio.wait([waiting])
 
     async def test_all_tasks_share_the_sweep_rate(self, app, monkeypatch):
-        """The interval at which `result` callers are rechecked grows with their total number, even
-        if they wait for different tasks.
+        """Callers that wait in `result` are rechecked less often the more of them there are.
+        Callers of two different tasks are counted together for that interval.
         """
         monkeypatch.setattr(waiters, "RECENT_S", 0)
         monkeypatch.setattr(waiters, "SWEEP_WAITERS", 2)
@@ -176,8 +176,8 @@ class TestJobs(OnEveryEngine):
     @pytest.mark.parametrize("options", [{}, {"queue": "q"}])
     @pytest.mark.parametrize("style", ["async", "plain"])
     async def test_waiting_parents_lend_their_slots_to_children(self, store, style, options):
-        """Jobs that fill all slots and wait for their children's results do not deadlock, and the
-        lent slots start no further parents.
+        """Both slots of a worker run jobs that enqueue a child and wait for its result. The
+        children run anyway, so there is no deadlock, and no third parent starts meanwhile.
         """
         app, parents = App(store, concurrency=2, queues={"q": 2}), []
         double = app.task(lambda n: 2 * n, name="double", keep_result=60, **options)
@@ -198,8 +198,9 @@ class TestJobs(OnEveryEngine):
             assert [await ref.result() for ref in refs] == [0, 2, 4, 6, 8, 10]
 
     async def test_nested_waits_keep_the_limit(self, app):
-        """A task whose jobs are awaited by others, and which itself waits for a third task, stays
-        within its `concurrency`.
+        """Eight jobs each wait for the result of a `middle` job, which in turn waits for a third
+        job. All finish, and no more `middle` jobs run at once than that task's `concurrency=2`
+        allows.
         """
         inside, most = [], []
         leaf = app.task(lambda: 1, name="leaf", keep_result=60)
@@ -222,8 +223,9 @@ class TestJobs(OnEveryEngine):
 
     @pytest.mark.parametrize("obstacle", ["job limit", "isolation"])
     async def test_awaited_job_is_not_delayed(self, app, store, obstacle):
-        """A job whose result a running parent awaits starts even if the worker has reached
-        `--max-jobs` or runs the parent in isolation.
+        """A running job waits for the result of a child job. The worker starts the child even if it
+        has reached `--max-jobs`, or is running the parent alone because the parent's last process
+        crashed.
         """
         child = app.task(lambda: 1, name="child", keep_result=60)
 

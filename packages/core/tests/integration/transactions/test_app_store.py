@@ -32,8 +32,9 @@ def echo(n: int) -> int:
 @on_files_and_servers
 @pytest.mark.parametrize("passed", [False, True])
 async def test_callers_beside_a_worker_do_not_depend_on_it(url, passed):
-    """`enqueue_sync` works on the event loop of a running worker, and a `result` call keeps waiting
-    after that worker and its store have closed.
+    """A process runs a worker and also enqueues jobs, on the same event loop. `enqueue_sync` works
+    there. A `result` call keeps waiting when that worker stops, and gets its result from a later
+    worker.
     """
     app = App(url)
     task, later = app.task(echo, keep_result=60), app.task(echo, name="later", keep_result=60)
@@ -133,8 +134,8 @@ def use_sync_store(app):
 
 @pytest.mark.parametrize("replaced", [False, True])
 async def test_the_application_uses_the_apps_store(url, replaced):
-    """`app.async_store` works on two event loops and `app.store` in a thread, also when `use_store`
-    has replaced the App's store.
+    """`app.async_store` can be used from two different event loops, and `app.store` from a thread.
+    Inside `use_store`, both refer to the substituted store.
     """
     app = App("sqlite:///unused/a.db" if replaced else url)
     async with contextlib.AsyncExitStack() as stack:
@@ -147,8 +148,8 @@ async def test_the_application_uses_the_apps_store(url, replaced):
 
 
 def test_the_apps_store_takes_part_in_a_joined_transaction(tmp_path):
-    """Writes through the App's store with `tx`, or under `use_store(joined)`, roll back with the
-    application's transaction.
+    """Writes through `app.store` or `app.async_store` are rolled back with the application's
+    transaction, whether it is passed as `tx` or installed with `use_store`.
     """
     app = App(f"sqlite:///{tmp_path}/a.db")
     app.open_sync()

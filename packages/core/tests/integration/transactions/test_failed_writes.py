@@ -129,8 +129,9 @@ async def check_every_outcome(store, clock, faulty, monkeypatch):
 async def test_failed_postgres_write_is_classified_and_outcomes_survive(
     store, url, clock, sql, fault, monkeypatch
 ):
-    """A failed write has `not_written` unless the connection was lost during the commit. A worker
-    loses no job outcome to any of these faults.
+    """A Postgres write fails. The error's `not_written` is true for a refused connection, a
+    read-only database or a full disk, and false if the connection broke during the commit. A worker
+    saves every job's outcome despite each fault.
     """
     await sql.execute(TRIGGER.format(FAULTS[fault]))
     named = f"{url}{'&' if '?' in url else '?'}application_name=faulty"
@@ -149,8 +150,8 @@ async def test_failed_postgres_write_is_classified_and_outcomes_survive(
 
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
 async def test_partly_committed_operation_does_not_claim_not_written(store):
-    """If an operation's second statement fails, the error has `not_written` only if the first
-    statement did not commit separately.
+    """An operation has two SQL statements, and the second fails. The error's `not_written` is true
+    if both ran in one transaction, and false if the first had already committed.
     """
 
     def two_steps():
@@ -227,8 +228,9 @@ async def rig(store, monkeypatch):
 @pytest.mark.parametrize("url", ["mem", "postgres"], indirect=True)
 @pytest.mark.parametrize("worker", ["w", "other"])
 async def test_a_repeated_release_spares_the_next_claim(rig, clock, worker):
-    """If a release commits but its reply is lost, repeating it does not end the job's next claim,
-    even one with the same attempt, time and worker.
+    """A worker releases a job, but the database's reply is lost, so the worker sends the release
+    again. If the job was claimed again in between, even by the same worker, that new claim stays
+    valid.
     """
 
     async def unanswered(batch):
@@ -247,8 +249,8 @@ async def test_a_repeated_release_spares_the_next_claim(rig, clock, worker):
 
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
 async def test_late_commit_of_a_timed_out_release_spares_the_next_claim(rig, clock):
-    """If a timed-out release commits just before the worker repeats it, the repeat does not end the
-    claim that another worker made in between.
+    """A worker's release of a job times out but commits late, and another worker claims the job.
+    When the first worker repeats the release, the other worker's claim stays valid.
     """
     handles = []
 
@@ -274,8 +276,9 @@ class TestRetries:
     """How a worker repeats a write after an error with `not_written`."""
 
     async def test_one_unsavable_outcome_does_not_block_the_others(self, rig, clock):
-        """If the database always rejects one of five outcomes, the other four are saved. The fifth
-        counts as refused until its claim expires.
+        """A worker acknowledges five jobs, and the database rejects every batch that contains the
+        first job. The other four are still saved. The worker counts the first as refused until its
+        claim expires.
         """
         bad, *others = await rig.start(5)
         seen = []
@@ -299,8 +302,8 @@ class TestRetries:
 
     @pytest.mark.parametrize("kind", ["refund", "release_now"])
     async def test_failed_release_is_repeated_and_refunds_the_attempt(self, rig, kind):
-        """If a refund or a release fails with `not_written`, the worker repeats it, and the job's
-        attempts return to 0.
+        """A worker gives back a job that it claimed, and the write fails with `not_written`. The
+        worker repeats the write, so the job's attempt count returns to 0.
         """
 
         async def reject(_):
@@ -315,8 +318,9 @@ class TestRetries:
     async def test_release_batch_that_fails_midway_does_not_claim_not_written(
         self, rig, monkeypatch
     ):
-        """If the second chunk of `release_batch` fails, the error lacks `not_written`, and the
-        unreleased handle can still be released.
+        """`release_batch` releases one job and then fails on the second. The error's `not_written`
+        is false, since part of the batch was written, and the second job can still be released
+        afterwards.
         """
         handles = [run.handle for run in await rig.start(2)]
         session = Records(rig.store).reader()

@@ -117,8 +117,8 @@ def publish_options(make_app, url):
 async def test_first_call_needs_one_connection_with_every_driver(
     kind, pooled, postgres_url, make_app
 ):
-    """With each Postgres driver, `enqueue`, `send` and `enqueue_tx` work as a new App's first call,
-    in a transaction that holds the pooler's only connection.
+    """An application's transaction holds PgBouncer's only server connection. With each Postgres
+    driver, a new App's very first call, such as `enqueue` or `send`, succeeds in that transaction.
     """
     async with connect(kind, pooled) as client, client.transaction():
         await client.execute("SELECT 1")
@@ -135,8 +135,9 @@ async def test_first_call_needs_one_connection_with_every_driver(
 def test_each_sync_call_needs_one_connection_at_any_isolation_level(
     level, pooled, postgres_url, make_app
 ):
-    """As a new App's first call, `send`, `signal`, `schedule` and `enqueue_many` need only the
-    caller's transaction, and `send` applies the task's options.
+    """An application's transaction holds PgBouncer's only server connection. At each isolation
+    level, a new App's very first call succeeds in it, whether that is `send`, `signal`, `schedule`
+    or `enqueue_many`.
     """
     publish_options(make_app, postgres_url)
     sender = App(pooled)
@@ -169,8 +170,8 @@ def test_app_does_not_connect_for_calls_in_a_transaction(postgres_url, make_app)
 
 
 def test_call_that_waits_for_the_pooler_does_not_block_one_with_tx(pooled, postgres_url, make_app):
-    """While an enqueue without `tx` waits for the pooler's only connection, an enqueue in the
-    transaction that holds it succeeds.
+    """A transaction holds PgBouncer's only server connection, so an enqueue without `tx` in another
+    thread has to wait. Meanwhile, the same App can still enqueue in that transaction.
     """
     _, mail = make_app(pooled)
     with ThreadPoolExecutor(1) as threads:
@@ -273,8 +274,9 @@ def test_older_schema_is_upgraded_or_used_as_it_is(migrate, revision, pooler, em
 def test_missing_schema_fails_with_advice_until_it_is_created(
     sharded, pooler, empty_url, pooled, make_app
 ):
-    """If the tables are missing and transactions occupy the pooler, enqueues fail with the upgrade
-    command, and succeed once the store has created them.
+    """The database has no alkstore tables yet, and application transactions occupy PgBouncer's only
+    connection. Enqueues in them fail with advice to run `alkstore-postgres upgrade`. Retries
+    succeed once the store has created the tables.
     """
     url = through(pooler, empty_url)
     _, mail = make_app(pooled, shards={"eu": url}) if sharded else make_app(url)
@@ -299,8 +301,9 @@ def test_missing_schema_fails_with_advice_until_it_is_created(
 
 @pytest.mark.usefixtures("short_wait")
 async def test_a_missing_schema_does_not_block_the_event_loop(pooler, empty_url, make_app):
-    """While an async call waits for a second connection to create the tables, the event loop keeps
-    running. The call then fails with `not_written`.
+    """The database has no alkstore tables yet, and the caller's transaction holds the only
+    connection. An async enqueue in it waits without blocking the event loop, and then fails with
+    "tables are missing".
     """
     url = through(pooler, empty_url)
     async with connect("connection-asyncpg", url) as client, client.transaction():
@@ -345,7 +348,10 @@ def test_blocking_first_call_on_the_background_loop_raises(postgres_url, make_ap
 
 
 def test_use_store_with_an_unopened_store(pooled, postgres_url, make_app):
-    """`use_store` accepts a joined transaction of the App's own store before its first call."""
+    """Before an App has ever connected, `use_store(app.store.join(db))` works with a transaction
+    that holds PgBouncer's only connection. A job that is enqueued inside it is visible there, and
+    is not committed separately.
+    """
     app, mail = make_app(pooled)
     with transaction(pooled) as db, app.use_store(app.store.join(db)):
         app.store.open()
@@ -555,8 +561,9 @@ def inserting_role(postgres_url):
 
 
 def test_send_with_a_role_that_cannot_read_records(inserting_role, postgres_url, make_app):
-    """If the transaction's role cannot read the records, `send` reads the task's options on the
-    store's own connection and still applies them.
+    """`send` is called in a transaction whose database role may not read the table with the tasks'
+    saved options. It reads them on the store's own connection, so the job still gets its task's
+    priority.
     """
     publish_options(make_app, postgres_url)
     sender = App(postgres_url)
@@ -580,8 +587,9 @@ def test_serializable_sends_do_not_conflict(postgres_url, make_app):
 
 
 def test_signal_counts_as_stored_if_its_job_cannot_be_looked_up(pooled, make_app):
-    """If a job is not in the transaction's snapshot and no second connection is available to look
-    for it, `signal` returns true.
+    """`signal` is called in a REPEATABLE READ transaction that cannot see the job, and no second
+    connection is free to check whether the job exists. It returns true instead of waiting or
+    failing.
     """
     app, mail = make_app(pooled)
     (ref := mail.enqueue_sync()).cancel_sync()
@@ -590,7 +598,9 @@ def test_signal_counts_as_stored_if_its_job_cannot_be_looked_up(pooled, make_app
 
 
 def test_the_apps_store_opens_for_any_other_call(empty_url, make_app):
-    """`app.store` creates the tables on its first call, and is closed with the App."""
+    """On an empty database, `app.store` can be used without opening it first: an enqueue creates
+    the tables and succeeds. After the App is closed, calls on that store raise `Closed`.
+    """
     app, _ = make_app(empty_url)
     store = app.store
     assert store.is_open

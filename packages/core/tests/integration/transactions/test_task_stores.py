@@ -102,8 +102,8 @@ def test_preloaded_app_works_after_a_fork(url, mode):
 
 @pytest.mark.parametrize("joined", [False, True])
 def test_tx_is_advised_only_where_it_can_help(tmp_path, joined):
-    """An enqueue on a locked SQLite database advises `tx=`, unless the App already uses the
-    application's connection, as in Django.
+    """An enqueue fails because another connection has locked the SQLite database. The error
+    suggests passing `tx=`, unless the App's store is already joined to an application connection.
     """
     path = tmp_path / "a.db"
     with (

@@ -98,8 +98,8 @@ async def db(route, urls):
 
 @pytest.mark.parametrize("program", PROGRAMS)
 async def test_same_results_as_a_plain_connection(db, program):
-    """Each SQLAlchemy program reads and commits the same data on `tx.connection` as on a plain
-    SQLAlchemy connection.
+    """Each of several sample sequences of SQLAlchemy calls is run on `tx.connection` and on an
+    ordinary SQLAlchemy connection. Both read and commit the same data.
     """
     actual = await db.observe(program)
     await db.engine.dispose()
@@ -196,8 +196,9 @@ async def test_closing_the_dbapi_connection_loses_the_transaction(db, end):
 @pytest.mark.parametrize("route", POSTGRES_ROUTES)
 @pytest.mark.parametrize("way", ["autocommit", "transaction", "join"])
 async def test_store_statements_survive_a_changed_column_type(db, way):
-    """After a column of the jobs table changes its type, the store still writes and reads exact
-    values. In a transaction, one call may fail first.
+    """A migration changes the type of a column in alkstore's jobs table while a store is open. The
+    store then still enqueues and reads jobs correctly, although its first call in a transaction may
+    fail.
     """
     queue = db.store.queue("q")
 
@@ -223,7 +224,10 @@ async def test_store_statements_survive_a_changed_column_type(db, way):
 
 @pytest.mark.parametrize("route", POSTGRES_ROUTES)
 async def test_parameters_follow_a_changed_column(db):
-    """Single and batched `text()` statements store exact values after their columns are widened."""
+    """An INSERT has run on `tx.connection`, and a migration then widens its columns, such as from
+    integer to numeric. Running the same INSERT again stores 19.99 exactly, and does not round it to
+    the old type.
+    """
     columns = "price integer, ratio real, due date, size size"
     await db.migrate("CREATE TYPE size AS ENUM ('small')", f"CREATE TABLE typed ({columns})")
     insert = text("INSERT INTO typed VALUES (:price, :ratio, :due, :size)")

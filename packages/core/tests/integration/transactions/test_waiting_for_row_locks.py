@@ -90,8 +90,9 @@ async def test_blocked_enqueues_do_not_hold_the_poolers_only_connection(
 
 @pytest.mark.parametrize("url", ["postgres_url", "pgbouncer_url"])
 async def test_a_check_of_the_plan_does_not_end_the_wait(url, request, sql, make_app, monkeypatch):
-    """An enqueue that waits for a transaction's unique key keeps waiting while its statement is
-    checked for a stale plan, and returns the duplicate.
+    """An enqueue waits for an open transaction that holds its unique key. During the wait, alkstore
+    checks whether a schema change has outdated the prepared statement. The enqueue still returns
+    the duplicate after the commit.
     """
     monkeypatch.setattr(stale_plans, "CHECK_SECONDS", 0)
     _, index = await make_app(request.getfixturevalue(url))
