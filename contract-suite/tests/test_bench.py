@@ -100,8 +100,8 @@ class Losing(SabotagedHarness):
 
 
 def test_every_workload_of_an_engine_is_measured(written, capsys):
-    """`bench --quick` reports a rate for each workload, and a ratio where there is a
-    raw baseline.
+    """`bench --quick` on the memory engine reports a rate for every workload. Workloads that also
+    run on the plain database driver, without alkstore, get the ratio of the two rates too.
     """
     assert run("mem", "--quick", "--json", written) == 0
 
@@ -131,7 +131,10 @@ def test_the_json_result_describes_the_run(written):
 
 
 def test_the_ratio_is_the_median_of_the_rounds(written):
-    """A workload's ratio is the median of its rounds' ratios, and its spread is their range."""
+    """`bench` runs a workload for several rounds, on an engine and on its plain database driver. It
+    reports the median of the rounds' engine-to-driver ratios, and their minimum and maximum as
+    `spread`.
+    """
     run("mem", "--quick", "--only", "publish", "--json", written)
 
     [row] = json.loads(written.read_text())["workloads"]
@@ -142,8 +145,9 @@ def test_the_ratio_is_the_median_of_the_rounds(written):
 
 @pytest.mark.slow
 def test_sqlite_is_measured_across_processes(written):
-    """On SQLite, `bench` measures cross-process wake-ups, and a drain ratio against the
-    raw driver.
+    """On SQLite, `bench` gives positive results for two workloads: `wake-process`, which wakes
+    another process, and `drain-4`, which empties a queue and is compared with the plain database
+    driver.
     """
     only = [word for name in ("drain-4", "wake-process") for word in ("--only", name)]
     assert run("sqlite", "--quick", *only, "--json", written) == 0
@@ -293,8 +297,9 @@ def test_the_workloads_are_listed(capsys):
     [("claim-delayed", "GROWS with the backlog: 2.00"), ("claim-ready", "is flat: 1.00")],
 )
 def test_claim_cost_that_grows_is_reported(workload, verdict, monkeypatch):
-    """If an engine's claim scans delayed jobs, `bench` reports growing cost for the delayed backlog
-    only.
+    """An engine is patched so that each delayed job makes claims slower. `bench` reports that the
+    cost of a claim grows with a backlog of delayed jobs, and stays flat with a backlog of ready
+    jobs.
     """
     costs = []
 

@@ -19,9 +19,9 @@ def place(tmp_path):
 
 @pytest.mark.parametrize("core", ["alkstore-core>=0.1.0,<0.2", "alkstore-core>=0.1.7,<0.3"])
 @pytest.mark.slow
-def test_older_contract(place, core):
-    """An engine that allows core 0.1 is verified for contract 0.1 only. Its report is rejected once
-    the engine requires a newer core.
+def test_an_engine_that_allows_an_old_core_is_verified_for_the_old_contract(place, core):
+    """An engine's dependency range includes alkstore-core 0.1, so it is tested and verified against
+    contract 0.1 only. Once the engine requires a newer core, `verify` rejects that test report.
     """
     place.engine(core=core)
     _, _, report = place.run(check=0)
@@ -33,8 +33,8 @@ def test_older_contract(place, core):
 
 @pytest.mark.slow
 def test_pytest_skips_newer_properties(place):
-    """Under pytest, a property newer than the engine's contract is skipped, and the engine
-    conforms.
+    """An engine implements contract 0.1, and one of the suite's properties needs contract 0.2.
+    pytest skips that property, and reports that the engine conforms.
     """
     place.engine(core="alkstore-core>=0.1.0,<0.3")
     _, output = place.pytest("-rs", check=0)
@@ -43,9 +43,9 @@ def test_pytest_skips_newer_properties(place):
 
 
 @pytest.mark.slow
-def test_current_contract(place):
-    """An engine that requires the current core fails if it lacks a property added in
-    contract 0.2.
+def test_an_engine_on_the_current_core_must_pass_newer_properties(place):
+    """An engine requires the current alkstore-core, so `run` also checks a property that contract
+    0.2 added. The engine violates that property, and the run fails.
     """
     _, _, report = place.run(check=1)
     assert "failed" == report["canonical"]["outcomes"]["fake.newer"]["state"]

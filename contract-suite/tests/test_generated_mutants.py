@@ -156,7 +156,10 @@ def is_caught(path, damage, seconds):
 
 
 def test_every_generated_mutant_is_caught():
-    """No argument or result of a required engine method can be narrowed or cut unnoticed."""
+    """Each argument and result of the engine's methods is corrupted in turn, for example by cutting
+    an integer to 32 bits or truncating a text. Some contract property fails for each corruption,
+    apart from those listed as undetectable.
+    """
     mutants = record()
     assert set(METHODS) == {path.partition(".")[0] for path, _ in mutants}
     survivors = [

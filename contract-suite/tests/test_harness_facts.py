@@ -14,7 +14,9 @@ class Liar(MemHarness):
 
 
 def test_a_false_durability_claim_fails():
-    """The memory engine fails `durability.killed` only if its harness declares it durable."""
+    """The memory engine's test harness falsely declares that data survives a killed process. The
+    contract property `durability.killed` then fails, although it passes with the honest harness.
+    """
     killed = manifest()["durability.killed"]
     assert run(MemHarness(), killed).error is None
     assert run(Liar(), killed).error is not None

@@ -51,5 +51,7 @@ class Inheriting(SabotagedHarness):
     "id_", [id_ for id_, prop in manifest().items() if prop.since in {"0.3", "0.4", "0.5"}]
 )
 def test_inherited_defaults_pass_each_property(id_):
-    """An engine that inherits the default methods passes each property of contracts 0.3 to 0.5."""
+    """The memory engine's own versions of the methods added in contracts 0.3 to 0.5 are replaced
+    with the base class's defaults. It still passes every property that those contracts added.
+    """
     assert run(Inheriting(), manifest()[id_]).error is None

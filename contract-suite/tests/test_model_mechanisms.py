@@ -56,8 +56,8 @@ def test_positions_only_go_forward():
 
 
 def test_trim_includes_the_given_offset():
-    """The model's `trim` deletes events up to and including an offset, and remembers the highest
-    offset.
+    """In the reference model, `trim` deletes a stream's events up to and including the given
+    offset. The stream's highest offset is remembered even after every event is deleted.
     """
     log = streams(2, 5, 9)
     assert log.trim("log", 1) == 0
@@ -69,8 +69,9 @@ def test_trim_includes_the_given_offset():
 
 
 def test_a_lease_lives_through_its_deadline():
-    """A model lock is held through its deadline. Renewing or releasing it needs the current, live
-    token.
+    """In the reference model, a lock is still held in the last second of its lease, and is free a
+    second later. An expired lock cannot be renewed or released, and an old token cannot release a
+    new holder's lock.
     """
     locks = Locks()
     locks.take(100, "door", "kim", 10, 1)
@@ -93,8 +94,9 @@ def schedule(spec="@every 10s", every=10, queue="work"):
 
 
 def test_an_unchanged_spec_keeps_the_next_run_time():
-    """Replacing a model schedule keeps its next run time if the spec is the same, and restarts it
-    if not.
+    """In the reference model, a schedule is saved again under the same name. With the same interval
+    it keeps its next run time. With a different interval, the next run is one new interval from
+    now.
     """
     table = Schedules()
     assert table.put(100, schedule()).next_fire_at == 110
@@ -117,7 +119,9 @@ def test_tick_fires_every_due_run():
 
 
 def test_tick_catches_up_at_most_64_runs():
-    """The model's `tick` fires at most 64 missed runs, and never one at the maximum timestamp."""
+    """In the reference model, `tick` fires only 64 runs of a schedule that has missed 65. A
+    schedule whose next run time is the largest possible timestamp never fires.
+    """
     table = Schedules()
     table.put(100, schedule())
     assert [count for _, count in table.tick(740)] == [64]
@@ -149,8 +153,9 @@ def test_a_transactions_changes_are_private_until_commit():
 
 
 def test_a_transaction_sees_concurrent_commits():
-    """A model transaction sees events committed after it began, and its commit does not lower an
-    offset.
+    """In the reference model, an open transaction saves a consumer's offset as 3. Meanwhile another
+    writer publishes an event and saves offset 5. The transaction sees that event, and the offset is
+    still 5 after it commits.
     """
     database, wants = Database(), Transaction()
     wants.save("log", "eve", 3)
@@ -175,8 +180,8 @@ def test_a_copy_is_independent():
 
 
 def test_notifications_coalesce_into_one_wake():
-    """In the model, a channel's listener is owed no wake-up at first, and one after two
-    notifications.
+    """In the reference model, a channel is notified twice. Its listener must be woken once, and a
+    second wake is allowed but not required.
     """
     listener = Listener("bell", None)
     assert (listener.owed(100, {}), listener.possible) == (False, False)
@@ -188,8 +193,8 @@ def test_notifications_coalesce_into_one_wake():
 
 
 def test_a_queue_listener_is_owed_a_wake_only_for_claimable_jobs():
-    """In the model, a queue's listener is owed a wake-up for a ready job, but not a delayed or
-    claimed one.
+    """In the reference model, a listener on a queue must be woken when a job is ready. No wake is
+    required if the only jobs are delayed or already claimed.
     """
     listener = Listener(None, "work")
     ready = Job.enqueued(100, 1, "work", b"null", Options(), PLAIN)

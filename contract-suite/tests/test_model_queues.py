@@ -59,7 +59,9 @@ def test_run_at_follows_from_the_options(options, run_at):
     ("asked", "stamped", "gets"), [(None, 3, 3), (None, 0, 1), (5, 3, 5), (0, 3, 1), (-2, 3, 1)]
 )
 def test_max_attempts_defaults_to_the_queues(asked, stamped, gets):
-    """A model job has the `max_attempts` of its enqueue, or else of its queue, and at least 1."""
+    """In the reference model, a job takes `max_attempts` from its enqueue call, or from its queue
+    if the call gives none. A value below 1 becomes 1.
+    """
     one = job(1, stamps=Stamps(attempts=stamped), max_attempts=asked)
     assert one.max_attempts == gets
 
@@ -85,8 +87,9 @@ def test_claim_skips_unavailable_jobs():
 
 
 def test_a_claim_lasts_through_its_deadline():
-    """A model claim uses an attempt and holds through its deadline, which a heartbeat moves. A
-    second later, another worker can claim the job.
+    """In the reference model, a worker claims a job and extends the claim with a heartbeat. Another
+    worker cannot claim the job at the new deadline, but can a second later. The first worker's
+    `ack` then fails.
     """
     table = queues(job(1, stamps=Stamps(visibility=10)))
     (claimed,) = table.claim(100, "work", "ann", 1)
@@ -101,8 +104,9 @@ def test_a_claim_lasts_through_its_deadline():
 
 
 def test_a_job_without_attempts_left_is_not_handed_out():
-    """The model does not reclaim an expired claim's job that is out of attempts. A claim that comes
-    up short must dead-letter the job, and any other claim may.
+    """In the reference model, the claim on a job's last attempt expires. The next `claim` call does
+    not return the job. If that call finds fewer jobs than requested, it must make the job dead.
+    Otherwise it may also leave the job unchanged.
     """
     table = queues(job(1, max_attempts=1, stamps=Stamps(visibility=10)))
     table.claim(100, "work", "ann", 1)
@@ -117,8 +121,9 @@ def test_a_job_without_attempts_left_is_not_handed_out():
 
 
 def test_a_claim_does_not_dead_letter_an_expired_job():
-    """For an expired job whose claim has also expired, the model allows processing or pending, not
-    dead.
+    """In the reference model, a job on its last attempt is past both its `expires` time and its
+    claim's deadline. A later `claim` call may leave the job unchanged or make it pending, but may
+    not make it dead.
     """
     table = queues(job(1, expires=5, max_attempts=1, stamps=Stamps(visibility=10)))
     table.claim(100, "work", "ann", 1)
@@ -160,8 +165,8 @@ def test_a_retry_makes_pending_or_dead():
 
 
 def test_fail_dead_letters_and_release_restores_the_attempt():
-    """The model's `fail` dead-letters a job at once, and `release` restores it as it was before the
-    claim.
+    """In the reference model, `fail` makes a claimed job dead at once. `release` instead makes a
+    claimed job pending again, without using an attempt.
     """
     table = queues(job(1), job(2), job(3))
     table.claim(100, "work", "ann", 3)
@@ -173,8 +178,8 @@ def test_fail_dead_letters_and_release_restores_the_attempt():
 
 
 def test_ack_by_id_is_fenced_by_worker_queue_and_deadline():
-    """The model's `ack_ids` counts each job once, and only under that worker's live claim in that
-    queue.
+    """In the reference model, `ack_ids` acknowledges a job only if the calling worker has an
+    unexpired claim on it in the given queue. An id that is passed twice is counted once.
     """
     table = queues(job(1), job(2), job(3, queue="mail"), job(4))
     table.claim(100, "work", "ann", 1)
@@ -221,8 +226,8 @@ def test_a_redriven_job_is_a_fresh_one():
 
 
 def test_each_job_is_counted_once():
-    """The model's `stats` puts each job in one state. A job under a live claim is processing, even
-    if expired.
+    """The reference model's `stats` counts each job under exactly one state. A job that is past its
+    `expires` time counts as processing while its claim lasts, and as expired afterwards.
     """
     short = Stamps(visibility=10)
     table = queues(

@@ -69,25 +69,33 @@ async def _job_of_a_transaction(store):
     ],
 )
 def test_each_kind_of_patch_changes_a_claim(patch, payloads):
-    """Patches of results, arguments, primitives, operations, core and SQL each change
-    `claim_batch`.
+    """The suite injects faults by patching an engine method, a function of core or a SQL statement.
+    Each kind of patch takes effect: with two jobs queued, `claim_batch` returns them reversed,
+    returns only one, or returns none.
     """
     assert under(patch, _two_jobs) == payloads
 
 
 @pytest.mark.parametrize(("where", "stored"), [("all", 0), ("tx", 0), ("auto", 1)])
 def test_where_selects_transactions_or_auto_commit(where, stored):
-    """A patched primitive affects calls in transactions, unless the patch has `where="auto"`."""
+    """The engine's `insert_jobs` is patched to do nothing, and a job is enqueued in a transaction.
+    The job is lost with `where="all"` or `"tx"`, and is stored with `where="auto"`, which patches
+    only auto-commit calls.
+    """
     assert under(nothing("insert_jobs", [1], where=where), _job_of_a_transaction) == stored
 
 
 def test_commit_can_be_patched():
-    """If `commit` is patched to roll back, a committed transaction's job is not stored."""
+    """A fault-injection patch replaces the engine's `commit` with a rollback. A job that is
+    enqueued in a transaction is then not stored.
+    """
     assert under(primitive("commit", lambda real: real.rollback()), _job_of_a_transaction) == 0
 
 
 def test_a_patch_can_tell_whether_it_is_in_a_transaction():
-    """In a patch, `real.in_tx` is False for an auto-commit call and True inside a transaction."""
+    """A patch that replaces an engine method receives the unpatched session as `real`. `real.in_tx`
+    is False for an enqueue outside a transaction, and True for one inside.
+    """
     asked = []
     patch = primitive(
         "insert_jobs", lambda real, *args, **wake: asked.append(real.in_tx) or [len(asked)]
@@ -103,8 +111,9 @@ def test_a_patch_can_tell_whether_it_is_in_a_transaction():
 
 
 def test_subscriptions_signals_and_the_engine_can_be_patched():
-    """The `subscription`, `signals` and `engine` patches each intercept the method that
-    they name.
+    """The patch helpers `subscription`, `signals` and `engine` each replace one method of the
+    engine's object of that kind. A store that listens or runs `diagnose` then calls the
+    replacement.
     """
 
     async def wake(store):
@@ -148,7 +157,10 @@ def test_an_inherited_method_is_replaced_in_one_class():
 
 
 def test_patching_clears_caches():
-    """Installing and removing a patch both clear caches, so that no stale result is returned."""
+    """The function behind the cached `check_name` is patched after a result has been cached.
+    `check_name` returns the patched result while the patch is installed, and the original result
+    afterwards.
+    """
     assert names.check_name("queue", "known") == "known"
     with core("support.names:_legal", lambda real, kind, name: "changed").installed():
         assert names.check_name("queue", "known") == "changed"
@@ -166,7 +178,9 @@ def test_a_constant_is_replaced_by_name_only():
 
 
 def test_facts_and_harness_methods_can_be_patched():
-    """The `facts` and `harness` patches change what the harness reports."""
+    """A `facts` patch changes a limit that an engine's test harness declares, and a `harness` patch
+    replaces one of its methods. The patched harness returns the new values.
+    """
     bad = SabotagedHarness(Saboteur(facts(notify_limit=3)))
     assert bad.facts.notify_limit == 3
     bad = SabotagedHarness(Saboteur(harness("written", lambda real, address: ["a row"])))
@@ -198,7 +212,9 @@ def test_a_misspelt_function_is_refused():
 
 
 def test_two_tables_cannot_name_one_property(tmp_path, monkeypatch):
-    """`read_tables` raises if two modules define a mutant for the same property."""
+    """Two modules each define a mutant (a deliberate engine fault) for the same contract property.
+    `read_tables` raises a `ValueError` that names the duplicate.
+    """
     package = tmp_path / "twice"
     package.mkdir()
     for name in ("__init__", "first", "second"):

@@ -20,8 +20,8 @@ def whole(**changes):
 
 
 def test_a_valid_table_has_no_faults():
-    """`faults_of_tables` accepts a table with a distinct mutant for each property, most of them
-    stateful.
+    """A table gives each contract property its own mutant (a deliberate engine fault), and breaks
+    none of the rules for such tables. `faults_of_tables` returns no complaint.
     """
     table = whole(entries={"a.a": saboteur("a.b", stateful=False), "a.b": saboteur("a.c")})
     assert faults_of_tables(table, PROPERTIES) == []
@@ -49,7 +49,10 @@ def test_a_valid_table_has_no_faults():
     ],
 )
 def test_each_mistake_in_a_table_is_reported(entries, fault):
-    """`faults_of_tables` returns exactly one message for a mutant table with one mistake."""
+    """A table of mutants (deliberate engine faults) has one mistake, such as an entry for a
+    contract property that does not exist. `faults_of_tables` returns one message, which describes
+    that mistake.
+    """
     assert faults_of_tables(whole(entries=entries), PROPERTIES) == [fault]
 
 
@@ -71,15 +74,16 @@ def test_a_property_without_a_mutant_is_reported():
     ],
 )
 def test_a_mutant_must_fail_exactly_what_it_lists(held, failed, faults):
-    """`faults_of_saboteur` reports a mutant unless exactly its own and its listed
-    properties fail.
+    """A mutant (a deliberate engine fault) targets one contract property, and lists any others that
+    it breaks. `faults_of_saboteur` complains if the target did not fail, a listed property passed,
+    or an unlisted one failed.
     """
     assert faults_of_saboteur("a.a", saboteur("a.b"), held, failed) == faults
 
 
 def test_the_model_may_miss_one_of_ten():
-    """`faults_of_model` accepts a model that catches nine of ten stateful mutants, but
-    not eight.
+    """Model-based tests must catch nine in ten of the mutants (deliberate engine faults) that take
+    several calls to show. `faults_of_model` accepts one miss in ten, and complains about two.
     """
     stateful = [f"a.{number}" for number in range(10)]
     assert faults_of_model(stateful, stateful[1:]) == []

@@ -10,8 +10,8 @@ pytestmark = pytest.mark.slow
 
 
 def test_the_mutant_tables_are_complete():
-    """Every property has its own mutant, half the mutants are stateful, and each extra failure has
-    a reason.
+    """Every property of the real contract suite has its own mutant (a deliberate engine fault), and
+    `faults_of_tables` finds no mistake in the tables that define them.
     """
     matrix = Matrix()
     faults = faults_of_tables(matrix.table, matrix.properties)
@@ -33,8 +33,9 @@ def test_every_mutant_applies():
 @pytest.mark.alone
 @pytest.mark.timeout(600)
 def test_sampled_mutants_fail_exactly_the_listed_properties():
-    """Every twentieth mutant fails its own property, and no unlisted property of the same family.
-    The tox environment `saboteurs` runs them all.
+    """Every twentieth mutant (a deliberate engine fault) is run against the contract properties
+    with the same id prefix. It fails exactly those that it declares. The tox environment
+    `saboteurs` runs all mutants.
     """
     matrix = Matrix()
     _, faults = matrix.run(matrix.chosen([])[::20], full=False)
@@ -44,7 +45,9 @@ def test_sampled_mutants_fail_exactly_the_listed_properties():
 @pytest.mark.alone
 @pytest.mark.timeout(600)
 def test_the_model_finds_a_sample_of_the_stateful_ones():
-    """The model-based properties catch at least nine in ten of a sample of the stateful mutants."""
+    """Some mutants (deliberate engine faults) show only after a sequence of calls. Comparing random
+    calls with the reference model catches at least nine in ten of a sample of them.
+    """
     matrix = Matrix()
     sample = matrix.stateful(every=20)
     assert sample

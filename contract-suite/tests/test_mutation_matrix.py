@@ -37,15 +37,18 @@ def seen_in_full():
     ],
 )
 def test_each_mistake_of_a_table_is_reported(fault):
-    """The matrix reports an ineffective mutant, a wrongly listed or unlisted failure, and an unrun
-    property.
+    """`Matrix` runs mutants (deliberate engine faults) against a fake contract suite. It reports
+    each planted mistake, such as a mutant that does not break its property, or that breaks one
+    which it does not declare.
     """
     _, faults = seen_in_full()
     assert fault in faults
 
 
 def test_nothing_else_is_reported():
-    """The matrix reports faults only for the four entries that are deliberately wrong."""
+    """`Matrix` runs mutants (deliberate engine faults) against a fake contract suite. It complains
+    about the four mutants with planted mistakes, and about no others.
+    """
     _, faults = seen_in_full()
     others = {fault.partition(":")[0] for fault in faults}
     assert others == {"streams.order", "streams.claims", "claims.order", "streams.broken"}
@@ -82,15 +85,18 @@ def test_a_mutant_applies_in_child_processes():
 
 
 def test_only_the_family_is_run_unless_asked_for_all():
-    """Without `full`, a mutant is run only against the properties with its own id prefix."""
+    """With `full=False`, `Matrix` runs the deliberate fault `claims.order` only against the
+    contract properties named `claims.*`. It therefore does not see that the fault also breaks
+    `streams.claims`.
+    """
     matrix = Matrix("fake_subject", cut=CUT)
     seen, faults = matrix.run(["claims.order"], full=False)
     assert (list(seen["claims.order"].failed), faults) == (["claims.order"], [])
 
 
 def test_properties_that_never_call_the_mutated_method_are_skipped():
-    """For a mutant of `claim`, properties that never call `claim` count as held without
-    being run.
+    """A mutant (a deliberate engine fault) changes only the engine's `claim` method. `Matrix`
+    counts the contract properties that never call `claim` as passed, without running them.
     """
     seen, _ = seen_in_full()
     ran = {id_ for id_, seconds in seen["claims.count"].held.items() if seconds}
@@ -101,8 +107,9 @@ def test_properties_that_never_call_the_mutated_method_are_skipped():
 
 
 def test_the_command_prints_results_and_faults(capsys):
-    """`matrix.py` exits with 0 for a caught mutant and 1 for a survivor, and prints
-    which it was.
+    """`matrix.py --id` runs one mutant (a deliberate engine fault). It exits with 0 if the mutant's
+    contract property fails as intended, and with 1 if that property still holds. It prints the
+    result in both cases.
     """
     assert run_matrix(["--subject", "fake_subject", "--id", "claims.order"]) == 0
     assert "claims.order  fails  (TxSession.claim of" in capsys.readouterr().out
@@ -117,8 +124,8 @@ def test_the_command_lists_what_is_missing(capsys):
 
 
 def test_run_model_names_the_mutants_it_misses():
-    """`run_model` runs the model's properties against the stateful mutants, and names the
-    survivors.
+    """`Matrix.run_model` runs a fake suite's model-based tests against seven deliberate engine
+    faults. The tests catch only two, and the returned complaint names the other five.
     """
     matrix = Matrix("fake_subject", cut=CUT)
     found = ["claims.count", "claims.order"]
@@ -158,8 +165,9 @@ def test_a_process_that_cannot_start_is_an_error_at_once():
     ],
 )
 def test_a_bug_in_a_mutant_is_recognized(where, line, mistaken, around):
-    """`is_mistaken` recognizes a programming error in a mutant's own code, even in a chained
-    exception or a group.
+    """Given a traceback, `is_mistaken` returns True if a mutant (a deliberate engine fault) itself
+    has a bug, such as a `KeyError` in its own file. That also holds if the error is chained or in
+    an exception group.
     """
     code = compile(around.format(line), f"/somewhere/{where}", "exec")
     try:
@@ -170,8 +178,9 @@ def test_a_bug_in_a_mutant_is_recognized(where, line, mistaken, around):
 
 
 def test_a_crashed_process_is_a_failure_not_a_mutant_bug():
-    """A result without the `mistaken` flag, as after a crash, is recorded as an
-    ordinary failure.
+    """A contract property is run against a deliberately faulty engine. Its result has an error but
+    no `mistaken` key, as after a crash. `Seen` records a failed property, and not a bug in the
+    injected fault's code.
     """
     seen = Seen()
     seen.note(Task("mem", "a.b", {"a.b": 1.0}), {"property": "a.b", "error": "x", "seconds": 0.1})
@@ -179,8 +188,9 @@ def test_a_crashed_process_is_a_failure_not_a_mutant_bug():
 
 
 def test_a_later_result_replaces_a_mutant_bug():
-    """If a rerun of a property passes, `Seen` forgets the mutant bug that the first run
-    reported.
+    """A contract property is run twice against a deliberately faulty engine. The first result
+    reports a bug in the injected fault's code, and the second passes. `Seen` then records neither a
+    bug nor a failure.
     """
     seen, task = Seen(), Task("mem", "a.b", {"a.b": 1.0})
     answer = {"property": "a.b", "seconds": 0.1, "mistaken": True}

@@ -20,15 +20,17 @@ Engine.store = lambda self, address, clock: MemStore()
 
 
 def test_every_optional_method_has_a_group():
-    """Only `search_dead`, which core no longer calls, is neither required nor in a group."""
+    """Every optional method of the engine interface `Session` is listed in `OPTIONAL_GROUPS`. The
+    one exception is `search_dead`, which core no longer calls.
+    """
     methods = inspect.getmembers(Session, inspect.isfunction)
     optional = {name for name, _ in methods if name[0] != "_"} - Session.__abstractmethods__
     assert optional == {"search_dead"}.union(*OPTIONAL_GROUPS.values())
 
 
 async def test_the_memory_engine_has_no_partial_group():
-    """`find_groups` reports each optional group of the memory engine as complete, absent or not
-    needed.
+    """An engine's optional methods come in groups, one for each feature. `find_groups` reports no
+    group of the memory engine as partly implemented.
     """
     found = await find_groups(MemHarness())
     others = {
@@ -42,8 +44,10 @@ async def test_the_memory_engine_has_no_partial_group():
 
 
 @pytest.mark.parametrize("group", ["tasks", "batches", "finished jobs", "large stores"])
-async def test_partial_group(monkeypatch, group):
-    """A partial group lists the methods that the engine has left at their defaults."""
+async def test_a_partly_implemented_group_names_its_missing_methods(monkeypatch, group):
+    """An engine lacks two of the optional methods for a feature such as "batches". `find_groups`
+    reports that feature as "partial", and names the two methods.
+    """
     missing = list(OPTIONAL_GROUPS[group][1:3])
     for name in missing:
         monkeypatch.setattr(MemSession, name, getattr(Session, name))
@@ -53,8 +57,9 @@ async def test_partial_group(monkeypatch, group):
 
 @pytest.mark.parametrize("method", ["settle", "insert_many"])
 async def test_stored_waits_need_settle_and_insert_many(monkeypatch, method):
-    """The "stored waits" group is partial without `settle` or `insert_many`, unless the engine
-    predates `reads_named_fields`.
+    """An engine lacks the optional method `settle` or `insert_many`. `find_groups` reports the
+    feature "stored waits" as "partial" if the engine declares `reads_named_fields`, and as
+    implemented for an older engine that does not.
     """
     monkeypatch.setattr(MemSession, method, getattr(Session, method))
     found = await find_groups(MemHarness())
@@ -64,8 +69,11 @@ async def test_stored_waits_need_settle_and_insert_many(monkeypatch, method):
     assert "yes" == found["stored waits"]["implemented"]
 
 
-async def test_inherited_named_fields(monkeypatch):
-    """An inherited `reads_named_fields` does not count, and the report names the class."""
+async def test_an_inherited_reads_named_fields_does_not_count(monkeypatch):
+    """An engine class inherits `reads_named_fields = True` instead of setting it itself.
+    `find_groups` reports the feature "named fields" as not implemented, and names the class that
+    must set the attribute.
+    """
     monkeypatch.delattr(MemEngine, "reads_named_fields")
     monkeypatch.setattr(Engine, "reads_named_fields", True)
     found = await find_groups(MemHarness())
@@ -74,15 +82,17 @@ async def test_inherited_named_fields(monkeypatch):
 
 
 async def test_a_store_that_cannot_open_has_no_groups(monkeypatch):
-    """If the harness cannot make a store, `find_groups` returns no groups instead of raising."""
+    """`find_groups` reports which optional features an engine implements. If the engine's test
+    harness cannot create a store, it returns an empty dict instead of raising.
+    """
     monkeypatch.setattr(MemHarness, "store", None)
     assert {} == await find_groups(MemHarness())
 
 
 @pytest.mark.slow
 def test_reports_show_a_partial_group(place):
-    """The terminal, JSON and Markdown reports show a partial group, and the engine
-    still conforms.
+    """An engine lacks `claim_ahead`, one of the optional methods for batches. It still conforms,
+    and the terminal, JSON and Markdown reports all name the missing method.
     """
     place.engine(PARTIAL)
     _, output, report = place.run("--jobs", "1", "--markdown", "report.md", check=0)

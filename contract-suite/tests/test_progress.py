@@ -42,7 +42,9 @@ def test_a_terminal_gets_a_progress_bar():
 
 
 def test_a_long_reason_is_not_wrapped():
-    """A missing property's reason is printed on one line, even if it is wider than the console."""
+    """A contract property could not be run, and the reason is wider than the console. The progress
+    output still prints the reason on one line.
+    """
     why = " ".join(["because of this"] * 20)
     assert f"missing: a.one: {why}\n" in shown(("a.one", why))
 

@@ -37,8 +37,10 @@ def made(function, cases=()):
     )
 
 
-def test_digest_of_source():
-    """Properties with different bodies or different cases have different digests."""
+def test_a_digest_depends_on_the_source_and_the_cases():
+    """A contract property's digest is a hash that identifies its code. Changing the function's body
+    or its list of cases changes the digest.
+    """
     digests = {made(real).digest, made(emptied).digest, made(real, (1,)).digest}
     assert 3 == len(digests)
 
@@ -55,8 +57,10 @@ def test_digest_of_replaced_code():
     assert digest != before.digest
 
 
-def test_digest_of_a_wrapper():
-    """A `functools.wraps` wrapper has a different digest than the function that it imitates."""
+def test_a_wrapper_changes_the_digest():
+    """A contract property's function is replaced by an empty one that copies its name with
+    `functools.wraps`. The property's digest, a hash of its code, changes all the same.
+    """
 
     @functools.wraps(real)
     async def wrapper(case):
@@ -85,15 +89,17 @@ def test_digests_are_stable():
     assert {id_: p.digest for id_, p in manifest().items()} == there
 
 
-def test_one_test_each():
-    """Each property has one test of pytest, named after it."""
+def test_each_property_has_one_pytest_test():
+    """The suite generates as many pytest tests as it has contract properties, and names them after
+    the properties: `names.empty` becomes `test_names_empty`.
+    """
     assert len(manifest()) == len(set(tests))
     assert "test_names_empty" in tests
 
 
 def test_only_model_properties_are_synchronous():
-    """The properties in the group `model` are plain functions, and all others are coroutine
-    functions.
+    """The contract properties that compare an engine with the reference model are plain `def`
+    functions. All other properties are `async def`.
     """
     loops = {i for i, p in manifest().items() if not inspect.iscoroutinefunction(p.function)}
     assert {i for i, p in manifest().items() if p.group == "model"} == loops

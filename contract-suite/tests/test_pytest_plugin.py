@@ -69,7 +69,9 @@ def test_a_failing_property_is_reported(place, workers):
     "how", [("-k", "second or third or last"), ("--deselect", "test_contract.py::test_fake_first")]
 )
 def test_a_deselected_property_is_missing(place, workers, how):
-    """Deselecting a property with `-k` or `--deselect` makes the verdict "incomplete"."""
+    """One contract property's test is deselected with `-k` or `--deselect`. The pytest session
+    fails as "incomplete", and lists that property as missing.
+    """
     incomplete(place, *workers, *how, why="missing: fake.first: it did not run")
 
 
@@ -82,13 +84,15 @@ def test_deselecting_the_whole_suite_is_incomplete(place, workers):
 
 
 def test_running_one_property_by_name_is_incomplete(place):
-    """A session that runs one property by its node id fails as "incomplete"."""
+    """A pytest session runs only one contract property's test, chosen by node id. That test passes,
+    but the session fails as "incomplete" because the other properties did not run.
+    """
     incomplete(place, "test_contract.py::test_fake_first", why="missing: other.last", held=1)
 
 
 def test_running_an_unrelated_test_by_name_gives_no_verdict(place):
-    """A user's own test in the suite's module can be run by its node id, and no verdict
-    is printed.
+    """A module imports the contract suite and also defines an unrelated test. Running only that
+    test by its node id succeeds, and prints no conformance summary.
     """
     place.write(
         "test_contract.py", "from alkstore_contract.conformance import *\ndef test_x(): pass"
@@ -153,7 +157,10 @@ def test_a_shadowed_test_is_missing(place, workers):
 
 
 def test_a_shadowing_test_cannot_claim_a_property(place):
-    """A user's test that sets `alkstore_property` leaves no record, so the property is missing."""
+    """A user replaces a contract property's test with an empty one, and sets its
+    `alkstore_property` attribute to the property's id. The session still fails as "incomplete",
+    with that property missing.
+    """
     text = """
     from alkstore_contract.conformance import *
     def test_fake_second(): pass
@@ -304,7 +311,9 @@ def pytest_runtest_makereport(item, call):
 
 
 def test_a_hook_cannot_turn_a_failure_into_a_pass(place, workers):
-    """If a hook rewrites a failed report to "passed", the verdict is still "does-not-conform"."""
+    """A contract property fails, and a conftest hook rewrites its pytest report to "passed". The
+    session still exits with 1 and prints "does-not-conform".
+    """
     place.engine(FAILING)
     change = "report.outcome, report.longrepr = 'passed', None"
     place.write("conftest.py", REWRITE.format(change=change))
@@ -315,8 +324,9 @@ def test_a_hook_cannot_turn_a_failure_into_a_pass(place, workers):
 
 
 def test_a_hook_that_drops_records_is_incomplete(place):
-    """If a hook marks reports as passed and removes the suite's records, no property counts as
-    held.
+    """A conftest hook marks every pytest report as passed, and strips the results that the contract
+    suite attached in `user_properties`. The session fails as "incomplete", with no property counted
+    as passed.
     """
     place.engine(FAILING)
     change = "report.outcome = 'passed'; report.user_properties = report.user_properties[:1]"
@@ -332,7 +342,9 @@ def test_a_rerun_property_is_missing(place):
 
 
 def test_a_silent_rerun_does_not_hide_a_failure(place):
-    """A property that fails and then passes on an unreported second run still counts as failed."""
+    """A conftest hook runs each test twice, and reports only the second run. A contract property
+    that fails the first time and passes the second still counts as failed.
+    """
     place.engine(
         FAILING.replace('== ("fake.second", 2)', '== ("fake.first", 0) and not self.was()')
     )
@@ -383,8 +395,10 @@ def test_without_the_plugin(place):
     assert "plugin is disabled" in said
 
 
-def test_failed_by_pytest(place):
-    """A property that held counts as failed if a hook marks its pytest report as failed."""
+def test_a_report_marked_failed_fails_its_property(place):
+    """A contract property passes, but a conftest hook marks its pytest report as failed. The suite
+    counts the property as failed.
+    """
     change = "if report.when == 'call' and 'first' in report.nodeid: report.outcome = 'failed'"
     place.write("conftest.py", REWRITE.format(change=change))
     broken(place, why="failed: fake.first")
@@ -399,9 +413,9 @@ def test_not_called(place):
     incomplete(place, why="missing: fake.first: it left no record")
 
 
-def test_core_is_not_pinned(place):
-    """If the engine does not pin core's version, the verdict is "incomplete" although every
-    property held.
+def test_an_unpinned_core_makes_the_session_incomplete(place):
+    """An engine depends on alkstore-core without a version range, so its contract version is
+    unknown. The pytest session fails as "incomplete", although every property passes.
     """
     place.engine(core="alkstore-core")
     incomplete(place, why="does not pin the contract", held=4)

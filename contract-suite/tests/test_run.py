@@ -69,7 +69,9 @@ def test_a_correct_engine_conforms(place):
 
 
 def test_reports_are_reproducible(place):
-    """Runs with one and with three processes give the same canonical report and seal."""
+    """The suite is run on one engine with `--jobs 1` and with `--jobs 3`. Both JSON reports have
+    the same results (`canonical`) and the same checksum (`seal`).
+    """
     first = place.run("--jobs", "1", check=0)[2]
     second = place.run("--jobs", "3", check=0)[2]
     assert first["canonical"] == second["canonical"]
@@ -119,8 +121,8 @@ def test_a_case_that_times_out_fails(place):
 )
 @pytest.mark.parametrize("jobs", ["1", "2"])
 def test_a_crash_loses_only_the_current_property(place, then, why, jobs):
-    """If a process dies during a property, only that property is missing, and `run`
-    exits with 3.
+    """The process that is checking a contract property exits or is killed. `run` reports that
+    property as missing, still checks the others, and exits with 3 (incomplete).
     """
     place.engine("import os, signal, sys\n" + NAMED.format(then=then))
     _, said, report = place.run("--jobs", jobs, check=3)
@@ -234,8 +236,10 @@ def test_a_selection_that_matches_nothing_exits_with_2(place):
     assert report is None
 
 
-def test_unknown_harness(place):
-    """If the harness cannot be imported, `run` exits with 2 and removes the old report."""
+def test_an_unimportable_harness_exits_with_2(place):
+    """`run` is given a harness class that cannot be imported. It exits with 2, and deletes the file
+    that an earlier run left at the `--report` path.
+    """
     (place.work / "report.json").write_text("old")
     _, said = place.cli("run", "fake_engine:Nobody", "--report", "report.json", check=2)
     assert "cannot be imported" in said
@@ -274,9 +278,9 @@ def test_optimized(place):
         None,
     ],
 )
-def test_core_is_not_pinned(place, core):
-    """If the engine's requirement on core does not pin a supported contract, the run is
-    incomplete.
+def test_an_unpinned_core_makes_the_run_incomplete(place, core):
+    """An engine's dependency on alkstore-core is absent, too loose, or for an unknown version.
+    `run` exits with 3 (incomplete), and gives that dependency as the reason.
     """
     place.engine(core=core)
     _, _, report = place.run(check=3)
@@ -285,14 +289,18 @@ def test_core_is_not_pinned(place, core):
 
 
 @pytest.mark.parametrize("core", ["alkstore-core[sql]>=0.6.0,<0.7", "Alkstore_Core==0.6.*"])
-def test_core_is_pinned(place, core):
-    """A requirement that pins core 0.6 is accepted with extras, a wildcard or another spelling."""
+def test_a_core_pin_may_be_spelled_in_several_ways(place, core):
+    """An engine pins core as `alkstore-core[sql]>=0.6.0,<0.7` or as `Alkstore_Core==0.6.*`. `run`
+    accepts both spellings and exits with 0.
+    """
     place.engine(core=core)
     place.run(check=0)
 
 
 def test_an_editable_engine_has_no_digest(place):
-    """An editable installation can conform, but its report has no engine digest."""
+    """An engine is installed in editable mode. `run` succeeds, but its report has no digest (hash)
+    of the engine's files, and the output says why.
+    """
     (info,) = place.engine_home.glob("*.dist-info")
     (info / "direct_url.json").write_text('{"url": "file:///x", "dir_info": {"editable": true}}')
     _, said, report = place.run(check=0)
@@ -301,7 +309,9 @@ def test_an_editable_engine_has_no_digest(place):
 
 
 def test_a_shadowed_engine_has_no_digest(place):
-    """If the engine is imported from outside its installation, the report has no engine digest."""
+    """An engine is installed, but a copy earlier on the import path is what gets tested. `run`
+    succeeds, but its report has no digest (hash) of the engine's files, and the output says why.
+    """
     shadow = place.path / "shadow/fake_engine"
     shadow.mkdir(parents=True)
     (shadow / "__init__.py").write_text(ENGINE)
@@ -313,8 +323,8 @@ def test_a_shadowed_engine_has_no_digest(place):
 
 
 def test_a_replaced_property_is_missing(place):
-    """If the engine replaces a property's function, that property is missing because its source
-    differs.
+    """When it is imported, an engine replaces a contract property's function with an empty one.
+    `run` notices that the source differs, reports the property as missing and exits with 3.
     """
     place.engine(
         """
@@ -348,9 +358,9 @@ def test_patching_the_suite_is_incomplete(place, code, why):
     assert why in said
 
 
-def test_facts_that_change(place):
-    """If a harness changes its facts during the run, or computes them in a property, `run` exits
-    with 3.
+def test_facts_that_can_change_make_the_run_incomplete(place):
+    """An engine's test harness declares the engine's capabilities in `facts`. If it reassigns
+    `facts` during the run, or defines it with `@property`, `run` exits with 3 (incomplete).
     """
     place.engine(
         """
@@ -380,7 +390,9 @@ def test_an_invalid_distribution_name_is_incomplete(place, name):
 
 
 def test_a_case_that_swallows_its_timeout_fails(place):
-    """A case that suppresses the cancellation at its time limit and then returns still fails."""
+    """An engine call hangs until a contract property reaches its time limit, then suppresses the
+    cancellation and returns normally. `run` still fails the property for taking too long.
+    """
     place.engine(
         """
         import asyncio, contextlib
@@ -408,8 +420,9 @@ def test_a_huge_or_unencodable_error_is_an_ordinary_failure(place, message):
 
 
 def test_a_harness_defined_elsewhere_gives_no_digest(place):
-    """A harness subclass defined outside the engine's distribution gives a report without an engine
-    digest. A re-exported harness keeps the digest.
+    """`run` is given a harness subclass that is defined outside the engine's package. Its report
+    then has no digest (hash) of the engine's files. A harness that is only re-exported from outside
+    does get one.
     """
     place.write("mine.py", "from fake_engine import Engine")
     place.write("other.py", "import fake_engine\nclass Engine(fake_engine.Engine): pass")
@@ -422,8 +435,8 @@ def test_a_harness_defined_elsewhere_gives_no_digest(place):
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGKILL])
 def test_a_signal_leaves_no_child_running(place, number):
-    """After SIGINT, `run` writes an incomplete report, and after SIGTERM or SIGKILL none. Its child
-    process always ends.
+    """`run` gets SIGINT, SIGTERM or SIGKILL while its child process checks a contract property. The
+    child always ends. Only after SIGINT is a report written, which says "incomplete".
     """
     started = place.work / "started"
     then = f"import time; print(os.getpid(), file=open({str(started)!r}, 'w', 1)); time.sleep(60)"

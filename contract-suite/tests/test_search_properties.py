@@ -25,21 +25,27 @@ def failures(harness, prefixes=("spi.search.", "sizes.search.")):
     return {outcome.id: outcome.error for outcome in outcomes if outcome.error}
 
 
-def test_large_store(monkeypatch):
-    """The shared SQL passes when it searches by ranges of ids, as it does in a large store."""
+def test_searching_by_id_ranges_passes(monkeypatch):
+    """The memory engine is made to search jobs by ranges of ids, as it otherwise does only in a
+    large store. It still passes the contract properties for job searches.
+    """
     monkeypatch.setattr(search, "FEW", 2)
     assert {} == failures(load_harness("mem"), "spi.search.jobs.")
 
 
-def test_defaults(monkeypatch):
-    """An engine that keeps finished jobs, but overrides no search method, passes."""
+def test_the_default_search_methods_pass(monkeypatch):
+    """The memory engine's own search methods are replaced with the base class's defaults. It still
+    passes the contract properties for searching.
+    """
     for name in METHODS:
         monkeypatch.setattr(SqlSession, name, getattr(SearchSession, name))
     assert {} == failures(load_harness("mem"))
 
 
-def test_short_unfiltered_steps(monkeypatch):
-    """An engine passes if it ignores all filters, and returns as little per call as it may."""
+def test_unfiltered_minimal_pages_pass(monkeypatch):
+    """An engine's search methods leave filtering to their caller, and return the smallest pages
+    that the interface allows. The engine still passes the contract properties for searching.
+    """
 
     async def search_jobs(self, scan, queues, before_id):
         jobs, _ = await SearchSession.search_jobs(self, scan, queues, before_id)
@@ -97,8 +103,10 @@ def finished_job_fits(scan, job):
     )
 
 
-def test_exact_filters():
-    """An engine passes if it omits the jobs that do not fit the scan."""
+def test_exact_filtering_passes():
+    """An engine's search methods return only the jobs that match the search, although they may
+    return more. The engine still passes the contract properties for searching.
+    """
 
     async def search_jobs(real, scan, *args):
         (jobs, end), now = await real.search_jobs(scan, *args), await real.engine.now()

@@ -141,8 +141,9 @@ FAULTS = {
 
 @pytest.mark.parametrize("fault", FAULTS)
 def test_the_machine_catches_each_mutant(fault, monkeypatch):
-    """For each deliberately broken engine, the state machine reports a history that violates the
-    contract.
+    """A state machine makes random calls on a deliberately broken engine, and compares the results
+    with the reference model. For each injected fault, it reports a sequence of calls that violates
+    the contract.
     """
     monkeypatch.setattr(actors, "TIMEOUT_SECONDS", 1.0)
     monkeypatch.setattr(histories, "SHORTENING_SECONDS", 0.0)
@@ -153,7 +154,9 @@ def test_the_machine_catches_each_mutant(fault, monkeypatch):
 
 
 def test_a_failing_history_is_shortened():
-    """A failing history is reported in at most six calls, followed by the expected result."""
+    """Random calls expose a fault in an engine's locks. The error shows a sequence that has been
+    shortened to at most six calls, followed by the result that was expected.
+    """
     lines = told(machine.Locks, primitive("acquire", _refreshing))
     calls, outcome = lines[1:-1], lines[-1].strip()
     assert len(calls) <= 6
@@ -162,8 +165,8 @@ def test_a_failing_history_is_shortened():
 
 
 def test_histories_are_the_same_in_every_run(monkeypatch):
-    """Histories are reproducible by default, and random if the variable for more
-    histories is set.
+    """Two runs of random calls on the same faulty engine report the same failing sequence. With
+    `ALKSTORE_HISTORIES` set, the seeds are not fixed and the two reports differ.
     """
     monkeypatch.setattr(histories, "SHORTENING_SECONDS", 0.0)
     fault = nothing("release_lock", True)
@@ -173,7 +176,9 @@ def test_histories_are_the_same_in_every_run(monkeypatch):
 
 
 def test_the_environment_variable_multiplies_the_histories(monkeypatch):
-    """With the variable set to 4, four times as many histories run, without fixed seeds."""
+    """`run_histories` is asked for three random sequences of calls, and runs three with fixed
+    seeds. With `ALKSTORE_HISTORIES=4`, it runs twelve without fixed seeds.
+    """
     played = []
     monkeypatch.setattr(histories, "_play", lambda *args: played.append(args[1]))
     run_histories(machine.Locks, load_harness("mem"), histories=3, steps=1)
@@ -195,8 +200,9 @@ def test_an_exception_in_the_machine_is_reported(monkeypatch):
 
 
 def test_mixins_define_no_conflicting_names():
-    """No two base classes of the combined state machine define the same name, except
-    shared hooks.
+    """The state machine `Whole` inherits from the machines for queues, streams, locks and so on.
+    Apart from five shared hooks, no two of its classes define the same attribute, so none overrides
+    another by accident.
     """
     shared = {"finish", "notified", "work_came", "time_passed", "lost"}
     owners: dict[str, str] = {}
@@ -223,8 +229,9 @@ def test_mixins_define_no_conflicting_names():
     ids=lambda kind: kind.__name__,
 )
 def test_each_step_is_taken(kind, monkeypatch):
-    """Within twelve histories, each state machine takes every step that it defines and does not
-    omit.
+    """Each state machine runs up to twelve random sequences of calls on the memory engine. Every
+    kind of step that the machine defines is taken at least once, except those listed in its
+    `omits`.
     """
     taken = set()
 

@@ -40,8 +40,8 @@ def test_duplicate_outcomes_still_conform():
     ids=["not run", "another source", "not all cases", "once another source"],
 )
 def test_a_missing_or_mismatched_outcome_is_incomplete(second, why):
-    """The verdict is "incomplete" if a property did not run, ran other source, or ran too few
-    cases.
+    """A contract property was not run, was run with altered source code, or was run for only some
+    of its cases. `judge` rates the run "incomplete", and gives the reason.
     """
     verdict = judge(EXPECTED, [outcome(), *second])
     assert "incomplete" == verdict.status
@@ -50,8 +50,8 @@ def test_a_missing_or_mismatched_outcome_is_incomplete(second, why):
 
 
 def test_one_failure_does_not_conform():
-    """One failed outcome gives "does-not-conform", even if that property also passed or
-    was lost.
+    """One contract property is recorded as passed, as failed and as skipped. The failure takes
+    precedence, and `judge` rates the run "does-not-conform".
     """
     verdict = judge(EXPECTED, [outcome(), outcome(error="wrong")], lost={"a.one": "skipped"})
     assert "does-not-conform" == verdict.status
@@ -59,8 +59,8 @@ def test_one_failure_does_not_conform():
 
 
 def test_a_lost_property_is_incomplete():
-    """A property that is reported as lost makes the verdict "incomplete", even with a passing
-    outcome.
+    """A contract property has a passing result, but is also listed in `lost` because its process
+    ended. `judge` rates the run "incomplete".
     """
     verdict = judge(EXPECTED, BOTH, lost={"a.two": "its process ended"})
     assert "incomplete" == verdict.status
@@ -68,8 +68,8 @@ def test_a_lost_property_is_incomplete():
 
 
 def test_a_run_level_reason_is_incomplete():
-    """A reason such as a partial selection makes the verdict "incomplete", although all properties
-    pass.
+    """Every contract property passed, but `judge` is also given a problem with the run as a whole,
+    such as the use of `--select`. It rates the run "incomplete".
     """
     assert "incomplete" == judge(EXPECTED, BOTH, reasons=["selected"]).status
 

@@ -39,8 +39,8 @@ def test_a_matching_report_is_verified(place, report):
 
 
 def test_a_report_can_ship_inside_the_package(place, report):
-    """`verify` finds a report inside the engine's package, and adding it does not change the
-    digest.
+    """An engine ships its conformance report inside its own package. `verify` finds and accepts the
+    report, because that file does not count towards the hash of the engine's files.
     """
     shutil.copy(report, place.engine_home / "fake_engine/contract-report.json")
     place.papers()
@@ -178,9 +178,9 @@ def test_not_conforming(place):
     refused(place, "The report's verdict is incomplete.")
 
 
-def test_edited_verdict(place):
-    """`verify` rejects a report whose verdict was edited to "conforms", and names the missing
-    property.
+def test_an_edited_verdict_is_rejected(place):
+    """The report of a partial run is edited to say "conforms". `verify` rejects it as edited, and
+    names the contract property that did not run.
     """
     place.run("--select", "fake", check=3)
     report = place.work / "report.json"
@@ -190,9 +190,9 @@ def test_edited_verdict(place):
     assert "verdict is conforms, but these did not hold: other.last" in said
 
 
-def test_edited_outcome(place):
-    """`verify` detects by the seal that a report's outcomes and verdict were edited
-    consistently.
+def test_edited_outcomes_are_rejected(place):
+    """The report of a partial run is edited to say "conforms", and to show the omitted property as
+    passed. `verify` still rejects it, because the report's checksum no longer matches.
     """
     place.run("--select", "fake", check=3)
     report = place.work / "report.json"

@@ -31,7 +31,9 @@ def install_core(place):
 
 
 def test_different_core_is_rejected(place):
-    """Verification fails on a different build of the same core version."""
+    """After a conformance report is made, alkstore-core is reinstalled with the same version number
+    but an extra file. `verify` rejects the report, because core is a different build.
+    """
     core = place.run(check=0)[2]["canonical"]["core"]
     assert (version("alkstore-core"), 64) == (core["version"], len(core["digest"]))
     place.cli("verify", "report.json", check=0)
@@ -41,7 +43,9 @@ def test_different_core_is_rejected(place):
 
 
 def test_report_without_core_verifies(place):
-    """Reports written before the `core` field existed are still accepted."""
+    """A conformance report lacks the `core` field that identifies the build of alkstore-core, as
+    older reports do. `verify` still accepts it.
+    """
     report = place.run(check=0)[2]
     del report["canonical"]["core"]
     report["seal"] = seal(report["canonical"])

@@ -31,8 +31,9 @@ def bodies(rig):
 
 @pytest.mark.parametrize("killed_in", [None, "add_part", "close"])
 def test_a_success_commits_with_its_chord(url, rigs, monkeypatch, killed_in):
-    """If a process dies while recording a chord part, the task's success is not stored either.
-    Reporting the task again sends the body once.
+    """A worker dies while it records that the last header task of a chord has succeeded. Neither
+    the success nor the chord's body is stored. When the success is recorded again, the body is sent
+    once.
     """
     rig = rigs(url)
     backend, body = rig.app.backend, rig.sig("echo")
@@ -55,8 +56,8 @@ def test_a_success_commits_with_its_chord(url, rigs, monkeypatch, killed_in):
 
 
 def test_a_chord_sends_its_body_once(rig):
-    """The body is sent once, with ordered results, although header tasks finish concurrently, out
-    of order and repeatedly.
+    """The header tasks of a chord finish in several threads, out of order, and some of them more
+    than once. The chord's body is sent once, with the results in header order.
     """
     rig.app.backend.set_chord_size("g", 7)
     rig.app.backend.add_to_chord("g", None)
@@ -134,8 +135,8 @@ def test_application_code_runs_without_the_write_lock(tmp_path, rigs, request, b
 
 
 def test_only_one_of_two_racing_senders_commits_a_chord_body(rig):
-    """If a duplicate of the last header task sends the body first, the slower sender commits
-    neither its messages nor its nested chord's state.
+    """Two runs of a chord's last header task race to send the chord's body, which is itself a
+    chord. Only the faster run's messages and chord state are stored.
     """
     backend, overtaken = rig.app.backend, []
 
@@ -173,8 +174,8 @@ def test_another_broker_gets_the_body_once(url, rigs, monkeypatch):
 
 
 def test_a_nested_group_does_not_shrink_its_chord(rig):
-    """If a smaller chord size is set after a larger one, the body still waits for all
-    header tasks.
+    """A chord's size is set to 3 and then to 2, as a nested group can cause. The chord's body is
+    still sent with the results of all three header tasks.
     """
     for size in (3, 2):
         rig.app.backend.set_chord_size("g", size)
@@ -184,7 +185,9 @@ def test_a_nested_group_does_not_shrink_its_chord(rig):
 
 
 def test_a_crash_before_the_body_is_sent_loses_nothing(rig, monkeypatch):
-    """If a worker exits while sending a chord's body, the redelivered last task sends the body."""
+    """A worker exits while it sends a chord's body, so nothing is queued. When the chord's last
+    header task runs again, the body is sent once.
+    """
     rig.app.backend.set_chord_size("g", 1)
     with monkeypatch.context() as patch:
         patch.setattr("alkstore_celery._uncommitted.mark", lambda _: exit_now())
@@ -209,7 +212,9 @@ def test_a_body_that_cannot_be_sent_fails(url, rigs):
 
 
 def test_a_slow_chord_keeps_its_parts(rig, monkeypatch):
-    """When a header task finishes a day after the others, their stored results are renewed."""
+    """One header task of a chord finishes a day after two others. The stored results of the earlier
+    tasks are written again, so that they do not expire before the chord completes.
+    """
 
     def version():
         keys = _chords.values(rig.store.wrapped)

@@ -39,8 +39,9 @@ def test_requeues_back_off(rig):
 
 @pytest.mark.parametrize("crashed", [False, True])
 def test_a_last_delivery_is_alone_only_after_a_crash(url, rigs, monkeypatch, crashed):
-    """If the previous delivery crashed, a consumer claims nothing else until the message's last
-    delivery is acknowledged. After a requeue, it keeps claiming.
+    """A message is delivered for the last time that `max_deliveries` allows. If its previous
+    delivery ended in a crash, the consumer claims no other message until this one is acknowledged.
+    If that delivery ended in a requeue, the consumer keeps claiming.
     """
     monkeypatch.setattr("alkstore_celery._feeder.ISOLATION_S", 10 * PATIENCE)
     rig, messages = rigs(url, max_deliveries=3), []
@@ -61,8 +62,9 @@ def test_a_last_delivery_is_alone_only_after_a_crash(url, rigs, monkeypatch, cra
 
 @slow
 def test_dead_messages_fail_their_canvases(postgres_url, rigs):
-    """A crashed, requeued, unknown or rejected task that ends up dead fails its chain or chord,
-    logs one error, and calls its errback once.
+    """Celery messages become dead because they keep crashing or being requeued, are rejected, or
+    name an unknown task. For each, the worker logs one error, calls the task's errback once, and
+    fails any chain or chord that it is part of.
     """
     rig = rigs(postgres_url, max_deliveries=2)
 
@@ -92,8 +94,9 @@ def test_dead_messages_fail_their_canvases(postgres_url, rigs):
 
 
 def test_another_worker_finishes_an_interrupted_death_report(url, rigs, monkeypatch, caplog):
-    """If a worker dies while reporting a dead message, another fails the chord once the lock is
-    gone.
+    """A chord's header task is dead, and a worker exits while it records that failure under a lock.
+    Another worker does nothing while the lock exists. Once the lock is gone, it fails the chord
+    with `ChordError`.
     """
     rig = rigs(url, max_deliveries=1)
     result = chord([rig.sig("echo", 1)], rig.sig("echo")).delay()
@@ -122,8 +125,9 @@ def test_another_worker_finishes_an_interrupted_death_report(url, rigs, monkeypa
 
 @pytest.mark.parametrize(("error", "unreported"), [(KeyError, 0), (OperationalError, 1)])
 def test_errbacks_are_repeated_only_after_an_outage(rigs, tmp_path, monkeypatch, error, unreported):
-    """If calling a dead message's errbacks raises `OperationalError`, the death stays unreported
-    for another try. After any other error, it counts as reported.
+    """A worker calls the errbacks of a task whose message is dead, and the call raises. After an
+    `OperationalError`, which signals an outage, the errbacks are left to be tried again. After a
+    `KeyError`, they are not.
     """
     rig = rigs(f"sqlite:///{tmp_path}/app.db", max_deliveries=1)
     result = rig.send("echo", 1, link_error=rig.sig("echo"))
@@ -144,8 +148,8 @@ def test_errbacks_are_repeated_only_after_an_outage(rigs, tmp_path, monkeypatch,
 
 @slow
 def test_a_requeue_at_shutdown_is_not_counted(postgres_url, rigs):
-    """A task that requeues itself during shutdown uses no delivery, even if that was
-    its last one.
+    """With `max_deliveries=1`, a running task requeues its message while the worker shuts down.
+    That delivery is not counted, so the message is pending with 0 attempts instead of dead.
     """
     rig = rigs(postgres_url, max_deliveries=1)
     rig.app.send_task("refuse_later")
@@ -161,7 +165,9 @@ def test_a_requeue_at_shutdown_is_not_counted(postgres_url, rigs):
 @slow
 @pytest.mark.parametrize("pool", ["threads", "solo", "gevent"])
 def test_a_task_is_acknowledged_before_it_starts(postgres_url, rigs, pool):
-    """Without `acks_late`, a message is already deleted when its task freezes the whole worker."""
+    """A task without `acks_late` suspends its whole worker process as soon as it starts. Its
+    message has already been acknowledged and deleted by then.
+    """
     rig = rigs(postgres_url)
     rig.app.send_task("freeze")
     worker = start(rig, pool)
@@ -207,8 +213,8 @@ def test_disable_prefetch(postgres_url, rigs, pool):
 
 @slow
 def test_an_eta_in_the_worker_occupies_no_slot(postgres_url, rigs):
-    """With prefetching disabled, tasks that wait in the worker for a naive ETA do not block other
-    tasks.
+    """With `worker_disable_prefetch`, a worker receives three tasks whose ETA is far off and has no
+    time zone, so they wait in the worker. A fourth task without an ETA still runs.
     """
     rig = rigs(postgres_url, settings={"worker_disable_prefetch": True})
     for _ in range(3):

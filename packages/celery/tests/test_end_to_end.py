@@ -26,7 +26,10 @@ slow = pytest.mark.slow
     ],
 )
 def test_an_application_runs_unchanged(request, tmp_path, rigs, database, pool):
-    """Tasks, canvases, routing, retries, control commands and events work, and leave no job."""
+    """An ordinary Celery application runs on a real worker, with alkstore as broker and result
+    backend. Its tasks, chains, groups and chords give the expected results, and no job is left in
+    the database afterwards.
+    """
     url = (
         f"sqlite:///{tmp_path}/a.db" if database == "sqlite" else request.getfixturevalue(database)
     )
@@ -86,7 +89,9 @@ def test_time_limits_beat_and_replaced_processes(postgres_url, rigs):
 
 @slow
 def test_a_new_worker_learns_of_revoked_tasks(postgres_url, rigs):
-    """A worker that starts after a revoke learns the revoked id from a running worker."""
+    """A task id is revoked while one worker is running. A second worker that starts later also
+    lists that id in `inspect().revoked()`.
+    """
     rig = rigs(postgres_url)
     rig.start("threads")
     rig.send("echo", 1).get(PATIENCE)

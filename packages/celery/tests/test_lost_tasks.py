@@ -21,8 +21,9 @@ from alkstore_core.worker._loop.reporting import external
 
 @pytest.mark.parametrize("fate", ["succeeded", "running", "retried"])
 def test_a_lost_task_that_turns_up_is_not_redriven(shop, fate):
-    """If a task that was reported lost succeeds, runs or retries before an action is confirmed, the
-    action skips it.
+    """A task is recorded as lost because its worker seems dead, and an operator prepares to redrive
+    it. Before the operator confirms, the task turns out to have succeeded, to be running or to have
+    been retried. The redrive skips it.
     """
     job, ref = acknowledged(shop)
     keep(shop, job, ref, error=external.LOST)
@@ -40,8 +41,9 @@ def test_a_lost_task_that_turns_up_is_not_redriven(shop, fate):
 
 
 def test_a_delayed_report_of_a_lost_task_keeps_its_real_outcome(rig, monkeypatch):
-    """If a task succeeds after another worker has found it lost, but before that is saved, the
-    stored outcome is the success.
+    """One worker stalls, and a second concludes that the first one's task is lost. Before the
+    second saves that conclusion, the first resumes and records a success. The task stays recorded
+    as succeeded.
     """
     monkeypatch.setattr(external, "RENEW_S", 0)
     as_worker(rig, "put_records", [])
@@ -64,8 +66,9 @@ def test_a_delayed_report_of_a_lost_task_keeps_its_real_outcome(rig, monkeypatch
 
 
 def test_the_task_of_a_killed_worker_becomes_dead(rig, command, monkeypatch):
-    """A killed worker's acknowledged task without an outcome is kept as failed, and can be
-    redriven. Unacknowledged, finished and live tasks are not.
+    """A worker is killed after it acknowledged and started a task. Another worker records that task
+    as failed, and an operator can redrive it. Tasks that are unacknowledged, finished or on a live
+    worker keep their states.
     """
     monkeypatch.setattr(external, "RENEW_S", 0)
     as_worker(rig, "put_records", [])
@@ -99,8 +102,9 @@ def test_the_task_of_a_killed_worker_becomes_dead(rig, command, monkeypatch):
 @pytest.mark.parametrize("is_lost", [False, True])
 @pytest.mark.parametrize("tool", ["search --task echo --redrive --yes", "dead redrive celery 1"])
 def test_a_redriven_task_counts_once_for_its_chord(shop, command, tool, is_lost):
-    """A redriven lost task stays in its chord. A redriven failed task leaves the chord, with a
-    note.
+    """An operator redrives a chord's header task. If the task was lost when its worker died, the
+    new message still belongs to the chord. If the task had failed, the new message is detached from
+    the chord, and the command prints a warning.
     """
     chord([shop.sig("echo", 1)], shop.sig("echo")).delay()
     job, _ = acknowledged(shop)
@@ -111,8 +115,9 @@ def test_a_redriven_task_counts_once_for_its_chord(shop, command, tool, is_lost)
 
 
 def test_a_task_is_lost_after_four_spaced_writable_checks(shop, monkeypatch):
-    """A task is declared lost on the fourth check. Checks that cannot write, or that come too soon
-    after another, do not count.
+    """A worker stops renewing its record of a running task. The fourth call of `take_lost` reports
+    the task as lost. Calls that cannot write to the database, or that come before the check
+    interval has passed, are not counted.
     """
     job, records = acknowledged(shop)[0], Records(shop.store.wrapped)
     as_worker(shop, "put_records", [started_record(job)._replace(ttl=3600)])
@@ -126,8 +131,9 @@ def test_a_task_is_lost_after_four_spaced_writable_checks(shop, monkeypatch):
 
 
 def test_unsaved_outcomes_are_bounded(shop, monkeypatch, caplog):
-    """A worker drops and logs outcomes beyond `MAX_UNSAVED_BYTES`, and keeps new ones after a
-    write.
+    """A worker buffers the outcomes of finished tasks until its next write. Once the buffer exceeds
+    `MAX_UNSAVED_BYTES`, it drops further outcomes and logs how many. After the write, it accepts
+    outcomes again.
     """
     monkeypatch.setattr(external, "MAX_UNSAVED_BYTES", 0)
     shop.send("echo", 1)

@@ -29,8 +29,9 @@ def is_revoked(rig, job):
 
 
 def test_actions_that_cannot_work_say_why(shop, command, monkeypatch):
-    """Rerunning a pickled task with links, pausing a single task, and acting without
-    alkstore-celery installed each fail with an explanation.
+    """An operator tries to rerun a pickled Celery task that has a callback, to pause one task
+    instead of its queue, or to cancel a task without alkstore-celery installed. Each attempt is
+    refused with an explanation.
     """
     fleet = SyncFleet(shop.store)
     alone = shop.send("echo", 1, serializer="pickle")
@@ -50,8 +51,8 @@ def test_actions_that_cannot_work_say_why(shop, command, monkeypatch):
 
 
 def test_a_redrive_clears_an_earlier_revoke_and_expiry(rig, command):
-    """A redriven task keeps its id, but is no longer revoked or expiring. A new revoke applies to
-    it.
+    """A Celery task with `expires` is revoked, dies and is then redriven. The new message has the
+    same task id and no expiry, and the old revoke does not apply to it. Revoking the id again does.
     """
     fleet, sent = SyncFleet(rig.store), rig.send("echo", 1, expires=60)
     handle = rig.queue.claim_one("w")
@@ -69,7 +70,10 @@ def test_a_redrive_clears_an_earlier_revoke_and_expiry(rig, command):
 
 @pytest.mark.parametrize("clock", ["fast redrive", "slow cancel"])
 def test_a_revoke_after_a_redrive_allows_for_an_operators_clock(shop, monkeypatch, clock):
-    """A revoke that follows a redrive applies even if the operator's clock is ten minutes off."""
+    """An operator redrives a Celery task, which is then revoked. The revoke applies to the new
+    message even if the redriving machine's clock is ten minutes fast, or the revoking machine's is
+    ten minutes slow.
+    """
     keep(shop, *acknowledged(shop))
     fleet, now = SyncFleet(shop.store), shop.store.now()
     monkeypatch.setattr(_operator, "time", Mock(time=lambda: now + 600.0 * ("fast" in clock)))
@@ -86,8 +90,9 @@ def test_a_revoke_after_a_redrive_allows_for_an_operators_clock(shop, monkeypatc
 
 @pytest.mark.parametrize("state", ["pending", None])
 def test_a_cancel_of_pending_tasks_spares_retries(rig, state):
-    """`cancel_matching(state="pending")` revokes a prefetched message but not its later retry.
-    Without `state`, it revokes both.
+    """A Celery task is cancelled while a worker has prefetched it, and later sends a retry with the
+    same id. `cancel_matching(state="pending")` revokes only the prefetched message. Without
+    `state`, the retry is revoked too.
     """
     as_worker(rig, "put_records", [])
     sent, held = rig.send("echo", 1), rig.queue.claim_one(WORKER).job
@@ -112,8 +117,9 @@ def test_a_worker_skips_any_number_of_revoked_tasks():
 
 
 def test_actions_allow_for_older_workers(rig):
-    """For workers of an older release, run-now removes the ETA from the message itself, and
-    cancelling a claimed message raises with advice.
+    """A Celery queue is served by workers of an older alkstore release. `run_now_matching` removes
+    a delayed task's ETA from the message itself. Cancelling a message that such a worker has
+    claimed raises an error that suggests `celery control revoke`.
     """
     fleet, records = SyncFleet(rig.store), Records(rig.store.wrapped)
     rig.send("echo", 1, countdown=3600)
@@ -151,8 +157,9 @@ def test_dead_commands_cover_kept_failures(shop, command):
 
 
 def test_actions_distinguish_jobs_with_the_same_id(shop, command):
-    """If kept failures and a new job share a job id, as after a copy, actions by ref affect only
-    that job, and an ambiguous id is rejected.
+    """Three failed Celery tasks have the same job number, as can happen after a store is copied.
+    `alkstore dead redrive` rejects that number as ambiguous. Given a task's unique ref instead, it
+    redrives only that task.
     """
     old = [acknowledged(shop) for _ in range(2)]
     sent = shop.send("echo", 2)
@@ -192,8 +199,9 @@ def test_concurrent_actions_leave_one_message(rig):
 
 @pytest.mark.slow
 def test_an_operator_controls_the_tasks_of_a_real_worker(url, rigs, command):
-    """With a real worker, `Fleet.search` shows each task's state, a cancel revokes the task, and
-    run-now, redrive and rerun make it run.
+    """An operator uses `Fleet` while a real Celery worker runs. Searches show each task's current
+    state, and cancelled tasks do not run. Run-now, redrive and rerun each make the worker run the
+    chosen task.
     """
     rig = rigs(url, keep_finished="1h")
     fleet, sig = SyncFleet(rig.store), rig.sig

@@ -15,8 +15,8 @@ from alkstore_core.sync import SyncFleet
 
 
 def test_cancel_and_redrive_warn_about_chains_and_chords(rigs, tmp_path, capsys):
-    """Cancelling a task in a chain or chord header prints a note about the canvas. A redrive needs
-    a note only if a chord waits for the task.
+    """Cancelling a Celery task that is part of a chain or a chord's header prints a warning that
+    the later tasks will not run. Redriving a task calls for a warning only if a chord waits for it.
     """
     shop = rigs(f"sqlite:///{tmp_path}/app.db")
 
@@ -50,8 +50,9 @@ def test_cancel_and_redrive_warn_about_chains_and_chords(rigs, tmp_path, capsys)
 
 @pytest.mark.slow
 def test_a_redrive_completes_a_chord_only_if_it_has_not_failed(rigs, tmp_path, capsys):
-    """With Celery's database backend, redriving a failed header task leads to the chord's body only
-    if the chord has no `ChordError` yet.
+    """With Celery's own database result backend, a header task fails in each of two chords and is
+    redriven. The chord that was still waiting for another task runs its body. The chord that
+    already had a `ChordError` does not.
     """
     settings = {"result_backend": f"db+sqlite:///{tmp_path}/results.db"}
     settings["result_chord_retry_interval"] = 0.1

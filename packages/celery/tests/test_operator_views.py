@@ -41,7 +41,10 @@ class Card:
 
 
 def test_arguments_are_real_unless_redacted_or_pickled(shop):
-    """Decoded arguments are shown only if Celery's own text for them has not been replaced."""
+    """`Fleet.search` shows a Celery task's arguments as decoded from its message. If the sender set
+    `argsrepr` or `kwargsrepr`, or the message is pickled, it shows Celery's text for the arguments
+    instead.
+    """
     cases = [
         ({"args": (1,), "kwargs": {"to": {1: ("é",)}}}, {"args": [1], "to": {"1": ["é"]}}),
         ({"args": (LONG, 2), "compression": "zlib"}, {"args": [LONG, 2]}),
@@ -90,8 +93,9 @@ def test_json_output_has_the_stored_message(shop, command):
 
 
 def test_counts_do_not_load_held_messages(rig):
-    """`Fleet.stats` counts prefetched messages as ready and started ones as processing, without
-    loading all their payloads.
+    """Celery workers hold 30 messages of 100 KB each. `Fleet.stats` counts those that are only
+    prefetched as ready and the others as processing, and uses less than half the memory that all
+    the payloads would take.
     """
     for _ in range(30):
         rig.send("echo", "x" * 100_000)
@@ -118,8 +122,8 @@ def test_counts_do_not_load_held_messages(rig):
 
 
 def test_workers_shows_task_names_and_silence(shop, command, monkeypatch):
-    """`alkstore workers` shows a Celery worker's task names, and "may have died" once
-    it is silent.
+    """`alkstore workers` shows the name of the task that a Celery worker is running. If the worker
+    has not reported for 60 seconds, the output also says "may have died".
     """
     (worker := reporter(shop)).started(acknowledged(shop)[0])
     monkeypatch.setenv("COLUMNS", "200")
@@ -138,8 +142,8 @@ def test_workers_shows_task_names_and_silence(shop, command, monkeypatch):
 
 
 def test_retries_stay_redacted(shop):
-    """The retry of a redacted task hides its arguments, even new ones. The retry's own `argsrepr`
-    wins.
+    """A task whose arguments were hidden with `argsrepr` calls `retry`. The retry's arguments stay
+    hidden, even if it passes new ones. If the retry sets its own `argsrepr`, that text is shown.
     """
     task, hidden = shop.app.tasks["echo"], "(changed by a retry)"
     for text, options, expected in (
@@ -169,8 +173,8 @@ def test_a_retry_shows_its_attempts_and_error(shop, command):
 
 
 def test_deliveries_and_retries_are_counted_apart(shop, command, monkeypatch):
-    """A third retry that was delivered once shows 3 retries and 1 delivery, while queued and once
-    kept.
+    """The message for a Celery task's third retry has been delivered once. `Fleet` and `alkstore
+    jobs` show 3 retries and 1 delivery, both while the job is queued and after it has finished.
     """
     monkeypatch.setenv("COLUMNS", "250")
     fleet, sent = SyncFleet(shop.store), shop.send("echo", 1, retries=3)

@@ -70,8 +70,9 @@ def run(rig, function, **request):
 
 @pytest.mark.parametrize("then", ["chord", "chain"])
 def test_a_finished_task_waits(postgres_url, rigs, allow, pauses, then):
-    """If the database is down when a task ends, the worker waits, even past the soft time limit,
-    then stores the result and sends the next task.
+    """The database goes down just as a task in a chain or chord finishes. The worker waits for the
+    database, even past the task's soft time limit, and then stores the result and sends the next
+    task.
     """
     rig = rigs(postgres_url)
     rig.app.backend.set_chord_size("g", 1)
@@ -107,8 +108,9 @@ def test_a_soft_time_limit_does_not_repeat_a_send(postgres_url, rigs, monkeypatc
 
 
 def test_a_running_task_waits_until_its_time_limit(postgres_url, rigs, allow, pauses):
-    """A send inside a task waits through an outage until the soft time limit or the database's
-    return.
+    """A running task sends another task while the database is down. The send blocks until the soft
+    time limit raises `SoftTimeLimitExceeded`. A second send blocks until the database is back, and
+    then succeeds.
     """
     rig = rigs(postgres_url)
 
@@ -123,8 +125,9 @@ def test_a_running_task_waits_until_its_time_limit(postgres_url, rigs, allow, pa
 
 
 def test_only_workers_wait(postgres_url, rigs, allow, pauses):
-    """During an outage, a backend call raises in a web process, but waits in a worker's
-    consumer.
+    """While the database is down, a call to the result backend from outside a worker raises
+    `DatabaseError` at once. A call from a worker's consumer waits for the database, and then
+    succeeds.
     """
     backend = rigs(postgres_url).app.backend
     allow(False)
@@ -166,8 +169,8 @@ def test_retry_settings_apply(postgres_url, rigs, allow, pauses, settings):
 
 
 def test_events_outlast_an_outage(postgres_url, rigs, allow, monkeypatch):
-    """Events sent during an outage do not block the sender, and are stored in order later, up to a
-    limit.
+    """Five Celery events are sent while the database is down, with room to buffer three. Sending
+    does not block. When the database is back, the first three events are stored in order.
     """
     monkeypatch.setattr(_backlog, "LIMIT", 3)
     rig = rigs(postgres_url)
@@ -207,8 +210,8 @@ def test_a_cold_shutdown_ends_the_wait(postgres_url, rigs, allow, pool):
 
 @pytest.mark.slow
 def test_a_time_limit_starts_with_its_task(postgres_url, rigs, allow):
-    """In the gevent pool, waiting through an outage to acknowledge a task does not use its time
-    limit.
+    """A gevent worker must wait two seconds for the database before it can acknowledge a task with
+    a time limit of one second. The wait does not count towards the limit, so the task still starts.
     """
     rig = rigs(postgres_url)
     rig.app.send_task("occupy", ("a",), ignore_result=True)

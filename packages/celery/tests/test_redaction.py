@@ -33,8 +33,9 @@ def last_call(shop):
 
 
 def test_arguments_changed_by_json_are_not_treated_as_redacted(shop, monkeypatch):
-    """A datetime, an integer key or a custom object among the arguments leaves the others
-    searchable.
+    """A task has an argument that JSON encoding changes, such as a datetime or a dict with integer
+    keys. That is not mistaken for redaction: `Fleet.search` still finds the task by another of its
+    arguments.
     """
     monkeypatch.setitem(kombu_json._encoders, Pin, ("pin", lambda _: "secret"))
     fleet, booking = SyncFleet(shop.store), uuid.uuid4()
@@ -54,8 +55,8 @@ def test_arguments_changed_by_json_are_not_treated_as_redacted(shop, monkeypatch
 
 
 def test_a_subclass_of_a_number_is_shown_by_its_repr(shop):
-    """An `int` or `Decimal` subclass with its own repr is shown as that repr, and an enum as its
-    value.
+    """A task's arguments include subclasses of `int` and `Decimal` whose repr hides their value.
+    They are displayed as that repr, and not as numbers. An integer enum is displayed as its number.
     """
     hidden = [type("Hidden", (Pin, base), {"__str__": Pin.__repr__})(7) for base in (int, Decimal)]
     shop.app.send_task("pay", [*hidden, HTTPStatus.OK])
@@ -99,8 +100,8 @@ def test_each_way_to_redact_hides_the_arguments(shop, monkeypatch, sender):
 
 @pytest.mark.parametrize("way", [None, "option", "object"])
 def test_a_retry_is_redacted_only_if_its_task_was(shop, monkeypatch, way):
-    """Repeated retries show the same arguments as the first message: hidden if it was redacted, and
-    complete otherwise.
+    """A Celery task is retried twice. Each retry displays the same arguments as the original
+    message: hidden if the sender redacted them, and in full otherwise.
     """
     shop.app.conf.task_repr_maxlevels = 5
     task, args = shop.app.tasks["echo"], [[LOCAL, LONG, "pin"]]
@@ -118,8 +119,9 @@ def test_a_retry_is_redacted_only_if_its_task_was(shop, monkeypatch, way):
 
 
 def test_a_retry_hides_a_deeply_nested_custom_object(shop, monkeypatch):
-    """A custom object nested too deeply for Celery's `argsrepr` stays hidden after a retry,
-    although the worker has only its decoded value.
+    """A task's argument is a secret in a custom object, nested in too many lists to appear in
+    Celery's `argsrepr`. The worker decodes it to a plain string and retries the task. A search for
+    the secret still finds no job.
     """
     task = shop.app.tasks["echo"]
     monkeypatch.setitem(kombu_json._encoders, Pin, (None, lambda _: "secret"))

@@ -8,8 +8,9 @@ from celery_rig import until
 
 
 def test_the_backend_stores_states_and_results(url, rigs):
-    """`get` reports progress to `on_message` and returns a binary result. A later failure does not
-    overwrite a success, and `forget` deletes it.
+    """A task's state is stored as PROGRESS, then SUCCESS with a binary result, then FAILURE.
+    `AsyncResult.get` sees the first two states and returns the result, since a failure cannot
+    overwrite a success. After `forget`, the state is PENDING.
     """
     rig = rigs(url, settings={"result_serializer": "pickle"})
     backend, result, seen = rig.app.backend, rig.app.AsyncResult("é/ 1"), []

@@ -16,8 +16,8 @@ slow = pytest.mark.slow
 
 @slow
 def test_a_revoke_needs_no_running_worker(postgres_url, rigs):
-    """Tasks revoked by id or stamp while no worker runs are discarded by a later worker, which also
-    fails their chord.
+    """Two queued tasks are revoked while no worker runs, one by id and one by a stamped header. A
+    worker that starts later runs neither, and fails the chord that one of them belongs to.
     """
     rig = rigs(postgres_url)
     header = rig.sig("note", "ran").set(countdown=1, task_id="header")
@@ -45,8 +45,8 @@ def test_a_revoke_is_stored_while_json_is_disabled(rig):
 
 @slow
 def test_a_discarded_task_does_not_revoke_its_id_again(postgres_url, rigs, monkeypatch):
-    """Discarding a revoked task does not renew the revoke, so a later message with the same id
-    runs.
+    """A queued task is revoked, and later a second task is sent with the same id. A worker discards
+    the first task. Doing so does not revoke the id anew, so the second task runs.
     """
     monkeypatch.setattr(_revokes, "LATER_MESSAGES_S", 0)
     rig = rigs(postgres_url)
@@ -83,8 +83,9 @@ def test_a_revoke_stays_within_its_control_exchange(url, rigs):
 
 
 def test_a_revoke_lasts_as_long_as_its_message(rig, monkeypatch):
-    """A stored revoke is kept while its message is queued and pruned afterwards. It does not cover
-    a message that was sent much later.
+    """A task with a countdown of months is revoked. A week later, pruning old revokes keeps this
+    one, because the task's message is still queued. Once the queue is purged, pruning deletes the
+    revoke.
     """
     store = rig.store.wrapped
     rig.send("echo", 1, task_id="x", countdown=10**7)

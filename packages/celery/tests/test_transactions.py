@@ -81,8 +81,9 @@ def test_sends_commit_or_roll_back_with_the_transaction(rig, tx, end, jobs):
 
 
 def test_other_results_can_be_awaited(rig, tx):
-    """Inside `using(tx=...)`, `get` on an unrelated task waits normally, and `revoke` does not
-    block.
+    """Inside `using(tx=...)`, `get` is called on a task that was not sent in this transaction. It
+    waits until its timeout as usual, instead of being rejected. `control.revoke` also works inside
+    the block.
     """
     with using(tx=tx):
         (rig.sig("echo", 1) | rig.sig("add", {"task_id": "earlier"})).delay()
@@ -102,8 +103,9 @@ def test_tx_none_sends_outside_the_transaction(postgres_url, rigs):
 
 
 def test_retries_and_replacements_survive_the_rollback(postgres_url, rigs):
-    """`retry` and `replace` inside a transaction are sent, although their exception rolls back the
-    task's other sends.
+    """Inside `using(tx=...)`, a task sends another task and then raises `self.retry()` or
+    `self.replace()`. The exception rolls back the first send, but the retry or replacement is still
+    queued.
     """
     rig = rigs(postgres_url)
 
@@ -121,8 +123,8 @@ def test_retries_and_replacements_survive_the_rollback(postgres_url, rigs):
 
 
 def test_a_failed_transaction_is_not_bypassed(postgres_url, rigs):
-    """Sending in an aborted transaction raises, and Celery's retries do not use another
-    connection.
+    """A SQL error has aborted a Postgres transaction. Sending a task in that transaction raises
+    `DatabaseError`, and the task is not queued through another connection instead.
     """
     rig = rigs(postgres_url)
     with closing(psycopg.connect(postgres_url)) as connection, using(tx=connection):
@@ -199,7 +201,10 @@ def test_django_on_one_pooled_connection(server_url, postgres_url):
 async def test_the_first_send_on_one_pooled_connection(
     is_async, server_url, postgres_url, tmp_path
 ):
-    """The first send of a process opens the store through the caller's transaction."""
+    """PgBouncer has one server connection, and the caller's transaction occupies it. An
+    application's very first send, which must also open the store, succeeds in that transaction
+    without waiting for a second connection.
+    """
     with PgBouncer(server_url, {"default_pool_size": "1", "query_wait_timeout": "20"}) as pooler:
         url = urlsplit(pooler.url)._replace(path=urlsplit(postgres_url).path).geturl()
         with closing(Rig(url, tmp_path, {"task_send_sent_event": True})) as rig:

@@ -34,8 +34,9 @@ def test_priorities(url, rigs, lowest_first, order):
 
 
 def test_closing_a_connection_saves_outcomes(rig):
-    """Closing a connection saves acks, rejects and requeues, and releases other messages without
-    using a delivery.
+    """A consumer acknowledges, rejects and requeues one message each, leaves a fourth unanswered,
+    and closes its connection. All three answers are saved, and the fourth message is pending again
+    with its delivery not counted.
     """
     for number in range(5):
         rig.send("echo", number)
@@ -50,8 +51,9 @@ def test_closing_a_connection_saves_outcomes(rig):
 
 
 def test_a_late_acknowledgement_prevents_a_second_delivery(rig):
-    """If a channel claims a message again while its earlier ack is being saved, the message is
-    deleted and not delivered twice.
+    """A consumer's claim on a message expires, and the same consumer claims the message again just
+    as it acknowledges the first delivery. The message is deleted, and is not delivered a second
+    time.
     """
     rig.send("echo", 1)
     background = Background(rig.store, lambda: None)
@@ -74,9 +76,12 @@ def test_a_late_acknowledgement_prevents_a_second_delivery(rig):
 
 
 @pytest.mark.parametrize("not_written", [True, False])
-def test_a_message_vanishes_during_a_failed_acknowledgement(rig, monkeypatch, not_written):
-    """If an early ack fails and the message is then gone, the worker runs the task only if that ack
-    may have been written.
+def test_a_vanished_message_runs_only_if_its_failed_ack_may_have_been_written(
+    rig, monkeypatch, not_written
+):
+    """A worker acknowledges a message before running its task. The write raises an error, and a
+    second try finds the message gone. The worker runs the task if its own write may have succeeded,
+    and skips it if that write certainly failed.
     """
     rig.send("echo", 1)
     background, ack = Background(rig.store, lambda: None), JobHandle.ack
@@ -143,7 +148,10 @@ def test_the_workers_timeout_applies(url, rigs):
 
 
 def test_routing_across_connections(rig, caplog):
-    """A sender that declares nothing follows the bindings that others have stored."""
+    """One connection binds queues to a topic exchange and a fanout exchange. A second connection
+    publishes to those exchanges without declaring anything, and its messages reach the matching
+    queues.
+    """
     topics, everyone = Exchange("t", "topic"), Exchange("f", "fanout")
     queues = [Queue("one", topics, "a.*"), Queue("any", topics, "a.#"), Queue("copy", everyone)]
     with rig.app.connection() as connection:
@@ -160,8 +168,9 @@ def test_routing_across_connections(rig, caplog):
 
 
 def test_a_foreign_job_is_dead_lettered(rig):
-    """A job that is not a Celery message is dead-lettered, and the next message arrives with its
-    unusual headers intact.
+    """A queue holds a job that is not a Celery message, followed by one that is. The consumer makes
+    the first job dead, and delivers the second with its headers intact, even a NUL or a lone
+    surrogate.
     """
     rig.queue.enqueue({"order": 7})
     rig.send("echo", 1, headers={"odd": "\ud800", "big": math.inf, "nul": "\0"}, unknown=object())
@@ -172,7 +181,9 @@ def test_a_foreign_job_is_dead_lettered(rig):
 
 
 def test_prefix_separates_applications(url, rigs):
-    """`global_keyprefix` applies to queues and to control commands."""
+    """With `global_keyprefix="shop:"`, the queue for tasks and the stream for control commands both
+    get names that start with `shop:`. A consumer with that prefix receives the task.
+    """
     rig = rigs(url, global_keyprefix="shop:")
     rig.send("echo", 1)
     rig.app.control.revoke("x")
@@ -209,9 +220,10 @@ def test_passwords_are_hidden():
 
 
 @pytest.mark.parametrize("query", ["", "?keepalives=1", "?sslpassword=key&keepalives=1"])
-def test_copies_of_a_connection(query):
-    """A connection rebuilt from `info()` has the real URL. Cloning it with a new password works, or
-    raises if the query has a masked secret.
+def test_a_connection_rebuilt_from_info_has_the_real_url(query):
+    """A kombu connection that is rebuilt from another's `info()` has the original URL, password
+    included. Cloning it with a new password works, unless the URL also has an `sslpassword`, which
+    gives `InvalidArgument`.
     """
     connection = Connection(url := f"alkstore+postgresql://ada:old@db/shop{query}")
     copy = Connection(**json.loads(json.dumps(connection.info())))

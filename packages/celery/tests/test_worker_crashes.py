@@ -16,8 +16,8 @@ each_pool = pytest.mark.parametrize("pool", ["prefork", "threads"])
 @each_pool
 @pytest.mark.realtime
 def test_long_tasks_and_countdowns_run_once(postgres_url, rigs, pool):
-    """A task and a countdown that outlast the visibility timeout each run once, even if the worker
-    is shutting down while the task runs.
+    """One task runs for longer than the visibility timeout, and continues while its worker shuts
+    down. Another has a countdown longer than that timeout. Each runs exactly once.
     """
     rig = rigs(postgres_url, visibility_timeout=4)
     worker = rig.start(pool)
@@ -112,7 +112,10 @@ def test_a_task_that_kills_the_worker_dies_alone(postgres_url, rigs):
 
 
 def test_storage_is_bounded(postgres_url, rigs):
-    """A worker deletes old results, events, commands and replies that nobody read."""
+    """With `result_expires` and `broadcast_retention` set to two seconds, a worker runs a task and
+    answers a ping. It later deletes the unread result, and the events and control messages, from
+    the database.
+    """
     rig = rigs(postgres_url, broadcast_retention=2, settings={"result_expires": 2})
     rig.start("threads", "--task-events", "--without-heartbeat")
     rig.send("note", "ran")

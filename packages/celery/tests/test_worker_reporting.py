@@ -28,8 +28,9 @@ def kept(rig):
 
 @pytest.mark.parametrize("pool", ["prefork", "threads", "solo", "gevent"])
 def test_tasks_are_reported(postgres_url, rigs, pool):  # noqa: PLR0915 - workers start slowly.
-    """Without a result backend or events, a worker on each pool stores which tasks have started,
-    and the outcome of each finished task.
+    """A Celery worker runs with `keep_finished`, but without a result backend or task events. With
+    each pool type, the database still shows which tasks are running, and whether each finished task
+    succeeded, failed or was cancelled.
     """
     rig = rigs(postgres_url, keep_finished="7d", settings={"result_backend": None})
     fleet, expected = SyncFleet(rig.store), {}

@@ -18,7 +18,9 @@ def _bench(*arguments):
 
 @pytest.mark.timeout(300)
 def test_every_workload_is_measured(tmp_path):
-    """Run at a tiny scale, the benchmark command reports a figure for each workload."""
+    """The benchmark command is run at a tiny scale. It reports a positive figure for every workload
+    that its `--list` option names.
+    """
     names = {line.split()[0] for line in _bench("--list").splitlines()}
     output = tmp_path / "bench.json"
 

@@ -21,12 +21,16 @@ def environ(**bindings):
 
 
 def test_the_variable_name_is_derived_from_the_binding_name():
-    """A binding's environment variable has its name in capitals, with underscores for hyphens."""
+    """The binding `my-first_Queue` is read from the environment variable
+    `ALIEN_MY_FIRST_QUEUE_BINDING`: the name is put in capitals, and hyphens become underscores.
+    """
     assert "ALIEN_MY_FIRST_QUEUE_BINDING" == variable("my-first_Queue")
 
 
 def test_queue_binding_returns_endpoint_and_token():
-    """`queue_binding` ignores unknown fields, and the result's repr shows no credentials."""
+    """An environment variable configures a queue with an endpoint, a token and an unknown field.
+    `queue_binding` returns the endpoint and token, in an object whose repr hides credentials.
+    """
     found = queue_binding("jobs", environ(jobs=QUEUE | {"region": "here"}))
     assert ("http://127.0.0.1:1/q", "secret") == tuple(found)
     assert "secret" not in repr(found)

@@ -50,8 +50,8 @@ def test_help_explains_every_argument():
 
 
 def test_put_get_and_scan(run, tmp_path, driver):
-    """`kv get` prints the exact bytes that `kv put` stored. `kv scan` prints them escaped in a
-    table, or as base64 in JSON.
+    """Values that `kv put` stored are printed byte for byte by `kv get`. `kv scan` lists them in a
+    table with binary bytes escaped, or in base64 with `--json`.
     """
     where = ("--data-dir", tmp_path, "--driver", driver)
     assert run("kv", "put", *where, "k:1", "tea")[0] == 0
@@ -151,8 +151,10 @@ def test_an_oversized_value_is_not_read_to_its_end(run, tmp_path):
     assert "limit of 24576 bytes" in error
 
 
-def test_a_script_with_crlf_creates_no_second_store(run, tmp_path):
-    """A `--data-dir` that ends in a carriage return is rejected, and nothing is created."""
+def test_a_data_dir_ending_in_a_carriage_return_is_rejected(run, tmp_path):
+    """A shell script with Windows line endings passes a `--data-dir` that ends in a carriage
+    return. The command exits with 1 and creates no directory.
+    """
     status, _, error = run("kv", "put", "k", "v", "--data-dir", f"{tmp_path}/data\r")
     assert 1 == status
     assert "carriage return" in error

@@ -88,8 +88,8 @@ def test_stats_reports_a_queue_that_cannot_be_opened(tmp_path, capsys):
 
 @pytest.mark.slow
 def test_serve_keeps_messages_after_sigterm(tmp_path, capsys, driver):
-    """`serve` accepts a message over HTTP and keeps a second server out of its directory. After
-    SIGTERM it exits cleanly, and the message is still stored.
+    """A message is sent over HTTP to a running `serve` command, which then gets SIGTERM. The server
+    exits with 0, and `stats` still counts the message.
     """
     with served(tmp_path, "--driver", driver) as (process, address):
         _, out, _ = run(capsys, "create-queue", "jobs", "--state-dir", tmp_path, "--json")

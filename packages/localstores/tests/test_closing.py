@@ -39,7 +39,9 @@ async def test_close_finishes_pending_puts(tmp_path, driver):
 
 
 async def test_a_cancelled_open_leaves_nothing_open(tmp_path, driver):
-    """After `open` is cancelled at any stage, the other driver can open the same directory."""
+    """`LocalKv.open` is cancelled after various delays, and the store is closed. The file can then
+    be opened with the other driver (sqlite3 or Turso), which any leftover connection would prevent.
+    """
     for pause in (0, 0.001, 0.005, 0.02):
         kv = LocalKv(tmp_path, driver=driver)
         opening = asyncio.create_task(kv.open())
@@ -70,8 +72,8 @@ class Held:
 
 
 async def test_a_cancelled_close_still_waits_for_running_writes(tmp_path):
-    """Cancelled and concurrent `close` calls all wait for a running write, and the store cannot be
-    reopened until they finish.
+    """`close` is called three times while a write is running, and the first call is cancelled. All
+    three calls wait for the write, and reopening the store meanwhile raises an error.
     """
     before = runners()
     held = Held()
@@ -106,7 +108,9 @@ async def test_a_cancelled_close_still_waits_for_running_writes(tmp_path):
 
 
 async def test_an_open_that_is_cancelled_twice_leaves_no_thread(tmp_path, monkeypatch):
-    """An `open` that is cancelled twice waits for its thread to stop before it raises."""
+    """`LocalKv.open` is cancelled twice while its background thread is still connecting. It raises
+    `CancelledError` only after the connection attempt ends, and leaves no thread running.
+    """
     before = runners()
     held = Held()
     connect = Opener.connect

@@ -37,8 +37,9 @@ def opened(spawn, *arguments):
 @pytest.mark.parametrize("ends", ["stop", "kill"])
 @pytest.mark.parametrize("other", ["ours", "raw"])
 def test_sqlite_cannot_open_a_file_that_turso_has_open(tmp_path, path, spawn, other, ends):
-    """The sqlite3 driver is rejected while a Turso process has the file open. After that process
-    exits or is killed, the driver reads all its commits.
+    """While another process has a store's file open with Turso, opening it with the sqlite3 driver
+    fails. Once the Turso process exits or is killed, the sqlite3 driver opens the file and reads
+    what Turso committed.
     """
     turso = opened(spawn, "kv", "turso", tmp_path)
     turso.do("put", "k", "before")
@@ -62,8 +63,9 @@ def test_sqlite_cannot_open_a_file_that_turso_has_open(tmp_path, path, spawn, ot
 @pytest.mark.parametrize("ends", ["stop", "kill"])
 @pytest.mark.parametrize("other", ["ours", "raw"])
 def test_turso_cannot_open_a_file_that_sqlite_has_open(tmp_path, path, spawn, other, ends):
-    """Turso is rejected while a store on sqlite3 has the file open. After that store's process
-    exits or is killed, Turso reads its last commit.
+    """While another process has a store's file open with the sqlite3 driver, opening it with Turso
+    fails. Once the sqlite3 process exits or is killed, Turso opens the file and reads that
+    process's last commit.
     """
     ours = opened(spawn, "kv", "sqlite3", tmp_path)
     ours.do("put", "k", "before")
@@ -86,8 +88,9 @@ def test_turso_cannot_open_a_file_that_sqlite_has_open(tmp_path, path, spawn, ot
 )
 @pytest.mark.parametrize("order", [("sqlite3", "turso"), ("turso", "sqlite3")])
 def test_drivers_exclude_each_other_through_a_symlink(tmp_path, spawn, names, order):
-    """If one driver opens the file through a symlink and the other directly, the second is rejected
-    until the first exits, and no row is lost.
+    """Two processes open one store's file, one with sqlite3 and one with Turso, and one of them
+    uses a symlink. The later process is rejected until the earlier one exits, and then reads every
+    row.
     """
     (tmp_path / "link").mkdir()
     (tmp_path / "link" / "localkv.sqlite").symlink_to(tmp_path / "real" / "localkv.sqlite")
@@ -193,7 +196,10 @@ def _was_put(actor) -> bool:
 
 
 def test_the_lock_file_exists_until_the_last_guard_is_released(tmp_path):
-    """A `Guard` empties a stale `-tshm` file and locks it. Releasing the last guard deletes it."""
+    """A `Guard` keeps Turso out of a database by locking its `-tshm` file. With two guards on one
+    database, that file stays locked after the first is released, and is deleted after the second
+    is.
+    """
     database = str(tmp_path / "db")
     shared = tmp_path / "db-tshm"
     shared.write_bytes(b"x" * 4096)
@@ -231,7 +237,9 @@ def test_a_guard_waits_for_a_write_lock_until_its_timeout(tmp_path):
 
 
 def test_a_guard_recreates_a_lock_file_deleted_while_opening(tmp_path, monkeypatch):
-    """If the lock file is deleted between opening and locking it, `Guard` locks a new one."""
+    """A `Guard` keeps Turso out of a database by locking its `-tshm` file. If that file is deleted
+    just after the guard opens it, the guard creates a new one and locks that.
+    """
     database = str(tmp_path / "db")
     unlinked = []
     real = os.open
@@ -303,8 +311,8 @@ async def test_a_symlinked_lock_file_is_not_truncated(tmp_path, driver):
 
 
 async def test_an_unreadable_lock_file_is_an_error(tmp_path, path, driver):
-    """If the lock file cannot be read, lock checks and `open` raise instead of assuming that the
-    store is unused.
+    """A store's `-tshm` lock file cannot be read, because it is a symlink to itself. `open` raises
+    LOCAL_FILESYSTEM_ERROR instead of assuming that no other process uses the store.
     """
     async with LocalKv(tmp_path, driver=driver):
         pass

@@ -33,8 +33,8 @@ def test_each_code_has_a_status_and_a_retryable_flag(code, status, retryable):
 
 
 def test_the_envelope_round_trips():
-    """`envelope()` returns the fields that are set, in camelCase, with the source error nested.
-    `from_envelope` restores the error.
+    """`LocalStoreError.envelope()` converts an error, including the error that caused it, to a JSON
+    object with camelCase keys. `from_envelope` rebuilds an error with the same fields.
     """
     source = LocalStoreError(errors.LOCAL_FILESYSTEM_ERROR, "disk", internal=True)
     error = LocalStoreError(

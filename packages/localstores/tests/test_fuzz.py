@@ -118,7 +118,9 @@ def test_invalid_requests_get_documented_errors(address, document):
 
 
 def test_generated_queue_names_get_401(address, document):
-    """A valid request for a queue with a random name is answered with 401."""
+    """The queue server gets valid requests for randomly named queues that do not exist. It answers
+    each with 401.
+    """
     body = {"operation": "stats"}
     seen = fuzz(address, document, GenerationMode.POSITIVE, 40, {401}, body=body)
     assert seen[401] > 0

@@ -51,7 +51,9 @@ def text(sql):
     ],
 )
 def test_statements_match_their_golden_files(golden, module):
-    """The statements of each module compile to the SQL in its golden file."""
+    """The SQL statements that the local stores define compile to exactly the text that is checked
+    in under `golden/`.
+    """
     dialect = sqlite.dialect(paramstyle="named")
     found = statements(module)
     assert found
@@ -80,7 +82,9 @@ def test_ddl_matches_its_golden_file(format_):
     ],
 )
 def test_kv_statements_use_the_key_index(statement, expected):
-    """SQLite plans page scans as bounded index ranges, and other statements as key lookups."""
+    """For the key-value store's scans, reads and conditional writes, SQLite's query plan searches
+    the index on the key instead of scanning the table.
+    """
     names = {"name", "since", "until", "count", "now", "content", "expiry", "fresh", "expected"}
     request = COMPILER.request(statement, dict.fromkeys(names, 1))
     with contextlib.closing(sqlite3.connect(":memory:", isolation_level=None)) as connection:

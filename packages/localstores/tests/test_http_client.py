@@ -180,8 +180,9 @@ async def test_no_operation_is_retried(wire, queue, fault):
 
 @pytest.mark.parametrize("fault", FAULTS)
 async def test_a_failed_batch_request_affects_only_its_own_items(wire, queue, fault):
-    """When one request of a large batch fails, its items are "unknown" or "failed", and the later
-    requests are still sent.
+    """The HTTP client splits a large batch into requests of ten items, and one request fails. The
+    other requests succeed. Only the failed request's items get the status "unknown" in
+    `send_batch`, or "failed" in `ack_batch`.
     """
     ten, five = (b"[%s]" % b",".join([b'{"status":"sent"}'] * count) for count in (10, 5))
     wire.script += [reply(ten), FAULTS[fault], reply(five)]
@@ -275,8 +276,8 @@ async def test_the_timeout_covers_the_whole_response(wire):
 
 
 async def test_a_refused_connection_is_an_unknown_outcome(unused_tcp_port):
-    """If no server listens, `send` raises QUEUE_OPERATION_FAILED and suggests checking
-    the server.
+    """If no server listens on the endpoint's port, `send` raises QUEUE_OPERATION_FAILED. The error
+    calls the outcome unknown, and suggests checking that the server is running.
     """
     async with LocalHttpQueue(f"http://127.0.0.1:{unused_tcp_port}/queues/x", TOKEN) as queue:
         with pytest.raises(LocalStoreError, match="unknown") as caught:
@@ -379,8 +380,9 @@ async def test_a_closed_client_sends_nothing(wire):
 
 
 async def test_every_operation_works_against_a_real_server(served, clock):
-    """Against a real server, the client sends, receives, renews, acks, nacks and purges as a local
-    queue does. A wrong token raises LOCAL_QUEUE_UNAUTHORIZED.
+    """`LocalHttpQueue` is connected to a real queue server. Sending, receiving, renewing,
+    acknowledging and purging messages all take effect, while a client with a wrong bearer token
+    gets LOCAL_QUEUE_UNAUTHORIZED.
     """
     async with LocalHttpQueue(served.endpoint, served.token) as queue:
         await queue.send({"a": [1, "é"]})

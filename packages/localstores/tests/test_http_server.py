@@ -78,7 +78,9 @@ async def test_an_invalid_body_gets_400(served, body):
 
 
 async def test_limit_errors_have_the_librarys_code(served):
-    """Over HTTP too, an oversized message and `maxMessages=11` give BINDING_SETUP_FAILED."""
+    """An HTTP request sends an oversized message, or asks for 11 messages when the limit is 10. The
+    response has the error code BINDING_SETUP_FAILED, which `LocalQueue` also uses for these limits.
+    """
     large = {"type": "json", "data": "x" * 65_535}
     assert "BINDING_SETUP_FAILED" == (await served.ask("send", message=large))[1]["code"]
     assert "BINDING_SETUP_FAILED" == (await served.ask("receive", maxMessages=11))[1]["code"]
@@ -238,8 +240,8 @@ async def test_a_stalled_pipelined_request_gets_408(served):
 
 
 async def test_a_408_waits_for_the_previous_response(served, monkeypatch):
-    """If a pipelined request stalls while the previous one is running, the previous response is
-    sent before the 408.
+    """A client sends a slow request and, on the same connection, the start of a second request that
+    it never completes. The server sends the first request's 200 before the second one's 408.
     """
     going = asyncio.Event()
 
@@ -436,8 +438,8 @@ async def test_an_unexpected_exception_gets_500_without_its_text(served, monkeyp
 
 
 async def test_a_queue_that_cannot_be_opened_gets_503(tmp_path, served):
-    """A queue that is blocked by a legacy directory gets 503 with the reason, until the directory
-    is removed.
+    """A queue cannot be opened, because an older release left a directory for a queue of the same
+    name. Requests for the queue get 503 with that directory's path, and succeed once it is removed.
     """
     await served.owner.close()
     legacy = tmp_path / "state" / "queue" / "jobs"

@@ -118,8 +118,8 @@ def test_kills_on_alternating_drivers_lose_nothing(tmp_path, path, spawn):
 
 
 def test_turso_sees_sqlite_writes_after_its_own_checkpoint(tmp_path, path, spawn):
-    """After Turso checkpoints a file and the sqlite3 driver writes to it, Turso reads the new rows.
-    Its stale `-tshm` file does not hide them.
+    """Turso checkpoints a store's file and exits, leaving its `-tshm` shared-memory file behind.
+    The sqlite3 driver then adds a row. When Turso opens the store again, it sees that row.
     """
     turso = spawn("actor.py", "turso-multi", path)
     turso.do("open")
@@ -143,7 +143,9 @@ def test_turso_sees_sqlite_writes_after_its_own_checkpoint(tmp_path, path, spawn
 
 @pytest.mark.parametrize("engine", ["turso-single", "sqlite"])
 async def test_ids_of_a_queue_are_never_used_again(tmp_path, driver, spawn, engine):
-    """After all messages are deleted, the next one gets a higher id, on sqlite3 and on Turso."""
+    """Processes on sqlite3 or Turso take turns to insert a message into a queue's file and then
+    empty the table. Each new message gets a higher id than the deleted one before it.
+    """
     path = tmp_path / "localqueue.sqlite"
     async with StoreFile(tmp_path, QUEUE, driver=driver):
         pass

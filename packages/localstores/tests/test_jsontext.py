@@ -51,8 +51,8 @@ def rewritten(value):
 @example([2**63, 2**64 - 1, 2**64, -(2**63), -(2**63) - 1, 10**300])
 @example({"\U0001f600": 1, "\uffff": 2, "z": 3, "Z": 4, "": 5, "\x00": 6, "\x7f\u2028/": 7})
 def test_dumps_writes_canonical_json(value):
-    """For any value, `dumps` writes compact JSON with sorted keys, unescaped non-ASCII characters
-    and the format's number notation.
+    """For any JSON value, `dumps` writes the same canonical text as a reference implementation:
+    compact, with sorted keys and with non-ASCII characters unescaped.
     """
     assert rewritten(value) == dumps(value)
 
@@ -62,7 +62,9 @@ def test_dumps_writes_canonical_json(value):
 @example([0.00001, 1e-6, "e-", {"b": -0.0, "a": 2**64}])
 @example({"b": [[[]]], "a": "\x00\u2028"})
 def test_rewrite_agrees_with_dumps(value):
-    """For any parsed value, the faster `rewrite` returns the same text as `dumps`."""
+    """`rewrite` is a faster `dumps` for values that were just parsed from JSON. For any such value,
+    both return the same text.
+    """
     parsed = parse(json.dumps(value))
     assert dumps(parsed) == rewrite(parsed)
 

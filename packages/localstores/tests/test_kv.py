@@ -59,8 +59,8 @@ async def test_an_invalid_value_is_rejected(kv):
 
 
 async def test_put_validates_key_then_value_then_version(kv):
-    """With several invalid arguments, `put` reports the key first, then the value, then
-    the token.
+    """`put` is called with several invalid arguments at once. Its error names only the first
+    invalid one, in the order key, value, `if_version`.
     """
     with pytest.raises(LocalStoreError, match="the key"):
         await kv.put("/", "no bytes", if_version="no token")
@@ -158,8 +158,8 @@ async def test_if_version_needs_the_current_version(kv, clock):
 
 
 async def test_a_version_does_not_outlive_its_entry(kv):
-    """After a key is deleted, its old version token matches nothing, even if the key is
-    put again.
+    """An entry's version is read, and the entry is deleted. A write with that version as
+    `if_version` returns False, even after the key is put again with the same value.
     """
     await kv.put("k", b"1")
     version = (await kv.get("k")).version
@@ -208,8 +208,8 @@ async def test_clear_deletes_every_entry(kv):
 
 
 async def test_an_expired_version_token_fails_without_a_query(tmp_path, driver, clock):
-    """A conditional `put` or `delete` with an expired entry's token returns False without reading
-    the database.
+    """An entry's version is read, and then the entry's TTL runs out. `put` and `delete` with that
+    version as `if_version` return False without a query, so they do so even on a closed store.
     """
     async with LocalKv(tmp_path, driver=driver, clock=clock) as kv:
         await kv.put("k", b"v", ttl=1)
@@ -235,8 +235,8 @@ async def test_scan_prefix_returns_matching_keys_in_order(kv):
 
 
 async def test_paging_is_stable_under_concurrent_changes(kv):
-    """Paging returns each original key once, although keys behind the cursor are added
-    and deleted.
+    """A caller reads keys page by page with `scan_prefix`. Between pages, it adds and deletes keys
+    in the range that it has already read. Each original key is still returned exactly once.
     """
     for number in range(100, 200, 2):
         await kv.put(f"k:{number}", b"v")
@@ -254,8 +254,8 @@ async def test_paging_is_stable_under_concurrent_changes(kv):
 
 
 async def test_expired_rows_do_not_count_for_a_page(kv, clock):
-    """`scan_prefix` fills a page with live rows, and returns a cursor only if another live row
-    follows.
+    """Every second entry has expired. `scan_prefix` still returns a full page of unexpired entries,
+    and gives no `next_cursor` when only expired entries remain.
     """
     for number in range(20):
         await kv.put(f"k{number:02}", b"v", ttl=1 if number % 2 else None)
@@ -280,9 +280,9 @@ async def test_a_cursor_belongs_to_its_prefix(kv):
             assert code(caught) == "INVALID_INPUT"
 
 
-async def test_scan_prefix_limit(kv):
-    """`limit` defaults to 1,000 and has no maximum. 0 returns an empty page and the same cursor,
-    and invalid values are rejected.
+async def test_scan_prefix_limit_sets_the_page_size(kv):
+    """With 1,100 matching keys, `scan_prefix` returns 1,000 by default, all of them with a huge
+    `limit`, and none with `limit=0`. A negative or non-integer `limit` raises INVALID_INPUT.
     """
     await asyncio.gather(*(kv.put(f"k:{n:04}", b"") for n in range(1100)))
     page = await kv.scan_prefix("k:")

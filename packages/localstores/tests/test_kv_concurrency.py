@@ -56,7 +56,9 @@ def test_conditional_writes_are_atomic_across_processes(tmp_path, driver, spawn)
 
 @pytest.mark.slow
 def test_processes_that_open_together_all_succeed(tmp_path, driver, spawn):
-    """A process that is still opening or closing is not mistaken for an incompatible driver."""
+    """Four processes on the same driver repeatedly open one store, put a key and close the store,
+    all at the same time. No call fails, and every key is stored.
+    """
     actors = [spawn("actor.py", "kv", driver, tmp_path) for _ in range(4)]
     rounds = 20
     for turn in range(rounds):
@@ -70,8 +72,8 @@ def test_processes_that_open_together_all_succeed(tmp_path, driver, spawn):
 
 
 async def test_a_concurrent_checkpoint_is_not_reported_as_damage(tmp_path, monkeypatch):
-    """If the file changes during the integrity check before opening, the check runs again and
-    passes.
+    """`open` checks a file's integrity while the file is half written, as during another process's
+    checkpoint. `open` notices that the file changed during the check, checks again and succeeds.
     """
     async with LocalKv(tmp_path) as kv:
         await kv.put("k", b"v" * 20_000)

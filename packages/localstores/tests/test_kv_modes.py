@@ -12,7 +12,9 @@ from alkstore_localstores import LocalKv, LocalStoreError
 
 @pytest.mark.parametrize("driver", ["sqlite3", "turso"])
 async def test_both_modes_use_one_format(tmp_path, driver):
-    """A store reads the same entries whether it is reopened with or without `multiprocess`."""
+    """A store is opened alternately with `multiprocess=True` and `multiprocess=False`, and gets one
+    more entry each time. Each mode sees the entries that the other wrote.
+    """
     for count, multiprocess in enumerate((True, False, True, False), 1):
         async with LocalKv(tmp_path, driver=driver, multiprocess=multiprocess) as kv:
             await kv.put(f"k{count}", b"v")
@@ -21,7 +23,9 @@ async def test_both_modes_use_one_format(tmp_path, driver):
 
 @pytest.mark.parametrize("multiprocess", [True, False])
 async def test_turso_modes_never_share_a_file(tmp_path, multiprocess):
-    """On Turso, opening a file in one process mode fails while it is open in the other mode."""
+    """A store is open on Turso with `multiprocess=True` or `False`. Opening the same file with the
+    opposite setting raises an error.
+    """
     async with LocalKv(tmp_path, driver="turso", multiprocess=multiprocess):
         with pytest.raises(LocalStoreError, match="single-process"):
             await LocalKv(tmp_path, driver="turso", multiprocess=not multiprocess).open()
@@ -41,8 +45,9 @@ async def test_single_process_turso_excludes_other_processes(tmp_path):
 
 
 async def test_the_store_checkpoints_its_own_log(tmp_path, monkeypatch):
-    """On a SQLite version whose automatic checkpoints are unsafe, the write-ahead log
-    stays small.
+    """On a SQLite version whose automatic checkpoints are unsafe, `LocalKv` checkpoints the
+    write-ahead log itself. With a threshold of 100 KB, the log is under 200 KB after 600 KB of
+    writes.
     """
     monkeypatch.setattr(sqlite3, "sqlite_version_info", (3, 40, 1))
     monkeypatch.setattr(_sqlite_wal, "CHECKPOINT_BYTES", 100_000)

@@ -43,14 +43,18 @@ def test_a_version_token_has_the_documented_encoding():
 
 
 def test_a_cursor_has_the_documented_encoding():
-    """A cursor encodes compact JSON with a version, the prefix and the last key."""
+    """The paging cursor of a key scan decodes to compact JSON with three fields: a format version,
+    the scanned prefix and the last key returned.
+    """
     assert decode(cursor_after("a:", "a:b")) == '{"version":1,"prefix":"a:","last_key":"a:b"}'
 
 
 @pytest.mark.slow
 @given(KEYS, st.text(), st.none() | st.integers(-(2**63), I64_MAX))
 def test_a_version_token_round_trips(key, backend, expires_at):
-    """`read_version` returns the version and expiry that a token was made from, for any text."""
+    """`version_token` packs an entry's key, version and expiry into one string. For any such
+    values, `read_version` gets the same version and expiry back.
+    """
     assert read_version(version_token(key, backend, expires_at), key) == (backend, expires_at)
 
 
@@ -62,8 +66,8 @@ def test_a_cursor_round_trips(prefix, last_key):
 
 @given(KEYS, st.integers(0), st.characters())
 def test_a_changed_token_is_refused_or_still_of_this_key(key, place, char):
-    """With one character changed, a token either raises `LocalStoreError` or still
-    names its key.
+    """One character of an entry's encoded version token is replaced at random. `read_version`
+    either raises `LocalStoreError`, or accepts a token that still contains the original key.
     """
     token = version_token(key, "0f" * 16, None)
     place %= len(token)
@@ -82,7 +86,9 @@ def test_a_changed_token_is_refused_or_still_of_this_key(key, place, char):
     ],
 )
 def test_a_token_may_have_reordered_extra_or_optional_fields(fields):
-    """`read_version` accepts fields in any order, unknown fields, and a missing expiry."""
+    """A version token is encoded JSON. `read_version` accepts one whose fields are reordered, that
+    has an unknown field, or that lacks the expiry field.
+    """
     assert read_version(encode(fields), "k") == ("v", None)
 
 
@@ -129,8 +135,8 @@ GOOD = {"format": 1, "key": "k", "backendVersion": "v", "expiresAtMillis": None}
     ],
 )
 def test_a_malformed_version_token_is_rejected(token):
-    """Bad base64, bad JSON, wrong field types, another format or another key raise
-    INVALID_INPUT.
+    """`read_version` raises INVALID_INPUT for a version token that is not valid base64 or JSON, has
+    a missing or invalid field, or was made for a different key.
     """
     with pytest.raises(LocalStoreError) as caught:
         read_version(token, "k")
@@ -159,7 +165,9 @@ def test_a_malformed_cursor_is_rejected(token):
 
 
 def test_non_canonical_base64_is_rejected():
-    """A token whose unused trailing bits are set is rejected, although it decodes to valid JSON."""
+    """The unused bits in the last base64 character of a version token are changed. `read_version`
+    rejects the altered token, although it decodes to the same JSON as the original.
+    """
     content = b'{"format":1,"key":"k","backendVersion":"v"} '
     token = encode(content)
     assert len(content) % 3 == 2

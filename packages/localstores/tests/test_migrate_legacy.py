@@ -127,7 +127,9 @@ def test_an_open_wal_or_shm_file_blocks_migration(state, refuses, suffix):
 
 
 def test_a_running_owner_is_refused(state, refuses):
-    """`migrate_legacy` raises while a queue owner holds the state directory's lock."""
+    """While a queue server holds the lock on its state directory, `migrate_legacy` on that
+    directory raises an "already owned" error.
+    """
     with OwnerLock(StateDirectory(state)):
         refuses(match="already owned")
 

@@ -98,7 +98,9 @@ async def test_a_new_file_obeys_the_umask(tmp_path, driver):
 
 
 async def test_a_closed_store_is_one_file(home, path):
-    """After a store on sqlite3 is closed, only the database file is left in its directory."""
+    """While a store is open on sqlite3, its directory also contains a lock file. After `close`,
+    only the database file is left.
+    """
     async with LocalKv(home) as kv:
         await kv.put("k", b"v")
         assert (home / "localkv.sqlite-tshm").stat().st_size == 0
@@ -146,8 +148,8 @@ async def test_another_format_in_the_wal_is_refused(home, path, refuses, index, 
 
 
 async def test_an_uncommitted_format_marker_is_ignored(path, refuses, tmp_path):
-    """If a crash left an uncommitted marker and a rollback journal, `open` goes by the committed
-    marker and rejects the file.
+    """A file has the unsupported format `localkv.v1`. A crashed transaction wrote `localkv.v2` into
+    it without committing. `open` goes by the committed format, and rejects the file.
     """
     source = tmp_path / "db"
     make(source, *marked("localkv.v1"), "CREATE TABLE t (a)")
@@ -260,7 +262,9 @@ async def test_a_conflicting_schema_is_refused(path, refuses, statements):
     ],
 )
 async def test_a_database_without_a_format_is_adopted(home, path, driver, statements):
-    """`open` adds its marker and tables to a database that lacks them, and keeps other tables."""
+    """The store's path holds an empty file, or a SQLite database without the store's tables. `open`
+    makes it a working `localkv.v2` store, and keeps any unrelated table.
+    """
     if statements:
         make(path, *statements)
     else:
@@ -278,8 +282,8 @@ async def test_a_database_without_a_format_is_adopted(home, path, driver, statem
 
 @pytest.mark.parametrize("there", [True, False], ids=["empty", "missing"])
 async def test_a_wal_without_its_database_is_refused(home, path, refuses, there):
-    """`open` raises if the database is missing or empty but its write-ahead log has commits, which
-    SQLite would delete.
+    """The database file is missing or empty, but a write-ahead log with commits lies beside it.
+    `open` raises an error, because SQLite would otherwise delete that log.
     """
     make(path, "PRAGMA journal_mode=wal")
     with contextlib.closing(sqlite3.connect(path, isolation_level=None)) as connection:
@@ -423,7 +427,9 @@ async def test_a_store_is_created_without_hard_links(home, path, driver, no_link
 
 
 async def test_the_wal_is_checked_without_hard_links(path, refuses, tmp_path, no_links):
-    """Without hard links, `open` still rejects a wrong format marker in the write-ahead log."""
+    """On a file system without hard links, a database's write-ahead log records the unsupported
+    format `localkv.v1`. `open` still finds that format and rejects the database.
+    """
     source = tmp_path / "other" / "db"
     make(source, "PRAGMA journal_mode=wal")
     with contextlib.closing(sqlite3.connect(source, isolation_level=None)) as connection:
@@ -472,7 +478,9 @@ async def test_the_directories_of_a_store_are_durable(tmp_path, driver, synced):
 
 
 def test_the_directories_of_an_owner_are_durable(tmp_path, synced):
-    """New state and token directories are fsynced, and only the token directory is private."""
+    """When a queue server creates its state directory or its directory of bearer tokens, the parent
+    of each new directory is fsynced. The token directory gets the mode 700, but its parents do not.
+    """
     with OwnerLock(StateDirectory(tmp_path / "a" / "b")):
         assert synced == [tmp_path, tmp_path / "a"]
     synced.clear()

@@ -105,8 +105,8 @@ async def test_a_dangling_legacy_symlink_blocks_its_queue(tmp_path):
 
 
 async def test_a_state_directory_has_one_owner(tmp_path):
-    """A second owner fails to start, with the first one's process id, and the first
-    keeps working.
+    """While one `QueueOwner` runs on a state directory, starting a second there raises an error
+    with the first one's process id. The first keeps working.
     """
     async with QueueOwner(tmp_path) as owner:
         await owner.create("jobs")
@@ -144,8 +144,8 @@ async def test_a_deleted_queue_is_gone(owner, tmp_path):
 
 
 async def test_delete_waits_for_running_operations(owner, tmp_path):
-    """`delete` rejects new users of a queue at once, and removes it only after current users
-    finish.
+    """`QueueOwner.delete` is called while a caller is still using the queue. New calls on the queue
+    are rejected at once, but its files are removed only after that caller has finished.
     """
     token = await owner.create("jobs")
     async with owner.use("jobs") as queue:
@@ -174,7 +174,10 @@ async def test_a_queue_that_is_being_deleted_gets_401(served):
 
 
 async def test_start_finishes_an_interrupted_deletion(tmp_path):
-    """The next start removes the directory and token that an interrupted deletion left behind."""
+    """The deletion of a queue was interrupted just after its directory was renamed. When a
+    `QueueOwner` next starts, it removes that directory and the queue's token file, and keeps the
+    other queue.
+    """
     async with QueueOwner(tmp_path) as owner:
         await owner.create("jobs")
         await owner.create("kept")
@@ -187,8 +190,8 @@ async def test_start_finishes_an_interrupted_deletion(tmp_path):
 
 
 async def test_a_failed_directory_removal_still_deletes_the_queue(tmp_path, monkeypatch):
-    """If `delete` cannot remove the files, it raises but revokes the token. The next start removes
-    the leftovers.
+    """`QueueOwner.delete` cannot remove a queue's directory. It raises an error, but the queue is
+    no longer listed and its bearer token is deleted. A restart removes the leftover files.
     """
 
     def refuse(path) -> None:
@@ -226,7 +229,9 @@ async def test_deleting_a_symlinked_queue_keeps_its_target(tmp_path):
 
 
 async def test_close_waits_for_running_operations(tmp_path, driver):
-    """`close` rejects new operations, waits for running ones, and releases the directory's lock."""
+    """`QueueOwner.close` is called while a caller is using a queue. It rejects new calls at once,
+    waits for that caller, and then releases the lock on the state directory.
+    """
     owner = QueueOwner(tmp_path, driver=driver)
     await owner.start()
     await owner.create("jobs")
@@ -288,8 +293,8 @@ async def test_a_cancelled_deletion_is_not_left_half_done(tmp_path):
 
 
 async def test_a_cancelled_creation_is_not_left_half_done(owner, monkeypatch):
-    """A cancelled `create` still registers the queue, and a later `create` does not
-    open it again.
+    """`QueueOwner.create` is cancelled while it opens the new queue. The queue is created all the
+    same, and a second `create` with that name reuses it instead of opening its file again.
     """
     opened = []
     reached, go_on = asyncio.Event(), asyncio.Event()
@@ -336,7 +341,9 @@ async def test_a_cancelled_close_closes_every_queue(tmp_path):
 
 @pytest.mark.parametrize("late", [False, True])
 async def test_a_cancelled_start_releases_the_directory(tmp_path, monkeypatch, late):
-    """After `start` is cancelled, early or while it opens queues, another owner can start."""
+    """`QueueOwner.start` is cancelled, either at once or while it opens the existing queues.
+    Another `QueueOwner` can then start on the same state directory.
+    """
     async with QueueOwner(tmp_path) as owner:
         await owner.create("jobs")
     opening = asyncio.Event()

@@ -13,8 +13,8 @@ from alkstore_localstores.owner.server import serving
 
 
 async def test_admin_commands_work_with_and_without_a_server(tmp_path, driver):
-    """Admin commands go through a running server's private Unix socket, and open the state
-    directory themselves if no server runs.
+    """The admin commands `create` and `stats` work whether or not a queue server is running. With a
+    server they use its private Unix socket, and without one they open its state directory directly.
     """
     state = tmp_path / "state"
     made = await asyncio.to_thread(ask, state, {"command": "create", "resource": "before"})

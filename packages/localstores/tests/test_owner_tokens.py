@@ -71,8 +71,9 @@ def test_a_symlinked_token_file_is_an_error(tmp_path):
 
 
 async def test_an_unusable_token_blocks_only_http_access_to_its_queue(tmp_path, caplog):
-    """With a world-readable token file, the owner still starts and counts the queue's messages. It
-    logs why and answers 401 until the mode is fixed.
+    """The file with one queue's bearer token is world-readable. The server still starts and can
+    count that queue's messages, but logs the problem and answers HTTP requests for the queue with
+    401 until the file is private again.
     """
     async with QueueOwner(tmp_path) as owner:
         await owner.create("good")
@@ -156,7 +157,10 @@ async def test_a_new_queue_after_a_failed_revocation_has_a_new_token(tmp_path, m
 
 
 async def test_a_token_survives_a_temporarily_missing_directory(tmp_path):
-    """If the queues' directory is missing at one start, their tokens work again when it returns."""
+    """A `QueueOwner` starts once while the directory with its queues is missing, as if unmounted.
+    After the directory is back and the `QueueOwner` restarts, a queue's old bearer token is
+    accepted again.
+    """
     async with QueueOwner(tmp_path) as owner:
         token = await owner.create("jobs")
     (tmp_path / "queue-owned").rename(tmp_path / "unmounted")

@@ -19,7 +19,9 @@ def require(owner, names):
 
 
 async def test_private_names_exist():
-    """The installed pyturso and uvicorn have the names that the driver and the server use."""
+    """The Turso driver and the queue server use private attributes of pyturso and uvicorn. Each of
+    those attributes exists in the installed versions.
+    """
     connection = turso.connect(":memory:")._conn
     require(connection, "close get_auto_commit")
     statement = connection.prepare_single("SELECT 1")

@@ -62,7 +62,9 @@ def test_send_requests_round_trip(payload, many):
 
 @given(texts, st.lists(texts, max_size=10), st.integers(1, 10), st.integers(1, 600))
 def test_other_requests_round_trip(receipt, receipts, count, seconds):
-    """Ack, nack, receive, renew, purge and stats requests are read back with the same arguments."""
+    """`read_request` recovers the operation and arguments that `write_request` encoded, for ack,
+    batch ack, nack, receive, renew, purge and stats requests.
+    """
     for operation in ("ack", "nack"):
         written = write_request(operation, receipt=receipt)
         assert Request(operation, (receipt,)) == read_request(written)
@@ -89,7 +91,9 @@ def test_received_messages_round_trip(messages):
 
 
 def test_a_message_at_the_depth_limit_round_trips():
-    """The deepest allowed payload can be sent and received, although the envelope adds nesting."""
+    """A payload is nested as deeply as a message may be. It survives encoding and decoding in a
+    `send` request and a `receive` response, although both wrap it in further levels of JSON.
+    """
     deepest = nested(127)
     payload = json_payload(deepest)
     assert Request("send", (payload,)) == read_request(write_request("send", message=payload))

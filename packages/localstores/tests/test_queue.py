@@ -38,8 +38,8 @@ async def test_stored_text_is_canonical(queue):
 
 
 async def test_a_sent_row_is_due_at_once(queue, clock):
-    """A new message's row is enqueued and visible at the current time, with no attempt
-    or receipt.
+    """After `send`, the message's row has the current time in `enqueued_at` and `visible_at`, an
+    attempt count of 0 and no receipt handle.
     """
     await queue.send(1)
     found = await rows(
@@ -209,8 +209,8 @@ async def test_a_non_string_receipt_is_rejected(queue):
 
 
 async def test_nack_makes_a_message_visible_at_once(queue):
-    """A nacked message is visible at once, keeps its attempt count, and can still be
-    acknowledged.
+    """After `nack`, a received message can be received again at once, as attempt 2. Calling `ack`
+    after `nack` with the same receipt still deletes the message.
     """
     await queue.send("x")
     (first,) = await queue.receive()
@@ -277,7 +277,9 @@ async def test_purge_deletes_all(queue):
 
 
 async def test_ids_are_never_used_again(queue):
-    """A message sent after `purge` has a higher id, so an older receipt cannot acknowledge it."""
+    """A message is received, the queue is purged, and a second message is sent. The second gets a
+    higher id than the first, so an `ack` with the first one's receipt does not delete it.
+    """
     await queue.send("before")
     (message,) = await queue.receive()
     await queue.purge()
@@ -435,8 +437,8 @@ async def test_each_message_goes_to_one_of_many_handles(tmp_path, driver, clock)
 
 
 async def test_a_cancelled_receive_leases_all_or_nothing(queue, clock):
-    """A cancelled `receive` leases all its messages or none, and all are visible after
-    the lease.
+    """`receive(5)` is cancelled while it runs. Either all five messages are leased or none is, and
+    all five can be received once the lease time has passed.
     """
     await queue.send_batch(range(5))
     task = asyncio.create_task(queue.receive(5))
@@ -460,7 +462,9 @@ async def test_messages_are_plain_values(queue):
 
 @pytest.mark.parametrize("huge", [10**5000, -(10**5000)], ids=["above", "below"])
 async def test_unprintable_integers_raise_the_usual_errors(queue, huge):
-    """`receive` and `renew` reject an integer of 5,000 digits with their usual error codes."""
+    """Given an integer of 5,000 digits, which Python refuses to print, `receive` raises
+    BINDING_SETUP_FAILED and `renew` raises INVALID_INPUT, as for any argument that is out of range.
+    """
     assert await code_of(queue.receive(huge)) == "BINDING_SETUP_FAILED"
     assert await code_of(queue.renew("1:x", huge)) == "INVALID_INPUT"
 

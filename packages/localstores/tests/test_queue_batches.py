@@ -39,7 +39,9 @@ async def test_an_empty_batch_returns_no_outcomes(queue):
 
 
 async def test_ack_batch_fails_only_stale_receipts(queue, clock):
-    """In `ack_batch`, a stale receipt fails, while current, repeated and unknown ones succeed."""
+    """`ack_batch` is given valid, repeated and unknown receipts, and one whose message has since
+    been delivered again. Only that outdated receipt is reported as "failed".
+    """
     await queue.send_batch(range(12))
     stale = (await queue.receive())[0].receipt_handle
     clock.now += LEASE
@@ -54,7 +56,9 @@ async def test_ack_batch_fails_only_stale_receipts(queue, clock):
 
 
 async def test_a_failed_chunk_of_a_batch_affects_only_its_own_items(queue):
-    """If one chunk of ten in `send_batch` fails, its items are "unknown" and the rest are sent."""
+    """`send_batch` stores 25 messages in chunks of ten, and an insert in the second chunk fails.
+    That chunk's ten messages get the status "unknown", and the other 15 are stored.
+    """
     await change(
         queue,
         "CREATE TRIGGER refuse BEFORE INSERT ON messages WHEN new.payload_data = '15'"

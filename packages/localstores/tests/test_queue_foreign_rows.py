@@ -117,8 +117,9 @@ class Growing(set):
 
 
 async def test_concurrently_found_broken_rows_hide_no_message(queue):
-    """`receive` still finds the valid message if the set of known broken rows grows
-    while it runs.
+    """Five undecodable rows precede one valid message. While `receive` runs, those rows are added
+    to the set of rows to skip, as a concurrent call would do. `receive` still returns the valid
+    message.
     """
     await queue.send_batch(range(6))
     await change(queue, "UPDATE messages SET payload_type = 'odd' WHERE id < 6")

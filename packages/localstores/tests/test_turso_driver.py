@@ -73,7 +73,9 @@ def test_a_locked_database_is_classified_as_busy(connection, tmp_path):
 
 
 def test_a_retained_exception_holds_no_lock(tmp_path):
-    """A closed connection releases its file lock even while one of its exceptions is referenced."""
+    """A statement on a Turso connection fails, and the caller keeps the exception object. Closing
+    the connection still releases its file lock.
+    """
     path = tmp_path / "db"
     connection = TursoConnection(str(path), "multiprocess_wal")
     connection.execute("CREATE TABLE t (a)")
