@@ -17,6 +17,8 @@ assert any(found is holder for found in gc.{search})
 
 @pytest.mark.parametrize("search", ["get_objects()", "get_referrers(holder[0])"])
 def test_searches_find_objects_from_before_the_freeze(search):
-    """Hypothesis fails a test if it finds no referrer of its random generator."""
+    """After the `frozen_heap` pytest plugin has frozen the garbage collector's heap,
+    `gc.get_objects` and `gc.get_referrers` still find objects that were created earlier.
+    """
     command = [sys.executable, "-c", PROGRAM.format(search=search)]
     subprocess.run(command, cwd=Path(__file__).parents[1], check=True)

@@ -44,46 +44,61 @@ def run(tmp_path, monkeypatch):
 
 
 def test_an_unmarked_failure_is_final(run):
-    """A test that would pass on its second run does not get one."""
+    """When a test without the `realtime` marker fails, the CI script does not retry it, and the run
+    fails.
+    """
     assert (1, [1, 1]) == run(("other", 1), ("realtime", 0))
 
 
 def test_a_realtime_failure_is_retried_and_reported(run, capsys):
-    """Only the failed test runs again, and the summary names it."""
+    """When a test marked `realtime` fails once, the CI script reruns only that test. The run then
+    passes, and its output reports the test as flaky.
+    """
     assert (0, [2, 1, 1]) == run(("realtime", 1), ("realtime", 0), ("other", 0))
     assert "FLAKY, passed only on retry: cases test_0\n" in capsys.readouterr().out
 
 
 def test_a_retry_does_not_hide_another_failure(run):
-    """The run fails even though the marked test passes on its second run."""
+    """A test marked `realtime` fails and then passes on its retry, and an unmarked test fails too.
+    The CI run still fails.
+    """
     assert (1, [2, 1]) == run(("realtime", 1), ("other", 1))
 
 
 def test_there_is_one_retry(run):
-    """A marked test that fails twice fails the run."""
+    """A test marked `realtime` that keeps failing is retried only once, and the CI run fails."""
     assert (1, [2]) == run(("realtime", 2))
 
 
 def test_many_failures_are_not_retried(run):
-    """More than three failures are not put down to a busy machine."""
+    """When four tests marked `realtime` fail in one run, the CI script retries none of them, and
+    the run fails.
+    """
     assert (1, [1] * 4) == run(*[("realtime", 1)] * 4)
 
 
 def test_retries_can_be_turned_off(run, monkeypatch):
-    """With ALKSTORE_TEST_RETRY=off a marked test runs once."""
+    """With `ALKSTORE_TEST_RETRY=off`, a failing test marked `realtime` is not retried, and the CI
+    run fails.
+    """
     monkeypatch.setenv("ALKSTORE_TEST_RETRY", "off")
     assert (1, [1]) == run(("realtime", 1))
 
 
 def test_the_release_turns_retries_off():
-    """Both workflows that the release calls run without retries."""
+    """For a release, the GitHub workflows `tests.yml` and `wheels.yml` both run with
+    `ALKSTORE_TEST_RETRY` set to `off`, so no failed test is retried.
+    """
     assert 'tests.yml\n    with:\n      retry: "off"\n' in (WORKFLOWS / "release.yml").read_text()
     for name, value in {"tests.yml": "${{ inputs.retry }}", "wheels.yml": '"off"'}.items():
         assert f"\nenv:\n  ALKSTORE_TEST_RETRY: {value}\n" in (WORKFLOWS / name).read_text()
 
 
 def test_a_marker_in_a_shared_fixture_selects_every_file(tmp_path):
-    """A test that is slow only through a fixture's parameter is not left out."""
+    """To find slow tests, `run_tests.select` normally picks only the test files that mention the
+    marker. If a helper module mentions it too, the whole folder is selected, since any test might
+    use that helper.
+    """
     (tmp_path / "test_marked.py").write_text("@pytest.mark.slow")
     (tmp_path / "test_plain.py").touch()
     assert [tmp_path / "test_marked.py"] == run_tests.select(tmp_path, "mark.slow")
@@ -95,7 +110,9 @@ def test_a_marker_in_a_shared_fixture_selects_every_file(tmp_path):
     "marks", [(), ("slow",), ("alone",), ("alone", "slow"), ("slow", "repeat")]
 )
 def test_each_test_runs_in_one_environment(marks):
-    """Whatever its markers, exactly one of a package's environments selects a test."""
+    """Whichever of the markers `slow`, `alone` and `repeat` a test has, exactly one of the tox
+    environments `core`, `core-slow`, `alone` and `repeats` selects it.
+    """
     names = {name: name in marks for name in ("alone", "repeat", "slow")}
     defaults = {"with_slow": False, "marked": None, "mentioning": None}
     selected = [

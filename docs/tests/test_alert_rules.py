@@ -142,8 +142,8 @@ def test_each_rule_fires_and_stays_quiet(promtool, tmp_path):
 
 
 def test_the_cases_use_real_series(scrape):
-    """Every metric in the alert rules is in a real scrape, with the labels that the
-    test cases use.
+    """Each metric that the documented alert rules use appears in alkstore's real metrics output,
+    with the same labels as in the sample data that the rules are tested on.
     """
     used = {series(name, labels) for _, _, name, labels, *_ in CASES if name != "up"}
     assert used <= {line.rpartition(" ")[0] for line in scrape.splitlines()}

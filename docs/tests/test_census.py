@@ -66,7 +66,9 @@ async def test_demo_counts_correctly_despite_a_killed_worker(engine, tmp_path, r
 
 
 def test_demo_fails_without_once(tmp_path):
-    """The kill really repeats a job: without `once`, the checks find files counted twice."""
+    """If the `once` guard is removed from the census demo, the job of its killed worker is counted
+    twice, and the demo's own checks fail. This shows that the kill really repeats a job.
+    """
     broken = shutil.copytree(CENSUS, tmp_path / "broken")
     source = (broken / "census.py").read_text()
     (broken / "census.py").write_text(source.replace('await current_job().once(tx, "add")', "True"))

@@ -33,7 +33,9 @@ def test_the_page_lists_every_property_and_requirement():
 
 
 def test_every_property_cites_an_existing_source():
-    """Each property's `decided` field names a section of the contract or a decision record."""
+    """Each property of the conformance suite names its source in its `decided` field. That source
+    is an existing section of the engine contract, or an existing decision record.
+    """
     decisions = {
         f"decision {path.name[:3]}"
         for path in (ROOT / "docs/internals/decisions").glob("[0-9]*.md")
@@ -44,12 +46,14 @@ def test_every_property_cites_an_existing_source():
 
 @pytest.mark.parametrize("item", BACKLOG, ids=range(1, len(BACKLOG) + 1))
 def test_each_backlog_entry_has_properties(item):
-    """Each requirement in the specification's backlog is covered by properties that exist."""
+    """`BACKLOG` lists the specification's requirements for engines. Each of them refers to at least
+    one existing property of the conformance suite.
+    """
     assert ids_of(item, list(manifest()))
 
 
 def test_the_backlog_is_complete():
-    """`BACKLOG` has all 23 distinct requirements of the specification."""
+    """`BACKLOG`, which lists the specification's requirements for engines, has 23 entries."""
     assert 23 == len({item.wanted for item in BACKLOG})
 
 

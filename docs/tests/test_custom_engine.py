@@ -38,8 +38,8 @@ def excerpts():
 
 @pytest.mark.timeout(600)
 def test_following_the_guide_builds_a_conforming_engine(tmp_path):
-    """Running the guide's steps builds an engine whose report conforms and that imports no SQL
-    module.
+    """Following the guide to writing an engine, step by step, produces an engine that passes the
+    conformance suite and imports no SQL module.
     """
     here = tmp_path / "newcomer"
     here.mkdir()

@@ -33,8 +33,10 @@ async def page(request):
 
 
 @pytest.mark.parametrize("page", [BOUNDED], ids=["bounded"], indirect=True)
-async def test_runs_every_minute(page):
-    """With an edit every ten seconds, the guide's bounded example reindexes once a minute."""
+async def test_continuous_edits_are_reindexed_every_minute(page):
+    """A document is edited every ten seconds. The debouncing guide's example that limits the total
+    delay still reindexes it once a minute.
+    """
     runs = []
     for second in range(0, 241, 10):
         await page.save(7, second)
@@ -45,7 +47,9 @@ async def test_runs_every_minute(page):
 
 @both_examples
 async def test_retry_sees_the_last_edit(page):
-    """An old job that is retried after the new one does not index old text."""
+    """In the debouncing guide's examples, a reindex job fails, and is retried only after the job
+    for a later edit has run. The search index still ends up with the latest text.
+    """
     page.index = None  # The index is down.
     await page.save(7, "old")
     await page.clock.advance(60)
@@ -62,7 +66,9 @@ async def test_retry_sees_the_last_edit(page):
 
 @both_examples
 async def test_slow_run_does_not_overwrite_the_last_edit(page):
-    """A job that has read old text keeps the next job waiting until it has written it."""
+    """In the debouncing guide's examples, a document is edited while a slow job is indexing its old
+    text. The next job waits for the slow one, so the index ends up with the new text.
+    """
     has_read, may_write = threading.Event(), threading.Event()
 
     class SlowIndex(dict):

@@ -96,6 +96,6 @@ def test_example_runs_cleanly(page, blocks, tmp_path, request):
 
 
 @pytest.mark.parametrize("target", commands())
-def test_make_target(target):
-    """A `make` command of the documentation is a target of the Makefile."""
+def test_each_documented_make_target_exists(target):
+    """Each `make` command in the documentation names a target that exists in the Makefile."""
     assert re.search(rf"^{target}:", (ROOT / "Makefile").read_text(), flags=re.MULTILINE)

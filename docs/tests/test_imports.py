@@ -10,7 +10,9 @@ FROM_SUBMODULE = re.compile(r"from alkstore_core\.[\w.]+ import (\([^)]*|[\w, ]*
 
 
 def test_app_comes_from_the_top_level_package():
-    """Every page and example application has `from alkstore_core import App`."""
+    """No documentation page or example application imports `App` from a submodule of
+    `alkstore_core`.
+    """
     wrong = [
         path.relative_to(ROOT).as_posix()
         for path in [*PAGES, *ROOT.glob("docs/examples/*/*.py")]

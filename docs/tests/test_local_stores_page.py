@@ -29,7 +29,9 @@ def test_each_documented_command_parses(line):
 
 
 def test_the_documented_binding_is_valid():
-    """`queue_binding` reads the documented `export` line as the binding of the queue `jobs`."""
+    """The page on the local queue server shows an `export` line that configures the queue `jobs`.
+    `queue_binding` parses that variable, and returns the queue's URL.
+    """
     (shown,) = re.findall(r"^export (\w+_BINDING=.+)$", SERVER.read_text(), re.MULTILINE)
     (assignment,) = shlex.split(shown)
     name, _, value = assignment.partition("=")

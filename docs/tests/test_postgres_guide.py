@@ -40,7 +40,9 @@ async def test_each_documented_query_runs(postgres_url, query):
 
 
 async def test_query_finds_open_publishers(postgres_url):
-    """The guide's `pg_locks` query lists a session with an uncommitted publish until it commits."""
+    """The Postgres guide's `pg_locks` query lists a session that has published an event in an open
+    transaction, and no longer lists it after the commit.
+    """
     (query,) = [query for query in QUERIES if "pg_locks" in query]
     connection = await asyncpg.connect(postgres_url)
     async with PostgresStore(postgres_url) as store:
@@ -53,7 +55,9 @@ async def test_query_finds_open_publishers(postgres_url):
 
 
 async def test_query_copies_the_sequences(postgres_url):
-    """The statements that the query returns give restarted sequences their values back."""
+    """The Postgres guide has a query that generates `setval` statements for moving to another
+    server. After alkstore's id sequences are reset, running those statements repairs them.
+    """
     (query,) = [query for query in QUERIES if "setval" in query]
     connection = await asyncpg.connect(postgres_url)
     async with PostgresStore(postgres_url) as store:
@@ -102,7 +106,9 @@ def test_each_documented_command_succeeds(postgres_url):
 
 
 def test_pgbouncer():
-    """The pooler guide's PgBouncer configuration has the pool mode that the engine's tests use."""
+    """The PgBouncer configuration in the documentation has the same `pool_mode` as the PgBouncer
+    that the Postgres engine is tested with.
+    """
     (body,) = [body for _, _, body in fences(POOLERS, "ini")]
     shown = configparser.ConfigParser()
     shown.read_string(body)

@@ -34,7 +34,9 @@ def test_the_files_agree():
 
 
 def test_included_files_are_linked():
-    """A reader of the plain Markdown, where includes are empty, can reach each file."""
+    """The production guide also links to each file that it embeds with `literalinclude`, since
+    embedded files do not show in plain Markdown.
+    """
     page = (ROOT / "docs/operations/going-to-production.md").read_text(encoding="utf-8")
     for path in re.findall(r"\{literalinclude\} (\S+)", page):
         assert f"]({path})" in page
@@ -42,7 +44,9 @@ def test_included_files_are_linked():
 
 @pytest.mark.slow
 def test_the_containers_commands(tmp_path):
-    """The worker passes its health check, logs only JSON, and stops cleanly at SIGTERM."""
+    """A worker started with the example Dockerfile's `CMD` passes that file's `HEALTHCHECK`, logs
+    only JSON, and exits with 0 on SIGTERM.
+    """
     text = find("Dockerfile", r"^CMD (.+)").replace("8081", "0")
     program, *arguments = json.loads(re.sub(r"0(\.0){3}", "127.0.0.1", text))
     with subprocess.Popen(

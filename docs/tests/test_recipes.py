@@ -25,7 +25,9 @@ CHANGES = {
 
 @pytest.mark.parametrize(("line", "source"), [(at, body) for at, _, body in fences(PAGE, "python")])
 def test_each_recipe_runs_on_postgres(line, source, postgres_url, tmp_path):
-    """Each recipe runs on Postgres after changing only its store and its primary key type."""
+    """Each Python example on the recipes page also runs on Postgres, with only its store and its
+    primary key type changed.
+    """
     for old, new in CHANGES.items():
         source = source.replace(old, new)
     done = subprocess.run(
@@ -42,7 +44,9 @@ def test_each_recipe_runs_on_postgres(line, source, postgres_url, tmp_path):
 
 
 async def test_retention_leaves_tasks_alone():
-    """After 31 days, the clean-up deletes plain dead jobs, and changes no job of another queue."""
+    """The recipes page's `clean_up` function deletes 31-day-old dead jobs from plain queues and
+    outboxes. It changes no job that belongs to a task or to Celery.
+    """
     source = next(body for _, _, body in fences(PAGE, "python") if "def clean_up" in body)
     module, recipe = ast.parse(source), {"__name__": "recipe"}
     module.body.pop()  # The demonstration, which opens the page's own store.

@@ -99,14 +99,16 @@ def test_every_exported_name_is_documented(module, listed):
 
 @pytest.mark.parametrize("recording", RECORDINGS, ids=lambda path: path.parent.name)
 def test_every_released_name_is_documented(recording, listed):
-    """The reference has each name that a release recorded, apart from those with an underscore."""
+    """Each public name that an earlier release exported is in the API reference."""
     keys = (key.partition(":") for key in json.loads(recording.read_text(encoding="utf-8")))
     names = {f"{module}.{member.partition('.')[0]}".rstrip(".") for module, _, member in keys}
     assert [] == [n for n in sorted(names) if "._" not in n and not is_documented(n, listed)]
 
 
 def test_guides_import_only_listed_names(listed):
-    """Guides, READMEs and examples import each name by the path under which it is listed."""
+    """Each alkstore name that a guide, README or example imports is listed in the API reference
+    under the same import path.
+    """
     found = {path: imports(path.read_text(encoding="utf-8")) for path in GUIDES}
     assert "alkstore_core.App" in found[ROOT / "README.md"]
     assert {} == {path: names - listed for path, names in found.items() if names - listed}
@@ -122,5 +124,7 @@ def test_guides_import_only_listed_names(listed):
     ],
 )
 def test_each_form_of_import_is_found(text, expected):
-    """The check sees renamed, parenthesized, star and plain imports, and ignores comments."""
+    """The `imports` helper, which extracts alkstore imports from the documentation, recognises
+    plain, renamed, parenthesized and star imports, and ignores comments.
+    """
     assert expected == imports(text)

@@ -19,8 +19,8 @@ def enqueue(path):
 
 
 def test_the_removal_script_drops_only_alkstores_tables(tmp_path):
-    """After the page's removal script, only the application's table remains. That table can be
-    renamed, and alkstore can be added again.
+    """The documented script for removing alkstore leaves only the application's own table. The
+    database still works afterwards: that table can be renamed, and alkstore can be set up again.
     """
     path = tmp_path / "app.db"
     (script,) = [body for _, _, body in fences(PAGE, "sql")]

@@ -30,8 +30,10 @@ def start_of(pattern):
     return re.split("[A-Z]", pattern)[0]
 
 
-def test_headers():
-    """The page lists every header of both packages, and no other."""
+def test_the_page_lists_every_header():
+    """The stored-state page lists exactly the job headers that core's `stored_names` module
+    defines. These include all that the Celery package defines.
+    """
     assert listed("Headers") == defined(stored_names, "_HEADER")
     assert defined(celery_names, "_HEADER") <= listed("Headers")
 
@@ -39,8 +41,10 @@ def test_headers():
 @pytest.mark.parametrize(
     ("heading", "module"), [("Records", stored_names), ("Celery", celery_names)]
 )
-def test_record_keys(heading, module):
-    """Each pattern starts with a constant, and each constant has a pattern."""
+def test_the_page_lists_every_record_key(heading, module):
+    """Each record key on the stored-state page starts with a key or prefix that a `stored_names`
+    module defines, and each such key or prefix is on the page.
+    """
     starts = {start_of(each) for each in listed(heading)}
     whole = defined(module, "_KEY", "_FIELD")
     prefixes = defined(module, "_PREFIX") - {stored_names.HEADER_PREFIX}
@@ -51,20 +55,26 @@ def test_record_keys(heading, module):
 
 
 def test_parts_of_keys():
-    """The page lists every part that can follow a job's ref or a checkpoint's name."""
+    """Keys of stored records can have a suffix after a job's ref or a checkpoint's name. The
+    stored-state page lists exactly the suffixes that `stored_names` defines.
+    """
     found = (re.fullmatch("(?:job|step)/REF/([a-z].*)", each) for each in listed("Records"))
     assert {start_of(each[1]) for each in found if each} == defined(stored_names, "_PART")
     assert listed("Parts of a checkpoint") == set(get_args(stored_names.CheckpointPart))
 
 
 def test_celery_uses_the_namespaces_that_core_and_the_page_expect():
-    """Celery cannot import core's names, so its own copies of them must be equal."""
+    """The Celery package has its own copies of two record key prefixes. One equals the prefix that
+    core defines, and the other equals the prefix that the stored-state page gives.
+    """
     prefix = stored_names.EXTENSION_PREFIX
     assert f"{prefix}{celery_names.PARAMETERS_NAMESPACE}/" == stored_names.PARAMETERS_PREFIX
     assert f"These keys follow `{prefix}{celery_names.NAMESPACE}/`." in PAGE
 
 
 def test_records_that_a_copy_leaves_out():
-    """The page names the prefixes that a copy of a store skips."""
+    """The stored-state page says which record key prefixes are left out when a store is copied.
+    They are exactly those in `TRANSIENT`.
+    """
     sentence = re.search(r"A copy of a store leaves out (.*?)\. ", PAGE)[1]
     assert set(re.findall("`(.*?)`", sentence)) == set(TRANSIENT)

@@ -14,7 +14,9 @@ PAGE = ROOT / "docs/frameworks/django-tenants.md"
 
 
 def test_jobs_run_as_their_tenant(postgres_url, tmp_path):
-    """With the page's files, each job of two tenants runs in its own schema, and none is lost."""
+    """In a django-tenants project built from the tenants guide's code, two tenants enqueue jobs.
+    Every job runs, and does so in its own tenant's database schema.
+    """
     shutil.copytree(Path(__file__).with_name("tenants_project"), tmp_path, dirs_exist_ok=True)
     for _, _, mark, body in blocks(PAGE):
         if mark.startswith("file: "):

@@ -63,7 +63,9 @@ def test_distributions_share_one_version():
 
 @each_member
 def test_pins(member):
-    """Packages that import core's internals pin it exactly; other pins allow patch releases."""
+    """A package that uses core's internal `sql` extra requires exactly core's current version.
+    Other requirements between alkstore packages allow any patch release of that version.
+    """
     core = Version(PROJECTS[ROOT / "packages/core"]["version"])
     minor = SpecifierSet(f">={core.major}.{core.minor}.0,<{core.major}.{core.minor + 1}")
     project = PROJECTS[member]
@@ -112,7 +114,9 @@ def test_changelog_fragments_have_valid_names(member):
 
 @each_member
 def test_known_to_tools(member):
-    """uv, mypy, import-linter, coverage and tox know every member."""
+    """Each package in the workspace is listed in the configuration of uv, mypy, import-linter,
+    coverage and tox.
+    """
     name = PROJECTS[member]["name"]
     package = name.replace("-", "_")
     tools = ROOT_PROJECT["tool"]
@@ -157,7 +161,9 @@ def test_lock_names_no_index():
 
 
 def test_no_assertion_is_a_bare_conditional():
-    """`assert a if c else b == x` compares nothing when `c` is true, so no test may use it."""
+    """No test has an assertion of the form `assert a if c else b == x`, which skips the comparison
+    when `c` is true.
+    """
     folders = [ROOT / "docs/tests", *(member / "tests" for member in PROJECTS)]
     found = [
         f"{path.relative_to(ROOT)}:{node.lineno}"
@@ -195,7 +201,9 @@ def test_total_names_what_was_left_out(tmp_path, monkeypatch, capsys):
 
 
 def test_tasks_are_created_in_one_place():
-    """Packages use `support.spawning`, which is safe under `asyncio.eager_task_factory`."""
+    """Only `support.spawning` calls `create_task` or `ensure_future`, because it is safe under
+    asyncio's eager task factory. Code that runs on alkstore's own event loops is exempt.
+    """
     found = {
         path.name
         for path in ROOT.glob("packages/*/src/**/*.py")

@@ -61,8 +61,8 @@ async def test_assert_enqueued_returns_the_matching_jobs(store):
 
 
 async def test_payloads_are_compared_as_json(store):
-    """A job matches an equal dataclass, a dict with `ANYTHING` as a value, or None if it stores
-    null.
+    """`assert_enqueued` finds a job with a dataclass payload when given an equal dataclass, or a
+    dict of its fields with `ANYTHING` as a value. An expected `None` matches a JSON null.
     """
     await store.queue("mails").enqueue(Mail("ada"))
 
@@ -127,8 +127,8 @@ async def test_anything_matches_nested_values(store):
     "other", [{"paid": 1}, {"paid": 1.0}, {"paid": True, "x": 1}, {"paid": "true"}, [True], {}]
 )
 async def test_payloads_with_different_json_do_not_match(store, other):
-    """The payload `{"paid": True}` matches only itself, and not 1 or 1.0, which Python
-    calls equal.
+    """For a job with the payload `{"paid": True}`, `assert_enqueued` does not match `{"paid": 1}`
+    or `{"paid": 1.0}`, although Python considers them equal. Other payloads do not match either.
     """
     await store.queue("q").enqueue({"paid": True})
 
@@ -150,7 +150,9 @@ async def test_numbers_match_only_if_their_json_is_equal(store):
 
 
 async def test_options_are_compared_strictly(store):
-    """Priority 0 matches an `IntEnum` of 0 but not `False`, and headers may contain `ANYTHING`."""
+    """For a job with priority 0, `assert_enqueued` matches an `IntEnum` whose value is 0, but not
+    `priority=False`. An expected header value may be `ANYTHING`.
+    """
     await store.queue("q").enqueue(1, EnqueueOpts(headers={"tenant": "17", "at": "now"}))
 
     await assert_enqueued(store, "q", priority=False, count=0)
@@ -211,8 +213,8 @@ async def test_delay_still_matches_after_a_claim_or_release(store, clock):
 
 @pytest.mark.parametrize("delay", [60, 160, 100])
 async def test_the_delay_of_a_retried_job_cannot_be_checked(store, clock, delay):
-    """A retry overwrites a job's delay, so `assert_enqueued(delay=...)` does not count the job as a
-    match or a mismatch, and its failure says why.
+    """A retry overwrites a job's original delay. `assert_enqueued(delay=...)` on such a job fails,
+    even with `count=0`, and explains that the delay could not be checked.
     """
     queue = store.queue("q")
     await queue.enqueue("tea", EnqueueOpts(delay=60))
@@ -255,7 +257,9 @@ async def test_a_failure_lists_the_jobs_in_the_queue(store):
 
 
 async def test_a_failure_on_an_empty_queue_names_nonempty_ones(store):
-    """If the queue or outbox is empty, the failure names those with jobs, which reveals a typo."""
+    """When `assert_enqueued` fails on an empty queue or outbox, its message names the queues or
+    outboxes that do have jobs, so that a misspelt name is easy to see.
+    """
     await store.queue("mails").enqueue(1)
     await store.outbox("hooks").enqueue(1)
 
@@ -321,7 +325,7 @@ def test_invalid_arguments_raise_type_error(store, how):
     ("count", "error"), [(True, TypeError), ("1", TypeError), (1.0, TypeError), (-1, ValueError)]
 )
 def test_an_invalid_count_is_rejected(store, look, count, error):
-    """Both assertions raise if `count` is negative or is not an int."""
+    """`assert_enqueued` and `assert_published` raise if `count` is negative or is not an int."""
     with pytest.raises(error, match=f"count takes an int, 0 or more, not {count!r}"):
         look(store, "q", count=count)
 

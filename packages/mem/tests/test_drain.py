@@ -47,7 +47,9 @@ async def test_drain_runs_jobs_that_the_handler_enqueues(store):
 
 
 async def test_handlers_get_arguments_by_annotation(store):
-    """`drain` passes a handler the typed payload, the job, the handle and the test's own store."""
+    """`drain` fills a handler's parameters by their type annotations: the decoded payload, the
+    `Job`, its `JobHandle`, and the `Store` that is being drained.
+    """
     await store.queue("q").enqueue(Mail("ada"))
 
     async def handler(mail: Mail, job: Job, handle: JobHandle, given: Store) -> None:
@@ -63,8 +65,8 @@ class ShopStore(MemStore):
 
 
 async def test_handlers_may_ask_for_a_store_of_their_own_class(clock):
-    """`drain` passes the store to a parameter annotated with its subclass, also under
-    `SyncStore`.
+    """If a handler's parameter is annotated with a custom store subclass, `drain` passes it the
+    store of that class, even when the store is wrapped in a `SyncStore`.
     """
 
     async def handler(_: int, given: ShopStore) -> ShopStore:
@@ -124,8 +126,8 @@ async def test_sync_handlers_run_in_a_thread(store):
 
 
 async def test_a_handler_error_is_raised_after_the_retry_is_saved(store):
-    """When a handler raises, `drain` schedules the job's retry and re-raises the error
-    with a note.
+    """When a handler raises, `drain` schedules the job's retry and re-raises the error. It adds an
+    exception note that names the job and the attempt.
     """
     queue = store.queue("q")
     job_id, _ = await queue.enqueue_many([1, 2])

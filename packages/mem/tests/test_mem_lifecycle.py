@@ -67,7 +67,9 @@ async def test_the_constructor_creates_no_database():
 
 
 async def test_a_closed_store_stays_closed():
-    """`close` is idempotent and final, and frees the database of a store that had its own."""
+    """A `MemStore` can be closed repeatedly, and cannot be opened or used afterwards. Closing also
+    discards its private in-memory database.
+    """
     store = MemStore()
     await store.open()
     await store.queue("q").enqueue(1)
@@ -104,8 +106,8 @@ async def test_ids_are_not_reused_by_the_next_store(database):
 
 
 async def test_an_unreferenced_database_is_closed():
-    """Garbage collection closes an unreferenced `MemDatabase`, and frees that of an
-    unclosed store.
+    """When nothing refers to a `MemDatabase` any more, garbage collection closes its connection.
+    The database of a store that was dropped without `close` is freed too.
     """
     database = MemDatabase()
     async with MemStore(database=database) as store:

@@ -37,8 +37,8 @@ async def test_stores_share_what_is_committed(store, other):
 
 @pytest.mark.parametrize("cause", ["delay", "expired claim"])
 async def test_a_claim_announces_the_due_jobs_that_it_leaves(store, other, clock, cause):
-    """If a claim makes two due jobs ready and takes only one, another store's
-    subscriber is woken.
+    """Two jobs have come due, and a store claims only one of them. A second store that is waiting
+    on the same queue is woken, so that it can take the other job.
     """
     queue = store.queue("q")
     for payload in range(2):
@@ -171,8 +171,8 @@ WRITES = {
 
 @pytest.mark.parametrize("write", WRITES)
 async def test_a_blocked_writer_times_out(impatient, write):
-    """A write behind another store's open transaction times out, and names the task
-    that holds it.
+    """While one store has a transaction open, a write from a second store times out. The
+    `DatabaseError` names the asyncio task that holds the transaction.
     """
     database = MemDatabase()
     async with MemStore(database=database) as one, MemStore(database=database) as two:
@@ -222,8 +222,10 @@ async def test_heartbeats_go_before_transactions_that_wait(store, other, databas
     assert ["heartbeat", "transaction"] == done
 
 
-async def test_a_lost_handle_frees_the_database(store, other):
-    """A transaction whose handle is dropped is rolled back, and the next store writes."""
+async def test_an_abandoned_transaction_frees_the_database(store, other):
+    """If an open transaction's object is garbage collected, the transaction is rolled back, and
+    another store can write to the database.
+    """
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", 1)
     del tx
@@ -252,7 +254,9 @@ async def test_closing_one_store_leaves_the_others_alone(database, store):
 
 
 async def test_a_call_that_waits_when_its_store_closes_does_nothing(database, store):
-    """A write behind another store's transaction is refused once its own store is closed."""
+    """A store is closed while its `enqueue` waits for another store's transaction to end. The
+    `enqueue` raises, and no job is stored.
+    """
     another = MemStore(database=database)
     await another.open()
     async with store.begin_tx():

@@ -14,7 +14,9 @@ def mail() -> None:
 
 
 async def test_float_durations_round_up():
-    """A fraction of a second is rounded up, as it is in a timedelta."""
+    """Task options accept durations as floats, and round them up to whole seconds: `delay=1.2`
+    becomes 2. An infinite delay raises `InvalidArgument`.
+    """
     async with MemStore(clock=ManualClock()) as store:
         task = App(store).task(backoff=0.1, keep_result=60.0)(mail)
         await task.using(delay=1.2, expires=30.0).enqueue()

@@ -47,7 +47,9 @@ async def test_common_mistakes_get_hints(pay):
 
 
 async def test_releasing_an_unstarted_job_is_logged_at_debug(alk_store, caplog):
-    """When a rate limit makes a worker release a job, the log record has the level DEBUG."""
+    """When a worker claims a job and has to put it back because of a rate limit, it logs that at
+    DEBUG level only.
+    """
     caplog.set_level(logging.DEBUG, "alkstore_core")
     app, stop = App(alk_store), StopToken()
     task = app.task(stop.stop, name="t", rate_limit="1/h")

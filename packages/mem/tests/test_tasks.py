@@ -44,8 +44,8 @@ async def test_helpers_match_task_arguments_and_store_results(app, alk_store):
 
 
 def test_sync_drain_runs_a_whole_app(alk_sync_store):
-    """On a `SyncStore`, `drain` runs an App's tasks, handlers, middlewares and lifespan.
-    Synchronous handlers run in the test's thread.
+    """Given a `SyncStore` and an App, `drain` runs the App's tasks and outbox handlers inside its
+    lifespan and middlewares. Synchronous handlers run in the test's own thread.
     """
     log = []
 
@@ -79,8 +79,8 @@ def test_sync_drain_runs_a_whole_app(alk_sync_store):
 
 
 async def test_retries_and_snooze(app, alk_clock):
-    """Under `drain`, a snooze uses no attempt, a task's error reaches the test, and the job's ref
-    reports each failed attempt.
+    """Under `drain`, a task with two attempts first raises `Snooze`, which uses no attempt, and
+    then fails twice. `drain` raises the task's error, and the job's status lists both failures.
     """
     start = alk_clock.now()
 
@@ -129,8 +129,8 @@ def test_helpers_default_to_the_apps_store():
 
 
 async def test_times_of_a_replaced_job(app, alk_clock):
-    """After `replace=True`, `assert_enqueued` counts `delay` and `expires` from the
-    last enqueue.
+    """When a job is replaced with `replace=True`, `assert_enqueued` matches the `delay` and
+    `expires` that were given in the latest enqueue.
     """
     task = app.task(lambda: None, name="index").using(unique_key=1, replace=True)
     for options in {"delay": 30}, {"delay": 30, "expires": timedelta(minutes=1)}, {}:

@@ -18,7 +18,9 @@ def inserts(statements):
 
 
 async def test_nothing_is_seen_before_the_commit(store, other):
-    """Neither the store's own calls nor another store's see an open transaction."""
+    """The writes of an open transaction are invisible to reads outside it, whether on the same
+    store or on another. They become visible when it commits.
+    """
     async with store.begin_tx() as tx:
         job_id = await tx.enqueue_tx("q", 1)
         await tx.publish_tx("s", 1)
@@ -59,8 +61,8 @@ async def test_a_rollback_leaves_nothing(store):
 
 
 async def test_a_replayed_transaction_keeps_its_ids_and_times(store, clock):
-    """A transaction that is replayed after outside reads commits its original ids, offsets and
-    times.
+    """The memory engine rolls an open transaction back to serve a read from outside it, and then
+    replays its writes. The committed rows still have their original ids, offsets and times.
     """
     await store.queue("q").enqueue("before")
     async with store.begin_tx() as tx:
@@ -93,7 +95,9 @@ async def test_a_transaction_is_not_replayed_without_outside_reads(store, statem
 
 
 async def test_consecutive_outside_reads_cause_one_replay(store, statements):
-    """After 100 consecutive reads from outside, an open transaction is replayed only once."""
+    """The memory engine rolls an open transaction back to serve a read from outside it, and later
+    replays its writes. A hundred such reads in a row cause only one replay.
+    """
     async with store.transaction() as tx:
         for number in range(10):
             await tx.enqueue_tx("q", number)
@@ -105,7 +109,9 @@ async def test_consecutive_outside_reads_cause_one_replay(store, statements):
 
 
 async def test_a_replay_repeats_only_effective_writes(store, statements):
-    """Replaying a transaction skips its reads, and its writes that changed nothing."""
+    """When the memory engine replays a transaction that an outside read interrupted, it repeats
+    only the writes that changed something, and none of the reads.
+    """
     await store.stream("s").save_offset("c", 9)
     async with store.transaction() as tx:
         await tx.enqueue_tx("q", 1)
@@ -131,8 +137,8 @@ async def test_a_transaction_without_writes_is_not_replayed(store, statements):
 
 
 async def test_a_long_transaction_that_is_looked_at_often(store, statements):
-    """A transaction with 3,000 writes is replayed once for each of 20 outside reads, and commits
-    all.
+    """A transaction with 3,000 writes is interrupted 20 times by a read from outside it. The memory
+    engine undoes and replays the writes once per interruption, and all of them commit.
     """
     async with store.transaction() as tx:
         for number in range(1_500):
@@ -161,8 +167,8 @@ async def test_a_long_transaction_that_is_looked_at_often(store, statements):
 
 @pytest.mark.parametrize("then", ["commit", "go on"])
 async def test_a_replay_with_different_results_is_rejected(store, database, then):
-    """If a direct write to the connection changes the ids that a replay assigns, the transaction
-    raises and commits nothing.
+    """While a transaction is rolled back to serve an outside read, raw SQL inserts a job. Replaying
+    the transaction would now give its own job a different id, so it raises and commits nothing.
     """
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", "ours")
@@ -181,8 +187,8 @@ async def test_a_replay_with_different_results_is_rejected(store, database, then
 
 @pytest.mark.parametrize("undone", ["ABORT", "ROLLBACK"])
 async def test_a_failed_statement_leaves_no_transaction(store, database, undone):
-    """A failed INSERT raises `DatabaseError`, prevents its transaction's commit and leaves the
-    store usable, even if SQLite itself rolled back.
+    """When an INSERT fails in a transaction, the call raises `DatabaseError` and the transaction
+    cannot commit. The store stays usable, even if the failure made SQLite roll back by itself.
     """
     database.connection.execute(
         "CREATE TEMP TRIGGER refuse BEFORE INSERT ON __alkstore_jobs"

@@ -35,8 +35,8 @@ async def fail():
 
 @pytest.mark.parametrize("how", ["gather", "group", "wait", "as_completed", "task", "semaphore"])
 async def test_parent_waits_with_its_branches(app, how):
-    """When a workflow's concurrent branches sleep, the code that awaits them continues only once,
-    after they end, however it awaits them.
+    """A workflow starts branches that sleep, and awaits them with `gather`, a `TaskGroup` or
+    another asyncio tool. The code after that await runs exactly once.
     """
     ends, limit = [], asyncio.Semaphore(1 if how == "semaphore" else 2)
 
@@ -67,8 +67,8 @@ async def test_parent_waits_with_its_branches(app, how):
 
 @pytest.mark.parametrize("how", ["gather", "group"])
 async def test_compensation_beside_a_waiting_branch(app, how):
-    """If one branch fails while another waits for a signal, a running step still finishes, and the
-    workflow then runs its compensation once.
+    """One branch of a workflow fails while a second runs a "charge" step and a third waits for a
+    signal. The charge still finishes, and the workflow's "refund" step then runs exactly once.
     """
     effects, failed = [], asyncio.Event()
 
@@ -101,8 +101,9 @@ async def test_compensation_beside_a_waiting_branch(app, how):
 
 
 async def test_redrive_reruns_a_step_whose_failure_was_awaited_late(app):
-    """If a workflow runs another step before it awaits a failed branch, a redrive still reruns the
-    failed step.
+    """A step fails in a background asyncio task. The workflow completes another step before it
+    awaits that task and dies. After a redrive, the failed step runs again and the workflow
+    succeeds.
     """
     steps = [int, fail]
 
@@ -140,8 +141,8 @@ async def test_an_asyncio_timeout_around_a_wait_fails_the_job(app, how):
 
 @pytest.mark.parametrize("how", ["wait", "watchdog", "shield", "as_completed"])
 async def test_expired_timeout_is_replayed(app, how):
-    """Timeouts that expired while a step was running expire again on replay, although the step's
-    result is saved by then.
+    """A workflow waits for a slow step with an asyncio timeout, which expires. When the workflow is
+    replayed, the timeout expires again, although the step's result is saved by then.
     """
     late, seen = asyncio.Event(), []
 

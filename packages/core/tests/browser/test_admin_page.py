@@ -47,8 +47,11 @@ def log_in(browser, url, name):
 
 
 @pytest.mark.parametrize("interface", ["wsgi", "asgi3"])
-def test_admin_page(browser, environment, interface):
-    """A viewer has no buttons, another process accepts an operator's form, and a logout shows."""
+def test_the_page_follows_admin_logins_and_permissions(browser, environment, interface):
+    """Behind Django's admin login, the status page shows a view-only user no action forms. An
+    operator's form still works after a server restart, and an open page says when the login has
+    ended.
+    """
     with socket.create_server(("127.0.0.1", 0)) as listener:
         url = f"http://127.0.0.1:{listener.getsockname()[1]}/admin/jobs/errors"
         with serving(interface, listener, environment):

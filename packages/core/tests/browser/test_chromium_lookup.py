@@ -8,8 +8,8 @@ from chromium import GIVEN
 
 
 def test_missing_browser_is_no_silent_skip(monkeypatch):
-    """If Chromium is not installed and `ALKSTORE_TEST_CHROMIUM` is not `off`, the lookup raises
-    instead of skipping.
+    """If Chromium is not installed and `ALKSTORE_TEST_CHROMIUM` is not `off`, `chromium.program`
+    raises `LookupError`, so the browser tests cannot be skipped unnoticed.
     """
     monkeypatch.setenv(GIVEN, "")
     monkeypatch.setattr("chromium.shutil.which", lambda *_, **__: None)

@@ -15,7 +15,9 @@ from alkstore_mem.testing import drain
 
 
 def test_pause_a_schedule(served, visit):
-    """The buttons pause and resume a schedule, whatever its name."""
+    """On the status page, an operator can pause and resume a task schedule whose name contains
+    markup.
+    """
 
     async def save(store):
         await App(store).task(lambda: None, name="t").bind().schedule(NASTY, cron="@yearly")
@@ -28,9 +30,9 @@ def test_pause_a_schedule(served, visit):
     assert "The schedule was resumed." == text(browser, "#done")
 
 
-def test_redrive_selected(served, visit):
-    """While a dead job is selected, a refresh leaves the rows in place. Redriving it shows a
-    message that a reload does not repeat.
+def test_a_selected_dead_job_stays_selected_and_is_redriven(served, visit):
+    """An operator ticks a dead job on the status page, and then more jobs die. The automatic
+    refresh keeps the list and the tick as they are, and the redrive button redrives only that job.
     """
     served.do(bury(served.store))
     browser = visit("queue?queue=mail&state=dead")
@@ -79,7 +81,9 @@ def test_without_scripts(served, visit):
 
 
 def test_control_a_queue(served, visit):
-    """An operator redrives an error group, finds a job, cancels it and pauses its queue."""
+    """On the status page, an operator redrives all jobs that died of the same error. The operator
+    then finds one of them by its id, cancels it and pauses its queue.
+    """
     served.do(bury(served.store))
     browser = visit("errors")
     press(browser, "#groups button")
@@ -96,7 +100,9 @@ def test_control_a_queue(served, visit):
 
 
 def test_control_a_named_queue(served, visit):
-    """A named queue appears on an open overview; an operator pauses it and visits its task."""
+    """When jobs are enqueued to a named queue, an overview page that is already open lists the
+    queue. An operator can pause it, see on a task's page that it is paused, and resume it.
+    """
     app = App(served.store, queues=["urgent"])
 
     async def function() -> None: ...
@@ -122,7 +128,9 @@ def test_control_a_named_queue(served, visit):
 
 
 def test_sort_and_filter_tasks(served, visit):
-    """Headings sort the tasks, also on a phone, and the filter keeps the order."""
+    """In a phone-sized window, clicking a column heading sorts the status page's list of tasks.
+    Filtering the list afterwards keeps that sort order.
+    """
     served.do(fill(served.store))
     browser = visit("tasks")
     metrics = {"width": 390, "height": 800, "deviceScaleFactor": 1, "mobile": True}
@@ -137,7 +145,9 @@ def test_sort_and_filter_tasks(served, visit):
 
 
 def test_run_held_jobs_now(served, visit):
-    """The overview leads to a task's held jobs, which one action makes ready."""
+    """When two workflow jobs are held for breaking a rule, the overview page links to a list of
+    them. After "Run now" is confirmed there, neither job is held.
+    """
     app = App(served.store)
 
     @app.workflow(name="order")
@@ -191,8 +201,10 @@ def test_find_and_rerun(served, visit):
     assert browser.execute_script("return window.hacked") is None
 
 
-def test_a_workflow(visit, served):
-    """A workflow's page shows steps as text, pages through its children, and sends a signal."""
+def test_a_workflow_is_inspected_and_signalled_from_its_page(visit, served):
+    """The page of a workflow that waits for a signal lists its steps, and has a form that sends the
+    signal. When the workflow then starts 51 child jobs, they are listed on two pages.
+    """
     app = App(served.store)
     child = app.task(lambda: None, name="render")
 
@@ -238,8 +250,10 @@ def test_a_workflow(visit, served):
     assert text(browser, "#parent") == ref.id
 
 
-def test_shards(browser, served, visit):
-    """Links, forms and the search stay in a shard, and one login covers them all."""
+def test_one_login_covers_all_shards(browser, served, visit):
+    """On the status page of an App with shards, an operator logs in once. A search from one shard's
+    page finds a job in another shard, and cancelling the job leads to a page of that other shard.
+    """
     app = App("mem:", shards={"eu": "mem:", "us": "mem:"})
     app.task(name="send")(lambda: None)
     ref = app.send_sync("send", shard="us")

@@ -147,7 +147,9 @@ def test_structure(served, visit):
 
 
 def test_overview_leads_with_problems(served, visit):
-    """On a phone, dead jobs are on the first screen, and idle tasks take one line."""
+    """With dead jobs and 30 idle tasks, the overview page on a phone links to the dead jobs without
+    scrolling, and reduces the tasks to the line "30 idle tasks".
+    """
     app, stop = App(served.store), StopToken()
     for n in range(30):
         app.task(lambda: None, name=f"shop.task_{n}")

@@ -99,7 +99,9 @@ def test_session_over(served, visit):
 
 
 def test_job_is_done(served, visit):
-    """When a plain job is acknowledged, its open page says that it no longer exists."""
+    """The page of a running job in a plain queue is open in a browser. When the job is
+    acknowledged, and so deleted, the page changes to "No longer exists".
+    """
 
     async def work(store):
         await store.queue("q").enqueue(1)
@@ -128,7 +130,9 @@ def test_task_page_outlives_its_job(served, visit):
 
 
 def test_sections_come_and_go(served, visit):
-    """An open overview shows a section only while it has rows."""
+    """An overview page that is open in a browser gains a "Locks" section when a lock is taken, and
+    loses the section when the lock is released.
+    """
     browser = visit()
     assert "Locks" not in text(browser, "main")
     lock = served.do(served.store.try_lock("import", "host-1", 600))

@@ -15,8 +15,8 @@ from alkstore_core import EnqueueOpts
 
 
 def test_log_in_and_out(served, visit):
-    """Logging in opens the requested page with a cookie that scripts cannot read. Logging out
-    deletes it, and a wrong token is rejected.
+    """Logging in to the status page opens the requested view, and sets a cookie that scripts cannot
+    read. Logging out deletes the cookie, and a login with a wrong access token then fails.
     """
     served.do(fill(served.store))
     browser = visit("queue?queue=mail")
@@ -31,8 +31,8 @@ def test_log_in_and_out(served, visit):
 
 
 def test_the_token_is_never_shown(served, browser):
-    """The login form focuses a password field, and the token appears in neither the next page nor
-    its URL.
+    """The login form takes the access token in a password field. After the login, the token is in
+    neither the page's HTML nor its URL.
     """
     browser.get(served.url)
     wait(browser, lambda b: b.switch_to.active_element.get_attribute("id") == "token")
@@ -45,8 +45,9 @@ def test_the_token_is_never_shown(served, browser):
 
 
 def test_behind_a_proxy(served, browser):
-    """Behind a proxy that strips a path prefix and requires basic authentication, login and actions
-    work without a second challenge.
+    """The status page is behind a proxy that strips a path prefix and requires HTTP basic
+    authentication. Logging in and redriving jobs work, and the proxy asks for its password only
+    once.
     """
     served.do(bury(served.store))
     page, challenges = Starlette(routes=[Mount("/jobs", served.app)]), []

@@ -26,8 +26,8 @@ async def refuse(*_, **__):
 async def test_a_check_that_hits_a_database_error_reports_its_own_code(
     store, engine, monkeypatch, call, code
 ):
-    """When the engine call behind a doctor check raises, the check is reported as an error under
-    its usual code.
+    """When a database call fails during one of `alkstore doctor`'s checks, the result is an error
+    under that check's own name, such as `clock` or `notify`.
     """
     monkeypatch.setattr(engine.auto if call == "signal" else engine, call, refuse)
 

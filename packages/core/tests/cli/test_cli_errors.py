@@ -148,8 +148,8 @@ def test_a_file_path_as_url_suggests_the_sqlite_url(path):
     ],
 )
 def test_the_displayed_database_name_never_contains_the_password(url, name):
-    """`name_of` returns the database name of a URL, or `alkstore` if there is none or an unescaped
-    password makes the URL ambiguous.
+    """`name_of` returns the database name in a URL, for display. It returns `alkstore` instead if
+    the URL has no such name, or if an unescaped password could be mistaken for one.
     """
     assert name == name_of(url)
 

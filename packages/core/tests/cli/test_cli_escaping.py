@@ -161,7 +161,9 @@ def test_the_log_escapes_control_characters(start, monkeypatch, capsys):
 
 
 def test_the_log_of_an_application_is_not_escaped(monkeypatch, capsys):
-    """A handler that the application has configured keeps its colours."""
+    """If the application has configured its own log handler, the command line's logging setup
+    leaves terminal colour codes in log messages unescaped.
+    """
     with monkeypatch.context() as patch:
         patch.setattr(logging.root, "handlers", [logging.StreamHandler()])
         configure_logging("warning", supervised=False)

@@ -40,7 +40,9 @@ def test_version_option_prints_the_package_version():
 
 @pytest.mark.parametrize("shell", ["bash", "zsh", "fish"])
 def test_completion_prints_a_script_for_each_shell(shell):
-    """`alkstore completion SHELL` prints a script that calls back through `_ALKSTORE_COMPLETE`."""
+    """For bash, zsh and fish, `alkstore completion SHELL` prints a completion script that uses the
+    `_ALKSTORE_COMPLETE` variable.
+    """
     assert "_ALKSTORE_COMPLETE" in run("completion", shell).stdout
 
 

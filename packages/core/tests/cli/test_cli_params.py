@@ -99,8 +99,8 @@ def test_invalid_times_are_usage_errors(text):
     ],
 )
 def test_an_invalid_number_is_rejected_with_the_rule_in_words(kind, text, told):
-    """A malformed or out-of-range number raises `BadParameter` with a message that states the rule
-    in words.
+    """A malformed or out-of-range integer argument raises `BadParameter` with a plain explanation,
+    such as "it has to be from 1 to 10000".
     """
     with pytest.raises(click.BadParameter) as caught:
         kind.convert(text, None, None)

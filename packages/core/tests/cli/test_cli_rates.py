@@ -30,8 +30,8 @@ def rates(**after):
 
 
 def test_the_backlog_rate_counts_all_jobs_that_are_not_dead():
-    """Jobs that move between live states do not change the backlog rate. A job that dies moves from
-    the backlog to the dead rate.
+    """Between two snapshots taken two seconds apart, one job of a queue dies and others only change
+    state. The backlog's rate of change is -0.5 per second, and that of the dead jobs is +0.5.
     """
     stats = evolve(STATS, ready=4, delayed=7, processing=1, dead=6)
     queue = evolve(QUEUE, stats=stats)
@@ -40,8 +40,8 @@ def test_the_backlog_rate_counts_all_jobs_that_are_not_dead():
 
 
 def test_a_new_queue_has_no_rate():
-    """A queue missing from the earlier snapshot has no rate, nor has a new outbox with an existing
-    queue's name.
+    """Rates of change compare two snapshots of a store. A queue or outbox that is only in the later
+    one has the rate `None`, even if the outbox shares its name with an older queue.
     """
     assert rates().backlog(evolve(QUEUE, name="new")) is None
     assert rates().dead(evolve(QUEUE, kind="outbox")) is None
@@ -57,8 +57,8 @@ def test_a_new_queue_has_no_rate():
     ],
 )
 def test_the_event_rate_counts_events_instead_of_offsets(bounds, per_s):
-    """A stream's rate comes from its event count, since offsets have gaps. It is `None` if the
-    stream was trimmed between the snapshots.
+    """A stream's events per second are computed from its event counts in two snapshots, not from
+    its offsets, which have gaps. The rate is `None` if the stream was trimmed in between.
     """
     assert per_s == rates().events(evolve(STREAM, bounds=bounds))
 

@@ -55,8 +55,8 @@ async def test_an_unknown_stream_gets_a_spelling_suggestion(store, consumers, ca
 
 @pytest.mark.usefixtures("consumers")
 async def test_following_stops_when_a_printed_event_was_lost(store, monkeypatch):
-    """`stream read --follow` raises if the database has lost an event that was already printed,
-    since new events may reuse its offset.
+    """If the database loses an event that `stream read --follow` has already printed, the command
+    raises `DatabaseError`, since new events could reuse that event's offset.
     """
 
     async def has_lost(_, progress):

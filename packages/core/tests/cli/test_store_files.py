@@ -13,12 +13,16 @@ class ServerEngine(Engine):
 
 
 def test_a_store_without_a_file_has_no_path():
-    """The empty path of a server's engine is not taken for the working directory."""
+    """For a store whose database is not a file, `file_of` returns `None`, and not the working
+    directory.
+    """
     assert file_of(AppStore(Store(ServerEngine()))) is None
 
 
 def test_a_relative_path_is_made_absolute(tmp_path, monkeypatch):
-    """The path of an engine that has a file is resolved against the working directory."""
+    """For a store whose database file has a relative path, `file_of` returns the absolute path
+    under the working directory.
+    """
     monkeypatch.chdir(tmp_path)
     engine = ServerEngine()
     engine.path = "app.db"

@@ -40,22 +40,28 @@ def test_python_api(release):
 
 
 def test_entry_points(release):
-    """Scripts, URL schemes, harnesses and pytest plugins keep their names."""
+    """Each entry point that an earlier release's packages declared, such as a script or a pytest
+    plugin, still exists under the same name.
+    """
     for package, points in release.recorded("entry_points").items():
         assert set(points) <= {f"{e.group} {e.name}" for e in distribution(package).entry_points}
 
 
 @pytest.mark.parametrize(("release", "line"), COMMANDS, indirect=["release"])
-def test_command(release, line, request):
-    """A command keeps its flags, choices, exit code and JSON keys."""
+def test_a_command_keeps_its_interface(release, line, request):
+    """Each command line that was recorded for an earlier release still has the flags, choices, exit
+    code and JSON keys that it had then.
+    """
     connects = line.startswith("alkstore-postgres") and "--help" not in line
     url = request.getfixturevalue("postgres_url") if connects else ""
     assert set(release.recorded("commands")[line]) <= set(probes.command(release, line, url))
 
 
 @pytest.mark.parametrize(("release", "probe"), HTTP, indirect=["release"])
-async def test_http(release, probe, tmp_path):
-    """A route keeps its method, query parameters, status, content type and JSON keys."""
+async def test_an_http_route_keeps_its_interface(release, probe, tmp_path):
+    """Each HTTP route of an earlier release still has the method, query parameters, status, content
+    type and JSON keys that it had then.
+    """
     found = await probe(release, tmp_path)
     for name, facts in release.recorded(probe.__name__).items():
         assert set(facts) <= set(found[name]), name
@@ -77,8 +83,8 @@ async def test_http(release, probe, tmp_path):
     ],
 )
 def test_signature_check(new, compatible):
-    """`narrowings` accepts a signature that allows every old call, and reports one
-    that does not.
+    """`narrowings` compares a function's old and new signatures. It reports a problem only if a
+    call that was valid before would now fail or behave differently.
     """
     assert compatible == (not list(narrowings("(a, b=1, *, c=None)", new)))
 
@@ -95,8 +101,8 @@ def test_signature_check(new, compatible):
     ],
 )
 def test_name_check(name, old, reason):
-    """`breaks` reports a removed name, member or base class, a change of async or fields, and a new
-    abstract method.
+    """`breaks` compares a public name with its description from an earlier release. It reports each
+    kind of incompatible change, such as a removed member or a new abstract method.
     """
     (found,) = breaks(name, old)
     assert reason in found

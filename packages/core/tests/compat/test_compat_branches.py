@@ -42,8 +42,8 @@ def refs(release, engine):
 
 
 async def test_state_reads_the_same(release, engine, flows, refs):
-    """Checkpoints, waits, timelines, finished jobs, searches and schedules read as they did in the
-    release that recorded them.
+    """An earlier release left a database with branching workflows, finished jobs and schedules. The
+    current code reads the same values from it as that release did.
     """
     expected = release.recorded(f"{engine}_branches")
     assert expected == known_fields({"refs": refs} | await read(flows, refs), expected)
@@ -51,8 +51,8 @@ async def test_state_reads_the_same(release, engine, flows, refs):
 
 @pytest.mark.slow
 async def test_branches_are_finished(flows, refs, clock):
-    """The current code finishes each branching workflow of an earlier release with the right
-    result, and repeats no saved step.
+    """A worker of an earlier release was killed in the middle of workflows with concurrent
+    branches. The current code finishes each with the right result, and repeats no saved step.
     """
     fleet = Fleet(flows.store)
     # A deploy ends neither the killed worker's claims nor the delay before a retry.
@@ -84,9 +84,9 @@ async def test_branches_are_finished(flows, refs, clock):
     assert sorted(label for label in found if "transaction" in found[label]) == sorted(booked)
 
 
-async def test_rerun(flows, refs, clock):
-    """An earlier release's finished or dead job can be rerun from its start, with its arguments and
-    options.
+async def test_an_old_job_can_be_rerun(flows, refs, clock):
+    """`Fleet.rerun` copies a job that finished or died under an earlier release. The copy runs from
+    the start, with the original's arguments and options.
     """
     fleet = Fleet(flows.store)
     expected = {"succeeded": "step:new", "cancelled": "step:new", "dead": "fail:new"}
@@ -101,8 +101,8 @@ async def test_rerun(flows, refs, clock):
 
 
 async def test_paused_schedules(flows, clock):
-    """Schedules that an earlier release paused fire only once they are resumed, and then catch up
-    as configured.
+    """Schedules that an earlier release paused do not fire under the current code. Once they are
+    resumed, they make up for missed runs as their settings say.
     """
     fleet = Fleet(flows.store)
 

@@ -65,8 +65,8 @@ def project(*arguments, env=None):
 
 @pytest.mark.parametrize("release", WITH_FLOWS, indirect=True)
 def test_all_work_is_finished(release, restored):
-    """A current worker runs each Celery task that an earlier release left unfinished once, and each
-    chord's body gets its values in order.
+    """An earlier release left Celery tasks and chords unfinished. A current worker runs each
+    remaining task once, and each chord's callback gets its results in order.
     """
     expected = SENT | STARTED | (REVOKED if release.has_branches else {})
     found = project(restored("celery"), "finish", *expected)
@@ -82,7 +82,9 @@ def test_all_work_is_finished(release, restored):
     indirect=True,
 )
 def test_an_old_worker_runs_new_messages(release, environment_of, tmp_path):
-    """During a deploy, an old worker finishes the tasks and chords that the current code sends."""
+    """A Celery worker that runs an earlier release of alkstore finishes the tasks and chords that
+    the current code sends, with the right results.
+    """
     url = f"sqlite:///{tmp_path}/shop.db"
     project(url, "send")
     found = project(url, "finish", *SENT, env=environment_of(release))
@@ -92,8 +94,10 @@ def test_an_old_worker_runs_new_messages(release, environment_of, tmp_path):
 
 # `test_every_setting_has_a_check` shows that the latest release has all earlier options.
 @pytest.mark.parametrize("release", [LATEST], indirect=True)
-def test_options(release, tmp_path):
-    """Each option of the transport and the backend is still read, and keeps its default."""
+def test_celery_options_are_still_read(release, tmp_path):
+    """Each option of alkstore's Celery transport and result backend in the latest release is still
+    accepted, and has the same default.
+    """
     assert {
         "validated": release.recorded("settings")["celery"],
         "celery": [60, 10, None, 3],

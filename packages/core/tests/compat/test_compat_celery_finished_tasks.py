@@ -46,8 +46,8 @@ async def keep_the_lost_task(url):
 
 
 async def test_state_reads_the_same(release, engine, restored):
-    """The kept Celery tasks' states, redacted arguments, errors, timelines and counts read as they
-    did in the release that recorded them.
+    """An earlier release stored the history of its Celery tasks. The current code reads the same
+    states, arguments, errors, timelines and counts from it as that release did.
     """
     expected = release.recorded(f"{engine}_kept")
     async with open_store(restored("kept"), clock=ManualClock(START)) as store:
@@ -56,8 +56,9 @@ async def test_state_reads_the_same(release, engine, restored):
 
 @pytest.mark.slow
 async def test_tasks_run_again(restored):
-    """For Celery tasks that an earlier release kept, a redrive continues the chain, a rerun gets
-    the redacted arguments, and a cancel holds.
+    """Celery tasks that ended under an earlier release can run again. A redriven task continues its
+    chain, and a rerun gets the real values of arguments that are displayed redacted. Cancelled
+    tasks do not run.
     """
     await keep_the_lost_task(url := restored("kept"))
     async with open_store(url) as store:

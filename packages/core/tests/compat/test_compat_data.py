@@ -10,8 +10,8 @@ each_driver = pytest.mark.parametrize("driver", ["sqlite3", "turso"])
 
 
 async def test_every_row_is_found(release, engine, store):
-    """Every row reads as it did in the release that wrote it, and no id, offset or fencing token is
-    reused.
+    """The current code reads the same rows from an earlier release's database as that release did.
+    New job ids, offsets and fencing tokens do not repeat old ones.
     """
     expected = release.recorded(engine)
     async with store:
@@ -22,8 +22,8 @@ async def test_every_row_is_found(release, engine, store):
 
 
 async def test_work_continues(store):
-    """In an earlier release's database, waiting jobs can be claimed and dead ones redriven, and
-    live claims and locks stay in force.
+    """In a database written by an earlier release, the current code can claim waiting jobs and
+    redrive dead jobs. Claims and locks that have not expired are still respected.
     """
     async with store:
         for source in (store.queue("emails"), store.outbox("hooks").backing):

@@ -20,7 +20,9 @@ if django.VERSION >= (6,):
 @pytest.mark.slow
 @pytest.mark.parametrize("worker", ["old", "current"])
 def test_django_project(worker, tmp_path, environment_of):
-    """One release enqueues, the other runs the jobs, and the first reads the results."""
+    """A Django project enqueues jobs under release 0.2 and runs them under the current code, or the
+    reverse. The side that enqueued them reads the expected results.
+    """
     old = environment_of(RELEASES["0.2"])
     web, working = (None, old) if worker == "old" else (old, None)
     project = [sys.executable, Path(__file__).with_name("django_project.py"), tmp_path / "shop.db"]

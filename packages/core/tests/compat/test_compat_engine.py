@@ -90,9 +90,9 @@ def certify(release, tmp_path, *options):
     ["0.1", *(pytest.param(v, marks=pytest.mark.repeat) for v in ("0.2", "0.5"))],
     indirect=True,
 )
-def test_conformance(release, tmp_path):
-    """An earlier release's engine conforms to that release's contract, which still has every
-    property that it had.
+def test_an_old_engine_passes_the_conformance_suite(release, tmp_path):
+    """The example engine of an earlier release passes the current conformance suite at that
+    release's contract version. The suite still checks every property that it checked then.
     """
     found, output = certify(release, tmp_path)
     assert (release.version, "conforms") == (found["contract"], found["verdict"]), output
@@ -107,8 +107,8 @@ def test_conformance(release, tmp_path):
     indirect=["release"],
 )
 def test_conformance_to_additions(old, release, tmp_path):
-    """A release's engine passes the conformance properties that were added since the
-    release `old`.
+    """The example engine of a release, such as 0.4, passes each conformance property that was added
+    between an older release, such as 0.1, and its own.
     """
     previous = RELEASES[old]
     added = set(release.recorded("properties")["ids"]) - set(previous.recorded("properties")["ids"])
@@ -119,8 +119,8 @@ def test_conformance_to_additions(old, release, tmp_path):
 
 @pytest.mark.parametrize("release", SAME_AS_0_4, indirect=True)
 def test_repeated_engines_are_the_same(release):
-    """The example engines of 0.2 and 0.3 have the same source as that of 0.4, which justifies
-    marking their tests as repeats.
+    """The example engines of releases 0.2 and 0.3 have the same source as that of 0.4. Their tests
+    may therefore carry the `repeat` marker for redundant runs.
     """
     assert _sources(RELEASES["0.4"]) == _sources(release)
 
@@ -138,8 +138,8 @@ def listed():
 
 @pytest.mark.slow
 def test_property_ids(release, listed):
-    """Each conformance property of an earlier release keeps its id, and is not moved to a later
-    contract.
+    """Each property that an earlier release's conformance suite checked still has the same id, and
+    is still required of engines written for that release.
     """
     versions = list(RELEASES)[: list(RELEASES).index(release.version) + 1]
     kept = {each["id"] for each in listed if each["since"] in versions}
@@ -148,8 +148,8 @@ def test_property_ids(release, listed):
 
 @pytest.mark.parametrize("release", ["0.1"], indirect=True)
 async def test_missing_feature(store):
-    """On the engine of 0.1, `release` with a delay raises `NotSupported` and leaves the claim
-    usable.
+    """An engine written for release 0.1 cannot release a job with a delay. `handle.release(5)`
+    raises `NotSupported`, and the job can still be acknowledged.
     """
     await store.queue("jobs").enqueue(1)
     handle = await store.queue("jobs").claim_one("worker")
@@ -160,9 +160,9 @@ async def test_missing_feature(store):
 
 @each_engine(RELEASES)
 @pytest.mark.parametrize(("kind", "worker"), [("queue", Worker), ("outbox", OutboxWorker)])
-async def test_worker(store, kind, worker, caplog):
-    """On an earlier release's engine, workers acknowledge, retry and fail jobs, and log under the
-    documented logger name.
+async def test_workers_run_on_an_old_engine(store, kind, worker, caplog):
+    """On an engine written for an earlier release, queue and outbox workers acknowledge, retry and
+    fail jobs. They log the failures under `alkstore_core.worker`.
     """
     source, stop, seen = getattr(store, kind)("jobs"), StopToken(), []
 
@@ -186,9 +186,9 @@ async def test_worker(store, kind, worker, caplog):
 
 
 @each_engine(WITH_TASKS)
-async def test_tasks(store):
-    """Results, unique keys, `once`, locks, limits, pauses, cancellation and named queues work on an
-    earlier release's engine.
+async def test_tasks_run_on_an_old_engine(store):
+    """On an engine written for an earlier release, tasks run and return results. Features such as
+    unique keys, locks, rate limits, pausing and cancelling work too.
     """
     sample, fleet = Sample(store), Fleet(store)
     plain, capped, metered = (sample.tasks[name] for name in ("plain", "capped", "metered"))
@@ -218,9 +218,9 @@ async def test_tasks(store):
 
 
 @each_engine(WITH_FLOWS)
-async def test_workflows(store, clock):
-    """Each kind of checkpoint, groups, task schedules and `on_dead` work on an earlier release's
-    engine.
+async def test_workflows_run_on_an_old_engine(store, clock):
+    """On an engine written for an earlier release, a workflow with steps, a signal, child jobs and
+    a sleep returns the right result. Groups, task schedules and `on_dead` work too.
     """
     flows = Flows(store)
     flow, plain = (flows.tasks[name].using(group="group") for name in ("flow", "plain"))
@@ -262,16 +262,17 @@ async def check_reports(store, *, has_records):
     assert await store.unschedule("tick")
 
 
-async def test_reports(release, store):
-    """`Fleet` and the overview work on an earlier release's engine. Without records, last runs are
-    omitted and `workers` raises `NotSupported`.
+async def test_fleet_works_on_an_old_engine(release, store):
+    """`Fleet` and `overview` work on an engine written for an earlier release. If that engine
+    cannot store records (key-value data), `Fleet.workers` raises `NotSupported`.
     """
     await check_reports(store, has_records=release.version in WITH_TASKS)
 
 
 async def test_reports_on_an_old_schema(release, tmp_path):
-    """`Fleet` works on an earlier release's schema, and gains the features that need records once
-    another store upgrades it.
+    """A store opens an earlier release's SQLite database without migrating it, and `Fleet` works on
+    it. Once a second store upgrades the schema, features such as `Fleet.workers` work on the first
+    store too.
     """
     release.copy_files(tmp_path)
     path = tmp_path / "store.sqlite"
@@ -283,8 +284,10 @@ async def test_reports_on_an_old_schema(release, tmp_path):
             await check_reports(store, has_records=True)
 
 
-async def test_consumer(store):
-    """On an earlier release's engine, a consumer handles an event and saves its offset."""
+async def test_a_consumer_runs_on_an_old_engine(store):
+    """On an engine written for an earlier release, a stream consumer handles an event and saves its
+    offset.
+    """
     stop = StopToken()
 
     async def handle(payload: str) -> None:
@@ -295,8 +298,10 @@ async def test_consumer(store):
     assert offset == await store.stream("orders").get_offset("mailer")
 
 
-async def test_copy(release, store, tmp_path):
-    """Recorded data can be copied from a current engine to the frozen one and back."""
+async def test_data_is_copied_to_an_old_engine_and_back(release, store, tmp_path):
+    """`copy_store` copies a SQLite database to an engine written for an earlier release, and from
+    there to a new SQLite database. No job, event or schedule is lost.
+    """
     release.copy_files(tmp_path)
     async with (
         SqliteStore(tmp_path / "store.sqlite", clock=ManualClock(LATER)) as source,

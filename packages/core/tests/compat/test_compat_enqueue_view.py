@@ -21,9 +21,12 @@ INSERT = """INSERT INTO __alkstore_enqueue (task, arguments, run_at)
 
 @pytest.mark.slow
 @pytest.mark.parametrize("version", ["0.4", "0.5"])
-def test_upgrade_and_rollback(engine, version, environment_of, request, tmp_path):
-    """An old worker runs jobs inserted through the enqueue view, whether it started before or after
-    the schema upgrade.
+def test_an_old_worker_runs_jobs_enqueued_from_sql(
+    engine, version, environment_of, request, tmp_path
+):
+    """The current code upgrades a database's schema, and a job is inserted with SQL through the
+    enqueue view. A worker of 0.4 or 0.5 runs the job, whether it started before or after the
+    upgrade.
     """
     (directory := tmp_path / "calls").mkdir()
     calls = Calls(directory)

@@ -36,8 +36,8 @@ async def store(clock, restored):
 
 
 async def test_state_reads_the_same(release, engine, store):
-    """Branches, their checkpoints and failures, waits and timelines read as they did in the release
-    that recorded them.
+    """An earlier release left workflows in the middle of `map`, `parallel` and `race` calls. The
+    current code reads the same branches, checkpoints and timelines for them as that release did.
     """
     expected = release.recorded(f"{engine}_forks")
     found = await read(Forks(store), expected.pop("refs"))
@@ -55,8 +55,9 @@ async def test_state_reads_the_same(release, engine, store):
     ],
 )
 async def test_forks_are_finished(release, engine, store, clock, deploy):
-    """An earlier release's `map`, `parallel` and `race` jobs finish with their items, order and
-    winners, and repeat no saved step.
+    """A worker of an earlier release was killed in the middle of workflows that use `map`,
+    `parallel` and `race`. The current code ends each with the expected outcome, and repeats no
+    saved step.
     """
     flows, fleet = Forks(store, deploy=deploy), Fleet(store)
     refs = release.recorded(f"{engine}_forks")["refs"]

@@ -44,8 +44,8 @@ app.close_sync()
 @pytest.mark.slow
 @pytest.mark.parametrize("old", ["producer", "parent"])
 def test_values_arrive_in_a_mixed_fleet(old, environment_of, tmp_path):
-    """Pydantic arguments and results pass between release 0.5 and the current code, even for 500
-    models with unset fields.
+    """Release 0.5 and the current code share the enqueuing and running of a job and its child job.
+    Pydantic arguments and results arrive intact, including 500 models with unset fields.
     """
 
     def run(role, command):

@@ -61,8 +61,9 @@ def refs(release, engine):
 
 
 async def test_state_reads_the_same(release, engine, flows, refs):
-    """States, waits, timelines, and a replaced job's delay and expiry read as they did in the
-    release that recorded them.
+    """An earlier release enqueued jobs with `replace=True` and from SQL. The current code reads the
+    same states and timelines for them as that release did, and the same delay and expiry for a
+    replaced job.
     """
     expected = release.recorded(f"{engine}_enqueues")
     assert expected == known_fields({"refs": refs} | await read(flows, refs), expected)
@@ -71,8 +72,8 @@ async def test_state_reads_the_same(release, engine, flows, refs):
 
 @pytest.mark.slow
 async def test_jobs_are_finished(flows, refs, clock):
-    """Each job that an earlier release replaced or enqueued from SQL runs once, when it is due,
-    with the right arguments and options.
+    """An earlier release enqueued jobs with `replace=True` and from SQL. A current worker runs each
+    once, when it is due, with the right arguments and options.
     """
     fleet, finished = Fleet(flows.store), set()
     for time, expected in ((MIDNIGHT, AT_ONCE), (MIDNIGHT + 2 * WAIT, LATER), (FUTURE, LAST)):
@@ -88,8 +89,8 @@ async def test_jobs_are_finished(flows, refs, clock):
 
 
 async def test_jobs_are_replaced_again(flows, refs, clock):
-    """`replace=True` replaces an earlier release's waiting job, and enqueues a new one if that job
-    has started.
+    """An earlier release enqueued jobs with unique keys. Enqueuing the same key with `replace=True`
+    replaces such a job if it has not started, and adds a new job if it has.
     """
     waiting = {key: refs[key] for key in ("postponed", "hurried", "second key", "lock waiter")}
     waiting["running"] = refs["successor"]
@@ -102,8 +103,8 @@ async def test_jobs_are_replaced_again(flows, refs, clock):
 
 
 async def test_the_view_still_enqueues(flows, clock):
-    """An earlier release's enqueue view accepts every column, and uses the default priority that a
-    current worker declares.
+    """In a database from an earlier release, a job inserted with SQL through the enqueue view runs
+    with the given queue, priority and headers. Without a priority, it gets the default of its task.
     """
     fleet = Fleet(flows.store)
     await flows.insert(

@@ -24,7 +24,9 @@ def peers(request):
 
 
 def test_every_job_runs_once(pair, calls, name):
-    """Two workers run each job of two producers once, and both producers get each result."""
+    """An earlier release and the current code both enqueue and run jobs on one database. Each of 40
+    jobs runs once, and both versions read the same results.
+    """
     one, other = pair
     for peer in pair:
         peer.serve(name)
@@ -41,7 +43,9 @@ def test_every_job_runs_once(pair, calls, name):
 
 
 def test_failure_and_progress(pair, calls, name):
-    """One release reads the errors and progress that the other writes."""
+    """An earlier release and the current code share a database. Each can read the error and the
+    progress of jobs that the other runs.
+    """
     one, other = pair
     other.serve(name)
     failing, holding = one.put(name, "fails", "fail"), one.put(name, "holds", "hold")
@@ -54,7 +58,10 @@ def test_failure_and_progress(pair, calls, name):
 
 @pytest.mark.parametrize("unique_until", ["finished", "started"])
 def test_unique_key(pair, calls, name, unique_until):
-    """A key that one release takes is respected and then freed by the other."""
+    """An earlier release and the current code share a database. When one enqueues a job with a
+    unique key, the other treats that key as a duplicate. Running the job on the other version frees
+    the key.
+    """
     one, other = pair
     options = {"unique_key": "ключ", "unique_until": unique_until}
     ref = one.put(name, "first", "hold", **options)
@@ -69,8 +76,8 @@ def test_unique_key(pair, calls, name, unique_until):
 
 
 def test_once(pair, calls, name):
-    """After an attempt on one release has passed `once`, the retry on the other release gets False
-    from it.
+    """A job's first attempt runs on an earlier release and its retry on the current code, or the
+    reverse. The job's `once` call returns `True` in the first attempt, and `False` in the retry.
     """
     one, other = pair
     one.serve(name)
@@ -83,9 +90,9 @@ def test_once(pair, calls, name):
     assert [True, False] == [call["once"] for call in calls.all()]
 
 
-def test_lock(pair, calls, name):
-    """A lock that a job holds on one release blocks jobs on the other, which then run one at a
-    time.
+def test_a_lock_is_shared_between_versions(pair, calls, name):
+    """Workers of an earlier release and the current code share a database. While a job on one holds
+    a lock, jobs on the other that need the lock wait. They then run one at a time.
     """
     one, other = pair
     one.serve(name)
@@ -103,7 +110,9 @@ def test_lock(pair, calls, name):
 
 
 def test_lock_waiters_change_workers(pair, calls, name):
-    """Jobs that one release left waiting for a lock are run by the other."""
+    """A job waits for a lock under a worker of an earlier release, and that worker stops. A current
+    worker runs the job once the lock is free. The same holds with the versions swapped.
+    """
     one, other = pair
     one.serve(name)
     one.put(name, "holder", "hold", lock=name)
@@ -117,7 +126,9 @@ def test_lock_waiters_change_workers(pair, calls, name):
 
 
 def test_global_concurrency(pair, calls, name):
-    """A job that runs on one release counts against the other's limit."""
+    """Workers of an earlier release and the current code serve a task that may run only one job at
+    a time. While one of them runs a job, the other does not start a second.
+    """
     one, other = pair
     task = f"capped {name}"
     one.serve(task)
@@ -131,8 +142,10 @@ def test_global_concurrency(pair, calls, name):
     assert 1 == other.status(task, second)[1]
 
 
-def test_rate_limit(pair, calls, name):
-    """Starts on both releases count against one rate limit."""
+def test_a_rate_limit_is_shared_between_versions(pair, calls, name):
+    """Workers of an earlier release and the current code each start one job of a task, which uses
+    up its rate limit. Neither worker then starts another.
+    """
     one, other = pair
     task = f"metered {name}"
     for peer in pair:
@@ -145,8 +158,10 @@ def test_rate_limit(pair, calls, name):
     calls.stay("allowed", "allowed")
 
 
-def test_periodic(pair, calls, name):
-    """Each occurrence of a periodic task runs once while one release hands over to the other."""
+def test_a_periodic_task_runs_once_during_a_deploy(pair, calls, name):
+    """A worker of an earlier release is replaced by a current worker, or the reverse, and for a
+    while both run. No occurrence of a periodic task is missed or enqueued twice.
+    """
     one, other = pair
     task = f"periodic {name}"
     for peer, tasks, count in ((one, [task], 1), (other, [task], 3), (one, [], 5)):
@@ -160,8 +175,10 @@ def test_periodic(pair, calls, name):
     assert all(task in {each["name"] for each in peer.fleet("periodic")} for peer in pair)
 
 
-def test_pause(pair, calls, name):
-    """One release pauses and resumes the other's worker."""
+def test_a_pause_applies_to_the_other_version(pair, calls, name):
+    """An earlier release and the current code share a database. When one pauses a task, the other's
+    worker starts none of the task's jobs until the task is resumed.
+    """
     one, other = pair
     assert one.fleet("pause", name)
     other.serve(name)
@@ -173,7 +190,9 @@ def test_pause(pair, calls, name):
 
 
 def test_cancellation(pair, calls, name):
-    """One release cancels a waiting job, and a job that runs on the other."""
+    """An earlier release and the current code share a database. Each can cancel both a delayed job
+    that the other enqueued, and a job that the other is running.
+    """
     one, other = pair
     other.serve(name)
     refs = other.put(name, "running", "hold"), other.put(name, "waiting", delay=600)
@@ -184,8 +203,10 @@ def test_cancellation(pair, calls, name):
     assert ["running"] == calls.labels()
 
 
-def test_reports(pair, calls, name):
-    """One release lists the other's worker, running jobs and history."""
+def test_fleet_lists_a_worker_of_the_other_version(pair, calls, name):
+    """An earlier release and the current code share a database. Each one's `Fleet` lists the
+    other's worker with its running job, and counts the job that this worker has completed.
+    """
     one, other = pair
     other.serve(name)
     one.result(name, one.put(name, "done"))
@@ -201,8 +222,8 @@ def test_reports(pair, calls, name):
 
 
 def test_an_old_worker_runs_sent_and_scheduled_jobs(peers):
-    """A worker of 0.2 runs jobs from `app.send` and from a task schedule, which only a current
-    worker fires.
+    """The current code enqueues a job with `app.send`, and saves a task schedule. A worker of 0.2
+    runs the sent job, but the schedule fires only once a current worker is running too.
     """
     old, current, directory = peers
     calls, task = Calls(directory), f"plain {uuid.uuid4()}"

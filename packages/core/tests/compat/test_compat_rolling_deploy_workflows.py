@@ -41,8 +41,8 @@ def peers(request):
 
 @pytest.mark.parametrize("peers", cases(WITH_FLOWS, always="postgres"), indirect=True)
 def test_workflow(pair, calls, name):
-    """A workflow that moves to the other release at each wait gets its children's results and
-    repeats no step.
+    """A workflow alternates between workers of an earlier release and the current code, each time
+    it waits for a signal or for child jobs. It returns the right result, and repeats no step.
     """
     one, other = pair
     flow, child = f"workflow {name}", f"mail {name}"
@@ -63,9 +63,9 @@ def test_workflow(pair, calls, name):
 
 
 @with_forks
-def test_forks(pair, calls, name):
-    """Nested branches that move to the other release at each wait keep their values, order and
-    winner.
+def test_branches_continue_on_the_other_version(pair, calls, name):
+    """A workflow with nested branches alternates between workers of an earlier release and the
+    current code, each time it waits for a signal. It returns the right result, and repeats no step.
     """
     one, other = pair
     task = f"forks {name}"
@@ -84,8 +84,10 @@ def test_forks(pair, calls, name):
 
 
 @with_forks
-def test_replace(pair, calls, name):
-    """One release replaces the other's waiting job, but not once the other has started it."""
+def test_a_job_is_replaced_by_the_other_version(pair, calls, name):
+    """An earlier release and the current code share a database. With `replace=True`, each replaces
+    a waiting job that the other enqueued. If that job has started, a new job is added instead.
+    """
     one, other = pair
     options = {"unique_key": "ключ", "replace": True}
     ref = one.put(name, "first", delay=600, **options)
@@ -98,8 +100,10 @@ def test_replace(pair, calls, name):
     assert ["second", "third"] == calls.labels()
 
 
-def test_group(pair, calls, name):
-    """The jobs that both releases add to a group run in order, on each release in turn."""
+def test_a_group_stays_in_order_across_versions(pair, calls, name):
+    """An earlier release and the current code both add jobs to one group, and their workers take
+    turns to run them. The jobs run in the order in which they were enqueued.
+    """
     tasks = [f"{name} {n}" for n in range(2)]
     refs = [
         pair[n // 2 % 2].put(tasks[n % 2], f"job {n}", group=name, priority=n) for n in range(6)
@@ -111,8 +115,10 @@ def test_group(pair, calls, name):
     assert [f"job {n}" for n in range(6)] == calls.labels()
 
 
-def test_named_queue(pair, calls, name):
-    """One release runs a named queue's jobs from both releases, by priority across its tasks."""
+def test_a_named_queue_keeps_priorities_across_versions(pair, calls, name):
+    """An earlier release and the current code both enqueue jobs of two tasks to one named queue. A
+    worker of either version runs all of them in priority order.
+    """
     one, other = pair
     tasks = [f"mail {name} {n}" for n in range(2)]
     refs = [pair[n // 2].put(tasks[n % 2], f"job {n}", priority=n) for n in range(4)]
@@ -121,8 +127,10 @@ def test_named_queue(pair, calls, name):
     assert [f"job {n}" for n in (3, 2, 1, 0)] == calls.labels()
 
 
-def test_schedule(pair, calls, name):
-    """One release fires the schedule that the other has saved."""
+def test_a_schedule_is_fired_by_the_other_version(pair, calls, name):
+    """A task schedule that an earlier release saved is run by a current worker, and one that the
+    current code saved is run by a worker of the earlier release.
+    """
     one, other = pair
     one.schedule(name, "scheduled")
     try:

@@ -67,14 +67,18 @@ def test_every_setting_has_a_check(release):
 
 @pytest.mark.parametrize("name", COMMANDS)
 def test_variable_of_a_command(project, name):
-    """Each command still reads the environment variable that earlier releases gave it."""
+    """Each environment variable that a command read in an earlier release still affects that
+    command's exit code or output.
+    """
     value, line, expected, part = COMMANDS[name]
     code, out, err = probes.execute(line, **{name: value})
     assert (expected, True) == (code, part in out + err), out + err
 
 
 async def test_variables_of_the_library(tmp_path, monkeypatch):
-    """An App and a local store find their databases in the environment."""
+    """`App()` still takes its database from `ALKSTORE_URL`, and `LocalKv.from_binding` still takes
+    its directory from an `ALIEN_*_BINDING` variable.
+    """
     monkeypatch.setenv("ALKSTORE_URL", f"sqlite:///{tmp_path}/app.db")
     binding = {"service": "local-kv", "dataDir": str(tmp_path)}
     monkeypatch.setenv("ALIEN_MY_CACHE_BINDING", json.dumps(binding))
@@ -87,7 +91,9 @@ async def test_variables_of_the_library(tmp_path, monkeypatch):
 
 
 def test_variables_of_the_conformance_suite(postgres_url, monkeypatch):
-    """The Postgres harness reads its server's URL, and the suite still names its other settings."""
+    """The conformance suite still takes its Postgres server from `ALKSTORE_TEST_POSTGRES`. The
+    names of its other settings, such as `ALKSTORE_HISTORIES`, still appear in its source.
+    """
     monkeypatch.setenv("ALKSTORE_TEST_POSTGRES", postgres_url)
     assert postgres_url == pkgutil.resolve_name("alkstore_postgres.contract:PostgresHarness")().url
     # Observing these would take a run of the suite.
@@ -98,7 +104,9 @@ def test_variables_of_the_conformance_suite(postgres_url, monkeypatch):
 
 
 async def test_sqlite_url(tmp_path):
-    """A SQLite URL takes a driver's name and options, and they are not part of the file's name."""
+    """`open_store` still accepts the SQLite URL schemes and query options of earlier releases. The
+    options do not become part of the database's file name.
+    """
     queries = [f"{name}=1" for name in SETTINGS["sqlite url"]]
     for query in (*queries, "uri=1&mode=rwc&cache=shared"):
         for scheme in ("sqlite", "sqlite3", "sqlite+aiosqlite"):
@@ -110,7 +118,9 @@ async def test_sqlite_url(tmp_path):
 
 
 async def test_postgres_url(postgres_url):
-    """A Postgres URL takes each scheme and option. The server would reject an unknown one."""
+    """`open_store` still accepts the Postgres URL schemes and query options of earlier releases. A
+    store with those options connects, and uses the given schema and application name.
+    """
     for scheme in SETTINGS["postgres schemes"]:
         open_store(postgres_url.replace("postgresql", f"{scheme}+psycopg", 1))
     options = dict.fromkeys(SETTINGS["ignored in a postgres url"], "1")
@@ -137,7 +147,9 @@ async def test_postgres_url_that_polls(postgres_url, options):
 
 
 def test_postgres_url_with_tls(postgres_url):
-    """The TLS options are accepted. Creating a store rejects unknown ones without connecting."""
+    """`open_store` still accepts a Postgres URL with TLS options such as `sslmode` and
+    `sslrootcert`. No connection is made.
+    """
     files = dict.fromkeys(("sslrootcert", "sslcert", "sslkey", "sslcrl", "sslpassword"), "file")
     versions = dict.fromkeys(("ssl_min_protocol_version", "ssl_max_protocol_version"), "TLSv1.3")
     modes = {"sslmode": "verify-full", "ssl": "true", "sslnegotiation": "postgres"}
@@ -151,7 +163,9 @@ def _with(url, options):
 
 @each_release
 def test_exception_names(release):
-    """Tracebacks, traces, pickles and Celery's results name each public exception as before."""
+    """Each public exception class has the same module and name as in earlier releases, and can be
+    imported by them. Pickles and stored Celery results depend on those names.
+    """
     expected = release.recorded("exceptions")
     classes = {name: pkgutil.resolve_name(name) for name in expected}
     assert expected == {n: f"{each.__module__}.{each.__qualname__}" for n, each in classes.items()}
@@ -161,7 +175,9 @@ def test_exception_names(release):
 
 @pytest.mark.slow
 def test_django_settings_and_loggers(tmp_path):
-    """Each Django setting has its effect, and the admin's routes and all logger names remain."""
+    """Each of alkstore's Django settings still has the effect that it had in earlier releases. The
+    admin's URLs and the logger names of those releases still exist.
+    """
     command = [sys.executable, Path(__file__).with_name("django_settings_project.py"), tmp_path]
     found = json.loads(subprocess.check_output(command, timeout=110))
     for version in WITH_FLOWS:
@@ -171,7 +187,9 @@ def test_django_settings_and_loggers(tmp_path):
 
 @pytest.mark.slow
 def test_health_routes(project):
-    """A worker answers `/live`, `/ready` and `/metrics`."""
+    """A worker started with `--health-port` still serves `/live`, `/ready` and `/metrics` over
+    HTTP.
+    """
     script = Path(sys.executable).with_name("alkstore")
     command = [script, "worker", "shop:app", "--shard=main", "--health-port=0"]
     env = os.environ | {"ALKSTORE_URL": "sqlite:///new.db"}

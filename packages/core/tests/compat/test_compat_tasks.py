@@ -42,8 +42,8 @@ async def sample(release, engine, store):
 
 @each_release
 async def test_state_reads_the_same(sample):
-    """States, errors, progress, results, pauses, schedules, workers and history read as they did in
-    the release that recorded them.
+    """A worker of an earlier release was killed with jobs in various states. The current code reads
+    the same states, errors, results and other task data as that release did.
     """
     assert sample.expected == known_fields(await sample.read(sample.refs), sample.expected)
     assert [INVOICE, INVOICE] == await sample.ref("typed result").result(30)
@@ -55,8 +55,8 @@ async def test_state_reads_the_same(sample):
 
 @each_release
 async def test_unique_keys(sample):
-    """Unique keys that an earlier release's jobs held are still held by those jobs, and freed keys
-    are free.
+    """In a database from an earlier release, enqueuing with a unique key that an old job still
+    holds returns that job as a duplicate. A key that an old job has freed can be used again.
     """
     task = sample.tasks["plain"]
     for label, key, until_ in (
@@ -71,8 +71,9 @@ async def test_unique_keys(sample):
 
 @each_release
 async def test_redrive_takes_its_key_back(sample):
-    """An earlier release's dead job does not repeat its `once` effect after a redrive, and dies
-    again if another job holds its unique key.
+    """A job that died under an earlier release is redriven, and does not repeat the write that it
+    guarded with `once`. If it is redriven while a new job holds its unique key, it dies without
+    running.
     """
     queue = sample.store.queue("plain")
     (dead,) = await queue.dead_jobs()
@@ -96,8 +97,9 @@ async def _failed(ref):
 
 @each_release
 async def test_restrictions_still_hold(sample):
-    """The locks, limits and pauses that an earlier release recorded still stop jobs, and no past
-    periodic run is repeated.
+    """A current worker opens a database in which an earlier release left held locks, exhausted
+    limits and paused tasks. It starts none of the jobs that these block, and repeats no past
+    periodic run.
     """
     async with sample.working():
         await sample.tasks["plain"].using(lock=KEY).enqueue("new lock waiter")
@@ -110,8 +112,8 @@ async def test_restrictions_still_hold(sample):
 
 @each_release
 async def test_work_continues(sample, clock):
-    """Once an earlier release's claims expire, each of its jobs runs once, and no `once` effect or
-    periodic run is repeated.
+    """A worker of an earlier release was killed, and its claims have expired. A current worker runs
+    each interrupted or waiting job once, and repeats no periodic run or write guarded by `once`.
     """
     await clock.advance(LEASE + 1)
     interrupted = ["retrying", "started", "lock holder", "at the limit"]
@@ -144,8 +146,8 @@ def _times(sample):
 
 @only_0_2
 async def test_result_stored_before_the_acknowledgement(sample, clock):
-    """If a worker of 0.2 stored a result and was killed before it acknowledged the job, the result
-    is kept and the job is removed.
+    """A worker of 0.2 stored a job's result, and was killed before it acknowledged the job. A
+    current worker removes the job from its queue, and the job counts as succeeded with that result.
     """
     await clock.advance(LEASE + 1)
     async with sample.working():
@@ -157,8 +159,8 @@ async def test_result_stored_before_the_acknowledgement(sample, clock):
 
 @only_0_2
 async def test_result_of_a_last_attempt(sample, clock):
-    """A result that a worker of 0.2 stored without acknowledging is still returned if the job is
-    then dead-lettered.
+    """A worker of 0.2 stored a job's result, and was killed before it acknowledged the job. Even if
+    the job is later marked as dead, its ref reports success and returns that result.
     """
     await clock.advance(LEASE + 1)
     await (await sample.store.queue("unacknowledged").claim_one("worker")).fail("out of attempts")
@@ -168,8 +170,8 @@ async def test_result_of_a_last_attempt(sample, clock):
 
 @each_release
 async def test_pause_and_rate_limit_end(sample, clock):
-    """A task that an earlier release paused can be resumed, and its recorded starts stop counting
-    once the rate limit's window has passed.
+    """An earlier release paused one task and used up another's hourly rate limit. An hour later, a
+    current worker runs the rate-limited job, and runs the paused job once its task is resumed.
     """
     await clock.advance(3601)
     async with sample.working():

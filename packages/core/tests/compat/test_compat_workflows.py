@@ -140,8 +140,8 @@ async def flows(release, engine, clock, restored):
 
 
 async def test_state_reads_the_same(flows):
-    """States, errors, checkpoints, children, groups, schedules and pauses read as they did in the
-    release that recorded them.
+    """A worker of an earlier release was killed in the middle of workflows. The current code reads
+    the same states, checkpoints, child jobs and other workflow data as that release did.
     """
     expected = copy.deepcopy(flows.expected)
     # 0.4 and 0.5 show this job's only attempt twice, because it began and ended at the same time.
@@ -151,8 +151,8 @@ async def test_state_reads_the_same(flows):
 
 
 async def test_signals_and_keys_are_not_taken_twice(flows):
-    """An earlier release's workflows reject a signal that was already sent or is late, and keep
-    their unique keys while they wait.
+    """A workflow from an earlier release rejects a signal that it has already received, or whose
+    wait has timed out. A waiting workflow also still holds its unique key against new jobs.
     """
     for label in ("after a signal", "signalled early", "signalled unnoticed", "dead at a step"):
         assert not await flows.app.ref(flows.refs[label]).signal("signal", "again"), label
@@ -163,8 +163,8 @@ async def test_signals_and_keys_are_not_taken_twice(flows):
 
 @pytest.mark.slow
 async def test_all_work_is_finished(flows, clock, caplog):
-    """The current code finishes each job of an earlier release with the right result, no earlier
-    than it may, and repeats no saved step.
+    """A worker of an earlier release was killed in the middle of workflows and groups. The current
+    code finishes each job with the right result once it is due, and repeats no saved step.
     """
     await _finish_what_is_free(flows)
     flows.effects.clear()

@@ -70,8 +70,8 @@ def asynchronous(seen):
 
 @pytest.mark.parametrize("kind", [asynchronous, plain])
 async def test_a_trace_runs_from_the_request_to_the_handler(traced, telemetry, tracing, runs, kind):
-    """A request, its enqueue in a transaction and the job's handler form one chain of spans, for
-    async and synchronous handlers.
+    """A job is enqueued in a transaction during a traced request. The enqueue span is a child of
+    the request's span, and the handler's span is a child of the enqueue span.
     """
     seen = []
     with telemetry.tracer.start_as_current_span("request"):
@@ -142,8 +142,8 @@ async def test_jobs_of_one_batch_have_sibling_spans(traced, telemetry, tracing, 
 
 
 async def test_an_outbox_message_continues_the_trace(traced, telemetry, tracing, runs):
-    """An outbox handler's span is a child of the enqueue span, and is named after the outbox
-    instead of its backing queue.
+    """When a message of the outbox `mail` is handled, the handler's span is named `process mail`,
+    and is a child of the span that enqueued the message.
     """
     async with traced.transaction() as tx:
         await tx.outbox_enqueue_tx("mail", 1)
@@ -304,8 +304,9 @@ async def test_link_only_starts_a_new_trace(traced, telemetry, runs):
 async def test_a_span_around_the_worker_becomes_a_link_or_the_parent(
     traced, telemetry, runs, link_only
 ):
-    """If a worker runs inside a span, handler spans link to that span, or have it as their parent
-    with `link_only`.
+    """A worker is started inside an application's span. By default, a handler's span links to that
+    span and is a child of the enqueue span. With `link_only=True`, it is a child of the
+    application's span.
     """
     tracing = otel.trace_jobs(link_only=link_only, **telemetry.providers)
     await traced.queue("work").enqueue(1)
@@ -371,8 +372,8 @@ async def test_baggage_reaches_the_handler(traced, tracing, runs):
 
 
 async def test_the_middleware_can_be_called_from_run_once(traced, telemetry, tracing):
-    """Called directly from an `Outbox.run_once` delivery, the middleware continues the trace and
-    records the failure.
+    """A delivery function passed to `Outbox.run_once` calls the tracing middleware itself, and
+    fails. The resulting span is a child of the enqueue span, and is marked as an error.
     """
     outbox = traced.outbox("mail")
     await outbox.enqueue(1)

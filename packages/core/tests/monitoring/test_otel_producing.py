@@ -192,8 +192,8 @@ async def test_oversized_baggage_is_dropped_but_the_trace_context_is_sent(engine
     ],
 )
 async def test_tracing_replaces_no_header_of_the_caller(engine, traced, own, added):
-    """The caller's `traceparent` or `baggage` header keeps its value, and nothing is added beside a
-    caller's `traceparent`.
+    """If a caller enqueues a job with its own `traceparent` or `baggage` header, tracing leaves
+    that header unchanged. It adds only a `traceparent`, and only if the caller gave none.
     """
     token = context.attach(baggage.set_baggage("tenant", "ours"))
     try:

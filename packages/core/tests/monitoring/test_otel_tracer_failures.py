@@ -130,8 +130,8 @@ async def test_a_broken_tracer_does_not_change_the_outcome_of_a_job(
 
 @each_end
 async def test_an_unprintable_error_is_still_traced(store, runs, telemetry, end):
-    """A handler gets a span and is counted in the metrics however it ends, even if `str` fails on
-    its exception.
+    """Whether a handler returns or raises, its span gets the matching status and the metrics count
+    the job. This holds even for an exception whose `__str__` raises.
     """
     await handled(store, runs, telemetry, end)
     span = telemetry.one("process work")

@@ -72,8 +72,8 @@ def rig(caplog, monkeypatch):
 
 
 def test_an_outage_logs_one_start_one_reminder_and_one_end(rig):
-    """When two background loops fail for 70 s, only the start, a reminder after 60 s and the
-    recovery are logged above DEBUG.
+    """Two background loops cannot reach the database for 70 s. Only three lines are logged above
+    DEBUG: the start of the outage, a reminder after 60 s, and the recovery.
     """
     claim, beat = rig.loop("claim"), rig.loop("heartbeat")
     rig.run(1, failing=[(claim, DOWN)])
@@ -93,9 +93,9 @@ def test_an_outage_logs_one_start_one_reminder_and_one_end(rig):
     assert len(rig.caplog.records) == 140
 
 
-def test_only_a_lasting_success_of_a_failed_loop_ends_an_outage(rig):
-    """While writes keep failing, no recovery is logged, although reads succeed and one failed loop
-    succeeds briefly in between.
+def test_an_outage_is_not_logged_as_over_while_writes_still_fail(rig):
+    """During a database outage, one background loop's writes fail each time, another's succeed now
+    and then, and reads work. The log reports the start of the outage and no recovery.
     """
     read, chore, save = rig.loop("read"), rig.loop("chore"), rig.loop("save")
     for _ in range(5):
@@ -107,8 +107,8 @@ def test_only_a_lasting_success_of_a_failed_loop_ends_an_outage(rig):
 
 
 def test_a_call_that_waits_for_the_lock_keeps_an_outage_open(rig):
-    """When each write waits 20 s for the lock before failing, the quiet gaps are not logged as a
-    recovery. It is logged once writes succeed.
+    """With a `busy_timeout` of 20 s, a blocked write fails only about that often. The time between
+    two such failures is not logged as the end of the outage. The end is logged once writes succeed.
     """
     store = Runtime(SimpleNamespace(busy_timeout=20)).outages
     chore, save = rig.loop("chore", store), rig.loop("save", store)
@@ -121,8 +121,8 @@ def test_a_call_that_waits_for_the_lock_keeps_an_outage_open(rig):
 
 
 def test_another_error_and_an_outage_do_not_hide_each_other(rig):
-    """A permission error and a bug that overlap with a database outage are each logged separately
-    from the outage.
+    """While the database is unavailable, one background loop also has a permission error and
+    another raises `KeyError`. Each of the three problems gets its own log line.
     """
     prune, claim, report = rig.loop("prune"), rig.loop("claim"), rig.loop("report")
     rig.run(5, failing=[(prune, DENIED)], working=[claim])
@@ -138,9 +138,9 @@ def test_another_error_and_an_outage_do_not_hide_each_other(rig):
     assert "KeyError: 'bug'" in rig.caplog.text
 
 
-def test_a_chore_that_fails_once_a_minute_does_not_flap(rig):
-    """A background loop that fails once a minute and succeeds in between is logged as one incident,
-    which ends after the failures stop.
+def test_failures_a_minute_apart_are_logged_as_one_incident(rig):
+    """A background loop fails twice, a minute apart, and succeeds in between. The log has one first
+    failure, one reminder and one recovery, instead of a recovery after each failure.
     """
     prune = rig.loop("prune")
     for _ in range(2):
@@ -155,8 +155,8 @@ def test_a_chore_that_fails_once_a_minute_does_not_flap(rig):
 
 
 def test_a_listener_that_cannot_connect_is_not_an_outage(rig):
-    """A notification listener that cannot connect gets its own log line. An outage starts and ends
-    only with the failures of other loops.
+    """When only the notification listener cannot connect, its error is logged, but no database
+    outage is. An outage is logged when claims fail too, and ends when claims work again.
     """
     listen, claim = rig.loop("listen", optional=True), rig.loop("claim")
     rig.run(5, failing=[(listen, DOWN)], working=[claim])
@@ -170,8 +170,8 @@ def test_a_listener_that_cannot_connect_is_not_an_outage(rig):
 
 
 async def test_a_cancelled_loop_keeps_no_outage_open(rig):
-    """When the only failing loop is cancelled, no recovery is logged, and the next failure starts a
-    new outage.
+    """A background loop logs a database outage, and is cancelled while it retries. No recovery is
+    logged, and a later failure is logged as a new outage.
     """
 
     async def work():
@@ -203,8 +203,8 @@ def test_each_shard_has_its_own_outage(rig):
 
 
 def test_synchronous_callers_share_an_outage(caplog):
-    """Two synchronous calls that fail on one URL log one outage, which ends when the last succeeds.
-    The password is not logged.
+    """Two overlapping synchronous calls cannot reach the same database. One outage is logged,
+    without the URL's password, and its end is logged only when both calls have succeeded.
     """
     caplog.set_level(logging.INFO, LOG.name)
     url = "postgresql://shop:secret@db/shop"

@@ -48,8 +48,8 @@ async def test_lag_counts_the_stored_events_after_the_offset(store, saved, trimm
 
 
 async def test_stream_overview_reads_only_one_stream(store, engine):
-    """`stream_overview` returns the stream's entry of the full overview without counting jobs, and
-    zeros for an unknown stream.
+    """`stream_overview` returns the same data for a stream as `overview` does, without querying job
+    counts. For an unknown stream, it reports no events and no consumers.
     """
     await store.queue("q").enqueue(1)
     await store.stream("s").publish_many(range(5))

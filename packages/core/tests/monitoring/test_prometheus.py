@@ -154,8 +154,10 @@ async def ask(app, method="GET", kind="http"):
     return start["status"], dict(start["headers"]), body["body"]
 
 
-async def test_the_app_serves_the_text(store):
-    """A GET on `metrics_app` returns the text of `metrics_text`, with Prometheus's content type."""
+async def test_metrics_app_serves_the_same_text_as_metrics_text(store):
+    """A GET request to `metrics_app` returns 200 with Prometheus's content type, and with the same
+    text that `metrics_text` returns.
+    """
     await store.queue("mails").enqueue(1)
     status, headers, body = await ask(metrics_app(store, registry=None))
 

@@ -82,8 +82,9 @@ async def test_events_are_counted_by_outcome(store, runs, registry, metrics):
 async def test_consumers_that_share_a_middleware_are_counted_by_name(
     store, runs, registry, metrics
 ):
-    """Consumers that share `metrics.events` are each counted under their own name. A direct call is
-    counted under an empty name.
+    """When two stream consumers share the `metrics.events` middleware, each one's events are
+    counted under its own name. Called outside a consumer, the middleware counts under an empty
+    name.
     """
     await store.stream("orders").publish(1)
 

@@ -86,8 +86,8 @@ async def test_a_dead_job_is_logged_as_dead(scenes, caplog, scene, attempts, tex
 
 
 async def test_a_last_failure_is_logged_even_if_the_job_was_deleted(store, runs, caplog):
-    """When a job is deleted during its failing last attempt, the traceback is still logged, along
-    with `settling.late`.
+    """A job is deleted during its last attempt, and its handler then raises. The worker still logs
+    the traceback, and logs `settling.late` because the failure can no longer be stored.
     """
     await store.queue("q", QueueOpts(max_attempts=1)).enqueue(1)
 
@@ -152,8 +152,8 @@ async def test_a_lost_claim_is_logged_without_a_failure(scenes, caplog):
 
 
 async def test_a_thread_still_running_at_shutdown_is_not_logged_as_a_failure(scenes, caplog):
-    """A synchronous handler that outlasts the shutdown logs `job.left_running` and
-    `jobs.unsettled`, but not `job.failed`.
+    """When a worker stops while a synchronous handler is still running in its thread, the worker
+    logs `job.left_running` and `jobs.unsettled`, but not `job.failed`.
     """
     await scenes.play("released_to_its_lapse", [])
 

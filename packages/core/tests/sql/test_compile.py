@@ -27,8 +27,8 @@ def gives_rows(compiler, statement):
     "change", [insert(table).values(v=1), update(table).values(v=1), delete(table)]
 )
 def test_a_write_returns_rows_only_with_returning(dialect, change):
-    """An INSERT, UPDATE or DELETE is compiled as returning rows only if it has RETURNING, even when
-    it derives from one compiled without.
+    """A compiled INSERT, UPDATE or DELETE is marked as returning rows only if it has RETURNING.
+    This holds even if the same statement was compiled without RETURNING before.
     """
     compiler = Compiler(dialect)
     assert not gives_rows(compiler, change)

@@ -113,8 +113,8 @@ def test_a_job_whose_claim_expired_keeps_its_place_in_the_order(db, put, take):
 
 
 def test_an_expired_claim_without_attempts_left_is_dead_lettered(db, put, take):
-    """The next claim dead-letters a job whose last attempt's claim has expired, even if it returns
-    only a higher-priority job.
+    """A worker's claim expires during a job's last attempt. The next claim on the queue marks that
+    job as dead, even though it asks for one job and finds another of higher priority.
     """
     exhausted = put(max_attempts=1, priority=-1)
     take()
@@ -156,8 +156,8 @@ def test_a_job_expires_in_the_second_of_its_expiry(db, put, take):
 
 
 def test_an_exhausted_expired_job_waits_for_the_sweep(db, put, take):
-    """A job that is both past its expiry and out of attempts is marked as expired by a claim, which
-    leaves dead-lettering to the sweep.
+    """A job has used its last attempt and is also past its `expires` time. A claim on its queue
+    does not return it, and marks it as expired instead of dead.
     """
     put(max_attempts=1, expires=10)
     take()
@@ -167,8 +167,8 @@ def test_an_exhausted_expired_job_waits_for_the_sweep(db, put, take):
 
 
 def test_a_pending_job_without_attempts_left_is_dead_lettered_by_a_claim(db, put, take):
-    """A claim dead-letters imported pending jobs that have no attempts left, and fills its batch
-    with other jobs.
+    """Pending jobs that have no attempts left are loaded from a dump. The next claim marks them as
+    dead, and returns other jobs instead.
     """
     put(b"1", b"2", max_attempts=1)
     take()
@@ -187,8 +187,8 @@ def test_a_pending_job_without_attempts_left_is_dead_lettered_by_a_claim(db, put
 
 
 def test_priority_order_holds_when_more_jobs_come_due_than_fit_a_chunk(db, put, take, small_chunks):
-    """When more delayed jobs come due than a claim processes in one chunk, they are still claimed
-    in priority order.
+    """A claim makes due jobs ready in chunks, here of three rows. When ten delayed jobs come due at
+    once, they are still claimed in priority order.
     """
     for priority in (1, 5, 2, 9, 3, 7, 4, 8, 6, 0):
         put(delay=10 - priority, priority=priority)
@@ -199,8 +199,8 @@ def test_priority_order_holds_when_more_jobs_come_due_than_fit_a_chunk(db, put, 
 
 
 def test_priority_order_holds_when_more_claims_expire_than_fit_a_chunk(db, put, take, small_chunks):
-    """When more claims expire than a claim processes in one chunk, their jobs are still claimed in
-    priority order.
+    """Jobs whose claims have expired are made ready again in chunks, here of three rows. When ten
+    claims expire at once, their jobs are still claimed again in priority order.
     """
     for priority in (1, 5, 2, 9, 3, 7, 4, 8, 6, 0):
         put(priority=priority, visibility_timeout_s=100 + priority)
@@ -212,8 +212,8 @@ def test_priority_order_holds_when_more_claims_expire_than_fit_a_chunk(db, put, 
 
 
 def test_a_claim_finds_work_behind_any_number_of_expired_jobs(db, put, take, small_chunks):
-    """A claim returns the live jobs even if several chunks of expired jobs come first in the claim
-    order.
+    """Twenty expired jobs have a higher priority than two valid jobs. A single claim returns both
+    valid jobs, although it clears expired jobs only three rows at a time.
     """
     put(*[b"1"] * 10, priority=9, expires=1)
     put(*[b"1"] * 10, priority=9, delay=1, expires=2)
@@ -224,8 +224,8 @@ def test_a_claim_finds_work_behind_any_number_of_expired_jobs(db, put, take, sma
 
 
 def test_a_claim_finds_work_behind_any_number_of_exhausted_jobs(db, put, take, small_chunks):
-    """A claim returns a live job even if several chunks of jobs without attempts come first, and
-    those all end up dead.
+    """Ten jobs that have no attempts left are ahead of one that can still run. A claim that
+    examines three rows at a time returns that one job, and the ten all end up dead.
     """
     put(*[b"1"] * 10, max_attempts=1, visibility_timeout_s=1)
     good = put(visibility_timeout_s=2)
@@ -238,8 +238,8 @@ def test_a_claim_finds_work_behind_any_number_of_exhausted_jobs(db, put, take, s
 
 
 def test_a_batch_larger_than_a_chunk_is_filled(db, put, take, small_chunks):
-    """A claim for 15 newly due jobs returns all 15, although it processes only three rows per
-    chunk.
+    """When 20 delayed jobs have just come due, a claim for 15 jobs returns 15, although it makes
+    due jobs ready only three rows at a time.
     """
     put(*[b"1"] * 20, delay=5)
     db.now = 1_005

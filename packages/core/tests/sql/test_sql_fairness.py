@@ -28,8 +28,8 @@ def pauses(busy, gap, groups):
 
 
 def test_continuous_writing_pauses_regularly():
-    """A writer that holds the lock continuously pauses for 3 ms each time it has held it for
-    `MAX_HOLD_SECONDS`.
+    """When a writer takes the database's write lock again and again without a gap, `LockFairness`
+    makes it pause for 3 ms after every `MAX_HOLD_SECONDS`.
     """
     found = pauses(0.01, 0.0, 61)
     assert 10 == len(found)
@@ -41,8 +41,8 @@ def test_continuous_writing_pauses_regularly():
     ("gap", "pausing"), [(0.9, True), (1.1, False)], ids=["a little less", "a little more"]
 )
 def test_a_writer_with_enough_idle_time_does_not_pause(gap, pausing):
-    """A writer pauses only if the lock is free for less than `FREE_SHARE` of the time between its
-    transactions.
+    """`LockFairness` makes a busy writer pause if it leaves the write lock free for slightly less
+    than the fraction `FREE_SHARE` of the time, but not if it leaves it free for slightly more.
     """
     cycle = 0.002
     free = FREE_SHARE * gap * cycle
@@ -50,15 +50,16 @@ def test_a_writer_with_enough_idle_time_does_not_pause(gap, pausing):
 
 
 def test_a_long_gap_resets_the_time_held():
-    """A writer that leaves the lock free for 4 ms just before each `MAX_HOLD_SECONDS` is up never
-    has to pause.
+    """A writer repeatedly holds the write lock for just under `MAX_HOLD_SECONDS`, and then leaves
+    it free for 4 ms. `LockFairness` never makes it pause.
     """
     assert [] == pauses(MAX_HOLD_SECONDS * 0.9, 0.004, 50)
 
 
 def test_waiting_for_the_lock_resets_the_time_held():
-    """A writer that gets the lock back only after 10 ms counts its time held from zero, and so does
-    not pause yet.
+    """A writer holds the write lock twice for 40 ms, with a wait of 10 ms in between.
+    `LockFairness` does not add the two up, so its limit of 50 ms is not reached and no pause is
+    due.
     """
     fairness = LockFairness()
     fairness.acquired(10.0)
@@ -69,8 +70,8 @@ def test_waiting_for_the_lock_resets_the_time_held():
 
 
 def test_writers_that_share_an_instance_pause_together():
-    """Writers that share a `LockFairness` all wait until the same pause ends, whenever during it
-    they ask.
+    """When a `LockFairness` has started a 3 ms pause, a writer that asks partway through is told to
+    wait only for the rest of it. All writers therefore resume at the same time.
     """
     fairness = LockFairness()
     fairness.acquired(10.0)
@@ -83,8 +84,9 @@ def test_writers_that_share_an_instance_pause_together():
 
 @pytest.mark.parametrize(("waits", "pause"), [([0.01] * 50, 0.15), ([0.01] * 9, 0), ([2], 0)])
 def test_competing_writers_pause_at_the_end_of_the_period(waits, pause):
-    """A writer that often waited for the lock pauses at the end of that period. Rare waits, one
-    long wait or an earlier period cause no pause.
+    """`SharedPause` divides time into fixed periods. A writer that often waited for the write lock
+    in a period pauses at the end of that period only. A few waits, or one long wait, cause no
+    pause.
     """
     shared = SharedPause()
     shared.pause(24.1)

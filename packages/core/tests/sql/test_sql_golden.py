@@ -94,8 +94,8 @@ def test_the_schema_matches_its_golden_file():
 
 @pytest.mark.parametrize("noun", NOUNS)
 def test_no_statement_binds_a_constant(noun):
-    """No statement in `sql.ops` has a parameter with a preset value, because drivers bind only the
-    call's values and the time.
+    """No statement in `sql.ops` has a bind parameter with a built-in value. The drivers pass only a
+    call's arguments and the current time, so they would not send such a value.
     """
     dialect = sqlite.dialect()
     for name, statement in statements(noun).items():

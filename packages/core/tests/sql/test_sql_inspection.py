@@ -11,8 +11,9 @@ FOREVER = 2**63 - 1
 
 @pytest.mark.parametrize("claimed_before", [False, True], ids=["before a claim", "after one"])
 def test_stats_count_each_job_in_exactly_one_state(db, put, take, claimed_before):
-    """`stats` counts every job of a queue in exactly one state, whether or not a claim has yet
-    updated the due and expired rows.
+    """Given ready, delayed, running, expired and dead jobs, `stats` counts each job in exactly one
+    state. This holds both before and after a claim updates the stored states of due and expired
+    jobs.
     """
     put(visibility_timeout_s=5_000, priority=9)
     put(visibility_timeout_s=5_000, priority=9, expires=10)

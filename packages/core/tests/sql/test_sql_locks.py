@@ -7,8 +7,8 @@ FOREVER = 2**63 - 1
 
 
 def test_one_owner_at_a_time(db):
-    """`acquire` returns `None` for a lock that another owner holds, and a higher token for a lock
-    of another name.
+    """While one owner holds a lock, `acquire` returns `None` to a second owner. The second owner
+    can take a different lock, and gets a higher fencing token than the first owner did.
     """
     token = db(locks.acquire, "l", "a", 60)
     assert None is db(locks.acquire, "l", "b", 60)
@@ -16,8 +16,8 @@ def test_one_owner_at_a_time(db):
 
 
 def test_the_owner_gets_its_token_again_without_refresh(db):
-    """When the owner acquires its lock again, it gets the same token and the expiry
-    does not move.
+    """When the holder of a lock calls `acquire` on it again, the call returns the same fencing
+    token, and the lock still expires at its original time.
     """
     token = db(locks.acquire, "l", "a", 60)
     db.now = 1_050

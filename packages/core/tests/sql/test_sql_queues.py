@@ -139,8 +139,9 @@ def test_ack_counts_each_job_once(db, put, take):
 
 @pytest.mark.parametrize("again", [[1], [0, 2], [0, 1, 2]])
 def test_a_batch_may_hold_claims_of_several_attempts(db, put, take, again):
-    """When some jobs of a batch were claimed again, `ack` deletes only those whose current attempt
-    matches the given claim.
+    """Three jobs are claimed, and some are then requeued and claimed again. A batch `ack` with the
+    original claims deletes only the jobs that were not claimed again. The newer claims delete the
+    rest.
     """
     put(b"1", b"2", b"3")
     claims = [claim_of(job) for job in take()]
@@ -270,8 +271,8 @@ def test_release_requires_a_live_claim(db, put, take):
 
 
 def test_release_unseen_releases_an_expired_claim_unless_the_job_was_reclaimed(db, put, take):
-    """`release_unseen`, for claims that never reached a caller, releases even an expired claim, but
-    not a job that was claimed again.
+    """`release_unseen` gives back jobs whose claims never reached a worker. It releases a job even
+    if the claim has expired, but not if the job has since been claimed again.
     """
     put(b"1", b"2")
     first, second = take()
@@ -283,8 +284,8 @@ def test_release_unseen_releases_an_expired_claim_unless_the_job_was_reclaimed(d
 
 
 def test_release_before_the_ready_time_waits_for_it(db, put, take):
-    """If the clock has gone back to before a job's `run_at`, `release` stores the job as delayed
-    instead of ready.
+    """A delayed job comes due and is claimed, and the clock is then set back to before its
+    `run_at`. `release` stores the job as delayed instead of ready.
     """
     put(delay=10)
     db.now = 1_010

@@ -190,7 +190,9 @@ async def test_concurrent_calls_share_a_commit(database, start):
 
 
 async def test_calls_return_after_the_commit_only(database, start):
-    """No call in a group returns until the group's COMMIT has finished."""
+    """When a `Runner` runs two calls in one transaction, neither call returns until the COMMIT has
+    finished.
+    """
     runner = await start()
     gate = database.gate("COMMIT")
     futures = puts(runner, 1, 2)
@@ -202,8 +204,8 @@ async def test_calls_return_after_the_commit_only(database, start):
 
 
 async def test_a_failing_call_does_not_fail_the_rest_of_its_group(database, start):
-    """When one statement fails, the runner rolls the group back and reruns each call in its own
-    transaction, so only that call fails.
+    """Three calls share a transaction, and one of them fails. The runner rolls back and reruns each
+    call in its own transaction, so the other two succeed.
     """
     runner = await start()
     database.faults["INSERT 2"] = [ValueError("no"), ValueError("no")]
@@ -237,8 +239,8 @@ async def test_system_exit_in_a_statement_leaves_no_open_transaction(database, s
 
 
 async def test_merged_calls_get_their_own_values(database, start):
-    """Calls with the same merge key run as one operation, and each caller still gets its own
-    result.
+    """When a `Runner` merges several concurrent inserts into one batch operation, each caller still
+    gets the result of its own insert.
     """
     merges = {put: Merge(lambda arguments: arguments[0] % 2, put_all)}
     runner = await start(merges=merges)
@@ -249,8 +251,8 @@ async def test_merged_calls_get_their_own_values(database, start):
 
 
 async def test_calls_of_a_failed_merged_operation_run_one_by_one(database, start):
-    """When a merged operation fails, the runner reruns its calls separately, and only the faulty
-    one gets the error.
+    """A `Runner` merges three inserts into one batch operation, which fails because of one of them.
+    It reruns them separately, and only the faulty insert's caller gets an error.
     """
     runner = await start(merges={put: Merge(lambda _: 0, put_all)})
     database.faults["INSERT 2"] = [ValueError("no"), ValueError("no")]
@@ -310,8 +312,8 @@ async def test_a_database_locked_beyond_busy_timeout_raises(database, start):
 
 
 async def test_each_call_has_its_own_busy_timeout(database, start):
-    """When the database is locked, the call in a group whose timeout has run out fails, and the
-    other one waits and succeeds.
+    """Two calls with different busy timeouts wait for a locked database. The call whose timeout
+    runs out raises `DatabaseError`, and the other keeps waiting and succeeds.
     """
     runner = await start()
     gate = database.gate("INSERT 1")
@@ -350,7 +352,9 @@ async def test_a_call_cancelled_while_it_waits_for_the_lock_never_runs(database,
 
 
 async def test_a_call_that_has_begun_runs_to_its_end(database, start):
-    """A call cancelled after its transaction began is committed with its group."""
+    """If a call to a `Runner` is cancelled while its INSERT is already running, the row is still
+    committed.
+    """
     runner = await start()
     gate = database.gate("INSERT 1")
     (call,) = puts(runner, 1)
@@ -362,8 +366,9 @@ async def test_a_call_that_has_begun_runs_to_its_end(database, start):
 
 
 async def test_a_failed_commit_fails_every_call_and_is_not_retried(database, start):
-    """When COMMIT fails, every call in the group raises that its outcome is unknown. Nothing is
-    retried, and the next call uses a new connection.
+    """When the COMMIT of a transaction that three calls share fails, each call raises a
+    `DatabaseError` that says its outcome is unknown. Nothing is retried, and the next call uses a
+    new connection.
     """
     runner = await start()
     database.faults["COMMIT"] = [OSError("disk I/O error")]
@@ -426,8 +431,8 @@ async def test_calls_fail_while_reconnecting_fails(database, start, monkeypatch)
 
 
 async def test_a_failed_database_check_runs_no_statement(database, start):
-    """When the runner's check before a transaction raises, every call gets that error with "Nothing
-    was written", and no SQL runs.
+    """If the `check` function given to a `Runner` raises before a transaction, no SQL runs. Each
+    waiting call gets that error, with "Nothing was written" added.
     """
 
     def check():
@@ -440,9 +445,9 @@ async def test_a_failed_database_check_runs_no_statement(database, start):
     assert [] == database.log
 
 
-async def test_a_group_that_exceeds_its_time_limit_is_split(database, start, monkeypatch):
-    """When a group runs longer than `GROUP_SECONDS`, the runner commits and runs the remaining
-    calls in the next transaction.
+async def test_a_transaction_that_exceeds_its_time_limit_is_split(database, start, monkeypatch):
+    """When a transaction that several calls share has run longer than `GROUP_SECONDS`, the runner
+    commits it, and runs the remaining calls in a new transaction.
     """
     monkeypatch.setattr(runner_module, "GROUP_SECONDS", -1)
     runner = await start()
@@ -478,8 +483,9 @@ async def test_continuous_writing_pauses_only_if_the_runner_yields_the_lock(
 
 
 async def test_the_lock_is_yielded_while_calls_are_rerun_one_by_one(database, start, monkeypatch):
-    """While a runner with `gives_way=True` reruns the calls of a failed group separately, it still
-    pauses for other writers.
+    """After a shared transaction fails, a runner reruns its 60 calls one by one. With
+    `gives_way=True`, it pauses regularly during those reruns so that other writers can take the
+    lock.
     """
     slept = time_by_statements(database, monkeypatch)
     runner = await start(gives_way=True)
@@ -490,8 +496,8 @@ async def test_the_lock_is_yielded_while_calls_are_rerun_one_by_one(database, st
 
 
 async def test_calls_that_run_one_by_one_are_answered_one_by_one(database, start):
-    """When a failed group is rerun call by call, each caller gets its result without waiting for
-    the later calls.
+    """After a shared transaction fails, the runner reruns its calls one by one. Each caller gets
+    its result as soon as its own call ends, without waiting for the later calls.
     """
     runner = await start()
     database.faults["INSERT 2"] = [ValueError("no"), ValueError("no")]

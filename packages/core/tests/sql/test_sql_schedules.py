@@ -83,8 +83,8 @@ def test_the_next_run_time_is_clamped_to_64_bits(db):
 
 
 def test_a_run_time_is_advanced_only_once(db):
-    """Of two `advance` calls that expect the same run time, only the first succeeds. An unknown
-    schedule is not advanced.
+    """`advance` moves a schedule's next run from an expected time to a new one. A second call that
+    expects the same old time returns false, and so does a call for an unknown schedule.
     """
     db(schedules.put_schedule, entry())
     assert db(schedules.advance, "n", 1_060, 1_120)

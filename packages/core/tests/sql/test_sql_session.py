@@ -39,9 +39,9 @@ async def test_sql_session_implements_the_whole_session_interface(session):
     assert isinstance(session, Session)
 
 
-async def test_a_write_fires_its_topics(session, spec, woken):
-    """Each successful write fires its topics: a stream with its last offset, a channel with a
-    rising number, and a queue with none.
+async def test_a_write_wakes_its_queue_stream_or_channel(session, spec, woken):
+    """After a successful write, `SqlSession` sends a wake for the queue, stream or channel that the
+    call names. A stream's wake carries its last offset, and a channel's a rising sequence number.
     """
     await session.insert_jobs("q", [b"1"], spec(), wake=(QUEUE,))
     offsets = await session.append("s", [Entry(b"1"), Entry(b"2")], wake=(STREAM,))
@@ -56,17 +56,17 @@ async def test_a_write_fires_its_topics(session, spec, woken):
     ] == woken
 
 
-async def test_a_write_can_also_fire_a_channel(session, spec, woken):
-    """When an insert is asked to wake a queue and a channel, both are fired, the channel with its
-    sequence number.
+async def test_a_write_can_wake_a_queue_and_a_channel(session, spec, woken):
+    """When `insert_jobs` is asked to wake both a queue and a notification channel, it sends both
+    wakes. The channel's wake carries a sequence number.
     """
     await session.insert_jobs("q", [b"1"], spec(), wake=(QUEUE, CHANNEL))
     assert [(QUEUE, None), (CHANNEL, 1)] == woken
 
 
-async def test_a_call_that_changes_nothing_fires_no_topic(session, spec, woken, db):
-    """A call with a stale claim, an unknown id or an empty batch fires no topic and writes no
-    channel row.
+async def test_a_call_that_changes_nothing_sends_no_wake(session, spec, woken, db):
+    """A `SqlSession` call that changes no row, such as a release of an unknown job or an insert of
+    an empty batch, sends no wake and stores no notification.
     """
     assert not await session.requeue("q", Claim(1, 1), 0, None, wake=(QUEUE, CHANNEL))
     assert 0 == await session.release("q", [Claim(1, 1)], wake=(QUEUE,))
@@ -79,8 +79,8 @@ async def test_a_call_that_changes_nothing_fires_no_topic(session, spec, woken, 
 
 
 async def test_a_transaction_wakes_after_its_commit(db, spec, woken):
-    """A transaction fires nothing until its commit has returned, and then fires each of its topics
-    once.
+    """A transaction that writes to a queue, a stream and a channel sends no wake until it has
+    committed. It then sends one wake for each, even for a stream that it wrote to twice.
     """
     happened = []
 
@@ -105,8 +105,10 @@ async def test_a_transaction_wakes_after_its_commit(db, spec, woken):
     assert [(QUEUE, None), (STREAM, None), (CHANNEL, None)] == woken
 
 
-async def test_a_rolled_back_transaction_fires_no_topic(db, woken):
-    """A rollback discards the transaction's wake-ups, and a second `rollback` does nothing."""
+async def test_a_rolled_back_transaction_sends_no_wake(db, woken):
+    """A transaction that notifies a channel and is then rolled back sends no wake. Calling
+    `rollback` a second time does nothing.
+    """
     happened = []
 
     async def commit():

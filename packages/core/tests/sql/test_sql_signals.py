@@ -17,8 +17,8 @@ def look(statement, given=None):
 
 
 def test_each_notify_has_a_higher_number(db):
-    """Each `notify` gives its channel's single row a sequence number above all earlier ones, by
-    which a watcher finds the new ones.
+    """Each `notify` gives its channel a higher sequence number than any given before. The
+    `CHANNELS_SINCE` query returns the channels that were notified after a given number, each once.
     """
     first = db(signals.notify, [channel("a"), channel("b")])
     second = db(signals.notify, [channel("a")])
@@ -75,8 +75,8 @@ def test_ready_queues_returns_only_queues_with_a_ready_job(db, put, take):
 
 
 def test_an_operation_that_changed_nothing_notifies_no_channel(db):
-    """`announced` notifies its channels only if the wrapped operation returns a true value, and
-    passes that value on.
+    """`announced` runs an operation and returns its result. It notifies the given channels if that
+    result is truthy, and not if it is `False`.
     """
 
     def nothing():

@@ -31,8 +31,8 @@ def test_jobs_keep_their_fields(db, put, take):
 
 
 def test_pending_jobs_become_ready_or_delayed_by_the_time_of_the_load(db, put):
-    """On loading, a delayed job whose run time has passed since the dump is stored as ready, and a
-    later one as delayed.
+    """Two delayed jobs are dumped, and are loaded after only one of them has come due. That job is
+    stored as ready, and the other as delayed.
     """
     put(delay=50)
     put(delay=500)
@@ -56,8 +56,8 @@ def test_a_claimed_job_without_a_claim_expiry_is_loaded_as_pending(db, put, take
 
 
 def test_loaded_dead_jobs_get_new_unique_ids(db, put, take):
-    """A loaded dead job gets an id that no live job will reuse, and keeps its error, time of death
-    and retention.
+    """A dead job that is loaded from a dump gets a new id, which later jobs do not reuse. It keeps
+    its error, time of death and retention.
     """
     put(dead_letter_retention_s=60)
     take()

@@ -14,9 +14,9 @@ from alkstore_core.web._error_groups import error_groups, members
         ("order {n} at 12:0{odd}: ORA-{code}", ["00060", "01400"]),
     ],
 )
-async def test_codes_keep_groups_apart(store, error, codes):
-    """Errors that differ only in ids form one group, and errors with different status or error
-    codes form separate groups.
+async def test_dead_jobs_are_grouped_by_error_code_but_not_by_id(store, error, codes):
+    """`error_groups` puts dead jobs in one group if their error messages differ only in ids, such
+    as order numbers. Different HTTP status or database error codes give separate groups.
     """
     queue, ids = store.queue("q"), {code: [] for code in codes}
     for n in range(7000, 7006):

@@ -160,8 +160,8 @@ async def test_a_session_cookie_with_a_changed_expiry_is_rejected(logged_in):
 
 
 async def test_a_second_cookie_of_the_same_name_does_not_hide_the_session(logged_in):
-    """A request is accepted if it has a valid session cookie beside an invalid one of the same
-    name, as from a page mounted higher up.
+    """A request that has two session cookies of the same name, one valid and one invalid, is
+    accepted. A browser can send both if two status pages share a host.
     """
     browser, _ = await logged_in()
     ours = browser.cookies["alkstore_status"]

@@ -82,8 +82,8 @@ async def test_redrive_all_covers_only_the_jobs_shown(send, store, dies):
     ],
 )
 async def test_jobs_that_are_no_longer_dead_are_reported_separately(send, store, dies, ids, said):
-    """When some selected jobs were already redriven or deleted, the confirmation counts them apart
-    from those redriven now.
+    """An operator submits jobs for a redrive, but some are no longer dead. The confirmation message
+    gives two counts: jobs redriven now, and jobs already redriven or deleted.
     """
     await dies("q", 2)
     await store.queue("q").redrive(1)
@@ -244,8 +244,8 @@ async def test_a_post_from_another_site_is_rejected(logged_in, store, dies, site
 
 
 async def test_a_page_without_a_login_still_requires_a_form_token(client, store, dies):
-    """With `insecure_without_token=True`, an action gets 403 unless it has the form token of a page
-    that the browser has loaded.
+    """Even with `insecure_without_token=True`, which turns off the login, a redrive gets 403 unless
+    it includes the anti-forgery token from one of the page's forms.
     """
     await dies("q", 2)
     open_to_all = {"token": None, "insecure_without_token": True, "actions": True}

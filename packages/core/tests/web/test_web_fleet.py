@@ -30,8 +30,8 @@ from alkstore_core.web._error_groups import error_groups
     ],
 )
 async def test_actions_are_protected(client, logged_in, action):
-    """Each fleet action on the status page is rejected unless it is a same-origin POST with a login
-    and a form token, and actions are enabled.
+    """Each action of the status page, such as pause or cancel, gets 404 unless actions are enabled.
+    It is also rejected without a login, with a wrong form token, from another site, or as a GET.
     """
     url = f"/{action}?queue=q&id=1"
     browser, token = await logged_in(actions=True)
@@ -59,8 +59,8 @@ async def test_actions_are_protected(client, logged_in, action):
     ],
 )
 async def test_pages_work_on_an_engine_without_records(client, dies, url, text):
-    """The fleet pages need a login, have no action forms by default, and work on an engine that
-    lacks the record methods.
+    """On an older engine that cannot store records (key-value data), pages such as `/workers` and
+    `/errors` still load. They require a login, and by default have no action forms.
     """
     await dies("q")
     assert (await (await client(bearer=None)).get(url)).status_code == 401
@@ -70,8 +70,8 @@ async def test_pages_work_on_an_engine_without_records(client, dies, url, text):
 
 
 async def test_pausing_is_unavailable_on_an_engine_without_records(client):
-    """On an engine that lacks the record methods, the Pause button is hidden and a POST to `/pause`
-    gets 501.
+    """On an older engine that cannot store records (key-value data), a queue's page has no Pause
+    button, and a POST to `/pause` gets 501.
     """
     browser = await client(actions=True)
     assert "Pause" not in (await browser.get("/queue?queue=q")).text
@@ -140,8 +140,8 @@ async def test_the_raw_body_of_a_celery_message_is_never_shown(look, store):
 
 
 async def test_a_group_redrive_that_fails_reports_its_progress(client, store, engine, dies):
-    """When the database fails while an error group is redriven, the 503 page says at least how many
-    jobs were redriven.
+    """An operator redrives three jobs that died of the same error, and the database fails for one
+    of them. The response is a 503 page that says "At least 2 of 3 jobs" were redriven.
     """
     await dies("q", 3)
     (group,) = await error_groups(store, "q")

@@ -66,8 +66,10 @@ def test_a_time_is_shown_as_a_date_if_it_is_in_range(moment, text):
         (b"[" * 30_000, "[" * 30_000, "text"),
     ],
 )
-def test_a_payload_is_shown_as_json_text_or_hex(payload, text, form):
-    """`body` indents a JSON payload, shows other text unchanged, and shows binary data in hex."""
+def test_a_payload_is_shown_as_json_or_text_or_hex(payload, text, form):
+    """`body` formats a payload for the status page: JSON is indented, other text is unchanged, and
+    binary data is shown in hex.
+    """
     assert shown.Body(text=text, form=form, size=len(payload), cut=False) == shown.body(payload)
 
 
@@ -102,8 +104,8 @@ def test_an_integer_beyond_pythons_digit_limit_is_shown():
 
 
 def test_an_excerpt_is_the_start_of_the_text_on_one_line():
-    """`excerpt` returns the first `EXCERPT` characters of a payload, and `shortened` collapses
-    whitespace to single spaces.
+    """`excerpt` cuts a long payload to its first `EXCERPT` characters. `shortened` turns line
+    breaks and runs of whitespace into single spaces.
     """
     payload = json.dumps({"text": "é" * 500}, ensure_ascii=False).encode()
     assert '{"text": "ééé' == shown.excerpt(payload)[:13]
@@ -133,7 +135,7 @@ def test_text_with_line_break_hints_is_escaped(mark, text, repeats):
     ],
 )
 def test_short_name_shortens_only_long_task_names(name, short):
-    """`short_name` drops the module and queue from a long task name, and leaves a short or
-    undividable name unchanged.
+    """`short_name` reduces a long task name such as `shop.billing.tasks.charge_card@bank.eu` to
+    `charge_card`. A name that is short, or has no module part to drop, is unchanged.
     """
     assert shown.short_name(name) == short

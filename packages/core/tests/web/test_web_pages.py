@@ -279,8 +279,8 @@ async def test_a_stream_page_shows_consumers_and_latest_events(look, store, cloc
 
 @pytest.mark.parametrize(("others", "burst"), [(0, 1), (30, 1), (1, 300), (400, 7)])
 async def test_latest_events_are_found_despite_gaps_in_offsets(look, store, others, burst):
-    """A stream's page shows at least its 25 latest events, newest first, however its offsets are
-    interleaved with another stream's.
+    """When two streams are written alternately, the offsets of each have gaps. A stream's page
+    still shows at least its 25 latest events, newest first.
     """
     mine, theirs = store.stream("mine"), store.stream("theirs")
     offsets = []

@@ -10,8 +10,8 @@ PROXIES = ["Basic dXNlcjpwYXNz", "Bearer the.proxys.token", "Negotiate abc"]
 
 @pytest.mark.parametrize("credentials", PROXIES)
 async def test_a_proxys_authorization_header_is_ignored(client, dies, credentials):
-    """A proxy's own `Authorization` header neither grants access nor prevents logging in, and forms
-    still need their form token.
+    """A proxy adds its own `Authorization` header to each request. That header does not grant
+    access to the status page, and does not prevent a normal login or a form submission.
     """
     await dies("q")
     browser = await client(bearer=None, actions=True)
@@ -28,8 +28,8 @@ async def test_a_proxys_authorization_header_is_ignored(client, dies, credential
 
 @pytest.mark.parametrize(("token", "status"), [(TOKEN, 200), (TOKEN + "x", 401), ("", 401)])
 async def test_a_script_can_send_the_token_in_its_own_header(client, token, status):
-    """When a proxy uses `Authorization`, a request is accepted only if the `Alkstore-Token` header
-    has the right token.
+    """When a proxy occupies the `Authorization` header, a script can send the status page's access
+    token in `Alkstore-Token`. The right token gets 200, and a wrong or empty one gets 401.
     """
     headers = {"authorization": PROXIES[0], "alkstore-token": token}
     assert status == (await (await client(bearer=None)).get("/", headers=headers)).status_code

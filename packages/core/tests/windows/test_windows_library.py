@@ -87,8 +87,10 @@ def test_a_worker_runs_on_either_loop(url, loop, project):
     ],
     indirect=["url"],
 )
-def test_synchronous_transactions(url, driver, connect):
-    """A job follows the commit or rollback of a driver's connection, and of SQLAlchemy's."""
+def test_a_job_commits_with_a_synchronous_transaction(url, driver, connect):
+    """On Windows, a job enqueued through a synchronous driver or SQLAlchemy connection runs if the
+    transaction commits, and not if it is rolled back.
+    """
     app, note, calls = application(url)
     app.open_sync()
     engine = create_engine(with_driver(url, driver))
@@ -113,8 +115,10 @@ def test_synchronous_transactions(url, driver, connect):
     ],
     indirect=["url"],
 )
-def test_asynchronous_transactions(url, driver, loop, connect):
-    """A job follows the commit or rollback of an async driver's connection, and of SQLAlchemy's."""
+def test_a_job_commits_with_an_asynchronous_transaction(url, driver, loop, connect):
+    """On Windows, a job enqueued through an async driver or SQLAlchemy connection runs if the
+    transaction commits, and not if it is rolled back.
+    """
     app, note, calls = application(url)
 
     async def main():
@@ -138,8 +142,9 @@ def test_asynchronous_transactions(url, driver, loop, connect):
 
 
 async def test_paths_in_urls(project):
-    """Each spelling of a Windows path in a URL opens the same file, which can be checkpointed and
-    then deleted.
+    """A SQLite URL opens the intended file however its Windows path is written, such as with
+    backslashes, as a network path or as a file URI. The file can be deleted once the store is
+    closed.
     """
     file = project / "shop.db"
     for url in (
@@ -184,7 +189,9 @@ def test_the_status_page_formats_distant_times():
 
 
 def test_the_fixtures_and_helpers(alk_sync_store, alk_store):
-    """The pytest fixtures, `assert_enqueued` and `drain` work in a test without an event loop."""
+    """On Windows, a synchronous test can use the `alk_store` fixture, find an enqueued job with
+    `assert_enqueued`, and run it with `drain`.
+    """
     app, note, calls = application(alk_store)
     note.enqueue_sync("tea")
     assert_enqueued(note, {"text": "tea"})
@@ -207,8 +214,8 @@ def test_eager_mode(url):
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
 def test_a_task_that_cannot_start_a_subprocess_learns_why(url):
-    """If an eager task starts an asyncio subprocess on the loop that psycopg needs, the error
-    explains why and suggests `to_thread`.
+    """On Windows, `eager` runs tasks on an event loop that supports psycopg but not subprocesses. A
+    task that starts an asyncio subprocess gets an error that says so and suggests `to_thread`.
     """
     app = App(url)
 
@@ -281,8 +288,8 @@ def test_a_closed_pipe_ends_a_command_quietly(url):
 
 
 def test_a_file_in_place_of_a_module(project, capsys):
-    """Given a path with a drive letter, `worker` suggests `module:name` and does not split at the
-    drive's colon.
+    """Given a Windows file path with a drive letter instead of a module, `alkstore worker` exits
+    with 2 and suggests `shop:app`. The drive's colon is not taken as the end of a module name.
     """
     alkstore("worker", f"{project / 'shop.py'}:app", status=2)
     assert "write its module, as shop:app" in capsys.readouterr().err
@@ -299,8 +306,8 @@ def test_errors_give_advice_that_works_here(url, capsys):
 
 
 def test_unsupported_parts_refuse_in_one_sentence(project, capsys):
-    """The local stores and the conformance runner each fail with one line that says they do not run
-    on Windows.
+    """On Windows, `LocalKv`, `LocalQueue`, their command and the conformance suite's command each
+    fail with a short message that they do not run on Windows.
     """
     for store in (LocalKv, LocalQueue):
         with pytest.raises(LocalStoreError, match="not run on Windows"):

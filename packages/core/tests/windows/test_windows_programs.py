@@ -43,8 +43,8 @@ def get(port, path):
 
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
 def test_ctrl_c_lets_a_job_finish(start, send):
-    """A worker runs jobs that use async psycopg and a subprocess in a thread, and on Ctrl+C lets
-    its running job finish.
+    """On Windows, a worker can run a job that uses async psycopg, and a job that starts a
+    subprocess from a thread. On Ctrl+C, it lets its running job finish and exits with 0.
     """
     for name in ("use_psycopg", "program_in_thread", "hold"):
         send(name)
@@ -59,8 +59,8 @@ def test_ctrl_c_lets_a_job_finish(start, send):
 
 
 def test_ctrl_break_stops_and_a_second_key_cancels(start, send):
-    """Ctrl+Break starts a worker's shutdown, and Ctrl+C then cancels its running job. Without
-    psycopg, async jobs can start subprocesses.
+    """On Windows, Ctrl+Break starts a worker's graceful shutdown. A following Ctrl+C cancels the
+    job that is still running, and the worker exits with 0.
     """
     worker = start("-c", f"import sys; sys.modules['psycopg'] = None; {WORKER[1]}", *WORKER[2:])
     for name, text in [("program", r"ran\b"), ("hold", "holding"), ("ctrl_break", "SIGBREAK: sh")]:
@@ -73,8 +73,8 @@ def test_ctrl_break_stops_and_a_second_key_cancels(start, send):
 
 
 def test_reload_is_graceful(start, send):
-    """With `--reload`, an edit lets the old process finish its job, and the new process runs the
-    new code.
+    """A source file is edited while `alkstore worker --reload` runs a job. The old process finishes
+    the job, and a new process then runs the edited code.
     """
     send("hold")
     worker = start(*WORKER, "--reload")
@@ -92,8 +92,8 @@ def test_reload_is_graceful(start, send):
 
 
 def test_supervision_survives_a_crash_and_leaves_no_process(start, send):
-    """A supervisor replaces a crashed worker and serves metrics, and no child survives when the
-    supervisor is killed.
+    """With `--processes 1`, a worker process that crashes is replaced by its supervising process.
+    When the supervisor is killed, no worker process is left running.
     """
     send("crash_once")
     worker = start(*WORKER, "--processes", "1", "--health-port", "0")
@@ -105,8 +105,8 @@ def test_supervision_survives_a_crash_and_leaves_no_process(start, send):
 
 
 def test_keys_end_a_blocking_call_the_status_page_and_top(start):
-    """Ctrl+C interrupts a blocking call and stops `alkstore web`, and a key press ends `alkstore
-    top`.
+    """On Windows, Ctrl+C interrupts a waiting `result_sync` call, and also stops `alkstore web`.
+    Pressing q ends `alkstore top`.
     """
     program = start("-m", "interactive")
     program.expect("waiting")
@@ -120,7 +120,9 @@ def test_keys_end_a_blocking_call_the_status_page_and_top(start):
 
 @pytest.mark.parametrize("url", ["sqlite", "postgres"], indirect=True)
 def test_django(start):
-    """Jobs follow `atomic()`, and the management command escapes what its pipe cannot encode."""
+    """On Windows, a Django project enqueues one job in an `atomic()` block that commits, and one in
+    a block that rolls back. Its worker runs only the first job.
+    """
     program = start("django_shop.py")
     assert program.finish() == 0
     assert re.findall(r"said (\w+)", program.output) == ["committed"]
