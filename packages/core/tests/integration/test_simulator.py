@@ -65,8 +65,9 @@ def test_generated_scenarios_keep_the_documented_guarantees(engine, seed, count,
 
 @pytest.mark.parametrize("takes", [2.5, 7])
 def test_a_losing_step_keeps_the_limit(takes, tmp_path):
-    """With `global_concurrency=1`, the next job waits for the thread of a step that has lost a race
-    and outlasts the task's timeout.
+    """A task has `global_concurrency=1`, and one of its `def` steps loses a race but keeps running
+    past the task's timeout. In the simulator, the next job does not start until that step's thread
+    has ended.
     """
     step = {"do": "step", "name": "step1", "takes": takes, "plain": True}
     race = {"do": "parallel", "name": "parallel2", "style": "race", "branches": [[step], []]}
@@ -94,8 +95,9 @@ def test_job_released_at_shutdown_counts_once_in_a_group_rate(tmp_path):
 
 
 def test_idle_worker_runs_a_crashed_job_without_releasing_it(tmp_path):
-    """After a crash, an idle worker runs each returned job in isolation without releasing it first,
-    so workers cannot pass it around forever.
+    """A worker is killed while it runs two jobs. The next worker, which is idle, runs each job
+    alone without first putting it back in the queue, so workers cannot pass such a job around
+    forever.
     """
     work = {"do": "work", "name": "work1", "takes": 1}
     task = {"options": {"max_attempts": 2, "visibility_timeout": 6}, "body": [work]}
@@ -109,8 +111,9 @@ def test_idle_worker_runs_a_crashed_job_without_releasing_it(tmp_path):
 
 
 def test_removed_wait_ends_although_the_old_worker_was_unlisted(tmp_path):
-    """When a deploy starts before the old worker has registered, and that worker suspends a job and
-    is killed, the new worker finishes the job.
+    """A deploy removes a wait while an outage has kept the old worker out of the list of workers.
+    The old worker then suspends a job at that wait and is killed, and the new worker still finishes
+    the job.
     """
     events = [
         {"do": "outage", "kind": "read_only", "seconds": 2},
@@ -143,8 +146,9 @@ def test_a_hold_after_a_crash_keeps_its_reason(tmp_path):
 
 @pytest.mark.slow
 def test_awaits_that_beat_a_checkpoint(tmp_path):
-    """Polling, I/O or an `asyncio.sleep` that beats a checkpoint still wins in the replay after a
-    suspension or a lost claim.
+    """In simulated jobs, a polling loop, I/O or an `asyncio.sleep` finishes before a checkpoint
+    that it races. Each job runs the code for that outcome once and does not die, despite replays
+    after suspensions and faults.
     """
     wait, sleep = {"do": "wait", "name": "wait1"}, {"do": "sleep", "name": "sleep1", "seconds": 10}
     step = {"do": "step", "name": "step1", "takes": 5}
@@ -221,8 +225,8 @@ def test_outages_and_released_prefetched_jobs_use_no_attempt(tmp_path):
 
 @pytest.mark.slow
 def test_workers_admit_each_others_jobs():
-    """In a generated burst, one worker runs a job that another has admitted under a shared limit,
-    and the limit is not exceeded.
+    """In a simulated burst of jobs under a limit that all workers share, one worker reserves room
+    under the limit for a job, and another worker runs that job. The limit is not exceeded.
     """
     log = simulate("--bursts", "--seed", 7, "--no-shrink", "--verbose")
     assert "another worker has admitted" in log

@@ -62,7 +62,9 @@ def before_write(monkeypatch):
 async def test_cancelling_pending_jobs_spares_one_that_starts(
     store, fleet, pay, before_write, is_task
 ):
-    """`cancel_matching(state="pending")` skips a job that a worker claims just before the write."""
+    """If a worker claims a pending job after `cancel_matching(state="pending")` has found it, the
+    job is skipped and keeps running.
+    """
     queue = store.queue("pay")
     await (pay.enqueue() if is_task else queue.enqueue(1))
     before_write(lambda: queue.claim_one("w"))
@@ -72,8 +74,8 @@ async def test_cancelling_pending_jobs_spares_one_that_starts(
 
 
 async def test_a_backlog_is_cancelled_in_batches(app, store, fleet, pay, monkeypatch):
-    """`cancel_matching` cancels 300 pending jobs in two transactions, and keeps each task's job as
-    cancelled.
+    """`cancel_matching` cancels 300 pending jobs in only two transactions. The 150 that belong to a
+    task, rather than a plain queue, can then be found in the state `cancelled`.
     """
     refs = await app.enqueue_many([pay.using(group=f"g{n % 2}").bind() for n in range(150)])
     await store.queue("plain").enqueue_many(list(range(150)))
@@ -104,8 +106,8 @@ async def test_a_locked_job_does_not_hold_up_its_batch(store, fleet, pay):
 
 
 async def test_a_cancel_reports_what_may_still_run(store, fleet, pay, clock):
-    """`cancel_matching` counts a claimed job as still running, even if the claim has expired, and
-    the job's status names its worker.
+    """When `cancel_matching` cancels a job that a worker has claimed, it reports that the job may
+    still be running, even if the claim has expired. The job's status names that worker.
     """
     ref = await pay.enqueue()
     await store.queue("plain").enqueue(1)
@@ -142,8 +144,8 @@ async def test_cancelling_a_workflow_counts_its_running_child(app, store, fleet,
 
 
 async def test_a_delete_skips_a_job_that_has_run_again(store, fleet, pay, before_write):
-    """A bulk delete skips a finished job whose entry was replaced by a later run of the same ref
-    after the count.
+    """A bulk delete has selected a finished job, which then runs and finishes again under the same
+    ref. The delete skips the job, instead of removing the newer record.
     """
     await (ref := await pay.enqueue()).cancel()
     session = await Records(store).writer()
@@ -158,8 +160,8 @@ async def test_a_delete_skips_a_job_that_has_run_again(store, fleet, pay, before
 
 
 async def test_a_rerun_skips_a_job_that_was_redriven(store, fleet, pay, before_write):
-    """A bulk rerun skips a dead job that is redriven after the count, even if the job has died
-    again.
+    """A bulk rerun has selected a dead job, which is then redriven before the rerun is applied. The
+    rerun skips the job, even if it has died again.
     """
     await pay.enqueue()
     await (await store.queue("pay").claim_one("w")).fail("first")
@@ -173,8 +175,8 @@ async def test_a_rerun_skips_a_job_that_was_redriven(store, fleet, pay, before_w
 
 
 async def test_run_now_takes_only_jobs_that_can_then_start(store, fleet, pay, clock):
-    """A bulk `run_now` ignores jobs that are ready or wait for their group, and skips a delayed job
-    that has expired since the count.
+    """A bulk `run_now` makes delayed jobs ready. It does not select jobs that are already ready or
+    wait for their group, and skips a selected job that expires before the action is applied.
     """
     await pay.enqueue()
     await pay.using(group="g").enqueue()
@@ -191,8 +193,9 @@ async def test_run_now_takes_only_jobs_that_can_then_start(store, fleet, pay, cl
 @in_memory
 @pytest.mark.parametrize("cleans_up", [True, False])
 async def test_a_bulk_redrive_predicts_which_workflows_die_again(app, fleet, cleans_up):
-    """A workflow that catches a step's failure and raises another is counted as a dead end only if
-    it ran a further step in between.
+    """A workflow has caught a step's failure and died with an error of its own. A bulk redrive
+    correctly predicts that the job will die again if it ran a clean-up step after the failure, and
+    that it will not otherwise.
     """
     errors = [Fail("declined")]
 

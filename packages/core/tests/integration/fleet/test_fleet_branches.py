@@ -116,9 +116,9 @@ async def test_race_losers_stay_stopped_and_the_winner_is_kept(app, store, clock
 
 
 @in_memory
-async def test_race_of_a_dead_job(app, store):
-    """If a race's step kills the job, `Fleet.workflow` shows the race and that step as failed and
-    the other branch as stopped.
+async def test_race_of_a_dead_job_is_shown_as_failed(app, store):
+    """When a step in one branch of `job.race` fails and makes the job dead, `Fleet.workflow` shows
+    the race and that step as failed, and the other branch's sleep as stopped.
     """
     ref = await started(
         app,
@@ -131,8 +131,10 @@ async def test_race_of_a_dead_job(app, store):
 
 
 @in_memory
-async def test_attempts_of_a_fatal_step(app, store):
-    """A dead workflow shows how many attempts its failed step in a branch has used."""
+async def test_dead_workflow_shows_the_attempts_of_its_failed_step(app, store):
+    """When a step in a branch uses up its three attempts and makes the job dead, `Fleet.workflow`
+    shows that step as failed, with three attempts.
+    """
     ref = await started(
         app, lambda job: job.parallel("p", lambda: job.step("s", throw, Retry("busy", 1)))
     )
@@ -142,8 +144,10 @@ async def test_attempts_of_a_fatal_step(app, store):
 
 
 @in_memory
-async def test_deadline_of_a_race(app, store):
-    """The job's page shows when a racing sleep ends, although another branch waits for a signal."""
+async def test_page_shows_the_end_of_a_sleep_in_a_race(app, store):
+    """When `job.race` has one branch that sleeps and one that waits for a signal, the job's status
+    page shows the time at which the sleep ends.
+    """
     ref = await started(
         app, lambda job: job.race("r", a=lambda: job.wait_for("go"), b=lambda: job.sleep("nap", 60))
     )
@@ -151,9 +155,9 @@ async def test_deadline_of_a_race(app, store):
 
 
 @in_memory
-async def test_long_names_and_values(app, store, clock):
-    """`Fleet.workflow` returns a very long branch path in full, both right after the job ends and
-    days later.
+async def test_long_branch_path_is_returned_in_full(app, store, clock):
+    """When nested branches have very long names, `Fleet.workflow` returns their whole path, both
+    right after the job ends and days later.
     """
     name = "😀" * 200
     ref = await started(app, lambda job: job.race(name, a=lambda: job.map(name, str, [name * 99])))
@@ -169,9 +173,10 @@ async def test_long_names_and_values(app, store, clock):
 
 
 @in_memory
-async def test_many_branches(app, store):
-    """With 30 waiting branches, the job's page names their shared signal once and first, and
-    abridges its tables unless all rows are requested.
+async def test_page_abridges_many_waiting_branches(app, store):
+    """A job has 25 branches that sleep and five that wait for the same signal. Its status page
+    names the signal once, before the sleeps, and omits some branches from its tables unless
+    `rows=all` is requested.
     """
 
     def one(n):
@@ -207,8 +212,9 @@ async def test_run_now_ends_a_retry_delay_but_not_a_sleep(app, store):
 async def test_a_failed_branch_is_reported_while_its_sibling_waits(
     app, store, clock, caplog, ending
 ):
-    """A failed branch is logged once, and its job needs attention only while another branch still
-    waits.
+    """One branch of `parallel` fails while the other goes on waiting for days. The failure is
+    logged once, and the overview lists the job as needing attention until the wait ends or the job
+    is cancelled.
     """
 
     async def flow(job):
@@ -253,8 +259,9 @@ async def test_a_failed_branch_is_reported_while_its_sibling_waits(
 @pytest.mark.slow
 @on_sqlite
 async def test_signal_command_explains_signals_for_branches(app, url):
-    """`alkstore signal` suggests a signal's name when given a branch path, and distinguishes a late
-    signal from a repeated one.
+    """When `alkstore signal` is given a checkpoint's path such as `m/1/go-1`, it suggests the
+    signal's name, `go-1`. It also tells a signal that comes too late apart from one that was
+    already sent.
     """
 
     async def flow(job):
@@ -282,8 +289,9 @@ async def test_signal_command_explains_signals_for_branches(app, url):
 @pytest.mark.slow
 @on_sqlite
 async def test_a_rerun_is_suggested_when_a_redrive_cannot_help(app, store, url):
-    """If a workflow ran a clean-up step after its failure, the page and the commands suggest a
-    rerun, which then succeeds.
+    """A workflow ran a clean-up step after another step failed, so a redrive would not retry the
+    failed step. The status page and the `dead` commands suggest a rerun instead, and the rerun
+    succeeds.
     """
     errors = [Fail("declined")]
 
@@ -312,9 +320,9 @@ async def test_a_rerun_is_suggested_when_a_redrive_cannot_help(app, store, url):
 
 
 @in_memory
-async def test_spans_in_branches(store):
-    """Spans in branches are children of the run's span, also in a thread, and a branch that waits
-    or loses a race records no error.
+async def test_spans_in_branches_are_children_of_the_run(store):
+    """Tracing spans that are opened in a workflow's branches, also in a thread, are children of the
+    span of the job's run. No span records an error when its branch is suspended or loses a race.
     """
     exporter, provider = InMemorySpanExporter(), TracerProvider()
     provider.add_span_processor(SimpleSpanProcessor(exporter))

@@ -121,8 +121,8 @@ async def command(url, line):
 
 
 async def test_held_jobs_gauge_counts_each_queue(shop, store):
-    """The gauge counts the held jobs of each queue without a worker, and drops a job as soon as it
-    is made ready or cancelled.
+    """With no worker running, the metric of held jobs has a count for each queue. A job leaves the
+    count as soon as it is cancelled or made ready with Run now.
     """
     one, two, _, _ = await shop.held(*[shop.order] * 3, shop.refund.using(queue="slow"))
     assert await counts(store) == {"order": 3, "refund@slow": 1}
@@ -136,8 +136,8 @@ async def test_held_jobs_gauge_counts_each_queue(shop, store):
 
 
 async def test_the_gauges_limit_is_per_queue_and_skips_ended_holds(shop, store, monkeypatch):
-    """The limit on counted held jobs applies to each queue, and jobs that are no longer held do not
-    use it up.
+    """The metric of held jobs stops counting at a maximum. That maximum applies to each queue
+    separately, and jobs whose hold has ended do not count towards it.
     """
     monkeypatch.setattr(holds, "COUNTED", 2)
     monkeypatch.setattr(holds, "PAGE", 2)
@@ -148,8 +148,9 @@ async def test_the_gauges_limit_is_per_queue_and_skips_ended_holds(shop, store, 
 
 
 async def test_a_finding_has_the_reason_the_remedy_and_what_is_blocked(shop, store):
-    """A queue with held jobs gets one warning, with the cause and a command to run. A job behind a
-    held one in its group names the hold.
+    """A queue with two held jobs gets one warning in the overview, with the cause of the hold and a
+    command that runs them again. A job that waits behind one of them in a group is shown as blocked
+    by a held job.
     """
     grouped = shop.order.using(group="acme")
     oldest, _ = await shop.held(grouped, shop.order)
@@ -165,8 +166,9 @@ async def test_a_finding_has_the_reason_the_remedy_and_what_is_blocked(shop, sto
 
 
 async def test_a_hold_that_no_deploy_can_end_offers_only_run_now(shop):
-    """If a job is held for a cause that a deploy does not end, its wait reason offers Run now and
-    has no deadline.
+    """A workflow is held because its `map` function has no step, so a deploy would not run it
+    again. `Fleet.task_job` says that the job waits for Run now, and gives no time at which it would
+    continue.
     """
 
     async def effect(_):
@@ -180,8 +182,8 @@ async def test_a_hold_that_no_deploy_can_end_offers_only_run_now(shop):
 
 
 async def test_search_selects_exactly_the_held_jobs(shop, store):
-    """`state="held"` matches neither a formerly held job, one that was made ready, nor an ordinary
-    error that starts with "held".
+    """A search for `state="held"` finds only the jobs that are held now. It omits jobs that have
+    resumed or been made ready since their hold, and an ordinary job whose error starts with "held".
     """
     former, ready, held, other = await shop.held(*[shop.order] * 3, shop.refund)
     await shop.fleet.run_now_matching(ref=former.id)
@@ -200,8 +202,8 @@ async def test_search_selects_exactly_the_held_jobs(shop, store):
 
 
 async def test_cancelling_skips_a_job_whose_hold_has_ended_since_the_count(shop):
-    """A bulk cancel of held jobs skips one that has resumed its normal wait since it
-    was counted.
+    """A bulk cancel has selected a held job, whose hold then ends before the cancel is applied. The
+    job is skipped, and stays pending.
     """
     [ref] = await shop.held(shop.order)
     plan = await Plan.read(shop.fleet, "cancel", JobFilter(state="held"))
@@ -211,8 +213,9 @@ async def test_cancelling_skips_a_job_whose_hold_has_ended_since_the_count(shop)
 
 
 async def test_the_page_and_timeline_show_a_hold_and_no_failure(shop, store):
-    """The page and the timeline show a held job as held, with no due date or error and no wait for
-    its signal.
+    """A job that was waiting for a signal is held after a deploy. The status page and
+    `Fleet.timeline` show it as held, and not as failed, due at some time or still waiting for the
+    signal.
     """
     [ref] = await shop.held(shop.order)
     events = [(each.name, each.state) for each in await shop.fleet.timeline(ref.id)]
@@ -242,8 +245,8 @@ async def test_the_commands_show_a_hold_and_end_it(shop, url):
 
 @pytest.mark.parametrize("ending", ["live", "succeeded", "cancelled"])
 async def test_the_timeline_shows_changes_declared_with_job_changed(shop, store, ending):
-    """The timeline lists each added or removed step that `job.changed` excused, while the job is
-    live and after it has ended.
+    """When deploys add and remove steps and declare them with `job.changed`, the job's timeline
+    lists each of these changes, both before and after the job has ended.
     """
     added = [f'{n}.{MARKUP}"é{"x" * 80}' for n in range(40)]
 
@@ -275,7 +278,9 @@ async def test_the_timeline_shows_changes_declared_with_job_changed(shop, store,
 
 @on_sqlite
 async def test_jobs_command_shows_a_change_declared_with_job_changed(shop, url):
-    """`jobs --id` shows the mismatch that `job.changed` excused in a finished job's last run."""
+    """A deploy removes a job's wait and declares that with `job.changed`, and the job finishes.
+    `alkstore jobs --id` lists the removed wait as an excused change.
+    """
 
     async def removed(job):
         job.changed("*")
@@ -286,8 +291,8 @@ async def test_jobs_command_shows_a_change_declared_with_job_changed(shop, url):
 
 
 async def test_a_held_job_is_still_held_after_copy_store(shop, store, clock, tmp_path):
-    """In the target store, a held job is counted and found by search, and finishes
-    after Run now.
+    """After `copy_store` has copied a held job to another store, it is counted and found as held
+    there, and finishes after Run now.
     """
     [ref] = await shop.held(shop.order)
     async with open_store(f"sqlite:///{tmp_path}/copy.db", clock=clock) as target:

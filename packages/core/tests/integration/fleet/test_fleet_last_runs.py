@@ -24,9 +24,9 @@ def clock():
     return ManualClock(START)
 
 
-async def test_last_run_of_a_periodic_task(store, clock):
-    """`last_run` follows a run as it runs, dies, is redriven or is cancelled, and still shows a
-    success 90 days later.
+async def test_last_run_of_a_periodic_task_follows_its_job(store, clock):
+    """In `Fleet.periodic`, a task's `last_run` has the current state of its latest job as that job
+    runs, dies, is redriven or is cancelled. A success is still shown 90 days later.
     """
     app, fleet, errors, seen = App(store), Fleet(store), [Fail("broken")], []
 
@@ -67,8 +67,9 @@ async def test_last_run_of_a_periodic_task(store, clock):
 
 
 async def test_last_runs_of_task_schedules(store, clock):
-    """`last_run` shows skipped, failed and expired runs, and an older run that ends later does not
-    replace a newer one.
+    """In `Fleet.task_schedules`, each schedule's `last_run` shows whether its latest job succeeded,
+    failed or expired, and when a run was skipped. An older job that ends later does not replace a
+    newer one.
     """
     app, fleet = App(store), Fleet(store)
 
@@ -102,8 +103,8 @@ async def test_last_runs_of_task_schedules(store, clock):
 
 
 async def test_last_runs_of_queue_schedules(store, clock):
-    """`Fleet.last_runs` follows the scheduled jobs of a handler and a task through a redrive and a
-    cancellation, and ignores other jobs.
+    """`Fleet.last_runs` has the state of each queue schedule's latest job, also after a redrive or
+    a cancellation. A job with the same payload that the schedule did not enqueue is ignored.
     """
     app, fleet, errors, stop = App(store), Fleet(store), [Fail("broken")], StopToken()
     app.task(name="task")(lambda: None)

@@ -96,8 +96,9 @@ async def counted(store, state):
 @with_a_url
 @pytest.mark.usefixtures("jobs")
 async def test_stats_by_task_or_named_queue(store, tasks, clock):
-    """`Fleet.stats` sums the jobs of a task or named queue, and excludes plain queues and tasks
-    whose names merely contain `@`.
+    """Given the name of a task or a named queue, `Fleet.stats` adds up all its jobs. A plain queue
+    or task whose own name contains `@`, such as `send@v2`, is not counted under either half of that
+    name.
     """
     await clock.advance(7)
     await tasks["digest"].enqueue()
@@ -123,8 +124,8 @@ async def test_tasks_are_recognized_before_a_worker_declares_them(store, tasks):
 
 
 async def test_jobs_from_before_a_task_moved_to_a_named_queue(store, page):
-    """Jobs left in a task's own queue are counted and shown as paused under the named queue that
-    the task has moved to.
+    """A job was enqueued before its task was given the named queue `mail`. It is still counted
+    under `mail`, and is shown as paused when `mail` is paused.
     """
     await declare_tasks(Records(store), TASKS, QUEUES)
     await store.queue("send").enqueue({})
@@ -160,7 +161,9 @@ async def test_worker_obeys_the_pause_that_is_shown(store):
 
 
 async def test_worker_declares_its_tasks(store, cli):
-    """Once a worker has run, commands know its tasks and named queues, even without jobs."""
+    """Once a worker has run, `alkstore pause` and `alkstore enqueue` recognize the names of its
+    tasks and named queues, even if those have never had a job.
+    """
     app = App(store, queues=["idle"])
 
     @app.task(name="send", queue="mail")
@@ -195,8 +198,9 @@ async def test_declarations_are_renewed_daily(store, clock):
 @with_a_url
 @pytest.mark.parametrize("compacted", [False, True])
 async def test_history_by_task_or_named_queue(store, clock, compacted):
-    """`Fleet.history` sums all the engine queues of a task or named queue, before and after
-    compaction.
+    """Given the name of a task, `Fleet.history` adds up its counts from all named queues. Given a
+    named queue, it adds up those of all its tasks. Compacting the stored history changes neither
+    total.
     """
     records = Records(store)
     await declare_tasks(records, TASKS, QUEUES)
@@ -244,8 +248,8 @@ async def test_a_job_is_reached_by_its_task_or_named_queue(store, tasks, jobs, n
     ],
 )
 async def test_overview_shows_what_a_pause_stops(store, name, wholly, partly):
-    """The overview marks the tasks and named queues that a pause stops wholly or partly, and lists
-    no extra queue for it.
+    """After a task or named queue is paused, the overview marks each task and named queue that this
+    stops as wholly or partly paused. The pause itself adds no entry to the list of queues.
     """
     await Fleet(store).pause(name)
     seen = await overview(store)
@@ -257,8 +261,10 @@ async def test_overview_shows_what_a_pause_stops(store, name, wholly, partly):
 
 
 @pytest.mark.usefixtures("jobs")
-async def test_metrics(store):
-    """Prometheus gets each task in each named queue, and each named queue's totals."""
+async def test_metrics_have_series_for_tasks_and_named_queues(store):
+    """The Prometheus metrics have a job count for each pair of task and named queue, such as
+    `send@urgent`, and a total for each named queue.
+    """
     families = families_of(await overview(store), 500)
     text = generate_latest(type("Registry", (), {"collect": lambda _: families})()).decode()
     assert 'alkstore_named_queue_jobs{queue="mail",state="ready"} 2.0' in text
@@ -268,9 +274,10 @@ async def test_metrics(store):
 
 
 @pytest.mark.usefixtures("jobs")
-async def test_pause_commands(cli):
-    """`pause` accepts a named queue without a warning, and `status`, `doctor` and `resume` show
-    which pause stops a task.
+async def test_commands_name_the_paused_queue_that_stops_a_task(cli):
+    """After `alkstore pause mail` has paused a named queue, `status` and `doctor` name `mail` as
+    the reason why its tasks are stopped. `resume` for one of those tasks says that `mail` is still
+    paused.
     """
     for name in ("idle", "mail"):
         assert f"queue {name!r} paused\n" == await cli(f"pause {name}")
@@ -287,9 +294,9 @@ async def test_pause_commands(cli):
     assert ["send@mail", "send@urgent"] == [part["name"] for part in fields["queues"][2]["parts"]]
 
 
-async def test_job_commands(store, cli, tasks, jobs):
-    """`jobs` pages through a task's jobs in all its named queues, and `jobs`, `run-now` and
-    `cancel` accept a task or a named queue.
+async def test_job_commands_accept_a_task_or_named_queue(store, cli, tasks, jobs):
+    """The commands `jobs`, `run-now` and `cancel` accept the name of a task or of a named queue.
+    Given a task, `jobs` pages through its jobs in all named queues.
     """
     first = await cli("jobs send --limit 1 --json")
     second = await cli(f"jobs send --limit 1 --after {first['next_after']} --json")
@@ -307,8 +314,10 @@ async def test_job_commands(store, cli, tasks, jobs):
 
 
 @with_a_url
-async def test_dead_commands(store, cli, dead):
-    """Dead jobs are listed, redriven into their own queue and purged by task or named queue."""
+async def test_dead_commands_accept_a_task_or_named_queue(store, cli, dead):
+    """The `alkstore dead` commands accept the name of a task or of a named queue, and act only on
+    its dead jobs. A redriven job returns to the queue in which it died.
+    """
     listed = (await cli("dead list mail --json"))["jobs"]
     assert [dead["send@mail"], dead["digest@mail"]] == [job["id"] for job in listed]
     assert "declined" in await cli(f"dead show urgent {dead['send@urgent']}")
@@ -322,8 +331,8 @@ async def test_dead_commands(store, cli, dead):
 
 @pytest.mark.parametrize("line", ["dead purge send --yes", "dead redrive send --all"])
 async def test_bulk_commands_do_not_guess(store, cli, tasks, line):
-    """`dead purge send` and `dead redrive send --all` skip the jobs of an undeclared task named
-    `send@v2`, and say so.
+    """No worker has declared the task `send@v2`, so its name could also mean the task `send` in a
+    queue `v2`. `dead purge send` and `dead redrive send --all` skip its dead job, and say so.
     """
     await tasks["send@v2"].enqueue()
     await (await store.queue("send@v2").claim_one("worker")).fail()
@@ -358,8 +367,10 @@ async def page(store):
         yield request
 
 
-async def test_pages(page, jobs):
-    """A named queue's page lists its tasks, and a task's page covers its queues."""
+async def test_pages_list_the_tasks_of_a_queue_and_the_queues_of_a_task(page, jobs):
+    """On the status page, a named queue's page lists the tasks that have jobs in it, and a task's
+    page lists the named queues that its jobs are in.
+    """
     assert re.search("Named queues .* idle 0 .* mail 2 .* urgent 1 .* send 2 ", await page("/"))
     mail = await page("/pause?queue=mail", x="")
     assert re.search("Named queue mail .* is paused.* Ready 2 .* Tasks .* digest .* send ", mail)
@@ -374,8 +385,10 @@ async def test_pages(page, jobs):
     assert "with this name: idle" in await page("/search?q=idl")
 
 
-async def test_dead_pages(store, page, dead):
-    """The page redrives and deletes the dead jobs of a task or named queue, and no others."""
+async def test_page_acts_on_dead_jobs_by_task_or_named_queue(store, page, dead):
+    """When the status page is asked to list, redrive or delete the dead jobs of one task or named
+    queue, it leaves all other dead jobs alone.
+    """
     errors = await page("/errors?queue=mail")
     assert ["digest@mail", "send@mail"] == re.findall(r"declined (\S+)", errors)
     assert "was redriven" in await page("/redrive?queue=mail", one=dead["digest@mail"])

@@ -14,7 +14,7 @@ from alkstore_core.worker import OutboxWorker, Worker
 class TestPauses(OnEveryEngine):
     """What a pause stops, and what it does not."""
 
-    async def test_paused_task(self, app, store, fleet, clock):
+    async def test_paused_task_runs_no_job_but_keeps_its_schedule(self, app, store, fleet, clock):
         """A worker claims no job of a paused task until it is resumed, but the task's schedule
         still fires and its jobs still expire.
         """
@@ -67,8 +67,10 @@ class TestPauses(OnEveryEngine):
 class TestRunningWorkers(WithQuickReports):
     """Workers learn of a pause by notification."""
 
-    async def test_pause_and_resume(self, store, caplog):
-        """New and running workers obey a pause, and the outbox of the same name is unaffected."""
+    async def test_workers_obey_a_pause_until_the_resume(self, store, caplog):
+        """A worker claims no job from a paused queue until it is resumed, whether the pause came
+        before or after the worker started. An outbox with the same name keeps running.
+        """
         caplog.set_level("INFO")
         name = "é/" * 85
         fleet, queue, outbox = Fleet(store), store.queue(name), store.outbox(name)
@@ -91,8 +93,8 @@ class TestRunningWorkers(WithQuickReports):
                 job_id = await queue.enqueue(2)
 
     async def test_a_paused_queue_gives_up_its_isolated_run(self, store):
-        """A paused queue that has asked to run a suspect job in isolation does not block the
-        process's other queues.
+        """A worker process holds back its other queues while a job that is suspected of a crash
+        waits to run alone. If that job's queue is paused, the other queues are not held back.
         """
         await Fleet(store).pause("a")
         paused = Worker(store, "a", nothing)

@@ -34,8 +34,8 @@ async def deploy(store, every=HOUR, **options):
 
 
 async def test_forget_periodic_unlists_a_task_and_loses_no_run(store, clock):
-    """`forget_periodic` removes a task from `Fleet.periodic`. A worker that declares it again lists
-    it and catches up on its runs.
+    """`forget_periodic` removes a periodic task from `Fleet.periodic`. When a worker with that task
+    starts again, the task is listed again, and its missed runs are enqueued.
     """
     async with store:
         fleet = Fleet(store)
@@ -54,8 +54,8 @@ async def test_forget_periodic_unlists_a_task_and_loses_no_run(store, clock):
 
 
 async def test_the_latest_deploy_counts(store):
-    """`Fleet.periodic` shows the latest deploy's schedule, also after a rollback, and
-    `run_periodic` uses that deploy's options.
+    """When deploys change a periodic task's interval and change it back, `Fleet.periodic` always
+    shows the latest one. `run_periodic` enqueues a job with the options of the latest deploy.
     """
     async with store:
         fleet = Fleet(store)

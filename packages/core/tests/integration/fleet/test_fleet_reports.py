@@ -36,8 +36,9 @@ class TestReporting(WithQuickReports):
     """Workers keep their reports current, also when a write fails."""
 
     async def test_a_process_has_one_entry_in_the_worker_list(self, store, clock):
-        """`Fleet.workers` has one entry per process, with its queues and jobs. The entry is
-        rewritten only when needed, and removed on exit.
+        """A process that serves two queues has one entry in `Fleet.workers`, with both queues and
+        its running job. The entry is not rewritten while nothing changes and no time passes, and is
+        removed when the process stops.
         """
         fleet, finish = Fleet(store), asyncio.Event()
         job_id = await store.queue("a").enqueue(1)
@@ -60,9 +61,9 @@ class TestReporting(WithQuickReports):
             finish.set()
         assert await fleet.workers() == []
 
-    async def test_crash_report(self, store):
-        """`report_crash` removes a process from `Fleet.workers` and counts its job
-        in the history.
+    async def test_crash_report_unlists_the_worker_and_counts_its_job(self, store):
+        """`report_crash` removes a crashed process from `Fleet.workers`. The job that the process
+        was running in its last attempt is counted as dead in `Fleet.history`.
         """
         fleet, queue = Fleet(store), store.queue("a", QueueOpts(max_attempts=1))
         await queue.enqueue(1)
@@ -105,8 +106,10 @@ class TestReporting(WithQuickReports):
         assert "in handle" in status.errors[0].traceback
         assert "ValueError: attempt 2" in status.errors[1].traceback
 
-    async def test_failing_reports(self, store, monkeypatch):
-        """Jobs run while reports fail, and a report whose reply was lost is not counted twice."""
+    async def test_failing_reports_stop_no_job_and_count_none_twice(self, store, monkeypatch):
+        """Each time a worker writes its statistics, the write commits but raises a connection
+        error. The worker still runs five jobs, and `Fleet.history` counts each of them once.
+        """
         session = type(Records(store).reader())
         put, lost = session.put_records, []
 
@@ -124,8 +127,8 @@ class TestReporting(WithQuickReports):
         assert (await Fleet(store).history())[-1].succeeded == 5
 
     async def test_unanswered_report_is_replaced(self, store, monkeypatch):
-        """`Fleet.workers` stops listing a job when it ends, even if the worker got no reply to the
-        report of its start.
+        """A worker's write that lists a job as running commits, but raises a connection error. When
+        the job ends, the worker still removes it from its entry in `Fleet.workers`.
         """
         fleet, finish, session = Fleet(store), asyncio.Event(), type(Records(store).reader())
         put = session.put_records
@@ -162,8 +165,9 @@ class TestReporting(WithQuickReports):
         assert sum(point.succeeded for point in await Fleet(store).history(period=300)) == 1
 
     async def test_history_compaction_keeps_the_totals(self, store, clock):
-        """Compacting the history keeps every total, ignores a repeated write and merges the minutes
-        into hourly records that later expire.
+        """Compaction merges the workers' job counts for each minute into hourly records, which
+        later expire. It does not change what `Fleet.history` returns, even if a worker repeats a
+        write that was already merged.
         """
         fleet, records = Fleet(store), Records(store)
         counts = {"a": Totals(succeeded=1), "b": Totals(succeeded=2)}
@@ -228,8 +232,8 @@ class TestReportContents(OnEveryEngine):
     """What the list of workers, the history and the tracebacks contain."""
 
     async def test_a_workers_entry_lists_at_most_a_hundred_jobs(self, app, store, fleet):
-        """With 101 running jobs, a worker's entry counts all and lists 100. Its queues include no
-        stream consumer.
+        """With 101 jobs running, a worker's entry in `Fleet.workers` gives their number as 101 but
+        lists only 100. The worker's stream consumer is not listed as a queue.
         """
         app.handler("q", concurrency=101)(asyncio.Event().wait)
         app.consumer("events", "reader")(_nothing)
@@ -279,8 +283,8 @@ class TestReportContents(OnEveryEngine):
 
     @pytest.mark.parametrize(("retention", "kept"), [(None, 7 * DAY), (DAY, DAY), (60, HOUR)])
     async def test_tracebacks_of_a_handler_expire(self, app, store, fleet, clock, retention, kept):
-        """A handler's tracebacks last seven days, or the queue's retention if that is shorter, but
-        at least an hour.
+        """The traceback of a handler's failed job is kept for seven days. If the queue keeps dead
+        jobs for less time, the traceback is kept for that time, but for at least an hour.
         """
         app.handler("q")(lambda: 1 / 0)
         queue = store.queue("q", QueueOpts(dead_letter_retention_s=retention))
@@ -335,8 +339,10 @@ async def test_bad_history_arguments(options):
         await Fleet(MemStore()).history(**options)
 
 
-async def test_old_schema(tmp_path, monkeypatch, caplog):
-    """A worker runs quietly on the 0.1 schema, and starts reporting after an upgrade."""
+async def test_worker_on_the_old_schema_registers_after_an_upgrade(tmp_path, monkeypatch, caplog):
+    """On a database with the schema of release 0.1, a worker runs jobs without logging database
+    retries. Once the schema is upgraded, the same worker appears in `Fleet.workers`.
+    """
     monkeypatch.setattr(reporter, "RECHECK_S", 0.02)
     path = tmp_path / "old.db"
     await old_sqlite(path)

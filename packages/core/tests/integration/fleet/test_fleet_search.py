@@ -189,8 +189,8 @@ async def test_a_job_that_finishes_between_two_reads_is_listed_once(
 
 
 async def test_since_finds_a_job_that_was_enqueued_long_before_it_ran(store, fleet, invoice, clock):
-    """`since` matches a finished job by the time that it ended, and a job past its retention is not
-    listed.
+    """A search with `since` matches a finished job by the time that it ended, not the time that it
+    was enqueued. A finished job whose retention has passed is not listed.
     """
     early, late, brief = [await invoice.enqueue(order) for order in range(3)]
     await finish(store, early)
@@ -240,9 +240,9 @@ async def test_arguments_match_as_the_task_stores_them(app, fleet):
 
 @in_memory
 @pytest.mark.parametrize("defaults", [False, True])
-async def test_jobs_of_other_kinds(store, fleet, monkeypatch, defaults):
-    """A search finds Django's tasks, Celery's messages and outbox messages, also with the default
-    `search_jobs` of older engines.
+async def test_search_finds_jobs_of_other_frameworks(store, fleet, monkeypatch, defaults):
+    """`Fleet.search` finds `django.tasks` jobs, Celery messages and outbox messages. It also does
+    so with the fallback for engines that have no `search_jobs` of their own.
     """
     if defaults:
         monkeypatch.setattr(SqlSession, "search_jobs", SearchSession.search_jobs)
@@ -309,9 +309,10 @@ async def test_filters_accept_what_people_type_and_the_tools_print(store, fleet,
 
 @in_memory
 @pytest.mark.usefixtures("short_steps")
-async def test_short_task_names(store, fleet, invoice):
-    """The tools' lookup resolves a short name to one task or rejects it as ambiguous, whereas
-    `Fleet` takes every name literally.
+async def test_only_the_tools_resolve_short_task_names(store, fleet, invoice):
+    """The command line and the status page resolve a short task name such as `invoice` to
+    `shop.invoice`, and reject it if `blog.invoice` exists too. `Fleet` methods match only the full
+    name.
     """
 
     def typed(name):
@@ -430,8 +431,8 @@ async def test_rerun_repeats_the_call(store, fleet):
 
 @in_memory
 async def test_rerun_keeps_the_scheduled_time(app, fleet, clock):
-    """A rerun of a periodic job has the original `scheduled_at`, and does not become the task's
-    last run.
+    """A rerun of a periodic task's job has the original `scheduled_at`, and does not replace the
+    `last_run` that `Fleet.periodic` shows.
     """
     times = []
     app.task(lambda: times.append(current_job().scheduled_at), name="report", every=365 * DAY)
@@ -450,8 +451,8 @@ async def test_rerun_keeps_the_scheduled_time(app, fleet, clock):
 
 @pytest.mark.usefixtures("short_steps")
 async def test_actions_cover_all_matches_that_they_apply_to(app, store, fleet):
-    """Each bulk action changes all the matches in the states that it applies to, and rerun jobs
-    keep their group's order.
+    """A bulk rerun, redrive, cancel or delete changes every matching job whose state allows that
+    action, and no other. Jobs of a group are rerun in their original order.
     """
     ran = []
 
@@ -511,8 +512,8 @@ async def test_rerunning_a_workflow_runs_its_descendants_once(app, fleet):
 @in_memory
 @pytest.mark.parametrize("action", ["cancel", "redrive"])
 async def test_acting_on_a_workflow_and_its_child(app, fleet, action):
-    """A bulk cancel of a parent and its child fails neither, and a bulk redrive of both runs the
-    child only once more.
+    """When a bulk cancel matches both a workflow and its child, both are cancelled and neither
+    becomes dead. When a bulk redrive matches both, the child runs only once more.
     """
     runs = []
 
@@ -543,8 +544,9 @@ async def test_acting_on_a_workflow_and_its_child(app, fleet, action):
 
 @in_memory
 async def test_a_rerun_on_dead_alert_of_an_unkept_task_is_not_kept(store, fleet):
-    """The `on_dead` job for a task with `keep_finished=None` holds that task's arguments, so its
-    rerun is not kept either.
+    """A task with `keep_finished=None` dies, and its `on_dead` job, which contains the task's
+    arguments, dies too. A rerun of the `on_dead` job is not kept after it succeeds, although the
+    App keeps other finished jobs.
     """
     app, errors = App(store, keep_finished=DAY, on_dead="alert"), ["no mail"]
 

@@ -30,8 +30,8 @@ async def declared(store):
 
 
 async def test_attempts_count_once_for_their_task_and_queue(store, clock, monkeypatch):
-    """`Fleet.tasks` and `Fleet.history` count each attempt of a Celery task once, before and after
-    compaction.
+    """A Celery task has run three times in two queues. `Fleet.tasks` and `Fleet.history` count each
+    attempt once, both before and after the stored statistics are compacted.
     """
     monkeypatch.setattr("alkstore_core.worker._loop.reporting.reporter.LEAVE_S", 60)
     worker, fleet, records = await declared(store), Fleet(store), Records(store)
@@ -61,8 +61,9 @@ async def test_attempts_count_once_for_their_task_and_queue(store, clock, monkey
 
 
 async def test_messages_are_read_up_to_a_limit(store, monkeypatch):
-    """A shared queue's counts and retries include running and prefetched tasks, and are marked as
-    partial at the limit of messages read.
+    """Several Celery tasks share a queue, so their jobs are counted by reading the messages. The
+    counts and the list of retries include running and prefetched jobs. If there are too many
+    messages to read, the counts are marked as partial.
     """
     worker, fleet, queue = await declared(store), Fleet(store), store.queue("q")
     ids = [await queue.enqueue(message("pay", retries)) for retries in (1, 0, 0, 0, 2)]

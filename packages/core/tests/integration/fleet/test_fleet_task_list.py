@@ -72,8 +72,9 @@ async def nothing() -> None:
 
 @pytest.mark.parametrize("queues", [None, ["urgent"]])
 async def test_idle_tasks_are_listed_while_a_worker_lives(store, queues):
-    """`Fleet.tasks` lists idle tasks only while a worker declares them. A worker that serves only
-    another named queue counts once a job is there.
+    """`Fleet.tasks` lists a task without jobs only while a worker that declares it is running. A
+    worker that serves only the queue `urgent` counts among a task's workers once that task has a
+    job in `urgent`.
     """
     app, fleet = App(store, queues=["urgent"]), Fleet(store)
     app.task(nothing, name="a@b")
@@ -123,8 +124,8 @@ async def test_workers_measure_attempts(store, clock, options):
 
 
 async def test_tasks_that_never_had_a_worker(store):
-    """`Fleet.tasks` lists an undeclared task once for all its queues as soon as it has a job, and
-    omits plain queues.
+    """No worker has ever run, and a task has jobs in two queues. `Fleet.tasks` lists the task once,
+    with both jobs and no workers, and does not list a plain queue as a task.
     """
     app = App(store, queues=["urgent"])
     own = app.task(nothing, name="own")
@@ -136,8 +137,9 @@ async def test_tasks_that_never_had_a_worker(store):
 
 
 async def test_a_deleted_periodic_task_is_not_late(store, clock, monkeypatch):
-    """An overdue periodic task stops being reported as late only when a worker of its own App runs
-    without declaring it.
+    """An overdue periodic task is no longer reported as late once a worker of the same App runs
+    code without that task. It stays late if the running worker belongs to another App, or merely
+    skips the task's queue or all schedules.
     """
     fleet = Fleet(store)
     monkeypatch.setattr(sys, "path", sys.path[:])
@@ -170,9 +172,10 @@ async def test_a_deleted_periodic_task_is_not_late(store, clock, monkeypatch):
             assert [each.name for each in found] == [*late, "tick2"]
 
 
-async def test_worker_of_the_previous_release(store):
-    """`Fleet.tasks` lists the tasks that an older worker serves, with their attempts, although that
-    worker declares no tasks.
+async def test_tasks_of_an_older_worker_are_listed(store):
+    """A worker of an older release reports the queues that it serves, but not its tasks.
+    `Fleet.tasks` still lists the task of such a queue, with that worker and its successful
+    attempts.
     """
     served = ("a@b", store.outbox("hooks").backing.name)
     worker = {"queues": [[name, "id", 10, 0, False] for name in served]}
@@ -183,9 +186,9 @@ async def test_worker_of_the_previous_release(store):
     assert [q.name for q in (await overview(store, idle_tasks=True)).queues] == ["a@b"]
 
 
-async def test_periods_and_compaction(store, clock):
-    """`Fleet.tasks` counts each attempt in the period once, before and after compaction, with or
-    without a run time.
+async def test_attempts_count_once_in_each_period(store, clock):
+    """`Fleet.tasks(period=...)` counts each attempt within the period once, including attempts that
+    were reported without a run time. Compacting the stored statistics does not change the counts.
     """
     records, fleet = Records(store), Fleet(store)
     await declare_tasks(records, {"a": None}, ())
@@ -215,8 +218,10 @@ async def test_periods_and_compaction(store, clock):
 
 
 @pytest.mark.parametrize("scale", [0.0001, 0.37, 9_000])
-def test_percentile(scale):
-    """The 95th percentile of run times is never too low, and at most 10% too high."""
+def test_percentile_is_at_most_a_tenth_too_high(scale):
+    """The estimate of the 95th percentile of a task's run times is never below the true value, and
+    at most 10% above it.
+    """
     times = RunTimes()
     for step in range(1, 101):
         times.count(step * scale)

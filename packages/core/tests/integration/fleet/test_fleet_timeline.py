@@ -62,7 +62,9 @@ async def test_attempt_that_a_middleware_retries(store):
 
 
 async def test_attempts_of_a_dead_and_redriven_job(app, store, clock):
-    """Failed and crashed attempts show while the job is live, dead, redriven and kept."""
+    """A job's timeline lists its failed and crashed attempts while the job is still being retried,
+    once it is dead, and days after a redrive has made it succeed.
+    """
     errors = [Fail("declined"), Retry("busy", 10)]
 
     @app.task(name="pay", max_attempts=5, visibility_timeout=30)
@@ -94,8 +96,8 @@ async def test_attempts_of_a_dead_and_redriven_job(app, store, clock):
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
 async def test_a_redrive_at_the_time_of_the_death(app, store, clock):
-    """If a job is redriven in the second that it died, its attempts stay in order, even if the new
-    id has one more digit.
+    """A job dies and is redriven within the same second, which changes its number from 9 to 10. Its
+    timeline still lists the failed attempt before the successful one.
     """
     errors = [Fail("declined")]
 
@@ -117,8 +119,8 @@ async def test_a_redrive_at_the_time_of_the_death(app, store, clock):
 
 
 async def test_an_expired_record_is_no_crash(store, clock):
-    """If a failed attempt's record expires before the job's result, the timeline shows the attempt
-    as unknown, not as crashed.
+    """A job fails once and succeeds two days later. When the stored error of the first attempt has
+    expired, the timeline shows that attempt as unknown, not as crashed.
     """
     app = App(store)
 
@@ -138,7 +140,9 @@ async def test_an_expired_record_is_no_crash(store, clock):
 
 @pytest.mark.parametrize("sent", ["early", "in time", "when dead"])
 async def test_a_wait_outlasts_its_signal(store, clock, sent):
-    """With only `keep_result`, a finished job still shows which of its waits got a signal."""
+    """A task has `keep_result` but no `keep_finished`. Days after its job has finished, the
+    timeline still shows which `wait_for` received its signal and which timed out.
+    """
     app = App(store)
 
     @app.task(name="order", keep_result=3 * DAY)

@@ -79,14 +79,17 @@ async def test_lists_say_which_arguments_cannot_be_shown(store, get, capsys):
 
 
 async def test_other_arguments_still_match(store):
-    """A job that can run is found by its arguments, even if one of them cannot be shown."""
+    """One argument of a job is nested too deeply to be displayed. A search by the value of another
+    argument still finds the job.
+    """
     await insert(store, [nested(600)])
     assert await Fleet(store).count_matching(arguments={"order": 7}) == 1
 
 
 async def test_a_celery_message_is_not_shown_instead_of_its_arguments(store):
-    """If a Celery message's arguments are unreadable, a search returns none instead of the raw
-    body, which may have redacted values.
+    """If a Celery message's arguments cannot be decoded, `Fleet.search` returns the job with
+    `arguments=None` and the reason. It does not fall back on the raw message, which could reveal
+    redacted values.
     """
     body = base64.b64encode(b"[[1e999],{},{}]").decode()
     message = {"body": body, "content-type": "application/json"}

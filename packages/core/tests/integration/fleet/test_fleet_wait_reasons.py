@@ -53,8 +53,9 @@ async def attention(store):
 
 
 async def test_a_ready_job_names_the_pause_or_limit_that_stops_it(store, clock):
-    """Each waiting job's reason names its pause, limit or missing worker, and the advice says when
-    more workers cannot help.
+    """For a job that cannot start, `Fleet` gives the reason: a pause, a rate or concurrency limit,
+    or the lack of a worker. For a rate limit or `global_concurrency`, the overview adds that more
+    workers cannot help.
     """
     app = App(store, grace=0, queues={"video": None, "mail": 1}, concurrency=5)
     options = {
@@ -105,15 +106,17 @@ async def test_a_limit_that_cannot_be_reached_is_not_the_reason(store, clock, sl
 
 @in_memory
 async def test_task_that_no_worker_has_declared(store):
-    """The advice for an undeclared task's job is to start a worker that has the task."""
+    """When a job waits for a task that no worker has ever declared, the overview advises starting a
+    worker that has the task.
+    """
     await App(store).task(hang, name="new").enqueue()
     assert "that has the task" in (await attention(store))["new", "queue.unserved"].advice
 
 
 @in_memory
-async def test_dead_blocker(store):
-    """After a group's first job dies, a later job's reason names the next live job
-    as its blocker.
+async def test_dead_job_is_not_named_as_the_blocker_of_its_group(store):
+    """When the first of three jobs in a group dies, the third is reported as waiting for the
+    second, and not for the dead one.
     """
     app = App(store, grace=0)
     task = app.task(hang, name="t")
@@ -147,8 +150,9 @@ async def test_jobs_behind_a_lock_or_group(store, clock):
 
 @in_memory
 async def test_wait_reasons_of_workflows(store, clock):
-    """A signal's timeout is not shown as a due time, a parent names its unfinished child, and long
-    waits need no attention.
+    """`Fleet` says what each suspended workflow waits for: a signal and its timeout, an unfinished
+    child, or the end of a sleep. Such waits are not reported as needing attention, even after an
+    hour.
     """
     app = App(store)
 
@@ -178,9 +182,9 @@ async def test_wait_reasons_of_workflows(store, clock):
 
 
 @in_memory
-async def test_silent_workers(store, clock):
-    """A job claimed by an alkstore worker that does not report has a lost worker as its reason, but
-    one claimed by Celery does not.
+async def test_only_an_unlisted_alkstore_worker_counts_as_lost(store, clock):
+    """Two jobs are claimed by workers that are missing from the list of workers. The one claimed by
+    an alkstore worker is reported as having lost its worker. The one claimed by Celery is not.
     """
     queue = store.queue("q")
     await queue.enqueue_many([1, 2, 3])
@@ -194,8 +198,9 @@ async def test_silent_workers(store, clock):
 
 @in_memory
 async def test_worker_of_release_0_3(store):
-    """A worker of 0.3 reports only its tasks' default queues, so it is assumed to serve their other
-    queues too, unless it is stopping.
+    """A worker of release 0.3 reports only the default queue of each task that it serves. A job of
+    such a task in another named queue is therefore not reported as lacking a worker, unless the
+    worker is stopping.
     """
     app = App(store, queues=["mail", "video"])
     a, b, c = (app.task(hang, name=name, queue="mail") for name in "abc")

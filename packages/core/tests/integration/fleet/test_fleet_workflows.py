@@ -91,9 +91,9 @@ class TestWorkflowDetails(OnEveryEngine):
         with pytest.raises(InvalidArgument, match="offset=-1"):
             await fleet.workflow(ref.id, offset=-1)
 
-    async def test_children(self, app, store, monkeypatch):
-        """`Fleet.workflow` shows the children's states also after the parent has ended, and counts
-        only a sample of many children.
+    async def test_states_of_children_are_listed_and_counted(self, app, store, monkeypatch):
+        """`Fleet.workflow` shows the state of each child, also after the parent has ended. With
+        many children, it gives their full number, but counts the states of only a sample.
         """
         fleet = Fleet(store)
         ref = await fan_out(app).enqueue(["ok", "bad", "late", "late"])
@@ -113,9 +113,10 @@ class TestWorkflowDetails(OnEveryEngine):
         flow = await fleet.workflow(ref.id)
         assert (flow.child_count, flow.child_states) == (4, {"succeeded": 2})
 
-    async def test_pages(self, app, store, clock):
-        """The pages show what a workflow or grouped job waits for, without a far-future date,
-        escape its names, and refuse Run now.
+    async def test_pages_show_what_a_job_waits_for(self, app, store, clock):
+        """The status page says that a workflow waits for its children, and that the next job of its
+        group waits for its turn. It shows neither a due date nor Run now for them, and escapes HTML
+        in their names.
         """
         parent = fan_out(app).using(group="<b>g")
         first = await parent.enqueue(["bad", "late"])
@@ -151,8 +152,11 @@ class TestWorkflowDetails(OnEveryEngine):
 
 @pytest.mark.parametrize("traced_sender", [True, False])
 @pytest.mark.parametrize("task", ["async", "plain"])
-async def test_traces_and_metrics(task, traced_sender):
-    """A child is in its parent's trace, the parent's runs are connected, and a wait is no error."""
+async def test_workflow_runs_are_linked_and_a_wait_is_no_error(task, traced_sender):
+    """When a traced workflow calls a child, the child's span is in the parent's trace, and the
+    parent's second run links back to where the job began. Neither spans nor metrics count the
+    suspension as an error.
+    """
     exporter, provider, registry = InMemorySpanExporter(), TracerProvider(), CollectorRegistry()
     provider.add_span_processor(SimpleSpanProcessor(exporter))
     middlewares = [otel.trace_jobs(tracer_provider=provider), WorkerMetrics(registry=registry).jobs]

@@ -57,7 +57,9 @@ def run(request, tmp_path):
 
 @pytest.mark.drivers
 def test_app_under_the_test_runner(run, tmp_path):
-    """The App uses only the test database, which Django can clone and drop."""
+    """The App's test cases in `shop/app_cases.py` pass under `django test --parallel`. They use
+    only the test database, so no database file is left behind.
+    """
     assert "Ran 21 tests" in run("django", "test", "shop.app_cases", "--parallel=2")
     assert [] == list(tmp_path.iterdir())
 
@@ -74,41 +76,46 @@ def test_serial_test_runner(run):
 @pytest.mark.drivers
 @pytest.mark.slow
 def test_backend_under_the_test_runner(run):
-    """The `django.tasks` backend passes `backend_cases.py` in `TestCase` and
-    `TransactionTestCase`.
+    """The backend for `django.tasks` passes the cases in `shop/backend_cases.py`, such as results,
+    retries and priorities, under both `TestCase` and `TransactionTestCase`.
     """
     assert "Ran 22 tests" in run("django", "test", "shop.backend_cases")
 
 
 @pytest.mark.repeat_on("sqlite")
 @pytest.mark.slow
-def test_keep_finished(run):
-    """`KEEP_FINISHED` applies to `django.tasks`, whose jobs are kept under their
-    functions' names.
+def test_keep_finished_applies_to_backend_tasks(run):
+    """With the Django setting `KEEP_FINISHED`, finished `django.tasks` jobs are kept, each under
+    the name of its function.
     """
     assert "Ran 1 test" in run("django", "test", "shop.finished_cases", SHOP_KEEP="7d")
 
 
 @pytest.mark.repeat_on("sqlite")
 @pytest.mark.slow
-def test_eager(run):
-    """With `EAGER`, the App's tasks and those of `django.tasks` run as they are enqueued."""
+def test_eager_setting_runs_jobs_as_they_are_enqueued(run):
+    """With the Django setting `EAGER`, the jobs of the App's tasks and of `django.tasks` run as
+    soon as they are enqueued.
+    """
     assert "Ran 23 tests" in run("django", "test", "shop.eager_cases")
 
 
 @pytest.mark.repeat_on("sqlite")
 @pytest.mark.slow
-def test_settings(run):
-    """The hooks and time zone in `ALKSTORE` apply to every kind of task, and system checks report
-    bad values.
+def test_settings_are_applied_and_checked(run):
+    """The hooks in Django's `ALKSTORE` setting apply both to the App's tasks and to `django.tasks`,
+    and its time zone applies to schedules. Django's system checks report invalid values in the
+    setting.
     """
     assert "Ran 7 tests" in run("django", "test", "shop.settings_cases")
 
 
 @pytest.mark.repeat_on("sqlite")
 @pytest.mark.slow
-def test_deaths_in_a_worker(run):
-    """A worker runs the hooks, and logs one ERROR with the task's own exception for each death."""
+def test_worker_logs_one_error_for_each_dead_job(run):
+    """An App job and a `django.tasks` job die in a worker that has hooks configured. Each death is
+    logged as one ERROR, with the exception that the task raised.
+    """
     lines = sorted(run("shop.deaths").splitlines())
     assert ["shop.jobs.spoil KeyError", "shop.tasks.spoil KeyError"] == lines
 
@@ -116,8 +123,8 @@ def test_deaths_in_a_worker(run):
 @pytest.mark.repeat_on("sqlite")
 @pytest.mark.slow
 def test_backend_ends_attempts_like_any_task(run):
-    """Each way of ending an attempt in `endings_table.py` has the same outcome for a task of
-    `django.tasks`.
+    """For each way that an attempt can end, as listed in `endings_table.py`, a `django.tasks` job
+    has the same outcome as a job of an ordinary alkstore task.
     """
     assert "" == run("shop.endings")
 
@@ -130,16 +137,19 @@ def test_backend_ends_attempts_like_any_task(run):
     indirect=["run"],
 )
 def test_no_job_reaches_the_next_test(run, mirror):
-    """A migration can enqueue on a new database, and each kind of test starts without jobs."""
+    """In a Django project whose migration and tests enqueue jobs, each test starts with empty
+    queues, whichever of Django's test case classes it uses.
+    """
     arguments = ("django", "test", "legacy.isolation_cases", "--settings=legacy.settings")
     assert "Ran 9 tests" in run(*arguments, SHOP_MIRROR=mirror)
 
 
 @pytest.mark.repeat_on("sqlite")
 @pytest.mark.slow
-def test_connections_of_jobs(run):
-    """A job's timeout holds while it blocks in `sync_to_async`, and no thread gives a job a dead
-    database connection.
+def test_jobs_get_working_connections_and_can_time_out(run):
+    """In a Django worker, a job that blocks in `sync_to_async` still times out. After the database
+    has closed Django's connections, the next job gets a working one, in whichever thread it
+    queries.
     """
     assert "" == run("shop.connections")
 
@@ -147,15 +157,19 @@ def test_connections_of_jobs(run):
 @pytest.mark.slow
 @pytest.mark.parametrize("run", ["sqlite"], indirect=True)
 @pytest.mark.parametrize("threads", ["native", "gevent"])
-def test_state_of_jobs(run, threads):
-    """Jobs reuse cache backends, but no job sees another's language, time zone or tenant."""
+def test_no_job_sees_the_state_of_another(run, threads):
+    """In a Django worker, jobs reuse cache backends, but no job sees the language, time zone or
+    tenant that another job has set.
+    """
     run("shop.state", threads)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("run", ["postgres"], indirect=True)
-def test_tenant_on_the_connection(run):
-    """Each query and enqueue of a job uses the job's tenant, or is rejected."""
+def test_queries_of_a_job_use_its_tenant(run):
+    """A Django project stores the current tenant on its database connection, as django-tenants
+    does. Each query and enqueue in a job either uses that job's tenant or raises an error.
+    """
     run("shop.tenants")
 
 
@@ -181,9 +195,9 @@ def test_pool_after_restart(own_server, tmp_path):
 
 @pytest.mark.repeat_on("sqlite")
 @pytest.mark.slow
-def test_worker(run):
-    """`manage.py alkstore worker` finds the tasks, enqueues within their transactions and replaces
-    a broken connection.
+def test_management_command_runs_a_worker(run):
+    """`manage.py alkstore worker` finds a Django project's tasks and runs their jobs. A job can
+    enqueue inside its own transaction, and a broken database connection is replaced.
     """
     assert "shop.tasks.write" in run(
         "shop.scenario", "--concurrency=1", "--settings", "shop.settings"

@@ -39,7 +39,8 @@ def test_admin_cases(engine, request, tmp_path):
 
 @pytest.mark.slow
 def test_admin_shard_cases(tmp_path):
-    """With a shard, the admin's status page and the management command pass the cases in
+    """In a Django project with a shard, the status page in the admin and `manage.py alkstore` can
+    act on the shard's job without touching the main database's job. The cases are in
     `admin_shard_cases.py`.
     """
     main, eu = (

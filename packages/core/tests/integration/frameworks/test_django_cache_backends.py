@@ -37,8 +37,8 @@ print(*[seen.index(backend) for backend in seen])
 
 
 def test_a_cache_backend_is_not_reused_after_a_timeout():
-    """After a timeout or cancellation, the next job gets a new cache backend, because a thread may
-    still use the old one. Other errors keep it.
+    """After a job times out or is cancelled, the next job gets a new Django cache backend, because
+    a thread may still be using the old one. After any other error, the backend is reused.
     """
     output = subprocess.check_output([sys.executable, "-c", SITE], text=True)
     assert output.split() == ["0", "0", "2", "3"]

@@ -28,8 +28,8 @@ print(*connection.introspection.table_names())
 
 
 def test_store_opens_before_the_view(tmp_path):
-    """`request_started` opens the store and creates its tables, and does not raise if the store
-    cannot be opened yet.
+    """Django's `request_started` signal opens the store and creates its tables. If the database's
+    directory is missing, the signal raises nothing, and a later request opens the store.
     """
     tables = subprocess.check_output([sys.executable, "-c", SITE], cwd=tmp_path, text=True)
     assert "__alkstore_jobs" in tables.split()

@@ -90,8 +90,8 @@ assert ["Did you mean 'pool_size'?", "Did you mean 'listen_url'?"] == hints, hin
 
 @pytest.mark.parametrize("engine", ["sqlite", "postgres"])
 def test_deploy_beside_an_open_transaction(engine, request, tmp_path):
-    """While another transaction blocks the schema upgrade, `migrate` and `migrate --check` fail.
-    Both succeed once it has ended.
+    """While an open transaction blocks the upgrade of alkstore's tables, Django's `migrate` and
+    `migrate --check` fail. Both succeed once that transaction has ended.
     """
     if engine == "sqlite":
         backend, name, options = "sqlite3", "shop.db", {"timeout": 0.1}
@@ -130,8 +130,8 @@ assert [0] == list(_forks._open.values())
 
 
 def test_migrate_closes_a_store_that_the_routers_leave_out(tmp_path):
-    """`migrate` closes the store, so that a later fork is safe, even if a router keeps all models
-    out of the jobs' database.
+    """Django's `migrate` leaves alkstore's store closed, so that a later fork is safe. It does so
+    even if a database router allows no model in the database that holds the jobs.
     """
     subprocess.run([sys.executable, "-c", ROUTED], cwd=tmp_path, check=True)
 

@@ -61,23 +61,25 @@ def run(aliases, tmp_path):
     "aliases", ["sqlite", pytest.param("postgres", marks=pytest.mark.slow)], indirect=True
 )
 def test_shards_under_the_test_runner(run, tmp_path):
-    """The shard cases in `regions/cases.py` pass, and they and their migrations use only the test
-    databases.
+    """A Django project with shards passes its tests in `regions/cases.py`. The tests and migrations
+    use only the test databases, so no database file is left behind.
     """
     assert "Ran 23 tests" in run("django", "test", "regions.cases")
     assert [] == list(tmp_path.iterdir())
 
 
 def test_one_database_under_two_aliases(run, aliases):
-    """A system check rejects shards that would run each other's jobs."""
+    """If the Django aliases of two shards point to the same database, `django check` fails with an
+    error that names both.
+    """
     aliases["us"] = aliases["eu"]
     assert "'eu' and 'us' are the same database" in run("django", "check", status=1)
 
 
 @pytest.mark.slow
 def test_worker_of_one_shard(run):
-    """A worker with `--shard eu` runs only that shard's jobs, which can enqueue in a transaction of
-    the main alias.
+    """A Django worker with `--shard eu` runs only that shard's jobs. Those jobs can enqueue further
+    jobs inside a transaction on the main database.
     """
     assert "regions.tasks.sell" in run("regions.scenario", "--shard", "eu")
 

@@ -99,8 +99,9 @@ def gunicorn(folder, options, **environment):
 # Each of these ways to start gevent also runs on the other database.
 @pytest.mark.repeat_on("sqlite-gevent-post_fork|postgres-gevent-patched")
 def test_django_under_gunicorn(tmp_path, url, kind, load, open_at):
-    """Under each worker class, concurrent requests all commit their jobs, or say to remove
-    `--preload` if SQLite was open at the fork.
+    """Under each gunicorn worker class, concurrent Django requests all commit the jobs that they
+    enqueue. If a SQLite store was opened before gunicorn forked, each request instead gets an error
+    that says to remove `--preload`.
     """
     config = tmp_path / "config.py"
     config.write_text(CONFIGS[load])
@@ -160,7 +161,10 @@ with SyncStore(open_store(sys.argv[1])) as store:
 @pytest.mark.parametrize("url", ["sqlite", "postgres"], indirect=True)
 @pytest.mark.slow
 def test_gevent_timeouts_and_handlers(url):
-    """A gevent timeout cancels a call, and handlers run in the application's hub."""
+    """In a process that gevent has patched, a `gevent.Timeout` interrupts a blocking store call and
+    rolls back the transaction around it. A worker's handler runs on the same gevent hub as the
+    application.
+    """
     assert output_of(GEVENT, url) == ["kept True 1"]
 
 
@@ -196,5 +200,7 @@ with SyncStore(open_store(sys.argv[1])) as store:
 
 
 def test_postgres_reconnects_in_a_forked_child(postgres_url):
-    """The child gets its own connections and cannot touch what the parent holds."""
+    """A process forks while its Postgres store is open. The child can enqueue on connections of its
+    own, but gets `DatabaseError` if it uses the parent's transaction, claim, lock or listener.
+    """
     assert output_of(FORK, postgres_url) == [*["True"] * 4, "True True parent joined child"]

@@ -20,8 +20,8 @@ async def gauge(store, name):
 
 
 async def test_deaths_without_a_handler_are_recent_for_a_while(store, clock):
-    """`alkstore_queue_recent_deaths` counts failed and expired jobs although no worker ran, and
-    drops them as they age.
+    """`alkstore_queue_recent_deaths` counts jobs that have failed or expired, although no worker
+    ran them. It still counts a job ten minutes after its death, but not after twenty.
     """
     await store.queue("mail").enqueue(1, EnqueueOpts(expires=5))
     await store.outbox("hooks").enqueue(1)
@@ -35,8 +35,8 @@ async def test_deaths_without_a_handler_are_recent_for_a_while(store, clock):
 
 
 async def test_a_paused_periodic_task_is_not_late(store, clock):
-    """The next-run gauge of a periodic task without a worker stays in the past, and disappears when
-    the task is paused.
+    """When no worker runs a periodic task, the Prometheus gauge of its next run time stays in the
+    past, which shows that it is late. Pausing the task's schedule removes the gauge.
     """
     app, name = App(store), "alkstore_task_next_run_timestamp_seconds"
     app.task(lambda: None, name="tick", every=60)
@@ -48,8 +48,8 @@ async def test_a_paused_periodic_task_is_not_late(store, clock):
 
 
 async def test_next_run_gauge_has_a_tasks_earliest_schedule(store, monkeypatch):
-    """The gauge has the earliest next run among a task's unpaused schedules, and reads only the
-    schedules that are due first.
+    """When a task has several schedules, the Prometheus gauge of its next run time has the earliest
+    among those that are not paused. Only a limited number of schedules are read, soonest first.
     """
     monkeypatch.setattr(_reading, "NEXT_SCHEDULES", 2)
     app, fleet = App(store), Fleet(store)
@@ -65,7 +65,9 @@ async def test_next_run_gauge_has_a_tasks_earliest_schedule(store, monkeypatch):
 @pytest.mark.oldest
 @pytest.mark.usefixtures("blocking_calls")
 async def test_the_age_of_the_oldest_ready_job(path, clock):
-    """The gauge of the oldest ready job's age follows the store's clock."""
+    """When a job has been ready for seven seconds on the store's clock,
+    `alkstore_queue_oldest_ready_age_seconds` is 7.
+    """
     async with SqliteStore(path, clock=clock) as store:
         await store.queue("work").enqueue(1)
         await clock.advance(7)

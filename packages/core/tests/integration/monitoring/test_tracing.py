@@ -136,7 +136,9 @@ class TestOnSqlite:
             assert 1 == (await tx.connection.execute(text("SELECT 1"))).scalar()
 
     async def test_concurrent_calls_keep_their_own_trace(self, traced, provider):
-        """Concurrent enqueues that share a commit each store their own caller's trace."""
+        """Twenty callers, each in its own trace, enqueue at once, so their writes may share a
+        commit. Each job's `traceparent` header has the trace of its own caller.
+        """
         tracer = provider.get_tracer("tests")
 
         async def request(number):
@@ -150,8 +152,8 @@ class TestOnSqlite:
             assert f"{made[job.id]:032x}" == job.headers["traceparent"].split("-")[1]
 
     async def test_a_batch_of_calls_has_one_span_for_each_queue(self, traced, exporter):
-        """`enqueue_many` exports one span per queue, and each job has its own ref and its queue's
-        span in its headers.
+        """`enqueue_many` with calls of two tasks exports one span for each task's queue. Each job's
+        headers have its own ref and the id of its queue's span.
         """
         app = App(traced)
         one, other = (app.task(name=name)(lambda: None) for name in ("one", "other"))
@@ -173,8 +175,8 @@ class TestOnPostgres:
         return provider
 
     async def test_concurrent_calls_keep_their_own_trace(self, postgres_store, provider):
-        """Concurrent enqueues and publishes that share a statement each store their own caller's
-        trace.
+        """On Postgres, fifty callers, each in its own trace, enqueue and publish at once, so their
+        writes may share a statement. Each job and event has the trace of its own caller.
         """
         tracer = provider.get_tracer("tests")
         queue, stream = postgres_store.queue("work"), postgres_store.stream("facts")
@@ -195,8 +197,8 @@ class TestOnPostgres:
     async def test_jobs_from_transactions_are_handled_in_the_requests_trace(
         self, postgres_store, provider, exporter, postgres_url
     ):
-        """Jobs enqueued in the store's transaction and in a joined one are both handled in the
-        enqueuing request's trace.
+        """A traced request enqueues one job in `store.transaction()` and one in a SQLAlchemy
+        transaction through `store.join`. A worker processes both jobs within the request's trace.
         """
         with provider.get_tracer("tests").start_as_current_span("request") as request:
             async with postgres_store.transaction() as tx:

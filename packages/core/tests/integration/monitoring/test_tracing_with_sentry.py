@@ -78,7 +78,9 @@ sentry_sdk.flush()
 
 
 def test_sentry_sees_only_the_application(postgres_url):
-    """While a worker starts, runs jobs, reconnects and stops, only the jobs make spans."""
+    """With Sentry's tracing on, a worker starts, runs jobs, reconnects to Postgres and stops.
+    Sentry gets spans for the jobs' own SQL statements, and none for alkstore's.
+    """
     command = [sys.executable, "-c", PROGRAM, postgres_url]
     lines = subprocess.check_output(command, text=True, timeout=60).splitlines()
     own = {f"SELECT '{kind}', {number}" for kind in ("driver", "transaction") for number in (0, 1)}

@@ -157,8 +157,8 @@ def test_a_task_is_enqueued_and_run_in_a_shard(shop):
 
 
 def test_hints_keep_the_shard(shop):
-    """A command that `doctor --shard` suggests includes that `--shard`. Without the option,
-    `status` and `doctor` name the other shards.
+    """When `doctor --shard eu` suggests a command, that command includes `--shard eu`. When
+    `status` or `doctor` runs without `--shard`, it mentions the App's shards.
     """
     cli("enqueue q 1 --shard eu")
     cli("pause q --shard eu")

@@ -61,8 +61,9 @@ async def refuse():
 
 
 async def test_a_slow_shard_starts_jobs_beside_a_busy_one(link, monkeypatch):
-    """A shard whose claims take longer than the worker reserves a slot for them still starts its
-    job, although the main store always has work.
+    """A worker has one slot, and the main store always has another job for it. A job in a shard
+    still starts, even if the shard answers a claim only after the slot that was reserved for it has
+    been given away.
     """
     monkeypatch.setattr(pool, "SHORTEST_S", 0.01)
     monkeypatch.setattr(pool, "LONGEST_S", 0.01)
@@ -93,8 +94,8 @@ async def test_a_slow_shard_starts_jobs_beside_a_busy_one(link, monkeypatch):
 
 
 async def test_a_slow_claim_leaves_a_slot_to_the_others(link, monkeypatch):
-    """While one shard's claim hangs after being granted the worker's free slots, a job in the main
-    store still runs.
+    """A worker has four free slots, and its query to claim a shard's jobs hangs. A job that is then
+    enqueued in the main store still gets a slot and runs.
     """
 
     async def timed(seat, work):
@@ -121,8 +122,8 @@ async def test_a_slow_claim_leaves_a_slot_to_the_others(link, monkeypatch):
 
 
 async def test_a_shard_claims_again_after_a_stall(link, caplog):
-    """When a stalled shard responds again after its running job has ended, the worker claims its
-    next job. The stall is logged once.
+    """A shard stops responding while one of its two jobs runs, and that job ends. Once the shard
+    responds again, the worker runs the second job. The stall is logged once.
     """
     app, answer, proceed = link.app(concurrency=1), asyncio.Event(), asyncio.Event()
     started = []
@@ -147,8 +148,8 @@ async def test_a_shard_claims_again_after_a_stall(link, caplog):
 
 
 async def test_shard_that_cannot_save_does_not_hold_a_tasks_limit(link):
-    """While one shard rejects the outcomes of a task with `concurrency=1`, that task's jobs in the
-    main store still run.
+    """A task has `concurrency=1`, and the worker cannot save the outcomes of its jobs in one shard.
+    Those unsaved jobs do not use up the limit, so the task's jobs in the main store still run.
     """
     app, started = link.app(concurrency=2), []
 
@@ -168,8 +169,9 @@ async def test_shard_that_cannot_save_does_not_hold_a_tasks_limit(link):
 
 @pytest.mark.parametrize("outage", ["down", "frozen"])
 async def test_isolated_jobs_do_not_wait_for_an_unavailable_shard(link, outage, monkeypatch):
-    """When a shard goes down or freezes while its job is next to run in isolation, the main store's
-    isolated job runs, and the shard's job runs after the outage.
+    """A shard goes down or freezes while one of its jobs, suspected of causing a crash, is next to
+    run alone. A suspected job in the main store does not wait for it, and the shard's job runs
+    after the outage.
     """
     monkeypatch.setattr(isolation, "DRAIN_S", 600)
     monkeypatch.setattr(isolation, "PAUSE_S", 600)
@@ -196,8 +198,8 @@ async def test_isolated_jobs_do_not_wait_for_an_unavailable_shard(link, outage, 
 
 
 async def test_max_jobs_does_not_wait_for_an_unavailable_shard(link):
-    """A process that reaches `--max-jobs` starts no further job and counts as finished, although a
-    shard that is down cannot save its outcome.
+    """A worker process with `--max-jobs 1` runs a job of a shard, and cannot save the outcome
+    because the shard is down. The process still counts as finished, and starts no second job.
     """
     app, stop, started = link.app(), StopToken(), []
     work = app.task(lambda: started.append(1), name="work", keep_result=60)

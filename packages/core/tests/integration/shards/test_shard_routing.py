@@ -53,7 +53,7 @@ async def ready(url):
 
 async def test_a_transaction_selects_its_shard(urls):
     """A job enqueued with `tx=` goes to the shard of that transaction's database, for every kind of
-    connection, and its id finds it there.
+    connection. Another App with the same shards can get the job's result from its ref id.
     """
     app, where = sharded(urls)
     parsed, is_file = make_url(urls["eu"]), urls["eu"].startswith("sqlite")

@@ -42,8 +42,9 @@ def visitor(page, **headers):
 
 
 async def test_a_session_covers_all_shards(app):
-    """One login to the status page covers all shards and returns to the requested one. A shard's
-    form acts only on that shard, and logging out ends access.
+    """A visitor who logs in to the status page from a shard's page is returned to that page.
+    Cancelling job 1 there leaves job 1 of the main store alone, and logging out ends access to the
+    shard.
     """
     main, eu = [await app.send("send", shard=name) for name in (None, "eu")]
     async with visitor(status_app(app, token=TOKEN, actions=True)) as client:
@@ -91,8 +92,8 @@ async def test_read_only_applies_to_shards(app):
 
 
 async def test_one_scrape_covers_all_shards(app):
-    """The status page's `/metrics` requires the bearer token, and has a shard's labelled series
-    even while another shard is down.
+    """The status page's `/metrics` answers 401 without a bearer token. With one, it includes a
+    shard's series, labelled with the shard's name, even while another shard is down.
     """
     await app.send("send", shard="eu")
     async with visitor(status_app(app, token=TOKEN)) as client:
@@ -103,8 +104,9 @@ async def test_one_scrape_covers_all_shards(app):
 
 
 async def test_an_id_leads_to_its_shard(app):
-    """Looking up a ref id from any shard's page, even one that is down, leads to the job's own
-    shard. Error pages link to the other shards.
+    """Searching the status page for a ref id leads to the job's own shard, even from the page of a
+    shard that is down. The error page for an unavailable or unknown shard links to the other
+    shards.
     """
     ref = await app.send("send", shard="eu")
     async with visitor(status_app(app, token=None, insecure_without_token=True)) as client:
@@ -119,8 +121,8 @@ async def test_an_id_leads_to_its_shard(app):
 
 
 async def test_a_frozen_main_store_delays_no_shard(app):
-    """While the main store hangs, a shard's page loads without a login, and a second status page
-    instance accepts its form.
+    """While the main store hangs, a status page that needs no login still shows a job in a shard.
+    The job's cancel form works too, even if it is posted to a second instance of the page.
     """
     ref, frozen = await app.send("send", shard="eu"), asyncio.Event()
 

@@ -90,8 +90,8 @@ async def test_shards_take_turns(slots, limit, monkeypatch):
 
 
 async def test_one_shard_can_use_every_slot():
-    """One shard's jobs can fill all of a worker's slots, and lend them to another shard's jobs
-    while they await those results.
+    """Four jobs of one shard fill all four slots of a worker, and each then awaits the result of a
+    job in another shard. The waiting jobs lend out their slots, so all eight finish.
     """
     app, barrier = in_memory(concurrency=4), asyncio.Barrier(4)
 
@@ -109,8 +109,9 @@ async def test_one_shard_can_use_every_slot():
 
 @pytest.mark.parametrize("frozen", [None, "eu"])
 async def test_a_frozen_store_holds_up_no_other(frozen, databases, proxy_to, monkeypatch):
-    """While one Postgres database is frozen, at start-up or with its jobs in every slot, the
-    other's jobs run. Its own jobs finish once it responds.
+    """A worker serves two Postgres databases, and one of them freezes, first at start-up and later
+    while its jobs fill every slot. The healthy database's jobs run both times, and the frozen one's
+    jobs finish once it responds.
     """
     monkeypatch.setattr(pool, "STALLED_S", 0.2)
     healthy = "eu" if frozen is None else None
@@ -166,8 +167,9 @@ def pay(n: int) -> None:
 
 @pytest.mark.slow
 async def test_killing_a_server_loses_nothing(cluster, tmp_path):
-    """When a shard's Postgres server and the worker process are killed, the main store's jobs keep
-    running, and each payment is made once in its own shard.
+    """Jobs in the main store and in a shard each insert a row. When the shard's Postgres server and
+    the worker process are killed, the main store's jobs go on. After the server's restart, each
+    database has exactly one row for each of its jobs.
     """
 
     def paid(server):

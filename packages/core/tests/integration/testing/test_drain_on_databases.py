@@ -85,7 +85,9 @@ async def test_children_at_every_isolation_level(postgres_url, level):
 
 
 async def test_on_dead_can_be_a_lazy_proxy():
-    """A proxy that avoids a circular import is accepted in place of the `on_dead` task."""
+    """`on_dead` accepts a proxy object that forwards attribute access to a task, as is used to
+    avoid circular imports. When the job dies, the proxied task runs.
+    """
     async with open_store("mem:") as store:
         app, reported = App(store), []
 

@@ -143,8 +143,8 @@ class TestAsync(Recording):
         assert self.seen == ["late", "now"]
 
     async def test_workflow_catches_failures_and_resumes_on_a_signal(self):
-        """In eager mode, a workflow can catch the failures of its steps and children. `signal`
-        continues it at once, and raises its uncaught error.
+        """In eager mode, a workflow can catch the failures of its steps and children. `ref.signal`
+        continues the workflow at once, and raises any error that the workflow then leaves uncaught.
         """
 
         @self.app.task
@@ -182,8 +182,9 @@ class TestAsync(Recording):
         assert self.seen == ["slow", "older"]
 
     async def test_result_raises_only_its_own_jobs_error(self, clock):
-        """When `ref.result` runs several due jobs in eager mode, it raises only its own job's
-        error, and the end of the block raises the other error.
+        """In eager mode, `ref.result` on one delayed job runs all three that are due, and two of
+        them fail. Each `result` call raises only its own job's error. An error that no call has
+        raised is raised when the `eager` block ends.
         """
         with pytest.raises(Fail), eager(self.app):  # noqa: PT012
             calls = map(self.note.using(delay=5).bind, ["bad", "fail", "a"])
@@ -280,8 +281,9 @@ class TestSync(Recording):
 
     @pytest.mark.parametrize("call", ["sync", "session", "transaction", "async", "async session"])
     def test_error_goes_to_the_caller_that_enqueued_the_job(self, call):
-        """When an eager task enqueues a failing job and then waits for another thread's enqueue,
-        the original caller gets the error, and the other thread does not.
+        """In eager mode, a task enqueues a job that fails, and then has a second thread enqueue a
+        job that succeeds. The error is raised to the caller that enqueued the outer task, and not
+        in the second thread.
         """
 
         @self.app.task
@@ -305,8 +307,9 @@ class TestSync(Recording):
         assert self.seen == ["bad", "a", None]
 
     async def test_enqueue_returns_while_another_callers_loop_is_blocked(self, monkeypatch):
-        """An eager enqueue in a second thread returns although the event loop of an unfinished
-        enqueue is blocked, as with `TestClient`. Both jobs run.
+        """An eager enqueue is in progress on an event loop, which then blocks on a second thread,
+        as with `TestClient`. An eager enqueue in that thread returns without a deadlock, and both
+        jobs run.
         """
         monkeypatch.setattr("alkstore_mem.testing._eager.POLL_S", 0)
         background = asyncio.create_task(self.note.enqueue("a"))
@@ -430,8 +433,9 @@ class TestSync(Recording):
 
 @pytest.mark.parametrize("has_plugin", [True, False])
 async def test_eager_jobs_see_context_variables_set_at_import(has_plugin, monkeypatch):
-    """An eager job sees a context variable's import-time value, with or without the pytest plugin,
-    while a job under `drain` sees the test's value.
+    """A context variable is set at import, and a test then changes it. An eager job sees the value
+    from the import, with or without the pytest plugin, while a job under `drain` sees the test's
+    value.
     """
     if not has_plugin:
         monkeypatch.delitem(sys.modules, "alkstore_mem.pytest_plugin")

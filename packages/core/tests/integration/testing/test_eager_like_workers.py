@@ -155,8 +155,8 @@ CASES = [(p, o) for p in PROGRAMS for o in OPTIONS if (p, o) != ("workflow", "un
 
 @pytest.mark.parametrize(("program", "options"), CASES)
 async def test_eager_mode_has_the_same_effects_as_a_worker(program, options):
-    """A program's jobs see the same context and give the same results and errors in eager mode as
-    in a worker, and `enqueue` raises the first uncaught error.
+    """Each sample program runs once in a worker and once in eager mode, with the same effects and
+    errors. In eager mode, `enqueue` also raises the first error that the program leaves uncaught.
     """
     async with open_store("mem:", clock=ManualClock()) as store:
         real = Shop(store, OPTIONS[options])

@@ -35,8 +35,9 @@ async def backend(engine):
 async def test_jobs_on_another_loop_get_their_own_connections(
     engine, postgres_url, mode, disposes, store_in
 ):
-    """Jobs that `eager` or `drain` runs on another event loop never use the test's pooled
-    connection, which survives even if the App's lifespan disposes of the engine.
+    """A test and its jobs share an async SQLAlchemy engine, but `eager` or `drain` runs the jobs on
+    another event loop. The jobs never get the test's pooled connection, and that connection stays
+    open even if the App's lifespan disposes of the engine.
     """
 
     @contextlib.asynccontextmanager

@@ -22,8 +22,9 @@ from alkstore_mem.testing import drain
 
 
 async def test_redriving_an_error_group(store, page):
-    """The button of an error group redrives only the jobs that the page counted, and nothing when
-    it is pressed again.
+    """The Errors page groups dead jobs with similar errors. A group's Redrive button redrives the
+    jobs that were shown, but not one that died after the page loaded, and a second press redrives
+    nothing.
     """
     queue, rng = store.queue("q"), random.Random(0)
     similar = [f"<b>order {uuid.UUID(int=rng.getrandbits(128))} line {n}" for n in range(10)]
@@ -44,7 +45,9 @@ async def test_redriving_an_error_group(store, page):
 
 
 async def test_rerunning_kept_jobs(store, page):
-    """Filters find a kept job, its page has the details, and each form reruns it only once."""
+    """A finished job can be found with the status page's filters, and rerun from the search results
+    or from its own page. Submitting either form a second time does not rerun the job again.
+    """
     app, fleet = App(store, keep_finished=600), Fleet(store)
     task = app.task(name="shop.invoice")(lambda order, note: (order, note))
     ref = await task.using(headers={"tenant": "<b>&"}).enqueue(4711, "<b>")
@@ -90,7 +93,9 @@ async def test_acting_on_no_more_than_was_counted(store, page):
 
 @pytest.mark.parametrize("is_task", [False, True])
 async def test_cancelling_claimed_jobs(store, page, monkeypatch, is_task):
-    """A job that a worker claims just before the cancel is not reported as cancelled."""
+    """When a worker claims a job just before it is cancelled on the status page, the page says that
+    the job may still run or was asked to stop, and does not count it as cancelled.
+    """
 
     async def work(number: int) -> None:
         pass
@@ -119,8 +124,9 @@ async def test_cancelling_claimed_jobs(store, page, monkeypatch, is_task):
 
 
 async def test_a_confirmation_fixes_what_a_short_name_means(store, page):
-    """A cancel that was confirmed for `bill` affects only `shop.bill`, even if `blog.bill` appears
-    before it is submitted.
+    """The status page asks to confirm a bulk cancel for the short task name `bill`, which matches
+    only `shop.bill`. If a job of `blog.bill` is enqueued before the user confirms, that job is not
+    cancelled.
     """
     await App(store).task(lambda: None, name="shop.bill").enqueue()
     await page.get("/jobs?task=bill&action=cancel")
@@ -130,8 +136,8 @@ async def test_a_confirmation_fixes_what_a_short_name_means(store, page):
 
 
 async def test_buttons_pause_run_and_cancel(store, page):
-    """The buttons pause, resume, run now, cancel and run a schedule, and a stale button says that
-    it changed nothing.
+    """The status page's buttons pause and resume an outbox, run or cancel a delayed job, and run a
+    schedule. Pressing Run now or Cancel a second time gives a message that nothing was changed.
     """
     outbox = store.outbox("hooks")
     job_id = await outbox.enqueue(1, EnqueueOpts(delay=600))
@@ -162,9 +168,10 @@ async def test_buttons_pause_run_and_cancel(store, page):
         assert response.status_code == status
 
 
-async def test_run_all_now(store, page):
-    """A bulk Run now accepts a short task name and a time as the page prints it, and counts only
-    the delayed jobs.
+async def test_bulk_run_now_makes_the_delayed_matches_ready(store, page):
+    """The Jobs page is filtered by a short task name and by a time copied from a job's page, and
+    shows one ready and two delayed jobs. Its bulk Run now counts only the two delayed jobs, and
+    makes them ready.
     """
     task = App(store).task(lambda: None, name="shop.send", queue="mail")
     refs = [await task.using(delay=delay).enqueue() for delay in (None, 600, 600)]
@@ -177,9 +184,9 @@ async def test_run_all_now(store, page):
 
 
 @pytest.mark.parametrize("keep", [600, None])
-async def test_the_signal_form(store, page, keep):
-    """The form sends a signal, keeps its input when one is rejected, and is hidden on a read-only
-    page. The job's run time includes the wait.
+async def test_signal_form_sends_a_signal_or_keeps_its_input(store, page, keep):
+    """A form on a waiting job's status page sends the job a signal. If the signal is rejected, the
+    form keeps what was typed. A read-only status page has no such form.
     """
     app, fleet = App(store, keep_finished=keep), Fleet(store)
 
@@ -214,7 +221,10 @@ async def test_the_signal_form(store, page, keep):
 
 
 async def test_confirmations_name_their_task(store, page):
-    """A search by a short name is confirmed with the full name, and a job's buttons name it."""
+    """When the status page asks to confirm a bulk cancel, it gives the task's full name, even if
+    the filter had only a short name or a queue. The Cancel button on a job's page names the task
+    too.
+    """
     ref = await App(store).task(lambda: None, name="shop.<b>.pay", queue="bank").enqueue()
     assert "Cancel 1 job of shop.<b>.pay?" in await page.get("/jobs?task=pay&action=cancel")
     assert "1 job of shop.<b>.pay in bank?" in await page.get("/jobs?queue=bank&action=cancel")
@@ -222,8 +232,9 @@ async def test_confirmations_name_their_task(store, page):
 
 
 async def test_a_confirmation_without_a_task_filter_names_the_tasks(store, page):
-    """The confirmation names the three tasks with the most jobs and counts the others, and names a
-    plain queue only once.
+    """When a bulk cancel matches the jobs of five tasks and queues, the status page's confirmation
+    names the three with the most jobs and adds "2 more". When it is filtered to one plain queue, it
+    names that queue once.
     """
     app = App(store)
     for name, count in (("a", 1), ("<b>", 4), ("c", 3), ("d", 1)):

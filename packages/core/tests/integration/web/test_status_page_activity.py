@@ -21,7 +21,9 @@ from alkstore_postgres import PostgresOpts, PostgresStore
 
 
 async def test_a_task_from_failure_to_result(store, page, caplog):
-    """The pages show a real worker's traceback, progress, result and totals."""
+    """A job fails once in a real worker, and then reports progress and succeeds. The status page
+    shows its traceback, progress and result, and the charts count one failure and one success.
+    """
     # pytest-xdist cannot transmit a captured log that has a lone surrogate.
     caplog.set_level("CRITICAL")
     app, stop, finish = App(store), StopToken(), asyncio.Event()
@@ -61,8 +63,8 @@ async def test_a_task_from_failure_to_result(store, page, caplog):
 
 
 async def test_charts_without_a_worker(store, page):
-    """If jobs pile up after the last worker's sample, the charts show the current depth and how old
-    the mean wait is.
+    """The last worker reported ten minutes ago, and jobs have been enqueued since. The status
+    page's charts show the current number of ready jobs, and label the mean wait as ten minutes old.
     """
     now = await store.now()
     last = history.Totals(started=1, wait_sum=3, depth=0)

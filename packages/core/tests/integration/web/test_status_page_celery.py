@@ -18,8 +18,8 @@ from alkstore_core.worker import ExternalWorker
 
 
 async def test_celery_tasks_have_counts_and_retries(store, page, monkeypatch):
-    """The pages count a Celery task's jobs and list a retry with its task and error, showing
-    retries and deliveries separately.
+    """The status page lists a Celery message under its task, with the error of its last retry. It
+    shows Celery's retry count separately from the number of times that the message was delivered.
     """
     call = frameworks.TaskCall("<b>pay", "id", {}, retries=2, error="HTTP 503")
     monkeypatch.setattr(frameworks, "_load", lambda _: SimpleNamespace(read=lambda _: call))
@@ -99,7 +99,9 @@ async def test_kept_failures_are_dead_jobs(store, page, monkeypatch):
 
 
 async def test_a_redrive_button_covers_one_celery_task(store, page, monkeypatch):
-    """Two tasks fail alike in one queue. Each gets a button that names and redrives only it."""
+    """Jobs of two Celery tasks in one queue fail with the same error. The Errors page has a
+    separate Redrive button for each task, which names that task and redrives only its jobs.
+    """
 
     def read(payload):
         return frameworks.TaskCall(json.loads(payload)["body"], "id", {})
@@ -129,7 +131,10 @@ async def test_a_redrive_button_covers_one_celery_task(store, page, monkeypatch)
 
 
 async def test_dead_messages_are_grouped_by_task(store, page, monkeypatch):
-    """Two tasks' messages die alike. They get a button each, unless there are too many to read."""
+    """Messages of two Celery tasks in one queue are dead with the same error. The Errors page has a
+    Redrive button for each task. If there are too many messages to read their task names, it has
+    one button for the whole queue.
+    """
     framework = SimpleNamespace(
         read=lambda payload: frameworks.TaskCall(json.loads(payload)["body"], "id", {}),
         rewrite=lambda job, _: job.payload,
@@ -149,8 +154,8 @@ async def test_dead_messages_are_grouped_by_task(store, page, monkeypatch):
 
 @pytest.mark.parametrize("has_chain", [False, True])
 async def test_a_cancel_says_what_becomes_of_a_chain(store, page, monkeypatch, has_chain):
-    """The job's page and the bulk confirmation warn about the rest of a chain only if the Celery
-    task has one.
+    """Before a Celery job is cancelled on the status page, alone or in bulk, the page warns about
+    the rest of its Celery chain. A job that is not part of a chain gets no such warning.
     """
     call = frameworks.TaskCall("pay", "id", {})
     framework = SimpleNamespace(read=lambda _: call, rewrite=lambda job, _: job.payload)

@@ -99,8 +99,8 @@ async def prepare(store, clock, case):
 
 @pytest.mark.parametrize("case", CASES)
 async def test_state_reads_the_same_everywhere(store, clock, case):
-    """The commands and the pages use the same word for a job's state in details, children,
-    timelines, last runs, searches and counts.
+    """For each job state, the commands and the status page use the same word wherever they show the
+    job: in its details, in its parent's list of children, in searches and in counts.
     """
     label, released, filters = CASES[case]
     parent, word = await prepare(store, clock, case), label.split()[0]
@@ -129,9 +129,9 @@ async def test_state_reads_the_same_everywhere(store, clock, case):
     assert headings in (await page(store, "")).lower()
 
 
-async def test_help():
-    """The commands' help uses no retired word for a state, and `cancel --help` mentions
-    `interrupt=True`.
+async def test_help_uses_the_current_names_of_states():
+    """The commands' `--help` texts use none of the former words for job states, such as
+    "processing" or "lapsed". `cancel --help` mentions `interrupt=True`.
     """
     for name in ("status", "search", "rerun", "dead", "tasks", "doctor"):
         await cli(f"{name} --help")

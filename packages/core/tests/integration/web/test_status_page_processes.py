@@ -17,8 +17,8 @@ from alkstore_core.web import status_app
 
 
 async def test_any_process_accepts_a_form(store):
-    """One instance of the status page accepts a form that another rendered, but rejects it from
-    another browser or site.
+    """One instance of the status page accepts a form that another instance has rendered. It rejects
+    the form if it comes from a different browser or is posted from a different site.
     """
     await Fleet(store).pause("q")
     async with contextlib.AsyncExitStack() as stack:

@@ -12,9 +12,9 @@ from alkstore_core.worker import App
 from alkstore_core.worker._tasks.scheduling.firing import ScheduleRunner
 
 
-async def test_task_schedules(store, page, monkeypatch):
-    """Task schedules are paged and filtered, and their buttons run or delete one and return to the
-    same list.
+async def test_task_schedules_can_be_listed_run_and_deleted(store, page, monkeypatch):
+    """The status page lists task schedules page by page, filtered by a prefix of their names. A
+    schedule's buttons run or delete it, and then return to the same filtered page.
     """
     monkeypatch.setattr(schedules, "PAGE", 2)
     app = App(store)

@@ -14,8 +14,9 @@ from alkstore_core.spi import Session
 
 
 async def test_engine_searches_errors_literally_and_ignores_case(store):
-    """`search_dead` and `search_retries` take `%`, `_` and backslashes literally and ignore case,
-    in SQL and in the defaults for older engines.
+    """An engine's `search_dead` and `search_retries` match error text in any case, and treat `%`,
+    `_` and backslashes as ordinary characters. So do the fallbacks for engines without these
+    methods.
     """
     errors = ["100% full", "a_b", "a/b\\c", "x" * 200 + "Größe"]
     await fail(store.queue("other"), errors)
@@ -49,9 +50,9 @@ async def test_listing_a_sparse_queue(store):
     assert [job.id for job in await queue.jobs("processing")] == [ids[2]]
 
 
-async def test_search_and_retries(store, page, monkeypatch):
-    """The search box finds ids, names, payloads and errors, and paging through retries or results
-    reaches every job once.
+async def test_search_box_finds_jobs_and_paging_misses_none(store, page, monkeypatch):
+    """The status page's search box finds a job by its id, payload or error, and a queue by its
+    name. Paging through search results, or through the list of retries, shows every job once.
     """
     monkeypatch.setattr("alkstore_core.web._views.failures.SCAN", 4)
     monkeypatch.setattr("alkstore_core.web._views.failures.PAGE", 2)

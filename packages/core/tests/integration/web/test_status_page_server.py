@@ -83,8 +83,9 @@ def command(path):
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
 def test_web_serves_with_a_token_until_a_signal(command, path, number):
-    """`alkstore web` serves pages and actions only with the token. On a signal it exits with 0 and
-    closes the database.
+    """With `ALKSTORE_WEB_TOKEN` set, `alkstore web` answers 401 to a request without that token,
+    and serves pages and actions with it. On SIGTERM or SIGINT, it closes the database and exits
+    with status 0.
     """
     serving = command("--actions", ALKSTORE_WEB_TOKEN=TOKEN)
     address = serving.address()
@@ -101,16 +102,20 @@ def test_web_serves_with_a_token_until_a_signal(command, path, number):
 @pytest.mark.parametrize(
     ("options", "title"), [((), "app.db"), (("--title", "shop <live>"), "shop &lt;live&gt;")]
 )
-def test_title(command, options, title):
-    """The page's title is the database's file name, or the escaped value of `--title`."""
+def test_title_is_the_file_name_or_the_option(command, options, title):
+    """The status page's title is the database's file name, or the HTML-escaped value of `--title`
+    if that is given.
+    """
     address = command(*options, ALKSTORE_WEB_TOKEN=TOKEN).address()
     page = httpx.get(address, headers=BEARER).text
     assert f"<title>Overview · {title}</title>" in page
     assert f'<a class="home" href="./">{title}</a>' in page
 
 
-def test_token_file(command, tmp_path):
-    """`--token-file` reads the token from a file, ignoring its trailing newline."""
+def test_token_is_read_from_a_file(command, tmp_path):
+    """`alkstore web --token-file` reads the access token from a file, and ignores the file's
+    trailing newline.
+    """
     (tmp_path / "token").write_text(TOKEN + "\n")
     address = command("--token-file", tmp_path / "token").address()
     assert 200 == httpx.get(address, headers=BEARER).status_code
@@ -232,8 +237,10 @@ def test_web_is_read_only_on_localhost_without_a_token(command):
         assert 403 == client.get("/", headers={"host": "evil.test"}).status_code
 
 
-async def test_every_page(path):
-    """The overview and the queue, job, stream and event pages show the data in a SQLite file."""
+async def test_every_page_shows_the_stored_data(path):
+    """The status page's overview and its queue, job, stream and event pages each show the data of a
+    SQLite store.
+    """
     async with SqliteStore(path) as store:
         transport = httpx.ASGITransport(status_app(store, token=TOKEN, actions=True))
         async with httpx.AsyncClient(
@@ -256,9 +263,10 @@ async def test_every_page(path):
                 assert shown in page.text
 
 
-async def test_locked_database(path):
-    """While another connection holds the write lock, actions answer 503 and say how far they got,
-    and pages still load.
+async def test_actions_answer_503_while_the_database_is_locked(path):
+    """While another connection holds SQLite's write lock, the status page still loads, but a
+    redrive or purge answers 503. The redrive's error says how many jobs were redriven before the
+    failure.
     """
     other = sqlite3.connect(path, isolation_level=None)
     async with SqliteStore(path, opts=SqliteOpts(busy_timeout=0.05)) as store:

@@ -36,8 +36,8 @@ class TestOutcomeTable:
     @pytest.mark.parametrize("style", ["plain", "coroutine"])
     @pytest.mark.parametrize("ending", ENDINGS)
     async def test_worker_stores_each_outcome(self, store, clock, kind, style, ending):
-        """For each way that an attempt can end, a worker leaves the job in the state that `ENDINGS`
-        lists, and frees its slot for the next job.
+        """For each way that an attempt can end, as listed in the `ENDINGS` table, a worker leaves
+        the job in the expected state and frees its slot for the next job.
         """
         script = Script()
         app, enqueue = declare(kind, store, getattr(script, style))
@@ -82,8 +82,9 @@ class TestTaskOutcomes(OnEveryEngine):
         assert status.errors[0].error.startswith("SyntaxError: bad")
 
     async def test_shutdown_keeps_the_lock_of_a_thread(self, app, store, clock):
-        """When a worker stops while a `def` task still runs, the job keeps its lock until its claim
-        expires, and does not lose its only attempt.
+        """A worker stops while the thread of a `def` job with a lock is still running. Another job
+        with that lock starts only after the first job's claim has expired, and the interrupted
+        attempt is not counted.
         """
         script, steps = Script(), []
         slow = app.task(script.plain, max_attempts=1, name="slow")
@@ -128,8 +129,9 @@ class TestTaskOutcomes(OnEveryEngine):
             gc.enable()
 
     async def test_two_claims_of_a_job_settle_separately(self, store, clock):
-        """When a worker holds both an expired and a current claim of one job, it saves their
-        outcomes in separate batches, and only the current one takes effect.
+        """A worker has claimed the same job twice, because its first claim expired. It saves the
+        outcomes of the two runs in separate batches, and only that of the second claim takes
+        effect.
         """
         queue = store.queue("q")
         await queue.enqueue(1)

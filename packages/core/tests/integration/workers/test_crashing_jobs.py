@@ -88,8 +88,8 @@ def execute(program, url):
 @pytest.mark.slow
 @pytest.mark.parametrize("engine", ["sqlite", "postgres"])
 def test_only_the_crashing_job_is_dead_lettered(engine, tmp_path, postgres_url):
-    """When one job keeps killing its process, it is run in isolation and dead-lettered. The jobs of
-    two queues that shared its first two crashes succeed.
+    """Eight jobs are running when their process crashes, twice in a row. Each is then run alone, so
+    only the job that kills the process again becomes dead, and the other seven succeed.
     """
     url = f"sqlite:///{tmp_path}/app.db" if engine == "sqlite" else postgres_url
     done = execute(SUPERVISOR, url)
@@ -170,8 +170,8 @@ class TestIsolation(OnEveryEngine):
         assert (polls, caplog.text.count("runs in isolation")) == ([2, 2, 2], 1)
 
     async def test_jobs_of_a_crashed_process_run_one_at_a_time(self, app, store):
-        """Six jobs of two tasks, all returned by a crashed process, each run as the worker's only
-        job.
+        """Six jobs of two tasks are requeued because their worker process died. Any of them may
+        have caused the crash, so the next worker runs them one at a time.
         """
         inside, together = [], []
 

@@ -42,8 +42,8 @@ async def test_a_job_is_running_while_its_worker_reports(store, clock):
 
 
 async def test_an_outcome_outlasts_an_outage(store, clock, monkeypatch):
-    """If the database is down when an `ExternalWorker` reports a failed job, the next report stores
-    it, and `prune_expired` deletes it after `keep_finished`.
+    """If the database is down when an `ExternalWorker` tries to store a failed job, its next write
+    stores the job and the error. `prune_expired` deletes the job once `keep_finished` has passed.
     """
     (worker, job), records = await start(store, keep_finished="1m"), Records(store)
     await worker._write()

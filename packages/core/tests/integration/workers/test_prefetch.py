@@ -221,8 +221,8 @@ async def test_returned_jobs_free_their_locks_and_limits(store, monkeypatch, whe
 @pytest.mark.parametrize("limit", [(Rate(10, 60), None), (None, 10)], ids=["rate", "concurrency"])
 @pytest.mark.parametrize(("without_slot", "admitted"), [(12, 5), (5, 7), (0, 10)])
 async def test_prefetched_jobs_leave_half_of_a_limit(store, limit, without_slot, admitted):
-    """Jobs without a slot are admitted only up to half of a rate or concurrency limit, while jobs
-    that have a slot may use all of it.
+    """Under a rate or concurrency limit of ten, prefetched jobs may take only five of the ten
+    places. Jobs that have a free slot, and so can start at once, may take all ten.
     """
     limiter = Limiter(Records(store), Limits("work", "limit/work", *limit))
     assert await limiter.admit([new_id() for _ in range(12)], without_slot) == admitted
@@ -230,8 +230,8 @@ async def test_prefetched_jobs_leave_half_of_a_limit(store, limit, without_slot,
 
 @pytest.mark.parametrize("queues", ["a", "ab"])
 async def test_claim_ahead_stops_at_the_first_ineligible_job(store, queues):
-    """Each engine's `claim_ahead` claims all jobs before the first one that has too few attempts to
-    be prefetched, in one queue or across two.
+    """Five jobs wait in one or two queues, and the fourth has too few attempts to be prefetched.
+    The engine's `claim_ahead` claims the first three, and does not skip ahead to the fifth.
     """
     ids = [
         await store.queue(queues[n % len(queues)]).enqueue(n, EnqueueOpts(max_attempts=attempts))
@@ -320,8 +320,9 @@ async def test_prefetched_payloads_count_towards_the_byte_limit(store, monkeypat
 
 @in_memory
 async def test_shard_prefetches_among_jobs_that_need_a_slot(store, monkeypatch):
-    """When a shard's backlog mixes ordinary jobs with one-attempt jobs, prefetching reserves slots
-    for the one-attempt jobs, and every job starts once.
+    """A shard's backlog mixes ordinary jobs with `max_attempts=1` jobs, which must not be
+    prefetched. The worker claims the latter together with a slot, and starts every job exactly
+    once.
     """
     add, with_slots = prefetched.PrefetchedJobs.add, []
 
@@ -385,8 +386,9 @@ async def test_prefetch_option_must_be_a_bool(store):
     ("ranks", "expected"), [((0, 0), {"long": 10, "short": 100}), ((0, 1), {"long": 110})]
 )
 async def test_prefetch_gives_queues_equal_slot_time(store, monkeypatch, ranks, expected):
-    """A prefetch plan takes ten times as many jobs from a queue whose jobs are ten times shorter.
-    With `--in-order`, it takes only the first queue's jobs.
+    """One queue's jobs are ten times shorter than another's, so a worker plans to prefetch ten
+    times as many of them. If the other queue has priority, as with `--in-order`, the worker
+    prefetches only from that queue.
     """
     monkeypatch.undo()
     groups = [QueueGroup(rank=rank) for rank in ranks]
@@ -417,8 +419,8 @@ async def claimed_run(route):
 @in_memory
 @pytest.mark.parametrize(("seconds", "prefetches"), [(0.01, False), (9999, True)])
 async def test_later_queue_is_prefetched_only_behind_slow_urgent_jobs(store, seconds, prefetches):
-    """With `--in-order` and the first queue at its concurrency limit, a later queue is prefetched
-    only if the first queue's running job is expected to take long.
+    """An urgent queue is at its concurrency limit, and a less urgent one has jobs. A worker
+    prefetches from the less urgent queue only if the running urgent job is expected to take long.
     """
     urgent = quick_route(store, "urgent", QueueGroup(limit=1))
     bulk = quick_route(store, "bulk", QueueGroup(rank=1))
@@ -432,8 +434,8 @@ async def test_later_queue_is_prefetched_only_behind_slow_urgent_jobs(store, sec
 @in_memory
 @pytest.mark.parametrize("limit", [1, None])
 async def test_limited_queue_is_refilled_at_once(store, monkeypatch, limit):
-    """When a job of a queue with a concurrency limit ends, the worker wants to claim at once,
-    although it still has prefetched jobs of other queues.
+    """A worker with enough prefetched jobs normally postpones its next claim. When a job ends in a
+    queue that has a concurrency limit, the worker asks for that queue's next job at once.
     """
     ten = slots.Slots(10)
     jobs, bulk = (
@@ -452,8 +454,9 @@ async def test_limited_queue_is_refilled_at_once(store, monkeypatch, limit):
 @in_memory
 @pytest.mark.parametrize(("behind", "place"), [("other", 0), ("own", 1), ("urgent", 1)])
 async def test_next_job_of_a_group_or_lock_overtakes_other_queues(store, behind, place):
-    """A prefetched job that continues a group or lock goes ahead of the prefetched jobs of other
-    queues, but not of its own or a more urgent queue.
+    """A prefetched job that is next in its group, or next for a lock, moves ahead of jobs
+    prefetched earlier from other queues of equal priority. It stays behind those of its own queue
+    and of more urgent queues.
     """
     ranks = {"urgent": 0, "own": 1, "other": 1}
     routes = {name: quick_route(store, name, QueueGroup(rank=n)) for name, n in ranks.items()}
@@ -471,8 +474,9 @@ async def test_next_job_of_a_group_or_lock_overtakes_other_queues(store, behind,
 
 @in_memory
 async def test_shard_with_slow_jobs_leaves_a_slot_to_a_prefetching_one(store, monkeypatch):
-    """While one shard's prefetch is in flight, another shard's slow jobs do not take its slot, so
-    all 200 of its quick jobs start.
+    """The main store has 200 quick jobs, and a shard has jobs that never end. While the worker
+    waits for a prefetch from the main store, the shard's jobs do not take every slot, so the quick
+    jobs all run.
     """
     session = store._runtime.session()
     claim_ahead = session.claim_ahead
@@ -511,8 +515,8 @@ async def test_shard_with_slow_jobs_leaves_a_slot_to_a_prefetching_one(store, mo
 @in_memory
 @pytest.mark.parametrize("task", [{"concurrency": 1}, {"global_concurrency": 1}], ids=str)
 async def test_shard_that_gets_room_under_a_limit_claims_at_once(store, monkeypatch, task):
-    """With two shards and a task limited to one job at a time, most jobs are claimed by an
-    immediate refill when the limit has room again.
+    """A worker with a shard runs a task that is limited to one job at a time. It claims most of the
+    task's jobs as soon as the limit has room again, instead of postponing the claim.
     """
     fetch, release, refills = intake.Intake._fetch, slots.Slots.release, []
 
@@ -535,8 +539,8 @@ async def test_shard_that_gets_room_under_a_limit_claims_at_once(store, monkeypa
 
 @in_memory
 async def test_refill_does_not_wait_for_the_jobs_of_other_shards(store, monkeypatch):
-    """While other shards have prefetched jobs, a shard postpones an ordinary claim to make it
-    larger, but not a claim that refills a limit.
+    """While a worker has jobs prefetched from other shards, it postpones a shard's next claim to
+    get a larger batch. It claims at once if a concurrency limit has just got room for another job.
     """
     ten, bulk = slots.Slots(10), quick_route(store, "bulk", QueueGroup())
     own, others = (prefetched.PrefetchedJobs(ten, None, None) for _ in range(2))

@@ -102,8 +102,8 @@ def down():
 
 
 def test_signals_within_a_second_are_one_request(monkeypatch):
-    """Stop signals within one second of a request count as duplicates, and do not extend that
-    second.
+    """A stop signal that arrives within a second of a stop request counts as a duplicate of it.
+    That interval is measured from the request, not from the latest duplicate.
     """
     requests, now = os_signals.StopRequests(), iter((5, 5.02, 5.99, 6, 6.5, 7.1))
     with monkeypatch.context() as patch:
@@ -148,8 +148,8 @@ async def test_sigterm_cancels_a_lifespan_that_is_starting(site, mode):
 
 @pytest.mark.slow
 async def test_sigterm_ends_a_start_up_that_blocks(site):
-    """When the lifespan blocks the event loop at start-up, SIGTERM terminates the process through
-    the signal's default action.
+    """When the App's lifespan blocks the event loop while the worker starts, SIGTERM still
+    terminates the worker process.
     """
     await site.start(COMMAND, "blocked", STARTUP_S="1.1")
     site.process.terminate()
@@ -208,8 +208,8 @@ async def test_a_jobs_forked_child_enqueues(site, url):
 
 @pytest.mark.slow
 async def test_the_command_stops_while_it_waits_for_the_database(site, down):
-    """`alkstore worker --wait-for-database` overrides the environment variable, and SIGTERM during
-    the wait exits with status 0.
+    """`alkstore worker --wait-for-database 600` waits for an unreachable database, although the
+    environment sets that wait to 0. On SIGTERM during the wait, it exits with status 0.
     """
     command = [*MODES["supervised"], "--wait-for-database", "600"]
     await site.start(command, "waiting up to", ALKSTORE_URL=down, **{VARIABLE: "0"})
@@ -219,8 +219,8 @@ async def test_the_command_stops_while_it_waits_for_the_database(site, down):
 
 @pytest.mark.slow
 async def test_the_command_gives_up_on_the_database(site, down):
-    """When the database is still unreachable at the end of the wait, `alkstore worker` exits with
-    status 3.
+    """`alkstore worker` is told to wait 0.2 seconds for its database at start-up. When the database
+    stays unreachable, the command exits with status 3.
     """
     await site.start(COMMAND, "Error: cannot", ALKSTORE_URL=down, **{VARIABLE: "0.2"})
     assert await site.status() == 3
@@ -247,8 +247,9 @@ async def test_a_worker_waits_for_its_database(postgres_url, proxy_to, caplog):
 
 
 async def test_the_wait_ends_at_its_limit_or_at_a_stop(down, caplog, monkeypatch):
-    """With a database wait of 0, `App.run` raises `DatabaseError` at once. `wait_for_database=`
-    overrides the environment, and a stop request ends that wait.
+    """If the database is down and the environment says not to wait for it, `App.run` raises
+    `DatabaseError` at once. With `wait_for_database=600`, it waits instead, and returns when it is
+    asked to stop.
     """
     monkeypatch.setenv(VARIABLE, "0")
     with pytest.raises(DatabaseError, match="cannot use"):

@@ -153,8 +153,9 @@ async def site(url, tmp_path):
 
 @on("postgres")
 async def test_a_killed_process_is_replaced_and_only_its_jobs_return(site):
-    """When a worker process is killed, the supervisor replaces it and requeues only its jobs, with
-    the cause as their error. It then forwards SIGUSR1, and stops gracefully on SIGTERM.
+    """When a worker process is killed, the supervisor starts a replacement and requeues the killed
+    process's jobs, with the crash as their error. A job that another worker has claimed is left
+    alone.
     """
     await site.store.queue("plain").enqueue("wait")
     await site.store.queue("plain").claim_one("another worker")
@@ -239,8 +240,8 @@ async def test_a_poison_job_is_dead_lettered_without_its_neighbours(site, proces
 
 @on("sqlite")
 async def test_a_hung_thread_ends_with_its_process_after_the_other_jobs(site):
-    """When a `def` job hangs past its timeout, its process is replaced once the other jobs have
-    finished, even beyond the grace period. Its subprocesses end too.
+    """When a `def` job hangs past its timeout, the worker process finishes its other jobs, even
+    beyond the grace period, and is then replaced. Subprocesses of the hung job end too.
     """
     await site.store.queue("plain").enqueue("wait")
     site.start("--processes", "1", GRACE="0")
@@ -377,8 +378,9 @@ async def test_a_failure_at_startup_ends_the_supervisor(site):
 @on("sqlite")
 @pytest.mark.parametrize("given", ["{}", "open_store({})", "SyncStore(open_store({}))"])
 async def test_burst_empties_the_apps_own_store(site, given):
-    """`--burst` uses the App's own store, handles its events, the jobs that they enqueue and jobs
-    behind a lock, and exits without running delayed or paused jobs.
+    """`alkstore worker --burst` runs the work that is due in the App's store, including stream
+    events and jobs that wait for a lock. It then exits, and leaves delayed jobs and paused queues
+    alone.
     """
     imports = "from alkstore_core import open_store\nfrom alkstore_core.sync import SyncStore\n"
     plain = 'os.environ["APP_URL"]'

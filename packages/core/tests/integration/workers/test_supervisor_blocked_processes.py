@@ -48,8 +48,8 @@ async def is_killed(store, answers, **report):
 
 @pytest.mark.parametrize("answers", [[[False] * 3], [[True, False, False], [True] * 3]])
 async def test_blocked_process_with_a_claim_survives_an_outage(store, answers):
-    """The supervisor does not kill a blocked process while the only database, or the shard in which
-    the process was seen to hold a claim, is down.
+    """A worker process that has claimed a job stops responding. The supervisor does not kill it
+    while the database or shard that holds the claim is down.
     """
     await store.queue("pay").enqueue(1)
     await store.queue("pay").claim_one("worker")
@@ -57,16 +57,17 @@ async def test_blocked_process_with_a_claim_survives_an_outage(store, answers):
 
 
 async def test_a_shard_that_is_down_does_not_protect_a_process(store):
-    """The supervisor kills a blocked process that holds no known claim, even if one of its shards
-    is down.
+    """When a worker process stops responding and is not known to have claimed any job, the
+    supervisor kills it, even if one of the App's databases is down.
     """
     assert await is_killed(store, [[False] * 3, [True] * 3], worker_ids=["worker"])
 
 
 @pytest.mark.parametrize(("lease", "killed"), [(30, True), (3600, False)])
 async def test_a_consumer_may_block_for_its_lease(store, lease, killed):
-    """The supervisor does not consider killing a blocked process until it has been silent for
-    longer than its consumer's lease.
+    """A worker process that runs a stream consumer has not responded for 100 seconds. The
+    supervisor begins the checks for killing it if the consumer's lock has a lease of 30 seconds,
+    but not if the lease is an hour.
     """
     checked = []
 

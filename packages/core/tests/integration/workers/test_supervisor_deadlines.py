@@ -54,8 +54,8 @@ async def test_a_stopped_process_is_killed(monkeypatch, caplog):
 
 
 async def test_a_process_paused_with_its_supervisor_survives(monkeypatch):
-    """A worker process that is paused while its supervisor is paused too is not killed, and exits
-    normally.
+    """When a worker process and its supervisor are both frozen for a while, the supervisor does not
+    kill the process on waking, and the process exits normally.
     """
     monkeypatch.setattr(process, "CHECK_S", 0.01)
     script = """import os, sys; os.write(int(sys.argv[1]), b'{"ready": true}\\n'); """

@@ -19,8 +19,8 @@ pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
 
 @pytest.mark.parametrize(("owner", "step"), [(Limiter, "admit"), (Isolation, "before_start")])
 async def test_burst_waits_for_a_claimed_job(owner, step, tmp_path, monkeypatch):
-    """A burst worker does not exit while a claimed job waits for a slow rate-limit or isolation
-    check; the job runs first.
+    """A burst worker has claimed a job, and a check before the job's start, such as that of its
+    rate limit, is slow. The worker does not take itself for idle, and runs the job before it exits.
     """
     original, done, stop = getattr(owner, step), [], StopToken()
 
@@ -74,8 +74,9 @@ async def test_burst_waits_for_a_job_that_is_not_claimed_yet(state, tmp_path):
 
 
 async def test_burst_finishes_workflows_and_groups(tmp_path, monkeypatch):
-    """A burst worker resumes a parent workflow and runs a group's next job before it exits, even
-    without its background watcher.
+    """Before it exits, a burst worker resumes a workflow whose child has ended, and runs the second
+    job of a group. This works even with the background task that normally makes such jobs ready
+    turned off.
     """
     done, stop = [], StopToken()
     monkeypatch.setattr(TaskAdmission, "watch", lambda _: asyncio.Event().wait())

@@ -84,8 +84,8 @@ class TestFairness(WithProbes):
         assert gates.started[-1] == "quiet"
 
     async def test_long_thread_does_not_hold_up_short_ones(self, app, store):
-        """While one synchronous job blocks, the worker acknowledges the handler's short jobs and
-        reuses their slots.
+        """While one job of a `def` handler blocks its thread, the worker runs and completes 50
+        short jobs in the handler's other two slots.
         """
         finish = threading.Event()
 

@@ -81,8 +81,9 @@ def test_no_schedules_or_burst_turns_schedules_off(parse, flags, fires):
 
 
 def test_one_silent_process_fails_the_liveness_probe(parse):
-    """The supervisor's liveness probe fails if one process sends no heartbeat for too long.
-    Processes that are still starting fail only the readiness probe.
+    """While its worker processes are starting, a supervisor passes the liveness probe and fails the
+    readiness probe. The liveness probe fails once any one process has sent no heartbeat for too
+    long.
     """
     supervisor = parent.Supervisor(None, parse("worker", "a:b", "--processes", "2"), ())
     assert (supervisor.live(), supervisor.ready()) == (None, "no worker process is running")

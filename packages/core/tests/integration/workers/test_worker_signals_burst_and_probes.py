@@ -97,8 +97,8 @@ async def test_sighup_stops_the_worker_and_sigusr2_does_not(start, tmp_path, log
 
 
 async def test_burst_fires_no_schedule_and_logs_a_crash(start, tmp_path):
-    """`alkstore worker --burst` fires no overdue periodic task or queue schedule, and its
-    supervisor logs `process.failed` and `job.recovered` for a crash.
+    """`alkstore worker --burst` enqueues no job for an overdue periodic task or queue schedule.
+    When a job crashes the worker process, the supervisor logs `process.failed` and `job.recovered`.
     """
     url = f"sqlite:///{tmp_path}/app.db"
     async with open_store(url, clock=ManualClock(int(time.time()) - 600)) as store:

@@ -25,8 +25,8 @@ class TestCancelledBranches(OnEveryEngine):
     @on_memory
     @pytest.mark.parametrize("at", ["step", "own step", "retry", "sleep", "signal", "child"])
     async def test_cancelled_branch_goes_no_further(self, app, shop, at):
-        """When a `TaskGroup` cancels a branch because its sibling failed, the branch's running step
-        is saved, and its later steps never run, in replays too.
+        """When a `TaskGroup` cancels a branch because another branch has failed, the cancelled
+        branch's running step is saved. Its later steps never run, not even in a replay.
         """
         shop.broken = {"reserve": Fail(), **({"charge": Retry("", 5)} if at == "retry" else {})}
         child = app.task(lambda: None, name="child")
@@ -62,8 +62,8 @@ class TestCancelledBranches(OnEveryEngine):
 
     @on_memory
     async def test_step_that_release_0_3_cancelled_does_not_run(self, app, store, shop):
-        """Release 0.3 saved only the failed step of a `TaskGroup`. Replaying such a job does not
-        run the sibling step that was cancelled.
+        """A job has two steps in a `TaskGroup`, and release 0.3 has saved only that one of them
+        failed. The replay does not run the other step, which that failure had cancelled.
         """
 
         @app.task(keep_result=60)
@@ -83,8 +83,8 @@ class TestCancelledBranches(OnEveryEngine):
     @on_memory
     @pytest.mark.parametrize("added", ["step", "child"])
     async def test_deploy_does_not_revive_a_branch(self, app, shop, added):
-        """When a deploy removes the sleep at which a branch was cancelled, the replay still does
-        not start that branch's next step or child.
+        """A `TaskGroup` has cancelled a branch during a sleep, and a deploy then removes that
+        sleep. The replay still does not start the step or child that came after it.
         """
         shop.broken, has_wait = {"reserve": Fail()}, [True]
         child = app.task(lambda: shop.effects.append("ship"), name="child")
@@ -108,8 +108,9 @@ class TestCancelledBranches(OnEveryEngine):
 
     @on_memory
     async def test_cancelled_step_is_finished_after_a_restart(self, app, shop):
-        """If the worker stops while a failed `TaskGroup` waits for a running step, the next run
-        repeats that step before it runs the refund.
+        """One step of a `TaskGroup` has failed and the other is still running when the worker
+        stops. The next run repeats the interrupted step before it goes on to the code after the
+        group.
         """
         shop.broken, failed = {"reserve": Fail()}, []
 
@@ -138,8 +139,9 @@ class TestCancelledBranches(OnEveryEngine):
 
     @on_memory
     async def test_failed_task_group_waits_for_a_clean_up(self, app, shop):
-        """When a failed `TaskGroup` cancels a branch that sleeps in `finally`, the function can
-        still catch the failure, and every run does so before a longer sleep ends.
+        """A step fails in a `TaskGroup`, which cancels another branch that calls `job.sleep` in
+        `finally`. In every run, the task catches the group's error without waiting for a longer
+        sleep outside the group.
         """
         shop.broken, seen = {"reserve": Fail()}, []
 
@@ -308,8 +310,8 @@ class TestWaitsInBranches(OnEveryEngine):
 
     @on_memory
     async def test_wait_lets_a_busy_branch_reach_its_step(self, app, shop):
-        """A `wait_for` does not suspend the job while another branch awaits a thread, the event
-        loop or nested tasks on the way to its steps.
+        """One asyncio branch waits for a signal, while another awaits a thread and other asyncio
+        tasks before its two steps. Both steps run before the job is suspended.
         """
 
         async def ask():
@@ -332,8 +334,8 @@ class TestWaitsInBranches(OnEveryEngine):
 
     @on_memory
     async def test_return_ends_the_job(self, app, shop):
-        """When the function returns while one branch still waits for a signal, the job succeeds,
-        and a step in its `around` hook still runs.
+        """A task's function returns while one of its asyncio branches still waits for a signal. The
+        job succeeds, and a step that an `around` hook runs after the function is not skipped.
         """
         shop.broken = {"reserve": Fail()}
 
@@ -374,8 +376,9 @@ class TestWaitsInBranches(OnEveryEngine):
     @on_memory
     @pytest.mark.parametrize("blocker", ["own branch", "other job"])
     async def test_blocked_branch_is_tried_again(self, app, shop, monkeypatch, blocker):
-        """When a branch is blocked on a future or a semaphore while another waits, the job is
-        suspended, and a later run executes the blocked branch's step without a signal.
+        """One asyncio branch is blocked on a future or a semaphore, and another waits for a signal
+        that never comes. The job still runs again later, so the first branch reaches its step once
+        it is unblocked.
         """
         monkeypatch.setattr("alkstore_core.worker._tasks.workflows.lenient.branches.GRACE_S", 0.01)
         limit = asyncio.Semaphore(0)
@@ -404,8 +407,9 @@ class TestWaitsInBranches(OnEveryEngine):
 
     @on_memory
     async def test_grace_ends_before_the_timeout(self, app, clock, monkeypatch):
-        """A background asyncio task that never ends does not make a waiting job time out: the job
-        is suspended before its `timeout`.
+        """A task starts a background asyncio task that never ends, and then waits for a signal. The
+        worker stops waiting for the background task and suspends the job before the job's `timeout`
+        expires.
         """
         for name in ("GRACE_S", "MAX_GRACE_S"):
             monkeypatch.setattr(
@@ -589,8 +593,9 @@ class TestEventLoopsAndTimeouts(OnEveryEngine):
 
     @pytest.mark.parametrize("how", ["timeout", "wait_for", "wait", "child", "expired", "retry"])
     async def test_asyncio_timeout_around_a_wait_makes_the_job_dead(self, app, shop, how):
-        """An asyncio timeout around a sleep, signal or child, or one that expires during a step,
-        makes the job dead. One around a step that is retried is allowed.
+        """An asyncio timeout around `job.sleep`, `job.wait_for` or `job.call` makes the job dead,
+        as does one that expires during a step. A timeout around a step that merely fails and is
+        retried is allowed.
         """
         shop.broken = {"charge": Retry("", 5)}
         child = app.task(lambda: shop.effects.append("child"), name="child")

@@ -35,8 +35,9 @@ class TestReplayOrder(OnEveryEngine):
 
     @pytest.mark.parametrize("names", ["numbered", "by item"])
     async def test_reordered_items_fail_only_numbered_steps(self, app, store, names):
-        """When a replay completes items in another order, steps named by item succeed despite new
-        timestamp arguments, while numbered steps make the job dead.
+        """A replay processes a list of items in another order than the first run, with one step per
+        item. The job succeeds if each step is named after its item, and is dead if the steps are
+        named by position.
         """
         items = [1, 2, 3]
 
@@ -62,8 +63,9 @@ class TestReplayOrder(OnEveryEngine):
             assert await ref.result(0) is None
 
     async def test_changed_argument_after_a_redrive_makes_the_job_dead(self, app, store):
-        """A step behind a semaphore started when its sibling failed. After a redrive it follows the
-        sibling's success and gets another argument, so the job is dead.
+        """Two steps take turns at a semaphore, and the second is passed the first one's result, if
+        any. The first fails, and succeeds after a redrive. The second step's argument has then
+        changed, so the job is dead.
         """
         texts = ["x"]
 
@@ -87,8 +89,9 @@ class TestReplayOrder(OnEveryEngine):
         assert "arguments differ" in await error_of(store, ref)
 
     async def test_new_argument_after_a_retry_is_tolerated(self, app):
-        """A step behind a semaphore started when its sibling raised outside a step. The retry
-        reaches it later with a new counter value, and the job still succeeds.
+        """Two branches take turns at a semaphore, and the first raises outside a step, so the job
+        is retried. The retry reaches the second branch's step later and with a different argument,
+        and the job still succeeds.
         """
         errors, numbers = [ConnectionError()], itertools.count()
 
@@ -111,8 +114,9 @@ class TestReplayOrder(OnEveryEngine):
         assert await (await start(app, flow)).result(0) is None
 
     async def test_saved_step_with_a_new_argument_after_a_redrive_fails(self, app, store):
-        """After a redrive, a saved step gets its semaphore only once a sibling has changed the
-        step's argument, so the job is dead with "arguments differ".
+        """Three steps share a semaphore, and each is passed the list of steps that have finished.
+        One fails. After a redrive, an already saved step is passed a different list, so the job is
+        dead with "arguments differ".
         """
         errors, done, began = [Fail()], [], asyncio.Event()
 
@@ -141,8 +145,8 @@ class TestReplayOrder(OnEveryEngine):
         assert "arguments differ" in await error_of(store, ref)
 
     async def test_steps_that_swap_items_make_the_job_dead(self, app, store):
-        """When awaits outside steps make two saved steps exchange their items in a replay, the job
-        is dead with an error that recommends `job.map`.
+        """Two numbered steps each take an item from an `asyncio.Queue`. When the replay fills the
+        queue in the opposite order, the job is dead, with an error that recommends `job.map`.
         """
         items = [1, 2]
 
@@ -182,7 +186,9 @@ class TestReplayOrder(OnEveryEngine):
         assert await (await start(app, flow)).result(0) == "late"
 
     async def test_a_replay_does_not_end_a_sleep_that_lost(self, app):
-        """An `asyncio.sleep` that lost to I/O while a step was running also loses in the replay."""
+        """While a step runs, a task races an `asyncio.sleep` against I/O, and the I/O finishes
+        first. The I/O also wins in the replay, where the step is already saved.
+        """
 
         async def flow(job):
             loop, decided = asyncio.get_running_loop(), asyncio.Event()
@@ -216,8 +222,8 @@ class TestReplayOrder(OnEveryEngine):
         assert await (await start(app, flow)).result(0) is True
 
     async def test_steps_may_swap_servers(self, app):
-        """When concurrent steps exchange an argument that several of them share, such as a server
-        name, the replay succeeds.
+        """Four concurrent steps are each passed one of two server names, and the replay passes each
+        step the other name. The job still succeeds.
         """
         servers = ["a", "b"]
 
@@ -263,8 +269,8 @@ class TestUuidArguments(OnEveryEngine):
 
     @pytest.mark.parametrize("form", [lambda key: key, str, lambda key: key.hex])
     async def test_step_with_a_new_random_uuid_is_not_repeated(self, app, caplog, form):
-        """When reordered steps get a new random UUID in each run, the job succeeds without
-        repeating them, and the worker warns once.
+        """Each step is passed a new random UUID in every run, and the replay reaches the steps in
+        reverse order. The job succeeds without repeating a step, and one warning is logged.
         """
         items, sent = [1, 2, 3, 4], []
 
@@ -287,8 +293,9 @@ class TestUuidArguments(OnEveryEngine):
 
     @pytest.mark.parametrize("source", ["job's arguments", "step's argument", "step's value"])
     async def test_saved_step_with_another_known_uuid_makes_the_job_dead(self, app, store, source):
-        """When a reordered replay gives a saved step a different UUID that came from the job's
-        arguments or from another step, the job is dead.
+        """A replay runs its branches in another order, and so passes a saved step a different UUID.
+        If that UUID is not random, but comes from the job's arguments or from another step, the job
+        is dead.
         """
         ids, order = [str(uuid.uuid4()) for _ in range(2)], [0, 1]
 
@@ -314,8 +321,9 @@ class TestUuidArguments(OnEveryEngine):
 
     @pytest.mark.parametrize("form", ["uuid", "text"])
     async def test_numbered_steps_do_not_repeat_an_item(self, app, store, form):
-        """When a replay reverses items that contain UUIDs, the job is dead before a new numbered
-        step gets the item that a saved step had.
+        """A loop passes one UUID to each of the steps `save-0` and `save-1`, and the replay
+        reverses the UUIDs after `save-0` is saved. The job is dead before `save-1` can process the
+        same UUID again.
         """
         ids, saved = {n: uuid.uuid4() for n in range(2)}, []
         order = list(ids)
@@ -332,8 +340,8 @@ class TestUuidArguments(OnEveryEngine):
         assert len(saved) == 1
 
     async def test_uuid_that_moves_to_an_earlier_step_makes_the_job_dead(self, app, store):
-        """When a reordered replay gives a saved step's UUID to a new step before it, and another
-        UUID to the saved step, the job is dead.
+        """A replay runs its branches in another order. It passes a new step the UUID that a saved
+        step had in the first run, and then passes the saved step another UUID. The job is dead.
         """
         ids, order = {n: uuid.uuid4() for n in range(2)}, [0, 1]
 
@@ -402,8 +410,8 @@ class TestWaitsAndTimeouts(OnEveryEngine):
         assert await (await start(app, flow)).result(0) == "fallback"
 
     async def test_sleep_beside_a_timed_out_step_makes_the_job_dead(self, app, store):
-        """When `asyncio.wait_for` interrupts a step and the job must then be suspended, it is dead
-        with an error that recommends `job.using`.
+        """`asyncio.wait_for` interrupts a step, and the task then awaits a `job.sleep`. The job is
+        dead instead of suspended, with an error that recommends `job.using`.
         """
 
         async def flow(job):
@@ -500,8 +508,9 @@ class TestOtherAwaits(OnEveryEngine):
         assert (await ref.result(0), saved) == (None, [0, 1, 2])
 
     async def test_branch_that_gathers_futures_is_tried_again(self, app):
-        """When a job is suspended while one branch awaits `asyncio.gather` on a future, the job
-        runs again without a signal, and that branch reaches its step.
+        """A job is suspended while one branch waits for a signal and another awaits a future
+        through `asyncio.gather`. Once the future is done, a later run executes the second branch's
+        step, although no signal was sent.
         """
         read, asked = asyncio.get_running_loop().create_future(), []
 
@@ -515,8 +524,9 @@ class TestOtherAwaits(OnEveryEngine):
         assert asked == [1]
 
     async def test_background_tasks_and_the_event_loop_are_left_intact(self, app):
-        """Background asyncio tasks that a job started survive its suspension, and the worker
-        removes its patch of the event loop when it stops.
+        """Background asyncio tasks that a job starts are not cancelled when the job is suspended.
+        The worker wraps the event loop's `create_task` while it runs, and restores it when it
+        stops.
         """
         loop, tasks, closed = asyncio.get_running_loop(), [], asyncio.Event()
         stop, before = loop.create_future(), set(vars(loop))

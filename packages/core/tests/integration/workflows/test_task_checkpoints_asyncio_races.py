@@ -102,8 +102,9 @@ class TestSavedSteps(OnEveryEngine):
         sorted({*((race, "step") for race in RACES), *(("polls", path) for path in PATHS)}),
     )
     async def test_replay_takes_the_path_of_the_first_run(self, app, race, path):
-        """When polling or I/O beat a step in the first run, the replay takes the same path although
-        the step is saved, with the same effects and no extra attempt.
+        """A task refunds instead of charging if a step is slower than a polling loop or some I/O,
+        as it is in the first run. In the replay the step is saved and could return at once, but the
+        task still takes the refund path, and refunds once.
         """
         effects = []
 
@@ -133,8 +134,8 @@ class TestSavedSteps(OnEveryEngine):
         assert await (await start(app, flow)).result(0) is True
 
     async def test_winner_still_wins_after_a_deploy_removes_its_steps(self, app):
-        """When a deploy removes some steps of a branch that beat an `asyncio.sleep`, the branch
-        still wins in the replay.
+        """A branch of four steps finishes before a competing `asyncio.sleep`. After a deploy
+        removes two of those steps, the branch still finishes first in the replay.
         """
         versions = ["ad", "abcd"]
 
@@ -152,8 +153,8 @@ class TestSavedSteps(OnEveryEngine):
         assert await (await start(app, flow)).result(0) is True
 
     async def test_plain_task_that_polls_a_step_replays_its_path(self, app):
-        """A `def` task that polls its first step under `asyncio.run` takes the same path in the
-        replay as in the first run.
+        """A `def` task polls a step under `asyncio.run`, and refunds instead of charging because
+        the step is slow. The replay takes the refund path too, although the step is saved by then.
         """
         effects = []
 
@@ -169,8 +170,8 @@ class TestSavedSteps(OnEveryEngine):
 
     @pytest.mark.parametrize("other", ["return", "raise", "wait"])
     async def test_replay_does_not_end_on_the_path_not_taken(self, app, other):
-        """If a saved step's quick return would make the replay return, raise or wait forever, the
-        job still gets the result of the first run's path.
+        """A task polls a slow step, and would return early, raise or wait forever if the step were
+        quick. In the replay the step is saved, but the job still gets the result of the slow path.
         """
 
         async def flow(job):
@@ -184,8 +185,8 @@ class TestSavedSteps(OnEveryEngine):
         assert await (await start(app, flow)).result(0) == "late"
 
     async def test_polling_loop_that_decides_nothing_needs_no_extra_run(self, app):
-        """When no checkpoint depends on a loop that polls a step, the job finishes with one replay
-        and no extra run to repeat the loop.
+        """A task polls a step in a loop, ignores how long that took, and then sleeps. The function
+        runs only twice: once before the sleep, and once after it.
         """
         runs = []
 
@@ -197,8 +198,9 @@ class TestSavedSteps(OnEveryEngine):
         assert (await (await start(app, flow)).result(0), len(runs)) == (None, 2)
 
     async def test_retry_may_take_another_path_after_a_polling_loop(self, app):
-        """After a loop that polls a step, a retry may skip the steps of finished rows and reach a
-        saved clean-up step later, and the job succeeds.
+        """A task polls a step, pays for one of two rows, fails, and runs a clean-up step in
+        `finally`. The retry skips the paid row and pays for the other before it reaches the
+        clean-up step, and the job succeeds.
         """
         unpaid, errors = [1, 2], [Retry("", 1)]
 
@@ -215,8 +217,9 @@ class TestSavedSteps(OnEveryEngine):
         assert (await (await start(app, flow)).result(0), unpaid) == (None, [])
 
     async def test_step_that_lost_to_io_also_loses_in_the_retry(self, app, monkeypatch):
-        """When a step loses to slow I/O and is saved only as the attempt fails, it also loses in
-        the retry, so only the refund runs.
+        """A task races a step against I/O, refunds because the I/O wins, and then fails just as the
+        step finishes. In the retry the step is saved, but it still loses, so the task does not
+        charge.
         """
         monkeypatch.setattr(branches, "MAX_GRACE_S", 0)
         effects, errors, decided = [], [Retry("", 1)], asyncio.Event()
@@ -251,8 +254,9 @@ class TestSavedSteps(OnEveryEngine):
         assert await (await start(app, flow)).result(0) is True
 
     async def test_new_asyncio_sleep_in_a_replay_is_not_shortened(self, app):
-        """When a replay adds an `asyncio.sleep` before the I/O that had beaten a step, as a rate
-        limiter might, the sleep lasts its full time.
+        """In the first run, some I/O finishes before a concurrent step. The replay adds an
+        `asyncio.sleep` before that I/O, as a rate limiter might, and this sleep lasts its full
+        time.
         """
         pauses, were_whole = [0.1, 0], []
 
@@ -271,8 +275,8 @@ class TestSavedSteps(OnEveryEngine):
         assert were_whole == [True]
 
     async def test_race_is_stored_once(self, app, monkeypatch):
-        """When three steps start together after a polling loop, the record of the loop's outcome is
-        written only once.
+        """A task polls a step in a loop, and then starts three steps at once. The record that lets
+        a replay reproduce the polling is written once, not once for each of the three steps.
         """
         keys, put = [], Checkpoint.put
 
@@ -322,8 +326,9 @@ class TestAsyncioSleeps(OnEveryEngine):
         assert await ref.result(0) is (sent_after == 3000)
 
     async def test_remaining_sleep_keeps_its_own_deadline(self, app, monkeypatch):
-        """When a replay omits an `asyncio.sleep` that has ended, the longer sleep that takes its
-        position does not end early.
+        """A task starts an `asyncio.sleep` of ten minutes and one of two hours. After the first has
+        ended, replays start only the second, which is not mistaken for the first and does not end
+        early.
         """
         monkeypatch.setattr(branches, "MAX_GRACE_S", 0.01)
         unsent = [600, 7200]
@@ -352,8 +357,9 @@ class TestAsyncioSleeps(OnEveryEngine):
     async def test_recomputed_sleep_is_not_taken_for_an_ended_one(
         self, app, clock, before, after, wait
     ):
-        """When a replay recomputes its sleeps, and the later one is now about as long as the ended
-        one was, only the ended one returns.
+        """A task starts `asyncio.sleep`s of 10 and 20 minutes. Ten minutes later, the replay
+        recomputes them as 0 and 10 minutes. Only the first returns: the second is not mistaken for
+        the 10-minute sleep that has ended.
         """
         lengths, ended = [before, before + 600], []
 
@@ -426,8 +432,8 @@ class TestAsyncioSleeps(OnEveryEngine):
         assert await ref.result(0) is True
 
     async def test_redrive_restarts_an_asyncio_sleep(self, app, store, clock):
-        """When a job has died because an `asyncio.sleep` beat its signal, a redrive restarts the
-        sleep, so a signal soon afterwards wins.
+        """A task races a signal against an `asyncio.sleep`, and dies because the sleep ends first.
+        A redrive starts the sleep afresh, so a signal that is sent soon afterwards wins.
         """
 
         async def flow(job):
@@ -457,8 +463,8 @@ class TestAsyncioSleeps(OnEveryEngine):
 
     @pytest.mark.parametrize("delay", [100, 900])
     async def test_timeout_runs_during_a_retry_delay(self, app, delay):
-        """`asyncio.wait(timeout=600)` on a step expires if the step's retry delay is longer than
-        that, and not if it is shorter.
+        """A task awaits a step with `asyncio.wait(timeout=600)`, and the step fails once. The wait
+        times out if the delay before the step's retry is 900 seconds, but not if it is 100.
         """
         errors = [Retry("", delay)]
 

@@ -141,8 +141,9 @@ class TestUnsafeReplays(OnEveryEngine):
         assert "job.race" in await error_of(store, await start(app, flow))
 
     async def test_shared_list_in_another_order_makes_the_job_dead(self, app, store):
-        """When branches fill a list after awaits outside steps and a replay gets another order, the
-        job is dead instead of skipping or repeating an item.
+        """`map` branches append items to a shared list, and a loop then runs a numbered step for
+        each item. When a replay fills the list in another order, the job is dead instead of
+        skipping or repeating an item.
         """
         runs, saved = itertools.count(), []
 
@@ -200,8 +201,9 @@ class TestUnsafeReplays(OnEveryEngine):
     async def test_early_return_after_a_deploy_is_not_a_removed_sleep(
         self, app, store, monkeypatch, keeps_name
     ):
-        """After a deploy, a branch that awaits a changing read and returns before its saved sleep
-        makes the job dead, unless an empty step takes the sleep's name.
+        """A `map` branch pays and sleeps only if an awaited lookup says that its item is unpaid.
+        After a deploy, the replay finds the item paid and skips the saved sleep, so the job is
+        dead. It succeeds if the branch runs an empty step under the sleep's name instead.
         """
         monkeypatch.setattr(strands, "version_of", lambda _: "new")
         paid = []

@@ -29,8 +29,9 @@ class StatusError(Exception):
 
 @pytest.mark.parametrize("then", ["task", "workflow"])
 async def test_unsavable_error_of_a_branch_is_replayed(site, then):
-    """When `map` has returned an exception that cannot be saved whole, later runs get one with the
-    same class and message, even if the branch would now succeed.
+    """A `map` with `return_exceptions=True` has returned an exception whose attributes cannot be
+    saved. Replays get an exception of the same class and message, even if the branch would now
+    succeed.
     """
 
     async def deliver(_name):
@@ -98,8 +99,9 @@ async def test_snooze_in_a_race_cancels_a_rival_without_checkpoints(site):
 
 
 def test_time_from_a_coarse_clock_counts_as_the_current_time(url):
-    """The check of a step's arguments recognizes a timestamp 16 ms older than the run as the
-    current time, but not one that is a minute older.
+    """A replay may pass a step a different timestamp if that is the current time. To allow for
+    coarse clocks, a timestamp from 16 ms before the run began counts as current, but one from a
+    minute before does not.
     """
     run = types.SimpleNamespace(began_at=0)
     host = types.SimpleNamespace(has_real_clock=True)
@@ -149,8 +151,9 @@ async def _clean_up(site, job):
     ],
 )
 async def test_possibly_wrong_result_warns_once(site, caplog, body, event):
-    """An `@app.task` that uses checkpoints in a way that may replay wrongly succeeds, and logs one
-    warning that recommends `@app.workflow`.
+    """An `@app.task` does something that may replay wrongly, such as changing the items of a `map`
+    between runs. The job succeeds, and its several runs log only one warning, which recommends
+    `@app.workflow`.
     """
 
     async def replayed(job):

@@ -51,8 +51,8 @@ class TestCancellingParents(OnEveryEngine):
         assert (await leaf.ref(started[0]).status()).state == "cancelled"
 
     async def test_children_are_cancelled_in_batches(self, app, store, monkeypatch):
-        """One call of `cancel_children` cancels only a batch of a deleted parent's children, and
-        `drain` then cancels the rest.
+        """A parent with five waiting children is deleted, and the batch size is two. One call of
+        `cancel_children` cancels two children, and `drain` then cancels the rest.
         """
         monkeypatch.setattr(cancelling, "BATCH", 2)
         child = app.task(lambda: None, name="child").using(group="g")

@@ -16,8 +16,9 @@ class TestChangedArguments:
 
     @pytest.mark.parametrize("kind", ["map", "parallel", "gather"])
     async def test_different_items_in_a_replay_hold_the_job(self, site, kind):
-        """When a replay gives `map`, `parallel` or `gather` different items, the job is held. Once
-        `job.changed` declares that, it gets the saved results.
+        """When a replay gives `map`, `parallel` or `gather` other items than the first run, the job
+        is held. After a deploy that declares the change with `job.changed`, the job gets the saved
+        results of the original items.
         """
 
         async def body(job, *changed):
@@ -41,8 +42,9 @@ class TestChangedArguments:
         assert await site.result() == sorted(site.effects) == ["a", "b"]
 
     async def test_rollback_of_a_declared_gather(self, site):
-        """When a `gather` ends under new code that declares different calls, rolling back to the
-        code that started the children does not hold the job.
+        """A deploy changes the calls in a running `job.gather` and declares that with
+        `job.changed`. The children finish, and the deploy is rolled back. The job is not held, and
+        returns the results of the original calls.
         """
 
         def flow(effect, *changed):
@@ -81,8 +83,8 @@ class TestChangedArguments:
         assert_held(await site.go(), "arguments")
 
     async def test_numbered_steps_in_another_order_hold_the_job(self, site):
-        """When a replay reverses the items of numbered steps, the job is held before a new step
-        gets the item that a saved step had.
+        """A loop mails two users in the steps `mail-0` and `mail-1`, and the list is reversed after
+        `mail-0` has run. The job is held before `mail-1` can mail the first user again.
         """
         users = ["a", "b"]
 
@@ -98,8 +100,9 @@ class TestChangedArguments:
 
     @pytest.mark.parametrize("kind", ["map", "parallel"])
     async def test_item_class_can_gain_an_optional_field(self, site, kind):
-        """When a deploy adds an optional field to a dataclass, a `map` over its instances
-        continues, while a step in `parallel` that takes one needs `job.changed`.
+        """A deploy adds an optional field to a dataclass. A job that passed an instance as an item
+        of `map` continues. A job that passed one to a step in `parallel` is held until
+        `job.changed` names that step.
         """
 
         def flow(*fields, changed=()):

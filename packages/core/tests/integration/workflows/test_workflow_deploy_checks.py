@@ -84,8 +84,9 @@ async def state(store, ref):
 
 
 async def test_failed_check_is_only_logged_and_a_rollback_works(store, clock, caplog):
-    """Each bad deploy replays a suspended job once and logs the failure, leaving the job unchanged
-    and its lock free. After a rollback, the job finishes.
+    """After a deploy of broken code, a worker replays a suspended job once to check it. The error
+    is only logged: the job keeps waiting, and its lock stays free. After a rollback, the job
+    finishes.
     """
     ref = await suspended(store, lock="ann")
     before = await state(store, ref)
@@ -102,8 +103,9 @@ async def test_failed_check_is_only_logged_and_a_rollback_works(store, clock, ca
 @in_memory
 @pytest.mark.parametrize("function", [wrong_kind, other_arguments, exits, "middleware"])
 async def test_any_failure_of_a_check_leaves_the_job_waiting(store, function):
-    """When the replay after a deploy fails through a wrong checkpoint, rejected arguments,
-    `sys.exit` or a middleware, the job keeps waiting unchanged.
+    """After a deploy, a worker replays a suspended job to check it. The job keeps waiting unchanged
+    if that replay finds a checkpoint of the wrong kind, rejects the job's arguments, calls
+    `sys.exit` or fails in a middleware.
     """
 
     async def middleware(*_):
@@ -123,8 +125,8 @@ async def test_any_failure_of_a_check_leaves_the_job_waiting(store, function):
 @in_memory
 @pytest.mark.parametrize("is_async", [False, True])
 async def test_check_that_times_out_uses_no_attempt(store, clock, is_async):
-    """When the replay after a deploy hangs until the task's timeout, in a thread or a coroutine,
-    the job keeps waiting and uses no attempt.
+    """After a deploy, the replay that checks a suspended job hangs until the task's timeout. The
+    job keeps waiting and uses no attempt, whether the task is `def` or `async def`.
     """
     users, ended = [], threading.Event()
 
@@ -151,9 +153,10 @@ async def test_check_that_times_out_uses_no_attempt(store, clock, is_async):
 @in_memory
 @pytest.mark.parametrize("event", ["signal", "deadline"])
 @pytest.mark.parametrize("when", ["during", "after"])
-async def test_wait_still_ends(store, clock, event, when):
-    """When a signal or deadline ends a job's wait during or after a failed deploy check, a normal
-    run follows, in which the error makes the job dead.
+async def test_wait_ends_despite_a_failed_deploy_check(store, clock, event, when):
+    """After a deploy of broken code, the replay that checks a suspended job fails. If the job's
+    signal arrives or its wait times out during or after that check, a normal run follows, in which
+    the same error makes the job dead.
     """
     ref, runs = await suspended(store), []
     await clock.advance(999)
@@ -176,8 +179,8 @@ async def test_wait_still_ends(store, clock, event, when):
 
 @in_memory
 async def test_child_still_resumes_its_parent_after_a_failed_check(store):
-    """After a failed deploy check, a parent that waits for a child stays suspended, and runs again
-    when the child ends.
+    """A parent waits for its child, and the replay that checks the parent after a deploy fails. The
+    parent stays suspended, and still runs again when the child ends.
     """
     other = App(store)
     child = other.task(lambda: None, name="child")
@@ -194,8 +197,8 @@ async def test_child_still_resumes_its_parent_after_a_failed_check(store):
 @in_memory
 @pytest.mark.parametrize("snoozes", [False, True])
 async def test_error_after_a_new_step_counts(store, snoozes):
-    """Once the replay after a deploy has run a new step, it is no longer only a check: an error in
-    that run or the next makes the job dead.
+    """After a deploy, the replay that checks a suspended job runs a newly added step. From then on
+    errors are no longer just logged: one in that run or the next makes the job dead.
     """
     errors = [NameError(), Snooze(0)][: 1 + snoozes]
 
@@ -240,8 +243,8 @@ async def test_error_in_a_branch_during_a_check_is_not_saved(store, kind):
 
 @in_memory
 async def test_rollback_of_a_wait_in_a_branch(store):
-    """When new code has suspended a `map` branch at an added wait, rolling back to the code that
-    started the `map` finishes the job.
+    """A deploy adds a wait to a `map` branch, and a job is suspended there. After a rollback to the
+    code without that wait, the job finishes.
     """
 
     async def good(user: str) -> list[str]:
@@ -263,8 +266,8 @@ async def test_rollback_of_a_wait_in_a_branch(store):
 
 @in_memory
 async def test_job_suspended_by_0_3_is_checked_once(store):
-    """A job whose wait release 0.3 stored, without a code version, is replayed once after a bad
-    deploy and stays unchanged.
+    """Release 0.3 suspended a job without storing a code version. After a deploy of broken code, a
+    worker replays the job only once to check it, and the job keeps waiting unchanged.
     """
     ref, records = await suspended(store), Records(store)
     before, wait = await state(store, ref), await records.get(f"step/{ref.id}/wait")
@@ -278,8 +281,8 @@ async def test_job_suspended_by_0_3_is_checked_once(store):
 
 @engine_independent
 async def test_second_worker_does_not_repeat_a_check(store):
-    """A worker that read a job's wait before another worker finished the deploy check does not
-    start a second check.
+    """After a deploy, two workers find the same suspended job to check. Once one of them has
+    replayed the job, the other does not start a second replay from its outdated listing.
     """
     ref, records = await suspended(store), Records(store)
     job, wait = await stored_job(store, ref), (await state(store, ref))[-1]
@@ -291,8 +294,9 @@ async def test_second_worker_does_not_repeat_a_check(store):
 @in_memory
 @pytest.mark.parametrize("event", ["signal", "child"])
 async def test_failure_after_an_ended_wait_counts(store, caplog, event):
-    """If a deploy check finds that the job's wait has ended, an error after that wait makes the job
-    dead, and is not logged as a failed check.
+    """A job's wait ends just before the replay that checks it after a deploy, and the new code
+    raises after that wait. This is an ordinary failure, which makes the job dead, and is not logged
+    as a failed check.
     """
     other = App(store)
     child = other.task(lambda: None, name="child")
@@ -314,8 +318,8 @@ async def test_failure_after_an_ended_wait_counts(store, caplog, event):
 
 @in_memory
 async def test_middleware_retry_decides_the_outcome_of_a_check(store):
-    """When a middleware calls the function again after an error in a deploy check, the second
-    call's success finishes the job.
+    """The replay that checks a suspended job after a deploy raises an error. A middleware catches
+    it and calls the function again, which returns, so the job succeeds.
     """
     errors = [OSError()]
 
@@ -337,8 +341,9 @@ async def test_middleware_retry_decides_the_outcome_of_a_check(store):
 
 @in_memory
 async def test_failed_check_after_a_polling_loop_is_not_a_new_path(store, caplog):
-    """When a deploy check fails after a loop that polls a step, the worker does not treat that as a
-    changed path and replay the loop at its original speed.
+    """A suspended job has polled a step in a loop, and a deploy adds a bug after the loop. The
+    replay that checks the job fails once. The worker does not blame the loop's timing and replay it
+    again at its original speed.
     """
 
     async def progress():
@@ -410,8 +415,9 @@ async def test_step_moved_into_a_branch_does_not_run_twice(store, caplog, nested
 
 @in_memory
 async def test_unchanged_code_may_reuse_a_name_around_branches(store):
-    """Unchanged code that uses the same step names outside and inside nested races finishes after a
-    wait and a redrive, without an error about a moved step.
+    """A job uses the same step names outside and inside nested `job.race` branches, and its code
+    never changes. It finishes after a wait and a redrive, without a false error that a step has
+    moved into a branch.
     """
     divisors = [1, 0]
 
@@ -439,8 +445,9 @@ async def test_unchanged_code_may_reuse_a_name_around_branches(store):
 
 @in_memory
 async def test_moved_step_after_a_lost_claim_keeps_the_map_items(store):
-    """When a run finds a step moved into a `map` after its claim may have expired, it keeps the
-    saved items, which another worker may be using.
+    """A deploy moves a saved step into a `map`, so the replay fails. If the run's claim may have
+    expired by then, it does not delete the `map`'s saved items, because another worker may be using
+    them.
     """
 
     async def welcome(user):
@@ -459,8 +466,9 @@ async def test_moved_step_after_a_lost_claim_keeps_the_map_items(store):
 
 @in_memory
 async def test_recovery_from_a_name_shared_with_an_error_handler(store):
-    """When an error handler's step has the same name as a step in the branches, the redriven job
-    dies. Calling the outer step first lets it finish with no repeated effect.
+    """A task has a step named "notify" both in its `map` branches and in an `except` block around
+    the `map`. After that block has run, a redrive dies of the name clash. A deploy that calls the
+    outer step before the `map` lets the job finish without repeating an effect.
     """
     effects, divisors = [], {"a": 1, "b": 0}
 

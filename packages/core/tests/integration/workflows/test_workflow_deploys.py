@@ -145,8 +145,9 @@ async def test_job_resumes_after_the_last_old_worker_stops(store):
 
 @engine_independent
 async def test_job_resumes_after_an_old_worker_is_killed(store, clock, monkeypatch):
-    """When an old worker suspends a job after the new worker's first check and is then killed, the
-    job becomes ready once the old worker's entry expires.
+    """During a deploy that removes a wait, a worker with the old code suspends a job at that wait
+    and is killed. Once the old worker has expired from the list of workers, the new worker makes
+    the job ready.
     """
     monkeypatch.setattr(deploys, "ROLLING_RECHECK_S", 0.01)
     old, order = release(store, waits)
@@ -167,8 +168,8 @@ async def test_job_resumes_after_an_old_worker_is_killed(store, clock, monkeypat
 
 @engine_independent
 async def test_worker_of_another_queue_does_not_prevent_resuming(store):
-    """If the first worker with new code serves only another queue, a suspended job still resumes
-    when a new worker for its own queue starts.
+    """A deploy removes the wait at which a job is suspended, but the first new worker serves only
+    another queue. The job still finishes once a new worker for its own queue starts.
     """
     old, order = release(store, waits)
     ref = await order.enqueue()
@@ -181,8 +182,8 @@ async def test_worker_of_another_queue_does_not_prevent_resuming(store):
 
 @engine_independent
 async def test_deploy_resumes_jobs_one_batch_at_a_time(store, monkeypatch):
-    """After a deploy, only one batch of suspended jobs is ready at a time, even with two workers,
-    and each job is replayed once. Unchanged code resumes none.
+    """After a deploy, suspended jobs are made ready one batch at a time, even with two workers, and
+    each job is replayed once. If the code has not changed, none is made ready.
     """
     monkeypatch.setattr(deploys, "BATCH", 2)
     monkeypatch.setattr(deploys, "GRACE_S", 0)

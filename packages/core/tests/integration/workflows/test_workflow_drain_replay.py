@@ -46,8 +46,8 @@ class TestDrainReplay:
         assert_held(await site.start(body, replay=None), "changed during the call")
 
     async def test_replays_are_few_and_hidden(self, site):
-        """For 100 steps, `drain` replays only a few times, repeats no step, and returns a single
-        attempt.
+        """`drain` replays a workflow between steps to check it. For 100 steps, it replays only a
+        few times, runs each step once, and reports a single attempt.
         """
         passes = itertools.count()
 

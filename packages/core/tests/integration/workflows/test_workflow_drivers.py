@@ -210,8 +210,9 @@ class TestOpenTransactions:
     """Enqueues and signals in a Postgres transaction that stays open."""
 
     async def test_uncommitted_job_does_not_block_its_group(self, sites):
-        """While a transaction that enqueued into a group stays open, a later job of the group
-        starts. After the commit, the first job waits until that one ends.
+        """Job A is enqueued into a group in a transaction that stays open. Job B is enqueued into
+        the same group later, and starts without waiting for the commit. After the commit, A waits
+        until B has ended.
         """
         site, name, calls = sites["postgres"], secrets.token_hex(6), []
         app = App(site.store)

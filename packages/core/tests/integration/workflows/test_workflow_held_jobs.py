@@ -60,8 +60,8 @@ class TestHeldJobs:
         assert (found.state, found.error[:14]) == ("succeeded", "no longer held")
 
     async def test_corrected_job_can_die(self, site, store):
-        """When the corrected code of a held job raises `Fail` at a point that no run has passed,
-        the job is dead and `on_dead` runs.
+        """A job is held before its first checkpoint, and a deploy replaces its code with a function
+        that raises `Fail`. The job is then dead instead of held, and `on_dead` runs.
         """
 
         def fails(_job):

@@ -167,8 +167,9 @@ class TestUndeclaredChanges:
 
     @pytest.mark.parametrize("wrap", [lambda body: body, in_branches], ids=["top", "branch"])
     async def test_persistent_error_in_a_replay_holds_the_job(self, site, wrap):
-        """When a deploy makes replayed code always raise, the job uses its retries and is then
-        held. Another bad deploy uses no attempt, and a rollback finishes it.
+        """After a deploy, a workflow always raises before it reaches its saved step. The job uses
+        its retries, and is then held instead of dead. A second bad deploy uses no attempt, and a
+        rollback finishes the job.
         """
 
         async def typo(_job):
@@ -207,8 +208,9 @@ class TestUndeclaredChanges:
 
     @pytest.mark.parametrize("decorator", ["workflow", "task"])
     async def test_old_failure_does_not_become_the_result(self, site, decorator):
-        """When a deploy re-raises a failure that a branch had handled before further steps,
-        `parallel` does not return it: a workflow stays pending and a task is dead.
+        """A branch of `parallel(return_exceptions=True)` has caught a step's failure and gone on to
+        further steps. When a deploy re-raises that failure, the job does not succeed with it as a
+        result: a workflow stays pending, and an `@app.task` is dead.
         """
 
         def decline():
@@ -269,8 +271,9 @@ class TestDeclaredChanges:
         assert (await site.result(), site.effects) == (None, ["pay", "ship"])
 
     async def test_declared_insertion_and_removal_end_the_hold(self, site):
-        """A deploy that replaces a saved step holds the job until `job.changed` names both steps.
-        The new step then runs once, and both mismatches are stored.
+        """A deploy replaces a saved step with a new one, so the job is held. A second deploy that
+        names both steps in `job.changed` ends the hold: the new step runs once, and both changes
+        are recorded.
         """
         await site.start(steps(site, "old go"))
         assert_held(await site.redeploy(steps(site, "new go last")), "job.changed('new')")
@@ -294,8 +297,9 @@ class TestDeclaredChanges:
         assert site.effects == ["pay"]
 
     async def test_inserted_lambda_is_not_a_rename(self, site):
-        """A declared new step runs although both it and a saved step call a lambda: their equal
-        function names do not count as a renamed step.
+        """A deploy inserts a step before a saved one, and declares it with `job.changed`. Both
+        steps call a lambda, but the new one is not mistaken for a renamed copy of the saved one: it
+        runs, and the job succeeds.
         """
 
         def flow(*names):
@@ -313,8 +317,8 @@ class TestDeclaredChanges:
 
     @pytest.mark.parametrize("is_in_branch", [False, True])
     async def test_failure_of_an_inserted_step_makes_the_job_dead(self, site, store, is_in_branch):
-        """When a step that a deploy has inserted and declared fails, the job is dead rather than
-        held, and a redrive retries the step.
+        """A deploy inserts a step before a saved one, and declares it with `job.changed`. If the
+        new step fails, the job is dead rather than held, and a redrive retries the step.
         """
         outages = [Fail("unavailable")] * (1 + is_in_branch)
 
@@ -335,8 +339,9 @@ class TestDeclaredChanges:
 
     @pytest.mark.parametrize("decorator", ["workflow", "task"])
     async def test_failure_after_a_removed_wait_is_the_branchs_result(self, site, decorator):
-        """When a deploy removes and declares a branch's wait, and a later step then fails,
-        `parallel` returns that failure as the branch's outcome.
+        """A deploy removes the wait at which a branch is suspended, and declares that with
+        `job.changed`. When the branch's next step fails, `parallel(return_exceptions=True)` returns
+        that failure, and the job succeeds.
         """
 
         def decline():
@@ -397,8 +402,9 @@ class TestDeclaredChanges:
         assert await site.result() == site.effects == list("abc")
 
     async def test_declared_sleep_in_a_branch_can_become_a_step(self, site):
-        """When a deploy turns a branch's sleep into a step and declares it, the step runs before
-        the other branch continues, and the job finishes.
+        """A deploy replaces a `parallel` branch's sleep with a step of the same name, and declares
+        that with `job.changed`. The new step runs before the other branch continues, and the job
+        finishes.
         """
 
         def flow(first, *changed):

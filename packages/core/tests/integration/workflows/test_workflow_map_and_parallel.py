@@ -152,8 +152,9 @@ class TestMap(OnEveryEngine):
     async def test_stopping_worker_leaves_remaining_items_to_the_next(
         self, app, clock, monkeypatch
     ):
-        """Late in its grace period, a stopping worker saves the running step of a `map` and starts
-        no other. The next worker finishes the job in the same attempt.
+        """A stopping worker is late in its grace period when the step for the first item of a `map`
+        ends. It saves that step and starts no other item. A later run finishes the remaining items
+        in the same attempt.
         """
         monkeypatch.setattr(app, "_grace", 30)
         paid, stop = [], StopToken()
@@ -237,8 +238,9 @@ class TestMap(OnEveryEngine):
     @on_memory
     @pytest.mark.parametrize("size", [1, 10_000])
     async def test_order_of_a_step_is_not_stored_before_its_value(self, app, monkeypatch, size):
-        """The record of a `map` step's position in the replay order is written after the step's
-        value, also for a value that is too large for a batch.
+        """For each step in a `map`, the worker stores the step's value and its position in the
+        replay order. The value is always stored first, even if it is too large to be written in a
+        batch.
         """
         monkeypatch.setattr(batching, "PAGE", 1)
         stored, remember = [], RunState.remember
@@ -262,8 +264,9 @@ class TestChangedReplay(OnEveryEngine):
     """Branches keep their saved order after a deploy or a redrive."""
 
     async def test_step_inserted_in_finished_branches_keeps_their_order(self, app):
-        """When a deploy inserts a step at the start of finished `map` branches, each runs it once,
-        and the same branch as before gets a shared budget.
+        """The three branches of a `map` have competed for one payment and finished. A deploy then
+        inserts a step at the start of each branch. Each branch runs the new step once, and the same
+        branch wins the payment in the replay.
         """
         paid, audited, deployed = [], [], []
 
@@ -288,8 +291,9 @@ class TestChangedReplay(OnEveryEngine):
 
     @pytest.mark.parametrize("is_nested", [False, True])
     async def test_step_inserted_in_a_race_loser_makes_the_job_dead(self, app, store, is_nested):
-        """When a deploy inserts a step before a saved step of a race's loser, the job is dead,
-        because the replay could not reach that saved step.
+        """After a branch has lost a `job.race`, a deploy inserts a new step before one of its saved
+        steps. The replay would stop the loser at the new step and never reach the saved one, so the
+        job is dead.
         """
         deployed = []
 

@@ -22,8 +22,8 @@ class TestMixedReleases(OnEveryEngine):
     """Each test stores the record that a 0.4 worker would."""
 
     async def test_late_signal_for_a_wait_that_0_4_began(self, app, store, clock):
-        """If a 0.4 worker began a `wait_for`, a signal sent at its deadline is still delivered,
-        because 0.4 may already have acted on it.
+        """If a worker of release 0.4 began a `wait_for`, a signal that is sent just as the wait
+        times out is still delivered, because that release may already have acted on it.
         """
         ref = await start(app, lambda job: job.wait_for("answer", timeout=10), advance=False)
         key = layout.step(ref.id, "answer", "until")
@@ -36,8 +36,9 @@ class TestMixedReleases(OnEveryEngine):
         assert await ref.result(timeout=0) == "late"
 
     async def test_duplicate_cancellation_record_of_0_4_is_ignored(self, app, store):
-        """When a 0.4 worker has saved a branch's cancellation twice, the replay keeps the first
-        order, and succeeds although a step's argument changes.
+        """A worker of release 0.4 has recorded the cancellation of one asyncio branch twice. The
+        replay ignores the duplicate instead of taking it for a change of order, so a saved step's
+        changed argument is tolerated and the job succeeds.
         """
         runs = itertools.count()
 
@@ -59,8 +60,8 @@ class TestMixedReleases(OnEveryEngine):
     async def test_late_stored_signal_counts_only_if_0_4_accepted_it(
         self, app, store, clock, accepted
     ):
-        """A signal that was stored after the wait's deadline is delivered if a 0.4 worker has
-        accepted it. Otherwise, the wait times out.
+        """A signal was stored after its `wait_for` had reached the timeout. It is delivered only if
+        a worker of release 0.4 has already recorded it as received. Otherwise, the wait times out.
         """
         ref = await start(app, lambda job: job.wait_for("answer", timeout=10), advance=False)
         await clock.advance(10)

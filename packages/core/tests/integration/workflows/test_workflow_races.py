@@ -50,8 +50,9 @@ class TestRace(OnEveryEngine):
 
     @pytest.mark.parametrize("wait", ["sleep", "signal", "child"])
     async def test_wait_that_ends_during_a_rivals_step_wins(self, app, clock, wait):
-        """A sleep, signal or child that ends while the other branch runs a step wins the race. The
-        loser gets that step's value but starts no further step, in replays too.
+        """One branch of `job.race` is running a step when the other branch's sleep, signal wait or
+        child ends, so the waiting branch wins. The loser still gets the value of its running step,
+        but starts no further step, in replays too.
         """
         began, won, calls = asyncio.Event(), asyncio.Event(), []
 
@@ -123,8 +124,8 @@ class TestRace(OnEveryEngine):
         assert paid == [0]
 
     async def test_loser_with_a_nested_race_is_replayed_completely(self, app):
-        """When a losing branch contains its own race, a replay still gives that branch the value of
-        the step that followed the inner race.
+        """A branch of `job.race` runs an inner race and then a step, before it loses the outer
+        race. A replay takes that branch just as far, so it gets the step's value again.
         """
 
         async def flow(job):
@@ -172,8 +173,9 @@ class TestRace(OnEveryEngine):
         assert calls == ["send 0", "book 0", "send 1", "book 1"]
 
     async def test_an_error_in_a_replay_does_not_win(self, app):
-        """An exception in branch code that an earlier run had passed fails only the attempt. It
-        does not decide the race, and the branch can still win.
+        """During a replay, a branch of `job.race` raises a temporary error in code that the first
+        run had passed. The error does not decide the race: the job is retried, and that branch
+        wins.
         """
         runs = []
 
@@ -192,8 +194,8 @@ class TestRace(OnEveryEngine):
         assert await (await start(app, flow)).result(timeout=0) == "work"
 
     async def test_a_signal_for_a_dead_job_wins(self, app, store, clock):
-        """When a race's deadline branch has made the job dead, a signal sent before the redrive
-        wins the race after it.
+        """In a `job.race` between a signal and a sleep, the sleep ends first and its branch raises
+        `Fail`. If the signal is sent while the job is dead, it wins the race after a redrive.
         """
 
         async def flow(job):

@@ -219,8 +219,8 @@ class TestAsyncioBranches(OnEveryEngine):
 
     @pytest.mark.parametrize("how", ["gather", "group", "sibling", "race"])
     async def test_compensated_branches_do_not_resume(self, app, store, shop, how):
-        """A redrive retries the step that made the job dead, but not a failed charge in a branch
-        that the workflow had already given up.
+        """A charge step fails in an asyncio branch. The task carries on without it, and then dies
+        at a notification step. A redrive retries the notification, but not the charge.
         """
         shop.broken = dict.fromkeys(("charge", "notify", "reserve"), Fail())
 

@@ -151,8 +151,9 @@ class TestUsing(OnEveryEngine):
 
     @pytest.mark.parametrize("kind", ["step", "transaction"])
     async def test_options_replace_those_of_the_task(self, app, clock, kind):
-        """`job.using` sets the timeout, backoff and attempts of a step or transaction instead of
-        the task's, and a timeout is retried whatever `retry_on` says.
+        """The `timeout`, `backoff` and `max_attempts` given to `job.using` override the task's
+        options for one step or transaction. If that times out, it is retried, although the task's
+        `retry_on` does not include timeouts.
         """
         times = []
 

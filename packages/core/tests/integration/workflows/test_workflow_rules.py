@@ -108,8 +108,9 @@ class TestAwaits:
         ],
     )
     async def test_violation_names_its_line(self, site, body):
-        """A workflow that awaits, enqueues or starts a task outside a step is held before any
-        effect, with the file and line as the reason. A corrected deploy finishes it.
+        """A workflow breaks a rule, for example by enqueuing a job or awaiting `asyncio.sleep`
+        outside a step. The job is held before any effect, and the reason names the file and line. A
+        deploy of corrected code finishes the job.
         """
         status = await site.start(functools.partial(body, site))
         assert_held(status, f"{Path(__file__).name}:{body.__code__.co_firstlineno + 1}: ")
@@ -211,8 +212,8 @@ class TestAwaits:
 
     @pytest.mark.parametrize("shape", ["future", "request", "finally"])
     async def test_hold_after_a_possible_effect_needs_run_now(self, site, shape):
-        """A job that is held for awaiting something that may have sent a request is not run again
-        by a deploy, only by `run_now`.
+        """A workflow is held for awaiting I/O outside a step, which may already have sent a
+        request. A deploy of corrected code does not run the job again, but `run_now` does.
         """
 
         async def body(job):
@@ -362,8 +363,8 @@ class TestBranches:
         assert await site.result() == [-1, -2]
 
     async def test_branches_get_the_given_items(self, site):
-        """`map` passes the caller's own objects to its branches in every run, so the caller sees
-        the branches' changes after a suspension.
+        """`map` passes the workflow's own item objects to its branches, not copies, in every run.
+        After a suspension, the workflow therefore still sees what the branches changed in them.
         """
 
         async def body(job):

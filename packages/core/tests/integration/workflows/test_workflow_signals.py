@@ -138,8 +138,8 @@ class TestDelivery(OnEveryEngine):
     async def test_worker_that_backs_off_still_delivers_signals(
         self, app, store, order, monkeypatch
     ):
-        """A worker that delays its reaction to signals, because other workers have always been
-        faster, still resumes signalled jobs when no other worker does.
+        """A worker that keeps losing signalled jobs to other workers starts to react to signals
+        with a delay. If it is then the only worker, it still resumes each signalled job.
         """
         monkeypatch.setattr(watcher, "DELAYS_S", (0.01, 0.02))
         monkeypatch.setattr(watcher.Watcher, "_score", lambda own, **_: setattr(own, "_losses", 1))
@@ -343,8 +343,9 @@ class TestTimeoutsAndFailures(OnEveryEngine):
 
     @on_memory
     async def test_each_invalid_value_is_dropped(self, app, store, clock):
-        """Each time a signal's value makes the job dead with `CodecError`, that signal can be sent
-        again after the redrive. An earlier valid signal cannot.
+        """A signal's value has the wrong type, so the job dies with `CodecError`. After a redrive,
+        the signal can be sent again, however often this happens. A valid signal that the job
+        received earlier cannot be sent again.
         """
 
         @app.task(keep_result=600)
@@ -386,8 +387,9 @@ class TestTimeoutsAndFailures(OnEveryEngine):
     @on_memory
     @pytest.mark.interpreter
     async def test_job_can_wait_for_one_signal_again_after_a_timeout(self, app, store, shop):
-        """After a `wait_for` times out, later waits with the same `signal=` receive the signal, and
-        the first wait remains a timeout in replays.
+        """A job waits for one signal in three successive `wait_for` calls, and the first times out
+        before the signal is sent. The other two receive its value, and the first remains a timeout
+        in replays.
         """
 
         @app.task(keep_result=60)

@@ -37,8 +37,9 @@ class TestTaskOptions(OnEveryEngine):
     @on_memory
     @pytest.mark.parametrize("limit", ["lock", "global_concurrency"])
     async def test_every_wait_frees_the_limit(self, app, limit):
-        """At each of its waits, a job frees its lock or `global_concurrency` share for another job,
-        and keeps its unique key.
+        """A job with a lock or `global_concurrency=1` waits for three signals in turn. During each
+        wait, another job with the same limit can run, while an enqueue with the waiting job's
+        unique key is still deduplicated.
         """
         reached = set()
 

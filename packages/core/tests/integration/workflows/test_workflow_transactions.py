@@ -71,8 +71,9 @@ def _booked(engine):
 
 @pytest.mark.parametrize("kind", ["engine", "session", "store", "objects", "returned"])
 async def test_plain_function_in_an_async_transaction(store, engine, async_engine, kind):
-    """A `def` function in an async `job.transaction` fails the job if it leaves a statement
-    unawaited. If it adds objects or returns a coroutine, its write commits.
+    """A `def` function is passed to `job.transaction` with an async connection or session. If it
+    calls `execute` and drops the coroutine, the job fails. If it returns a coroutine or only adds
+    ORM objects, its write commits.
     """
     app, session = App(store), async_sessionmaker(async_engine).begin
 
@@ -109,8 +110,9 @@ async def _book_later(connection):
     "kind", ["engine", slow("session"), slow("async engine"), "async session", slow("store")]
 )
 async def test_effect_commits_once(store, engine, async_engine, kind):
-    """With each kind of factory, a failed attempt of `job.transaction` is rolled back, and a replay
-    does not repeat the attempt that committed.
+    """The function in a `job.transaction` writes a row, and raises the first time that it is
+    called. After a retry and a replay, exactly one row exists, whether the transaction comes from
+    an engine, a session or the store.
     """
     app, calls = App(store), []
     factory = {
@@ -415,8 +417,9 @@ def test_step_runs_in_the_context_of_its_task(tmp_path):
 @pytest.mark.parametrize("url", ["sqlite"], indirect=True)
 @pytest.mark.parametrize("owner", ["sibling", "parent"])
 async def test_step_is_not_blamed_for_another_branch(store, engine, owner):
-    """A step does not fail because a concurrent branch has an uncommitted change when the step
-    returns, and that change commits later.
+    """One asyncio branch has an uncommitted change in a SQLAlchemy session when a step in another
+    branch returns. That step does not fail for leaving a write uncommitted, and the change commits
+    later.
     """
     app, used, added, charged = App(store), asyncio.Event(), asyncio.Event(), asyncio.Event()
 
