@@ -1,0 +1,19 @@
+"""The page on options lists the same options as the code."""
+
+import re
+
+import pytest
+
+from alkstore_core import CallOptions, TaskOptions
+from wheelhouse import ROOT
+
+PAGE = (ROOT / "docs/reference/task-options.md").read_text(encoding="utf-8")
+
+
+@pytest.mark.parametrize(
+    ("heading", "options"), [("Task options", TaskOptions), ("Call options", CallOptions)]
+)
+def test_table_is_complete(heading, options):
+    """A table has one row for each option, and no other rows."""
+    section = PAGE.split(f"\n## {heading}\n")[1].split("\n## ")[0]
+    assert sorted(options.__optional_keys__) == sorted(re.findall(r"(?m)^\| `(\w+)` \|", section))
