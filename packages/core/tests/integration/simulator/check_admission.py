@@ -84,7 +84,7 @@ def _counted_starts(history, task, writes, period):
     before, redated = [], []
     for at, _, value in writes:
         since = at - period - CONFIRM_S - history.margin
-        # limits.md: after the clock is set back, future starts count as having just happened.
+        # keys-and-limits.md: after the clock is set back, future starts count as happening now.
         latest = max((time for time, _, _ in value["starts"]), default=math.inf)
         redated += [(at, jobs) for time, jobs, name in before if not name and time > latest + 1]
         before = value["starts"]

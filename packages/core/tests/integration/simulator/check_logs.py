@@ -201,7 +201,7 @@ def _deaths(history):
             seen = (at for at, rows in history.snapshots if job.id in rows)
             died = max(seen, default=history.claims[job.id][-1].began)
             due = died + 11
-            # workers.md: the periodic checks can be late after the clock is set back.
+            # worker-failures.md: the periodic checks can be late after the clock is set back.
             due += 10 * any(by < 0 and died - 10 < at < due for at, by in history.jumps)
             is_steady = history.is_calm(died, due) and all(
                 not died - 5 < at < due for at in history.stops

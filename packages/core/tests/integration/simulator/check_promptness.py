@@ -31,7 +31,7 @@ POLL_S = 1
 RECOVERY_S = 6
 """How long it may take to notice an event of which nothing notified it."""
 SET_BACK_S = 10
-"""workers.md: how much later the periodic checks may be after the clock is set back."""
+"""worker-failures.md: how much later the periodic checks may be after the clock is set back."""
 _LOCK_HEADER = "alkstore-lock"
 
 
@@ -161,7 +161,7 @@ class _Moment:
 
     def _awaits_turn(self, run, name):
         """Return whether a saved checkpoint waits for the retries of a step that is before it."""
-        # deploying.md: after a deploy, that keeps the saved order.
+        # deploy-rules.md: after a deploy, that keeps the saved order.
         earlier = (each.seen.get(name) for each in run.job.runs if each.began < run.began)
         is_saved = any(seen and not seen.failed for seen in earlier)
         has_retry = any(call.has_failed and call.name in run.parked for call in run.job.calls)
@@ -270,7 +270,7 @@ class _Moment:
                 has_ended = claim.action == "ack" and SENT_HEADER not in claim.row.headers
                 started = claim.unstarted_until if has_ended else claim.started
                 times = started, self._found_in_future(started, counts)
-                # limits.md: a start that is at most five seconds in the future keeps its time.
+                # keys-and-limits.md: a start at most five seconds in the future keeps its time.
                 ahead = history.wall_at(started) - self._wall if started < at else -math.inf
                 is_unsure |= history.went_back and -period < ahead <= UNCONFIRMED_S
                 count -= is_unsure or any(at - period < each < at for each in times)
