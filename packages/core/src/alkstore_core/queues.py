@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from abc import ABC, abstractmethod
 from operator import attrgetter
-from typing import TYPE_CHECKING, Any, Final, final
+from typing import TYPE_CHECKING, Any, Final, Protocol, cast, final
 
 from alkstore_core._job_records.cancellation import Cancellation
 from alkstore_core._job_records.ids import ref_of
@@ -387,20 +386,19 @@ class Queue(JobSource):
             )
 
 
-class Wrapper(ABC):
-    """A synchronous queue handle."""
-
-    __slots__ = ()
+class Wrapper(Protocol):
+    """A `SyncQueue`, or an application's wrapper that forwards attributes to one."""
 
     @property
-    @abstractmethod
     def wrapped(self) -> Queue:
         """The asynchronous handle."""
 
 
 def unwrapped(queue: str | Queue | Wrapper) -> str | Queue:
     """Return the `Queue` behind a synchronous handle, or any other value unchanged."""
-    return queue.wrapped if isinstance(queue, Wrapper) else queue
+    if isinstance(queue, (str, Queue)):
+        return queue
+    return cast("str | Queue", getattr(queue, "wrapped", queue))
 
 
 _claim_of = attrgetter("_claim")

@@ -6,7 +6,7 @@ from alkstore_core._codec.structuring import unstructure
 from alkstore_core._runtime.lifecycle import Runtime
 from alkstore_core._runtime.transaction import OpenTx
 from alkstore_core._state.flows.layout import parent_of
-from alkstore_core._store.handles import Joined, async_handle
+from alkstore_core._store.handles import async_handle, is_joined
 from alkstore_core._store.joined import JoinedStore, loop_is_running
 from alkstore_core._store.records import Records, ref_of
 from alkstore_core.headers import with_unset
@@ -29,7 +29,6 @@ __all__ = [
     "Callee",
     "Drain",
     "Host",
-    "Joined",
     "JoinedStore",
     "OpenTx",
     "Records",
@@ -50,6 +49,7 @@ __all__ = [
     "fail_waiters",
     "handler_route",
     "in_shard",
+    "is_joined",
     "loop_is_running",
     "parent_of",
     "ref_of",

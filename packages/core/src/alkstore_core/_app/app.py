@@ -28,7 +28,7 @@ from alkstore_core.tasks._api.registry import TaskRegistry
 from alkstore_core.tasks._definition.definition import retention_of
 from alkstore_core.tasks._definition.hooks import Hooks
 from alkstore_core.tasks._stores.directory import checked_shards
-from alkstore_core.tasks._stores.stores import RendersURL, StoreSource, call, is_local
+from alkstore_core.tasks._stores.stores import RendersURL, StoreSource, WrapsStore, call, is_local
 
 if TYPE_CHECKING:
     import contextvars
@@ -44,7 +44,6 @@ if TYPE_CHECKING:
     from datetime import timedelta
 
     from alkstore_core._attempts.handler_types import Handler, Middleware
-    from alkstore_core._blocking.bridge import WrapsStore
     from alkstore_core.jobs import JobHandle
     from alkstore_core.stop import StopToken
     from alkstore_core.store import Store

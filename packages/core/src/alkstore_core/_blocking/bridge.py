@@ -5,7 +5,6 @@ from __future__ import annotations
 import functools
 import warnings
 import weakref
-from abc import ABC, abstractmethod
 from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar
 
 from alkstore_core._blocking.calls import Call
@@ -25,17 +24,6 @@ if TYPE_CHECKING:
 P = ParamSpec("P")
 T = TypeVar("T")
 W = TypeVar("W")
-
-
-class WrapsStore(ABC):
-    """A `SyncStore`."""
-
-    _bridge: Bridge
-
-    @property
-    @abstractmethod
-    def wrapped(self) -> object:
-        """The asynchronous store."""
 
 
 class Bridge:

@@ -2,12 +2,15 @@
 
 An asynchronous handle is a `TxOps`, and a synchronous one is a `BlockingTx`. Either is also a
 `Joined` if the application owns its transaction.
+
+An application may pass a wrapper that forwards attributes to a handle, such as a mock.
+`isinstance` would reject it, so use the functions of this module on an application's objects.
 """
 
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from typing import TYPE_CHECKING, Any, Protocol, TypeGuard, TypeVar, runtime_checkable
+from typing import TYPE_CHECKING, Any, TypeGuard, TypeVar
 
 from alkstore_core._store.tx_methods import TxOps
 
@@ -48,23 +51,14 @@ class Joined(ABC):
         """Django's connection, if that is what was joined, or else `None`."""
 
 
-@runtime_checkable
-class JoiningStore(Protocol):
-    """A store that has `join`. A third-party store need not extend `SqlStore` for that."""
-
-    def join(self, transaction: object, /) -> Any:
-        """See `SqlStore.join`."""
-
-
-def can_join(store: object) -> TypeGuard[JoiningStore]:
-    """Return whether a store can take part in the application's transactions."""
-    # For a protocol, `issubclass` caches its answer, and `isinstance` is slow on Python 3.11.
-    return issubclass(store.__class__, JoiningStore)
-
-
 def is_handle(tx: object) -> TypeGuard[TxOps | BlockingTx]:
     """Return whether `tx` is an alkstore transaction handle, such as `store.join` returns."""
-    return isinstance(tx, (TxOps, BlockingTx))
+    return hasattr(tx, "enqueue_tx")
+
+
+def is_joined(tx: object) -> TypeGuard[Joined]:
+    """Return whether `tx` is a handle on the application's own transaction."""
+    return is_handle(tx) and hasattr(tx, "in_transaction")
 
 
 def async_handle(handle: TxOps | BlockingTx) -> TxOps:

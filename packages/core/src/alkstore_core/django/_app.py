@@ -15,7 +15,6 @@ from django.core.signals import setting_changed
 from django.utils.module_loading import autodiscover_modules
 
 from alkstore_core._attempts.validation import checked_middlewares
-from alkstore_core._store.handles import JoiningStore
 from alkstore_core.django._admin_mail import mailing_in_thread
 from alkstore_core.django._aliases import backend_of, own_aliases
 from alkstore_core.django._connections import (
@@ -179,14 +178,14 @@ class DjangoApp(App):
         """Call `discover`, then `App.runners`."""
         queues = options.get("queues")
         self.discover(queues if isinstance(queues, (list, tuple, set)) else ())
-        if isinstance(store, JoiningStore):
+        if hasattr(store, "join"):
             self._current_source().worker_stores.add(store)
         return super().runners(store, **options)
 
     def lifespan(self, store: Store) -> AbstractAsyncContextManager[object]:
         """Return the context in which a worker manages Django's connections around each job."""
         self.discover()
-        if self.shards and isinstance(store, JoiningStore):
+        if self.shards and hasattr(store, "join"):
             # Register the main store even if this worker serves only shards, because their jobs can
             # still enqueue in the main store.
             self._source.worker_stores.add(store)

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Final, cast
 from asgiref.sync import sync_to_async
 from django.db import connections
 
-from alkstore_core._store.handles import Joined
+from alkstore_core._store.handles import is_joined
 from alkstore_core.django._settings import is_testing, job_aliases, setting
 from alkstore_core.django._stores import alias_of
 from alkstore_core.django._testing import alias_being_created, is_forbidden
@@ -134,4 +134,4 @@ class DjangoShards(Shards):
 
 def _connection_of(tx: Any) -> object:
     """If `tx` came from `store.join(connection)`, return that connection. Otherwise return `tx`."""
-    return tx._django if isinstance(tx, Joined) else tx  # noqa: SLF001 - internal to core.
+    return tx._django if is_joined(tx) else tx  # noqa: SLF001 - internal to core.

@@ -1,13 +1,13 @@
 """Base classes for what only some engines, sessions and stores can do.
 
-Core finds them with `isinstance`. They are not part of the engine interface, so a third-party
-engine has one only through the SQL classes that it extends.
+They are not part of the engine interface, so a third-party engine has one only through the SQL
+classes that it extends. Core finds them with `isinstance`, unless a wrapper needs them to work.
 """
 
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import TYPE_CHECKING, Any, Protocol, TypeGuard
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -38,6 +38,11 @@ class IdentifiesDatabase(ABC):
     @abstractmethod
     async def identify(self) -> None:
         """See `SqlEngine.identify`."""
+
+
+def identifies_database(engine: object) -> TypeGuard[IdentifiesDatabase]:
+    """Return whether an engine has this ability, or forwards attributes to one that has."""
+    return hasattr(engine, "owns")
 
 
 class PurgesInBulk:

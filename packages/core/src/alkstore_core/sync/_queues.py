@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, final
 
-from alkstore_core.queues import Queue, Wrapper
+from alkstore_core.queues import Queue  # noqa: TC001 - so the reference knows whose it is
 from alkstore_core.sync._iterables import collected, wrapped_handles
 from alkstore_core.sync._jobs import SyncJobHandle
 from alkstore_core.sync._receivers import attached_wakes
@@ -111,7 +111,7 @@ class SyncJobSource:
 
 
 @final
-class SyncQueue(SyncJobSource, Wrapper):
+class SyncQueue(SyncJobSource):
     """The synchronous version of `Queue`."""
 
     __slots__ = ("_queue",)

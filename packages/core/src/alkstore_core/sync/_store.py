@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Generic, ParamSpec, Protocol, Self, TypeVar, cast
 
-from alkstore_core._blocking.bridge import Bridge, WrapsStore
+from alkstore_core._blocking.bridge import Bridge
 from alkstore_core._blocking.portal import is_on_portal
 from alkstore_core._store.opener import Opener
 from alkstore_core.store import Store
@@ -58,7 +58,7 @@ class Joins(Protocol[J_co]):
         """See `SqlStore.join`."""
 
 
-class SyncStore(WrapsStore, Generic[S_co]):
+class SyncStore(Generic[S_co]):
     """A store for synchronous code: `with SyncStore(SqliteStore("app.db")) as store`.
 
     Methods behave like those of `Store`. Any thread may call them, even one with a running event

@@ -23,7 +23,7 @@ from sqlalchemy.orm import SessionTransaction
 from alkstore_core import Store, TxHandle
 from alkstore_core.sql import JoinedTx, SqlTxHandle
 from alkstore_core.sync import SyncTransaction, SyncTxHandle
-from alkstore_core.testing_support import Joined, JoinedStore, OpenTx, async_handle
+from alkstore_core.testing_support import JoinedStore, OpenTx, async_handle, is_joined
 from alkstore_mem.testing._eager_drain import Failures, owning
 
 # SQLAlchemy 2.1 has renamed the function.
@@ -57,7 +57,7 @@ def watch_commits(key: object) -> None:
 
 def is_visible(target: Any, store: Store) -> bool:
     """Return whether `store` sees a write to a store or a transaction handle without a commit."""
-    if isinstance(target, Store) or (isinstance(target, Joined) and not target.in_transaction):
+    if isinstance(target, Store) or (is_joined(target) and not target.in_transaction):
         return True
     if not isinstance(store, JoinedStore) or isinstance(handle := async_handle(target), TxHandle):
         return False

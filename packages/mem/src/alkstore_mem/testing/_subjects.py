@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 from alkstore_core import Store
 from alkstore_core.support.capabilities import DjangoTaskBackend
 from alkstore_core.sync import SyncStore
-from alkstore_core.testing_support import Joined, JoinedStore
+from alkstore_core.testing_support import JoinedStore, is_joined
 from alkstore_core.worker import Task
 from alkstore_mem.testing._matching import is_open
 
@@ -28,7 +28,7 @@ def store_of(subject: object) -> Store:
     """Return the async store through which a helper reads and writes."""
     if isinstance(subject, SyncStore):
         subject = subject.wrapped
-    if isinstance(subject, Joined):
+    if is_joined(subject):
         return JoinedStore(subject)
     if isinstance(subject, Store):
         return subject

@@ -16,7 +16,7 @@ from weakref import WeakKeyDictionary
 
 from alkstore_core._attempts.exceptions import ClaimLost
 from alkstore_core._state import keys
-from alkstore_core._store.handles import Joined
+from alkstore_core._store.handles import is_joined
 from alkstore_core._store.joined import JoinedStore
 from alkstore_core._store.records import record
 from alkstore_core.errors import AlkstoreError, InvalidArgument
@@ -89,7 +89,7 @@ async def _add(handle: object, marker: RecordWrite, session: Session) -> bool | 
     added, ref = await session.add_records((marker,)), marker.owner or ""
     # Check after the write, because some drivers reveal autocommit mode only then. Raising here
     # rolls the marker back.
-    if isinstance(handle, Joined) and not handle.in_transaction:
+    if is_joined(handle) and not handle.in_transaction:
         raise InvalidArgument(
             "once() needs an open transaction, but the connection is in autocommit mode; "
             "begin one first, such as with transaction.atomic() in Django"

@@ -1,0 +1,121 @@
+"""An application's wrapper that forwards attributes works like the object that it wraps."""
+
+import contextlib
+import sqlite3
+from unittest import mock
+
+import pytest
+
+from alkstore_core import App, InvalidArgument, Store, current_job
+from alkstore_core.sql import SqlStore
+from alkstore_core.sync import SyncStore
+from alkstore_mem import MemStore
+from alkstore_mem.testing import assert_enqueued, drain
+from alkstore_sqlite import SqliteStore
+
+
+class Forwarding:
+    """A hand-written wrapper, which `isinstance` does not see through."""
+
+    def __init__(self, target):
+        self._target = target
+
+    def __getattr__(self, name):
+        return getattr(self._target, name)
+
+
+class ForwardingStore(Forwarding, Store):
+    """A third-party store that gets `join` from the store that it wraps."""
+
+    def __init__(self, path):
+        Forwarding.__init__(self, SqliteStore(path))
+        self._runtime = self._target._runtime
+
+
+def with_forwarding_engine(path):
+    """Return a third-party store whose engine wraps the SQLite engine."""
+    return SqlStore(Forwarding(SqliteStore(path)._runtime.engine))
+
+
+def charge():
+    """Do nothing."""
+
+
+@pytest.fixture
+def store(path):
+    """An open synchronous store on the SQLite file."""
+    with SyncStore(SqliteStore(path)) as store:
+        yield store
+
+
+@pytest.fixture
+def connection(path):
+    """The application's connection to that file, in autocommit mode."""
+    with contextlib.closing(sqlite3.connect(path, isolation_level=None)) as connection:
+        yield connection
+
+
+def task_on(store, *, is_shard=False):
+    """Return the task `charge` of an App that has `store` as its main store or as a shard."""
+    app = App(MemStore(), shards={"a": store}) if is_shard else App(store)
+    return app.task(name="charge")(charge)
+
+
+@pytest.mark.parametrize(
+    ("wrap", "is_shard"),
+    [(Forwarding, False), (Forwarding, True), (lambda tx: mock.Mock(wraps=tx), False)],
+)
+def test_enqueue_follows_a_wrapped_transaction(store, connection, wrap, is_shard):
+    """A job commits and rolls back with a wrapped handle, whether joined or the store's own."""
+    task = task_on(store, is_shard=is_shard)
+    for end, expected in (("rollback", 0), ("commit", 2)):
+        task.using(tx=wrap(own := store.begin_tx())).enqueue_sync()
+        getattr(own, end)()
+        connection.execute("BEGIN IMMEDIATE")
+        task.using(tx=wrap(store.join(connection))).enqueue_sync()
+        connection.execute(end)
+        assert len(store.queue("charge").jobs()) == expected
+
+
+def test_once_rejects_a_wrapped_handle_in_autocommit_mode(store, connection):
+    """`once` raises, because its marker would commit apart from the application's writes."""
+    app, ran = App(store), []
+
+    @app.task
+    def pay():
+        with pytest.raises(InvalidArgument, match="autocommit"):
+            current_job().once_sync(Forwarding(store.join(connection)), "pay")
+        ran.append(True)
+
+    pay.enqueue_sync()
+    drain(app)
+    assert ran == [True]
+
+
+def test_wrapped_sync_store_and_queue(store):
+    """An App takes a wrapped `SyncStore`, and a transaction takes a wrapped `SyncQueue`."""
+    task_on(Forwarding(store)).enqueue_sync()
+    with store.transaction() as tx:
+        tx.enqueue_tx(Forwarding(store.queue("charge")), {})
+    assert len(store.queue("charge").jobs()) == 2
+
+
+def test_wrapped_joined_handle_serves_as_a_store(store, connection):
+    """An App on a wrapped handle writes in its transaction, so a rollback removes the job."""
+    connection.execute("BEGIN IMMEDIATE")
+    task_on(Forwarding(joined := store.join(connection))).enqueue_sync()
+    assert_enqueued(joined, "charge")
+    connection.rollback()
+    assert store.queue("charge").jobs() == []
+
+
+@pytest.mark.parametrize("build", [ForwardingStore, with_forwarding_engine])
+def test_shard_that_wraps_a_sql_store_or_engine_joins(path, connection, build):
+    """The App finds such a shard from a connection, and writes in that connection's transaction."""
+    with SyncStore(build(path)) as store:
+        task = task_on(store, is_shard=True)
+        for end, expected in (("rollback", 0), ("commit", 1)):
+            connection.execute("BEGIN IMMEDIATE")
+            task.using(tx=connection).enqueue_sync()
+            connection.execute(end)
+            assert len(store.queue("charge").jobs()) == expected
