@@ -94,10 +94,10 @@ def test_the_release_turns_retries_off():
         assert f"\nenv:\n  ALKSTORE_TEST_RETRY: {value}\n" in (WORKFLOWS / name).read_text()
 
 
-def test_a_marker_in_a_shared_fixture_selects_every_file(tmp_path):
-    """To find slow tests, `run_tests.select` normally picks only the test files that mention the
-    marker. If a helper module mentions it too, the whole folder is selected, since any test might
-    use that helper.
+def test_a_marker_in_a_helper_module_selects_the_whole_folder(tmp_path):
+    """`run_tests.select` is asked for the test files in a folder that contain `mark.slow`, and
+    returns only those. Once a helper module contains that text too, the whole folder is
+    returned, since any test might use the helper.
     """
     (tmp_path / "test_marked.py").write_text("@pytest.mark.slow")
     (tmp_path / "test_plain.py").touch()

@@ -100,8 +100,8 @@ class Losing(SabotagedHarness):
 
 
 def test_every_workload_of_an_engine_is_measured(written, capsys):
-    """`bench --quick` on the memory engine reports a rate for every workload. Workloads that also
-    run on the plain database driver, without alkstore, get the ratio of the two rates too.
+    """`alkstore-contract bench` is run with `--quick` on the memory engine. Each workload that
+    the engine can run gets a positive result, which is the median of that workload's rounds.
     """
     assert run("mem", "--quick", "--json", written) == 0
 
@@ -118,7 +118,9 @@ def test_every_workload_of_an_engine_is_measured(written, capsys):
 
 
 def test_the_json_result_describes_the_run(written):
-    """The JSON result names the engine, suite, machine and pace, and the skipped workloads."""
+    """`alkstore-contract bench` is run with `--json`. The file that it writes describes the
+    engine, the machine and the benchmark's settings, and lists the workloads that were skipped.
+    """
     run("mem", "--quick", "--only", "read", "--only", "wake-process", "--json", written)
 
     found = json.loads(written.read_text())
@@ -145,9 +147,9 @@ def test_the_ratio_is_the_median_of_the_rounds(written):
 
 @pytest.mark.slow
 def test_sqlite_is_measured_across_processes(written):
-    """On SQLite, `bench` gives positive results for two workloads: `wake-process`, which wakes
-    another process, and `drain-4`, which empties a queue and is compared with the plain database
-    driver.
+    """`alkstore-contract bench` runs two workloads on SQLite, and reports a positive result for
+    each. In `wake-process`, a notification is sent to another process. In `drain-4`, four
+    workers empty a queue.
     """
     only = [word for name in ("drain-4", "wake-process") for word in ("--only", name)]
     assert run("sqlite", "--quick", *only, "--json", written) == 0
@@ -159,13 +161,16 @@ def test_sqlite_is_measured_across_processes(written):
 
 @pytest.mark.parametrize("workload", WITH_RAW)
 def test_the_plain_sqlite_driver_does_every_workload(workload):
-    """SQLite's raw-driver baseline completes each workload and gives a positive rate."""
+    """The benchmark compares the SQLite engine with the same work done directly through the
+    database driver. For each workload that has such a baseline, the driver's rate is positive.
+    """
     assert sample(load_harness("sqlite"), BY_NAME[workload], TINY).raw > 0
 
 
 def test_without_a_plain_driver_there_is_no_ratio(written, capsys):
-    """If the harness has no raw driver, `bench` reports the engine's rate and says there is no
-    baseline.
+    """An engine's test harness offers no plain database driver to compare the engine with.
+    `alkstore-contract bench` reports the engine's rate without a ratio, and says that there is
+    no baseline.
     """
     named = f"{__name__}:NoRaw"
     assert run(named, "--quick", "--only", "enqueue", "--json", written) == 0
@@ -218,8 +223,8 @@ def test_an_engine_that_loses_jobs_has_no_rate(written, capsys):
     ],
 )
 def test_an_engine_that_skips_work_is_not_measured(patch, workload, why):
-    """If an engine drops, repeats or corrupts a workload's operations, `sample` raises
-    `UnmeasuredError`.
+    """An engine is patched to do a benchmark's work wrongly, for example by not storing
+    enqueued jobs. Measuring that workload raises `UnmeasuredError` instead of returning a rate.
     """
     with pytest.raises(UnmeasuredError, match=f"engine: .*{why}"):
         _spoiled(patch, workload)
@@ -227,20 +232,26 @@ def test_an_engine_that_skips_work_is_not_measured(patch, workload, why):
 
 @pytest.mark.parametrize("workload", [name for name in WITH_RAW if name != "read"])
 def test_a_plain_driver_that_does_nothing_is_no_baseline(workload):
-    """If the raw driver reports success but changes nothing, `sample` raises `UnmeasuredError`."""
+    """The benchmark compares an engine with a baseline that uses the database driver directly.
+    If that baseline reports success but writes nothing, the measurement raises
+    `UnmeasuredError`.
+    """
     with pytest.raises(UnmeasuredError, match="raw driver: "):
         sample(IdleRaw(), BY_NAME[workload], TINY)
 
 
 def test_a_plain_driver_that_does_less_is_no_baseline():
-    """If the raw driver does fewer operations than requested, `sample` raises `UnmeasuredError`."""
+    """The benchmark compares an engine with a baseline that uses the database driver directly.
+    If that baseline reports fewer operations than were requested, the measurement raises
+    `UnmeasuredError`.
+    """
     with pytest.raises(UnmeasuredError, match="raw driver: 0 of 1 operations were done"):
         sample(LazyRaw(), BY_NAME["publish"], TINY)
 
 
 def test_a_lost_wake_is_not_measured(monkeypatch):
-    """If a wake-up never arrives, the wake workload raises `UnmeasuredError` instead of giving a
-    latency.
+    """An engine is patched so that it never wakes its listeners. The benchmark of wake latency
+    raises `UnmeasuredError` instead of reporting a latency.
     """
     monkeypatch.setattr(bench_wakes, "LOST_SECONDS", 0.05)
     with pytest.raises(UnmeasuredError, match="did not arrive"):
@@ -248,7 +259,9 @@ def test_a_lost_wake_is_not_measured(monkeypatch):
 
 
 def test_a_hanging_round_times_out(monkeypatch):
-    """A benchmark round that exceeds its time limit raises `UnmeasuredError`."""
+    """A benchmark waits for a notification that a faulty engine never sends. When the time
+    limit for one round of measurement has passed, it raises `UnmeasuredError`.
+    """
     monkeypatch.setattr(bench_rounds, "LIMIT_SECONDS", 0.05)
     with pytest.raises(UnmeasuredError, match=r"a round did not end in 0\.05 s"):
         _spoiled(nothing("signal", None), "wake")
@@ -279,8 +292,10 @@ def test_invalid_options_exit_with_2(arguments, said, capsys):
         (["mem", "--only", "wake-process"], "wake-process: no other process reaches"),
     ],
 )
-def test_nothing_to_measure_exits_with_2(arguments, said, capsys):
-    """Without a usable engine, workload or output path, `bench` exits with 2 and explains why."""
+def test_unusable_arguments_exit_with_2(arguments, said, capsys):
+    """`alkstore-contract bench` is given arguments that it cannot use, such as an unknown
+    engine or an unwritable `--json` path. It exits with 2 and explains the problem.
+    """
     assert run(*arguments) == 2
     assert said in capsys.readouterr().err
 

@@ -20,8 +20,9 @@ def place(tmp_path):
 @pytest.mark.parametrize("core", ["alkstore-core>=0.1.0,<0.2", "alkstore-core>=0.1.7,<0.3"])
 @pytest.mark.slow
 def test_an_engine_that_allows_an_old_core_is_verified_for_the_old_contract(place, core):
-    """An engine's dependency range includes alkstore-core 0.1, so it is tested and verified against
-    contract 0.1 only. Once the engine requires a newer core, `verify` rejects that test report.
+    """An engine's dependency range includes alkstore-core 0.1, so the suite tests it against
+    version 0.1 of the engine contract only. `alkstore-contract verify` accepts the resulting
+    report. After the engine is changed to require a newer core, the same report is rejected.
     """
     place.engine(core=core)
     _, _, report = place.run(check=0)
@@ -33,8 +34,8 @@ def test_an_engine_that_allows_an_old_core_is_verified_for_the_old_contract(plac
 
 @pytest.mark.slow
 def test_pytest_skips_newer_properties(place):
-    """An engine implements contract 0.1, and one of the suite's properties needs contract 0.2.
-    pytest skips that property, and reports that the engine conforms.
+    """The contract suite is run under pytest on an engine that implements contract version 0.1.
+    A property that needs version 0.2 is skipped, and the engine is still reported to conform.
     """
     place.engine(core="alkstore-core>=0.1.0,<0.3")
     _, output = place.pytest("-rs", check=0)

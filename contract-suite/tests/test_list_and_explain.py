@@ -13,8 +13,10 @@ pytestmark = pytest.mark.slow
 
 
 @pytest.mark.parametrize("arguments", [("list",), ("list", "--json"), ("explain", "fake.second")])
-def test_output_is_closed(place, arguments):
-    """With stdout closed, `list` and `explain` exit with 0 and print no error."""
+def test_a_closed_stdout_is_not_an_error(place, arguments):
+    """`alkstore-contract list` and `alkstore-contract explain` are run with stdout closed. Each
+    exits with 0 and prints nothing to stderr.
+    """
     command = shlex.join((sys.executable, "-m", "alkstore_contract.cli", *arguments))
     done = subprocess.run(
         f"{command} >&-",
@@ -28,7 +30,9 @@ def test_output_is_closed(place, arguments):
 
 
 def test_list_prints_the_properties(place):
-    """`list` prints the suite's properties as text, Markdown or JSON."""
+    """`alkstore-contract list` prints the contract properties that the suite checks, as text,
+    Markdown or JSON.
+    """
     assert "The first holds." in place.cli("list", check=0)[1]
     rows = place.cli("list", "--markdown", check=0)[1].splitlines()
     assert "| `fake.first` | The first holds. | Names | 0.1 |" == rows[2]

@@ -31,8 +31,8 @@ def streams(*numbers):
 
 
 def test_read_returns_events_after_an_offset():
-    """The model's `read` returns a stream's events strictly after an offset, in order, up to a
-    limit.
+    """In the reference model, `read` returns a stream's events that come strictly after a given
+    offset. They are in order, and no more than the requested number.
     """
     log = streams(2, 5, 9)
     log.publish(event(7, "news"))
@@ -43,8 +43,8 @@ def test_read_returns_events_after_an_offset():
 
 
 def test_positions_only_go_forward():
-    """In the model, a consumer's position starts at 0, and saving a lower offset
-    changes nothing.
+    """In the reference model, a stream consumer's position starts at 0. After offset 5 has been
+    saved, saving offset 2 leaves the position at 5.
     """
     log = streams(2, 5)
     log.save("log", "eve", -3)
@@ -69,9 +69,8 @@ def test_trim_includes_the_given_offset():
 
 
 def test_a_lease_lives_through_its_deadline():
-    """In the reference model, a lock is still held in the last second of its lease, and is free a
-    second later. An expired lock cannot be renewed or released, and an old token cannot release a
-    new holder's lock.
+    """In the reference model, a lock is still held in the last second of its lease. A second
+    later the lock is free, and its former holder can neither renew nor release it.
     """
     locks = Locks()
     locks.take(100, "door", "kim", 10, 1)
@@ -108,7 +107,9 @@ def test_an_unchanged_spec_keeps_the_next_run_time():
 
 
 def test_tick_fires_every_due_run():
-    """The model's `tick` fires once for each due run time, and schedules the next one after now."""
+    """In the reference model, `tick` fires a schedule once for each run time that has come due
+    since the previous tick. The schedule's next run time is then in the future.
+    """
     table = Schedules()
     table.put(100, schedule())
     assert table.tick(109) == []
@@ -134,7 +135,9 @@ def test_tick_catches_up_at_most_64_runs():
 
 
 def test_a_transactions_changes_are_private_until_commit():
-    """A model transaction sees its own changes, and the database gets them only on commit."""
+    """In the reference model, a transaction enqueues a job and publishes an event. The
+    transaction sees both at once, but they reach the database only when it commits.
+    """
     database, wants = Database(), Transaction()
     wants.enqueue(Job.enqueued(100, 1, "work", b"null", Options(), PLAIN))
     wants.publish(event(3))
@@ -167,7 +170,9 @@ def test_a_transaction_sees_concurrent_commits():
 
 
 def test_a_copy_is_independent():
-    """Changing a copy of the model's database leaves the original unchanged."""
+    """The reference model's database is copied. Changing the copy's streams, locks, schedules
+    and queues leaves the original unchanged.
+    """
     database = Database()
     database.streams.publish(event(1))
     copy = database.copy()

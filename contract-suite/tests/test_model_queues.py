@@ -31,7 +31,9 @@ def ids(jobs):
 
 
 def test_time_addition_saturates():
-    """The model's `later` clamps a sum to the range of 64-bit integers."""
+    """The reference model's `later` adds seconds to a timestamp. A sum outside the range of
+    64-bit integers is clamped to that range.
+    """
     assert later(100, 5) == 105
     assert later(100, NEVER) == NEVER
     assert later(-100, -(2**63)) == -(2**63)
@@ -49,8 +51,9 @@ def test_time_addition_saturates():
     ],
 )
 def test_run_at_follows_from_the_options(options, run_at):
-    """In the model, `delay` counts from now and overrides `run_at`. With neither, a job is ready
-    now.
+    """In the reference model, a job enqueued with `delay` is due that many seconds from now,
+    even if `run_at` is also given. With only `run_at` it is due at that time, and with neither
+    it is due now.
     """
     assert job(1, **options).run_at == run_at
 
@@ -66,8 +69,10 @@ def test_max_attempts_defaults_to_the_queues(asked, stamped, gets):
     assert one.max_attempts == gets
 
 
-def test_the_order_of_claims():
-    """The model claims jobs by highest priority, then earliest `run_at`, then lowest id."""
+def test_jobs_are_claimed_by_priority_then_run_at_then_id():
+    """In the reference model, jobs with the highest priority are claimed first. Ties go to the
+    earliest `run_at`, and then to the lowest id.
+    """
     table = queues(job(1, run_at=50), job(2, run_at=40), job(3, priority=9), job(4, run_at=40))
     assert ids(table.claim(100, "work", "ann", 3)) == [3, 2, 4]
     assert ids(table.claim(100, "work", "ann", 3)) == [1]
@@ -75,8 +80,8 @@ def test_the_order_of_claims():
 
 
 def test_claim_skips_unavailable_jobs():
-    """The model's `claim` skips delayed, expired and claimed jobs and other queues. A count below 1
-    claims nothing.
+    """In the reference model, `claim` does not return a job that is delayed, expired, already
+    claimed or in another queue. Asking for fewer than one job claims nothing.
     """
     table = queues(job(1, delay=1), job(2, expires=0), job(3, queue="mail"), job(4))
     assert ids(table.claim(100, "work", "ann", 9)) == [4]
@@ -104,9 +109,9 @@ def test_a_claim_lasts_through_its_deadline():
 
 
 def test_a_job_without_attempts_left_is_not_handed_out():
-    """In the reference model, the claim on a job's last attempt expires. The next `claim` call does
-    not return the job. If that call finds fewer jobs than requested, it must make the job dead.
-    Otherwise it may also leave the job unchanged.
+    """In the reference model, a worker's claim expires during a job's last allowed attempt. The
+    next `claim` call does not return that job. If the call finds fewer jobs than were
+    requested, the model requires the job to become dead.
     """
     table = queues(job(1, max_attempts=1, stamps=Stamps(visibility=10)))
     table.claim(100, "work", "ann", 1)
@@ -146,13 +151,16 @@ def test_a_claim_does_not_dead_letter_an_expired_job():
     ],
 )
 def test_backoff_doubles_up_to_an_hour(base, attempt, bounds):
-    """The model's backoff doubles with each attempt, up to an hour, and jitter may halve it."""
+    """In the reference model, the longest delay before a retry doubles with each attempt, up to
+    an hour. The shortest delay that is allowed is half of the longest.
+    """
     assert backoff(base, attempt) == bounds
 
 
 def test_a_retry_makes_pending_or_dead():
-    """The model's `retry` delays a job that has attempts left, and dead-letters one
-    that has none.
+    """In the reference model, `retry` is called on two claimed jobs. The job that has an
+    attempt left becomes pending, with the given delay. The job that has used all its attempts
+    becomes dead.
     """
     table = queues(job(1, max_attempts=2), job(2, max_attempts=1))
     table.claim(100, "work", "ann", 2)
@@ -191,8 +199,9 @@ def test_ack_by_id_is_fenced_by_worker_queue_and_deadline():
 
 
 def test_sweep_dead_letters_expired_jobs_and_deletes_old_ones():
-    """The model's `sweep` dead-letters expired jobs, even claimed ones, and deletes dead jobs once
-    their retention is exceeded.
+    """In the reference model, `sweep` makes a job dead once its `expires` time is reached, even
+    if the job is claimed. A later sweep deletes a dead job that has outlived its retention
+    period.
     """
     kept = Stamps(retention=10)
     table = queues(job(1, expires=5, stamps=kept), job(2, expires=5), job(3, expires=6))
@@ -212,8 +221,9 @@ def test_sweep_dead_letters_expired_jobs_and_deletes_old_ones():
 
 
 def test_a_redriven_job_is_a_fresh_one():
-    """The model's `redrive` makes a ready job with a new id, no attempts and no expiry, and keeps
-    the payload and other options.
+    """In the reference model, `redrive` replaces a dead job with a ready one. The new job has a
+    new id, has used no attempts and never expires. It keeps the dead job's payload and other
+    options.
     """
     table = queues(job(1, priority=4, expires=50, headers={"a": "b"}, max_attempts=7))
     table.claim(100, "work", "ann", 1)
@@ -248,8 +258,9 @@ def test_each_job_is_counted_once():
 
 
 def test_get_and_cancel_are_limited_to_one_queue():
-    """The model's `get` and `cancel` ignore other queues' jobs. A dead job can be read but not
-    cancelled.
+    """In the reference model, `get` and `cancel` do not find a job when they are given the
+    wrong queue name. With the right name, a pending job can be cancelled, and a dead job can
+    only be read.
     """
     table = queues(job(1), job(2))
     table.claim(100, "work", "ann", 1)

@@ -69,18 +69,18 @@ async def _job_of_a_transaction(store):
     ],
 )
 def test_each_kind_of_patch_changes_a_claim(patch, payloads):
-    """The suite injects faults by patching an engine method, a function of core or a SQL statement.
-    Each kind of patch takes effect: with two jobs queued, `claim_batch` returns them reversed,
-    returns only one, or returns none.
+    """The suite injects faults by patching an engine method, a function of core or a SQL
+    statement. Two jobs are enqueued and claimed under each kind of patch. The claim shows the
+    injected fault, for example by returning the jobs in reverse order.
     """
     assert under(patch, _two_jobs) == payloads
 
 
 @pytest.mark.parametrize(("where", "stored"), [("all", 0), ("tx", 0), ("auto", 1)])
 def test_where_selects_transactions_or_auto_commit(where, stored):
-    """The engine's `insert_jobs` is patched to do nothing, and a job is enqueued in a transaction.
-    The job is lost with `where="all"` or `"tx"`, and is stored with `where="auto"`, which patches
-    only auto-commit calls.
+    """A fault-injection patch makes an engine's `insert_jobs` do nothing, and a job is enqueued
+    in a transaction. The job is lost if the patch has `where="all"` or `where="tx"`. It is
+    stored with `where="auto"`, which affects only calls outside transactions.
     """
     assert under(nothing("insert_jobs", [1], where=where), _job_of_a_transaction) == stored
 
@@ -93,8 +93,9 @@ def test_commit_can_be_patched():
 
 
 def test_a_patch_can_tell_whether_it_is_in_a_transaction():
-    """A patch that replaces an engine method receives the unpatched session as `real`. `real.in_tx`
-    is False for an enqueue outside a transaction, and True for one inside.
+    """A fault-injection patch replaces an engine's `insert_jobs`, and receives the unpatched
+    database session as `real`. `real.in_tx` is False for an enqueue outside a transaction, and
+    True for one inside.
     """
     asked = []
     patch = primitive(
@@ -111,9 +112,9 @@ def test_a_patch_can_tell_whether_it_is_in_a_transaction():
 
 
 def test_subscriptions_signals_and_the_engine_can_be_patched():
-    """The patch helpers `subscription`, `signals` and `engine` each replace one method of the
-    engine's object of that kind. A store that listens or runs `diagnose` then calls the
-    replacement.
+    """The fault-injection helpers `subscription`, `signals` and `engine` replace a method that
+    waits for notifications, subscribes to them, or diagnoses the database. In each case, a
+    store then calls the replacement.
     """
 
     async def wake(store):
@@ -134,8 +135,9 @@ def test_subscriptions_signals_and_the_engine_can_be_patched():
 
 
 def test_code_is_replaced_wherever_it_is_bound_and_put_back():
-    """A `core` patch also replaces a function in modules that imported it by name, until it is
-    removed.
+    """A fault-injection patch replaces core's `check_name` function. A module that has already
+    imported the function by name gets the replacement too. Removing the patch restores the
+    original in both modules.
     """
     real = names.check_name
     patch = core("support.names:check_name", lambda real, kind, name: "same")
@@ -145,8 +147,8 @@ def test_code_is_replaced_wherever_it_is_bound_and_put_back():
 
 
 def test_an_inherited_method_is_replaced_in_one_class():
-    """Patching an inherited method leaves the base class alone, and removing the patch restores
-    inheritance.
+    """A fault-injection patch replaces a method that `Queue` inherits. The base class keeps its
+    own method, and `Queue` inherits that method again once the patch is removed.
     """
     before = queues.JobSource.sweep_expired, queues.Queue.sweep_expired
     with core("queues:Queue.sweep_expired", lambda real, self: 7).installed():
@@ -167,9 +169,9 @@ def test_patching_clears_caches():
     assert names.check_name("queue", "known") == "known"
 
 
-def test_a_constant_is_replaced_by_name_only():
-    """A `constant` patch changes the named constant for the code that reads it, and then restores
-    it.
+def test_a_constant_is_replaced_and_put_back():
+    """A fault-injection patch sets core's `MAX_BACKOFF_S` constant to 0, so the computed retry
+    delay becomes 0. Removing the patch restores the constant.
     """
     with constant("_policy.backoff:MAX_BACKOFF_S", 0).installed():
         assert backoff.MAX_BACKOFF_S == 0
@@ -178,8 +180,9 @@ def test_a_constant_is_replaced_by_name_only():
 
 
 def test_facts_and_harness_methods_can_be_patched():
-    """A `facts` patch changes a limit that an engine's test harness declares, and a `harness` patch
-    replaces one of its methods. The patched harness returns the new values.
+    """Fault-injection patches are applied to an engine's test harness. A `facts` patch changes
+    a limit that the harness declares. A `harness` patch changes what one of the harness's
+    methods returns.
     """
     bad = SabotagedHarness(Saboteur(facts(notify_limit=3)))
     assert bad.facts.notify_limit == 3
@@ -197,7 +200,9 @@ def test_facts_and_harness_methods_can_be_patched():
     ],
 )
 def test_a_misspelt_target_is_refused(make):
-    """Creating a patch for an unknown primitive, fact or method raises `ValueError`."""
+    """Creating a fault-injection patch raises `ValueError` if the method or harness setting
+    that it should replace does not exist.
+    """
     with pytest.raises(ValueError, match="no "):
         make()
 

@@ -57,7 +57,10 @@ def test_each_mistake_in_a_table_is_reported(entries, fault):
 
 
 def test_a_property_without_a_mutant_is_reported():
-    """`faults_of_tables` names a property that has no mutant."""
+    """A table should give each contract property a mutant (a deliberate engine fault). When one
+    property's entry is deleted, `faults_of_tables` returns a complaint that names that
+    property.
+    """
     table = whole()
     del table["a.c"]
     assert faults_of_tables(table, PROPERTIES) == ["a.c: no saboteur"]
@@ -74,9 +77,9 @@ def test_a_property_without_a_mutant_is_reported():
     ],
 )
 def test_a_mutant_must_fail_exactly_what_it_lists(held, failed, faults):
-    """A mutant (a deliberate engine fault) targets one contract property, and lists any others that
-    it breaks. `faults_of_saboteur` complains if the target did not fail, a listed property passed,
-    or an unlisted one failed.
+    """A mutant (a deliberate engine fault) declares which contract properties it breaks.
+    `faults_of_saboteur` compares that declaration with the results of a run. It complains if a
+    declared property did not fail, or if an undeclared one did.
     """
     assert faults_of_saboteur("a.a", saboteur("a.b"), held, failed) == faults
 

@@ -19,7 +19,9 @@ def test_the_mutant_tables_are_complete():
 
 
 def test_every_mutant_applies():
-    """Each function that a mutant replaces by name still exists."""
+    """Each mutant (a deliberate engine fault) patches some code by name. Every mutant can be
+    installed, which shows that the code it names still exists.
+    """
     missing = []
     for id_, saboteur in Matrix().table.items():
         try:
@@ -34,8 +36,8 @@ def test_every_mutant_applies():
 @pytest.mark.timeout(600)
 def test_sampled_mutants_fail_exactly_the_listed_properties():
     """Every twentieth mutant (a deliberate engine fault) is run against the contract properties
-    with the same id prefix. It fails exactly those that it declares. The tox environment
-    `saboteurs` runs all mutants.
+    in its own area, such as `locks.*`. Each mutant breaks exactly the properties in that area
+    that it declares.
     """
     matrix = Matrix()
     _, faults = matrix.run(matrix.chosen([])[::20], full=False)

@@ -37,9 +37,9 @@ def seen_in_full():
     ],
 )
 def test_each_mistake_of_a_table_is_reported(fault):
-    """`Matrix` runs mutants (deliberate engine faults) against a fake contract suite. It reports
-    each planted mistake, such as a mutant that does not break its property, or that breaks one
-    which it does not declare.
+    """`Matrix` runs mutants (deliberate engine faults) against a fake contract suite. Each
+    mutant declares the properties that it breaks, and four of these declarations are wrong on
+    purpose. `Matrix` reports each of the four.
     """
     _, faults = seen_in_full()
     assert fault in faults
@@ -73,21 +73,26 @@ def test_nothing_else_is_reported():
     ],
 )
 def test_a_hang_or_crash_counts_as_a_failure(id_, error):
-    """The matrix counts a property as failed if a mutant makes it hang or end its process."""
+    """A mutant (a deliberate engine fault) makes a contract property's check hang, or ends the
+    process that runs the check. The mutant runner `Matrix` records that property as failed,
+    with the cause.
+    """
     seen, _ = seen_in_full()
     assert error in seen[id_].failed[id_]
 
 
 def test_a_mutant_applies_in_child_processes():
-    """A mutant also breaks the store in a process that the property spawns."""
+    """A contract property's check starts a child process that uses the store. A mutant (a
+    deliberate engine fault) takes effect in that child too, so the property fails.
+    """
     seen, _ = seen_in_full()
     assert "expected 1, got 0" in seen["places.committed"].failed["places.committed"]
 
 
-def test_only_the_family_is_run_unless_asked_for_all():
-    """With `full=False`, `Matrix` runs the deliberate fault `claims.order` only against the
-    contract properties named `claims.*`. It therefore does not see that the fault also breaks
-    `streams.claims`.
+def test_only_properties_with_the_same_prefix_run_unless_full():
+    """The mutant (deliberate engine fault) `claims.order` also breaks a property named
+    `streams.claims`, without declaring so. With `full=False`, `Matrix` runs that mutant only
+    against the properties named `claims.*`, and so has no complaint.
     """
     matrix = Matrix("fake_subject", cut=CUT)
     seen, faults = matrix.run(["claims.order"], full=False)
@@ -117,8 +122,10 @@ def test_the_command_prints_results_and_faults(capsys):
     assert "streams.order: its property still holds" in capsys.readouterr().out
 
 
-def test_the_command_lists_what_is_missing(capsys):
-    """`matrix.py --missing` names the properties that have no mutant."""
+def test_the_command_lists_properties_without_a_mutant(capsys):
+    """`matrix.py --missing` prints the contract properties that have no mutant (a deliberate
+    engine fault that breaks them), and exits with 1.
+    """
     assert run_matrix(["--subject", "fake_subject", "--missing"]) == 1
     assert capsys.readouterr().out.splitlines()[1] == "locks.forgotten"
 
@@ -139,8 +146,8 @@ def test_run_model_names_the_mutants_it_misses():
 
 
 def test_a_process_that_cannot_start_is_an_error_at_once():
-    """If a worker process cannot import the suite, `run_tasks` raises instead of recording
-    failures.
+    """`run_tasks` checks contract properties in child processes. If it is given a suite module
+    that does not exist, it raises an error that says a process cannot start.
     """
     with pytest.raises(ExceptionGroup) as raised:
         asyncio.run(run_tasks("no_such_subject", [Task("mem", None, {"a.b": 1.0})], print, jobs=1))
@@ -165,9 +172,9 @@ def test_a_process_that_cannot_start_is_an_error_at_once():
     ],
 )
 def test_a_bug_in_a_mutant_is_recognized(where, line, mistaken, around):
-    """Given a traceback, `is_mistaken` returns True if a mutant (a deliberate engine fault) itself
-    has a bug, such as a `KeyError` in its own file. That also holds if the error is chained or in
-    an exception group.
+    """`is_mistaken` reads a traceback to tell whether a mutant (a deliberate engine fault) has
+    an accidental bug. It returns True for an error such as `KeyError` in a mutant's own file.
+    It returns False for a deliberate `DatabaseError`, and for an error raised in the suite.
     """
     code = compile(around.format(line), f"/somewhere/{where}", "exec")
     try:
@@ -178,9 +185,9 @@ def test_a_bug_in_a_mutant_is_recognized(where, line, mistaken, around):
 
 
 def test_a_crashed_process_is_a_failure_not_a_mutant_bug():
-    """A contract property is run against a deliberately faulty engine. Its result has an error but
-    no `mistaken` key, as after a crash. `Seen` records a failed property, and not a bug in the
-    injected fault's code.
+    """`Seen` collects the results of running contract properties on a deliberately faulty
+    engine. A result from a crashed process has an error, but does not say whether the
+    fault-injection code caused it. `Seen` records a failed property, not a bug in that code.
     """
     seen = Seen()
     seen.note(Task("mem", "a.b", {"a.b": 1.0}), {"property": "a.b", "error": "x", "seconds": 0.1})
@@ -188,9 +195,9 @@ def test_a_crashed_process_is_a_failure_not_a_mutant_bug():
 
 
 def test_a_later_result_replaces_a_mutant_bug():
-    """A contract property is run twice against a deliberately faulty engine. The first result
-    reports a bug in the injected fault's code, and the second passes. `Seen` then records neither a
-    bug nor a failure.
+    """`Seen` collects the results of running contract properties on a deliberately faulty
+    engine. One result reports a bug in the fault-injection code, and a later result for the
+    same property is a pass. `Seen` then holds neither a bug nor a failure.
     """
     seen, task = Seen(), Task("mem", "a.b", {"a.b": 1.0})
     answer = {"property": "a.b", "seconds": 0.1, "mistaken": True}

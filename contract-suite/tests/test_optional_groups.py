@@ -20,8 +20,8 @@ Engine.store = lambda self, address, clock: MemStore()
 
 
 def test_every_optional_method_has_a_group():
-    """Every optional method of the engine interface `Session` is listed in `OPTIONAL_GROUPS`. The
-    one exception is `search_dead`, which core no longer calls.
+    """`OPTIONAL_GROUPS` groups the optional methods of the engine interface `Session` by
+    feature. It contains every optional method except `search_dead`.
     """
     methods = inspect.getmembers(Session, inspect.isfunction)
     optional = {name for name, _ in methods if name[0] != "_"} - Session.__abstractmethods__
@@ -57,9 +57,9 @@ async def test_a_partly_implemented_group_names_its_missing_methods(monkeypatch,
 
 @pytest.mark.parametrize("method", ["settle", "insert_many"])
 async def test_stored_waits_need_settle_and_insert_many(monkeypatch, method):
-    """An engine lacks the optional method `settle` or `insert_many`. `find_groups` reports the
-    feature "stored waits" as "partial" if the engine declares `reads_named_fields`, and as
-    implemented for an older engine that does not.
+    """An engine lacks the optional method `settle` or `insert_many`. `find_groups` reports its
+    feature "stored waits" as partly implemented, and names the missing method. Older engines,
+    which do not set the `reads_named_fields` flag, need neither method for that feature.
     """
     monkeypatch.setattr(MemSession, method, getattr(Session, method))
     found = await find_groups(MemHarness())
@@ -91,8 +91,9 @@ async def test_a_store_that_cannot_open_has_no_groups(monkeypatch):
 
 @pytest.mark.slow
 def test_reports_show_a_partial_group(place):
-    """An engine lacks `claim_ahead`, one of the optional methods for batches. It still conforms,
-    and the terminal, JSON and Markdown reports all name the missing method.
+    """An engine lacks `claim_ahead`, one of the optional methods for batches.
+    `alkstore-contract run` still exits with 0. Its terminal output, JSON report and Markdown
+    report all name the missing method.
     """
     place.engine(PARTIAL)
     _, output, report = place.run("--jobs", "1", "--markdown", "report.md", check=0)

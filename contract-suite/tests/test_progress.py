@@ -25,7 +25,9 @@ def shown(*told, terminal=False, total=20):
 
 
 def test_without_a_terminal_progress_is_printed_in_tenths():
-    """Without a terminal, a progress line is printed after each tenth of the properties."""
+    """Twenty contract properties are checked while the output is not a terminal. A progress
+    line is printed after every second property, which makes ten lines.
+    """
     said = shown(*((f"a.p{n}", held(f"a.p{n}")) for n in range(20)))
     # Older releases of rich end with an empty line.
     lines = said.rstrip("\n").split("\n")
@@ -33,7 +35,9 @@ def test_without_a_terminal_progress_is_printed_in_tenths():
 
 
 def test_a_terminal_gets_a_progress_bar():
-    """On a terminal, a bar shows the count and the last property, and is erased at the end."""
+    """While contract properties are checked on a terminal, a progress bar shows how many are
+    done and the id of the latest one. The bar is erased at the end.
+    """
     said = shown(("a.one", held("a.one")), terminal=True, total=2)
     assert "a.one" in said
     assert "1/2" in said
@@ -51,7 +55,10 @@ def test_a_long_reason_is_not_wrapped():
 
 @pytest.mark.parametrize("terminal", [True, False])
 def test_failed_and_missing_properties_are_printed(terminal):
-    """The progress output names each failed or missing property with its reason."""
+    """One contract property fails, and another has no result because its process ended. The
+    progress output names the first as "failed" and the second as "missing", each with its
+    reason.
+    """
     wrong = Outcome(id="a.one", digest="d", cases=0, seconds=0.0, error="T\nValueError: no\n")
     said = shown(("a.one", wrong), ("a.two", "its process ended: status 0"), terminal=terminal)
     assert "failed: a.one: ValueError: no" in said

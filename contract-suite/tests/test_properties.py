@@ -45,8 +45,10 @@ def test_a_digest_depends_on_the_source_and_the_cases():
     assert 3 == len(digests)
 
 
-def test_digest_of_replaced_code():
-    """Replacing a property function's `__code__` changes the property's digest."""
+def test_replacing_the_code_object_changes_the_digest():
+    """A contract property's digest is a hash that identifies its code. Replacing the `__code__`
+    of the property's function changes the digest.
+    """
 
     async def victim(case):
         await case.store()
@@ -69,8 +71,11 @@ def test_a_wrapper_changes_the_digest():
     assert made(real).digest != made(wrapper).digest
 
 
-def test_digest_without_source():
-    """A function made with `exec` gets a digest that matches none of the suite's properties."""
+def test_a_function_without_source_gets_a_distinct_digest():
+    """A contract property's function is created with `exec`, so it has no source file. The
+    property still gets a digest (a hash of its code), which differs from that of every real
+    property.
+    """
     namespace = {}
     exec("async def conjured(case): pass", namespace)
     assert made(namespace["conjured"]).digest not in {p.digest for p in manifest().values()}
@@ -78,7 +83,9 @@ def test_digest_without_source():
 
 @pytest.mark.slow
 def test_digests_are_stable():
-    """Every digest is the same in another process with other hash seeds."""
+    """Each contract property's digest (a hash of its code) is the same when another Python
+    process, with a random hash seed, computes it.
+    """
     listed = subprocess.run(
         [sys.executable, "-R", "-m", "alkstore_contract.cli", "list", "--json"],
         check=True,
@@ -116,8 +123,9 @@ def test_only_model_properties_are_synchronous():
     ],
 )
 def test_an_invalid_property_is_rejected(id_, sentence, cases):
-    """`prop` rejects a malformed or duplicate id, a docstring without a full stop, and
-    empty cases.
+    """The `prop` decorator registers a contract property. It raises `ValueError` if the id is
+    malformed or already taken, if the docstring lacks a full stop, or if the list of cases is
+    empty.
     """
     assert manifest()
 
@@ -130,6 +138,8 @@ def test_an_invalid_property_is_rejected(id_, sentence, cases):
 
 
 def test_a_property_is_immutable():
-    """Assigning to a registered property's `function` raises `FrozenInstanceError`."""
+    """Assigning to the `function` attribute of a registered contract property raises
+    `FrozenInstanceError`.
+    """
     with pytest.raises(attrs.exceptions.FrozenInstanceError):
         manifest()["names.empty"].function = emptied

@@ -41,12 +41,16 @@ def broken(place, *arguments, why, held=3):
 
 @pytest.mark.parametrize("workers", [(), ("-n2",)], ids=["plain", "xdist"])
 def test_a_correct_engine_conforms(place, workers):
-    """If every property holds, pytest exits with 0 and prints the verdict "conforms"."""
+    """The contract suite is run under pytest on an engine that satisfies every property. pytest
+    exits with 0 and prints "conforms".
+    """
     assert CONFORMS in place.pytest(*workers, check=0)[1]
 
 
 def test_tests_are_named_after_their_properties(place):
-    """Each generated test has its property's id in its name, and its sentence as the docstring."""
+    """The pytest test that is generated for the contract property `fake.first` is named
+    `test_fake_first`. The test's docstring is the property's description, followed by its id.
+    """
     _, said = place.pytest("-vv", check=0)
     assert "test_contract.py::test_fake_first PASSED" in said
     place.write(
@@ -56,8 +60,8 @@ def test_tests_are_named_after_their_properties(place):
 
 
 def test_a_failing_property_is_reported(place, workers):
-    """A property that raises fails the session, and the output shows its id, sentence and
-    traceback.
+    """The contract suite is run under pytest, and one property's check raises an exception.
+    pytest exits with 1, and prints that property's id, its description and the traceback.
     """
     place.engine(FAILING)
     said = broken(place, *workers, why="failed: fake.second: ValueError: two is odd")
@@ -76,8 +80,8 @@ def test_a_deselected_property_is_missing(place, workers, how):
 
 
 def test_deselecting_the_whole_suite_is_incomplete(place, workers):
-    """A session that deselects every property fails as "incomplete", although its other test
-    passes.
+    """`pytest -k` deselects every test of the contract suite, and leaves one unrelated test
+    that passes. pytest still exits with 1, and reports the suite's run as "incomplete".
     """
     place.write("test_unrelated.py", "def test_unrelated(): pass")
     incomplete(place, *workers, "-k", "unrelated", why="exactly one engine", held=0)
@@ -101,14 +105,16 @@ def test_running_an_unrelated_test_by_name_gives_no_verdict(place):
 
 
 def test_stopping_before_the_suite_is_incomplete(place):
-    """If `-x` stops the session at an unrelated test, the properties are reported as missing."""
+    """`pytest -x` stops at a failing unrelated test, before any test of the contract suite has
+    run. The suite's run is reported as "incomplete", with its properties listed as missing.
+    """
     place.write("test_a.py", "def test_fails(): assert False")
     incomplete(place, "-x", why="missing: fake.first: it did not run", held=0)
 
 
 def test_stopping_at_a_failed_property_does_not_conform(place):
-    """If `-x` stops at a failed property, the engine does not conform, and later properties are
-    missing.
+    """`pytest -x` stops at a contract property that fails. The engine is reported as
+    "does-not-conform", and the properties that had not yet run are listed as missing.
     """
     place.engine(FAILING)
     broken(place, "-x", why="missing: fake.third: it did not run", held=1)
@@ -123,14 +129,18 @@ test_fake_second = pytest.mark.{mark}(test_fake_second)
 
 @pytest.mark.parametrize("mark", ["skip", "skipif(True, reason='no')"])
 def test_a_skipped_property_is_missing(place, workers, mark):
-    """Marking a property's test with `skip` or `skipif` makes the verdict "incomplete"."""
+    """A contract property's test is marked `skip` or `skipif`. pytest lists that property as
+    missing, and fails the run as "incomplete".
+    """
     place.write("test_contract.py", MARK.format(mark=mark))
     incomplete(place, *workers, why="missing: fake.second: it was skipped")
 
 
 @pytest.mark.parametrize("mark", ["xfail", "xfail(strict=True)"])
 def test_xfail_does_not_excuse_a_failure(place, mark):
-    """A failing property that is marked `xfail` still gives "does-not-conform"."""
+    """A contract property's test is marked `xfail`, and fails. pytest still exits with 1, and
+    reports the engine as "does-not-conform".
+    """
     place.engine(FAILING)
     place.write("test_contract.py", MARK.format(mark=mark))
     broken(place, why="failed: fake.second: ValueError: two is odd")
@@ -138,19 +148,26 @@ def test_xfail_does_not_excuse_a_failure(place, mark):
 
 @pytest.mark.parametrize("mark", ["xfail", "xfail(strict=True)"])
 def test_a_passing_xfail_property_counts_as_failed(place, workers, mark):
-    """A property that is marked `xfail` gives "does-not-conform" even if it passes."""
+    """A contract property's test is marked `xfail`, but passes. The suite counts the property
+    as failed anyway, and reports the engine as "does-not-conform".
+    """
     place.write("test_contract.py", MARK.format(mark=mark))
     broken(place, *workers, why="failed: fake.second")
 
 
 def test_an_unrun_xfail_property_is_missing(place):
-    """A property that is marked `xfail(run=False)` makes the verdict "incomplete"."""
+    """A contract property's test is marked `xfail(run=False)`, so it does not run. pytest lists
+    that property as missing, and fails the run as "incomplete".
+    """
     place.write("test_contract.py", MARK.format(mark="xfail(run=False)"))
     incomplete(place, why="missing: fake.second: it was marked as expected to fail")
 
 
 def test_a_shadowed_test_is_missing(place, workers):
-    """If a user's test replaces a property's test by name, the property is reported as missing."""
+    """A user's module imports the contract suite's tests, and then redefines one property's
+    test as an empty function. pytest lists that property as missing, and fails the run as
+    "incomplete".
+    """
     text = "from alkstore_contract.conformance import *\ndef test_fake_second(): pass"
     place.write("test_contract.py", text)
     incomplete(place, *workers, why="missing: fake.second: it did not run")
@@ -180,8 +197,8 @@ def test_a_shadowing_test_cannot_claim_a_property(place):
     ids=["code", "function", "wrapper"],
 )
 def test_a_property_with_a_replaced_body_is_missing(place, how):
-    """If a conftest replaces a property's function with an empty one, the verdict is
-    "incomplete".
+    """A conftest file replaces a contract property's function with an empty one. pytest lists
+    that property as missing, and fails the run as "incomplete".
     """
     place.write(
         "conftest.py",
@@ -199,7 +216,9 @@ def test_a_property_with_a_replaced_body_is_missing(place, how):
 
 
 def test_a_property_with_fewer_cases_is_missing(place):
-    """If a conftest removes one of a property's cases, the verdict is "incomplete"."""
+    """A conftest file removes one of the three inputs that a contract property is checked with.
+    pytest lists that property as missing, and fails the run as "incomplete".
+    """
     text = """
     from alkstore_contract import manifest
     object.__setattr__(manifest()["fake.second"], "cases", (1, 3))
@@ -209,21 +228,27 @@ def test_a_property_with_fewer_cases_is_missing(place):
 
 
 def test_a_worker_that_exits_mid_test_is_incomplete(place):
-    """If an xdist worker exits with 0 during a property, that property is reported as missing."""
+    """A pytest-xdist worker process exits with status 0 while it checks a contract property.
+    pytest lists that property as missing, and fails the run as "incomplete".
+    """
     place.engine("import os\n" + FAILING.replace('raise ValueError("two is odd")', "os._exit(0)"))
     _, said = place.pytest("-n2", check=1)
     assert "properties held: incomplete" in said
     assert "missing: fake.second: only its setup passed" in said
 
 
-def test_optimized(place):
-    """Under `python -O`, collecting the suite fails with an explanation."""
+def test_python_without_assertions_is_refused(place):
+    """The contract suite is run with pytest under `python -O`, which removes assertions. pytest
+    exits with 2, and says that the suite cannot run that way.
+    """
     _, said = place.pytest(options=("-O",), check=2)
     assert "cannot run under `python -O`" in said
 
 
 def test_duplicate_reports_count_once(place):
-    """With `--dist=each`, every worker runs every property, and each property is counted once."""
+    """With pytest-xdist's `--dist=each`, two worker processes each run the whole contract
+    suite. The summary counts each property once, and says that the engine conforms.
+    """
     assert CONFORMS in place.pytest("-n2", "--dist=each", check=0)[1]
 
 
@@ -240,38 +265,50 @@ def around(request):
 """
 
 
-def test_failing_fixture(place):
-    """A property whose fixture fails during setup is reported as missing."""
+def test_a_property_whose_setup_fails_is_missing(place):
+    """A fixture fails while pytest sets up a contract property's test. pytest lists that
+    property as missing, and fails the run as "incomplete".
+    """
     text = FIXTURE.format(before="assert not here, 'no room'", after="pass")
     place.write("test_contract.py", text)
     incomplete(place, why="missing: fake.second: its set-up failed")
 
 
-def test_failing_teardown(place, workers):
-    """A property whose fixture fails during teardown is reported as failed."""
+def test_a_property_whose_teardown_fails_counts_as_failed(place, workers):
+    """A contract property's test passes, but one of its fixtures fails during teardown. The
+    property counts as failed, and the engine is reported as "does-not-conform".
+    """
     place.write("test_contract.py", FIXTURE.format(before="pass", after="assert not here, 'left'"))
     broken(place, *workers, why="failed: fake.second: teardown: ")
 
 
 def test_a_harness_without_facts_is_incomplete(place, workers):
-    """If the harness's `facts` is None, no property runs and the verdict is "incomplete"."""
+    """An engine's test harness must declare the engine's capabilities in `facts`. If `facts` is
+    None, no contract property passes, and pytest reports the run as "incomplete".
+    """
     place.engine("Engine.facts = None")
     incomplete(place, *workers, why="have to be a Facts(", held=0)
 
 
-def test_no_harness(place):
-    """Without a harness, no property runs, and the output asks for the engine's harness."""
+def test_a_session_without_a_harness_is_incomplete(place):
+    """The contract suite is run under pytest, but no engine's test harness is specified. The
+    run fails as "incomplete", and the output asks for a harness.
+    """
     incomplete(place, "--alkstore-harness", "", why="name the engine's harness", held=0)
 
 
-def test_harness_in_the_configuration(place):
-    """The `alkstore_harness` setting in pytest.ini selects the harness."""
+def test_the_harness_can_be_named_in_pytest_ini(place):
+    """An engine's test harness is named only by the `alkstore_harness` setting in pytest.ini.
+    The contract suite runs on that engine, and reports that it conforms.
+    """
     place.write("pytest.ini", "[pytest]\nalkstore_harness = fake_engine:Engine")
     assert CONFORMS in place.pytest("--alkstore-harness", "", check=0)[1]
 
 
-def test_own_fixture(place):
-    """A user's own `alkstore_harness` fixture can provide the harness."""
+def test_a_fixture_can_provide_the_harness(place):
+    """An engine's test harness is provided only by an `alkstore_harness` fixture in a user's
+    conftest file. The contract suite runs on that engine, and reports that it conforms.
+    """
     place.write(
         "conftest.py",
         """
@@ -286,16 +323,20 @@ def test_own_fixture(place):
 
 
 @pytest.mark.parametrize("how", ["items[:] = items[1:]", "items.clear()"], ids=["one", "all"])
-def test_removed_by_a_hook(place, workers, how):
-    """A property that `pytest_collection_modifyitems` removes is reported as missing."""
+def test_a_property_removed_by_a_hook_is_missing(place, workers, how):
+    """A `pytest_collection_modifyitems` hook removes one or all of the contract suite's tests.
+    The run fails as "incomplete", and the removed properties are listed as missing.
+    """
     place.write("conftest.py", f"def pytest_collection_modifyitems(items): {how}")
     status = 5 if "clear" in how else 1
     held = 0 if "clear" in how else 3
     incomplete(place, *workers, why="missing: fake.first", status=status, held=held)
 
 
-def test_collected_only(place):
-    """With `--collect-only`, the session fails as "incomplete"."""
+def test_collecting_without_running_is_incomplete(place):
+    """`pytest --collect-only` collects the contract suite but checks no property. It exits with
+    1, and reports the run as "incomplete".
+    """
     incomplete(place, "--collect-only", why="exactly one engine", held=0)
 
 
@@ -335,7 +376,9 @@ def test_a_hook_that_drops_records_is_incomplete(place):
 
 
 def test_a_rerun_property_is_missing(place):
-    """A property that pytest reports as "rerun" makes the verdict "incomplete"."""
+    """A hook sets the outcome of a contract property's test to "rerun", as plugins that retry
+    failed tests do. pytest lists that property as missing, and fails the run as "incomplete".
+    """
     change = "if report.when == 'call' and 'first' in report.nodeid: report.outcome = 'rerun'"
     place.write("conftest.py", REWRITE.format(change=change))
     incomplete(place, why="missing: fake.first: pytest reported it as rerun")
@@ -367,8 +410,8 @@ def test_a_silent_rerun_does_not_hide_a_failure(place):
 
 
 def test_a_hook_cannot_reset_the_exit_status(place):
-    """An incomplete session exits with 1 even if a `pytest_sessionfinish` hook sets the status to
-    0.
+    """Only part of the contract suite is run, which should make pytest fail. A
+    `pytest_sessionfinish` hook sets the exit status to 0, but pytest still exits with 1.
     """
     place.write(
         "conftest.py",
@@ -383,9 +426,9 @@ def test_a_hook_cannot_reset_the_exit_status(place):
     incomplete(place, "-k", "first", why="missing: fake.third: it did not run", held=1)
 
 
-def test_without_the_plugin(place):
-    """With `-p no:alkstore_contract`, the suite's tests fail and say that the plugin is
-    disabled.
+def test_the_suite_fails_if_its_plugin_is_disabled(place):
+    """The contract suite's pytest plugin is turned off with `-p no:alkstore_contract`. Running
+    one of the suite's tests then fails, with a message that the plugin is disabled.
     """
     fixture = "@pytest.fixture\ndef alkstore_harness(): return fake_engine.Engine()"
     place.write("conftest.py", f"import fake_engine, pytest\n{fixture}")
@@ -404,9 +447,9 @@ def test_a_report_marked_failed_fails_its_property(place):
     broken(place, why="failed: fake.first")
 
 
-def test_not_called(place):
-    """If a hook skips the call of a property's test function, the property is reported
-    as missing.
+def test_a_property_whose_test_is_never_called_is_missing(place):
+    """A `pytest_pyfunc_call` hook makes a contract property's test pass without calling its
+    function. pytest lists that property as missing, and fails the run as "incomplete".
     """
     text = "def pytest_pyfunc_call(pyfuncitem): return 'first' in pyfuncitem.name or None"
     place.write("conftest.py", text)
@@ -422,7 +465,10 @@ def test_an_unpinned_core_makes_the_session_incomplete(place):
 
 
 def test_the_plugin_is_inert_without_the_suite(place):
-    """In a session without the suite, the plugin prints nothing and imports no heavy module."""
+    """The contract suite's pytest plugin is loaded in a session that has only an unrelated
+    test. The plugin prints nothing, and imports neither the suite nor libraries such as
+    SQLAlchemy.
+    """
     place.write(
         "test_contract.py",
         """

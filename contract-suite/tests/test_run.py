@@ -51,8 +51,8 @@ SECOND_LOST = ALL_HELD | {"fake.second": "missing"}
 
 
 def test_a_correct_engine_conforms(place):
-    """If every property holds, `run` exits with 0, and its report identifies the suite and the
-    engine.
+    """`alkstore-contract run` tests an engine that satisfies every contract property. It exits
+    with 0, and writes a report that says "conforms" and identifies the engine and the suite.
     """
     _, said, report = place.run(check=0)
     assert "conforms: every property held" in said
@@ -69,8 +69,8 @@ def test_a_correct_engine_conforms(place):
 
 
 def test_reports_are_reproducible(place):
-    """The suite is run on one engine with `--jobs 1` and with `--jobs 3`. Both JSON reports have
-    the same results (`canonical`) and the same checksum (`seal`).
+    """`alkstore-contract run` tests the same engine twice, first in one process and then in
+    three. The two JSON reports have the same results and the same checksum.
     """
     first = place.run("--jobs", "1", check=0)[2]
     second = place.run("--jobs", "3", check=0)[2]
@@ -79,7 +79,9 @@ def test_reports_are_reproducible(place):
 
 
 def test_a_failing_property_is_reported(place):
-    """If a property raises, `run` exits with 1 and shows the error and the property's sentence."""
+    """An engine raises an exception while a contract property is checked.
+    `alkstore-contract run` exits with 1, and prints the error and that property's description.
+    """
     place.engine(NAMED.format(then="raise ValueError('two is odd')"))
     _, said, report = place.run(check=1)
     assert "does-not-conform" == report["canonical"]["verdict"]
@@ -92,15 +94,18 @@ def test_a_failing_property_is_reported(place):
 
 @pytest.mark.parametrize("error", ["SystemExit(0)", "asyncio.CancelledError"])
 def test_a_base_exception_fails_the_property(place, error):
-    """A property that raises `SystemExit` or `CancelledError` fails, and the others still hold."""
+    """An engine raises `SystemExit` or `CancelledError` while one contract property is checked.
+    `alkstore-contract run` reports that property as failed, and the others as passed.
+    """
     place.engine("import asyncio\n" + NAMED.format(then=f"raise {error}"))
     _, _, report = place.run(check=1)
     assert ALL_HELD | {"fake.second": "failed"} == states(report)
 
 
 def test_a_case_that_times_out_fails(place):
-    """A case that exceeds its time limit fails its property, with a message that gives
-    the limit.
+    """An engine hangs on one of the inputs that a contract property is checked with.
+    `alkstore-contract run` reports that property as failed, with a message that gives the time
+    limit.
     """
     place.engine("import asyncio\n" + NAMED.format(then="await asyncio.Event().wait()"))
     _, said, report = place.run(check=1)
@@ -133,8 +138,9 @@ def test_a_crash_loses_only_the_current_property(place, then, why, jobs):
 
 
 def test_a_blocked_process_is_killed_with_its_children(place, tmp_path):
-    """A process that stops responding is killed with its subprocesses, and its property
-    is missing.
+    """A process that is checking a contract property starts a subprocess, and blocks while
+    waiting for it. `alkstore-contract run` kills both processes, and reports that the property
+    has no result.
     """
     kit = install_kit(tmp_path / "impatient")
     parent = kit / "alkstore_contract/_runner/supervisor.py"
@@ -154,7 +160,9 @@ def test_a_blocked_process_is_killed_with_its_children(place, tmp_path):
 
 
 def test_a_bad_exit_after_the_last_property_is_incomplete(place):
-    """If a process exits with an error after all its properties held, `run` exits with 3."""
+    """A child process of `alkstore-contract run` passes every contract property, but then exits
+    with status 5. The command exits with 3, which means that the run is incomplete.
+    """
     place.engine("import atexit, os\natexit.register(os._exit, 5)")
     _, _, report = place.run("--jobs", "1", check=3)
     assert ["after its last property, its process ended: status 5"] == report["canonical"][
@@ -164,7 +172,9 @@ def test_a_bad_exit_after_the_last_property_is_incomplete(place):
 
 
 def test_a_narrow_table_keeps_property_ids_intact(place):
-    """At 40 columns, the table of failed properties still shows the complete property id."""
+    """The table of failed contract properties is printed on a console that is 40 columns wide.
+    A failed property's id still appears in full.
+    """
     place.engine(NAMED.format(then="raise ValueError('two is odd')"))
     place.run(check=1)
     sentences = {"fake.second": SimpleNamespace(sentence="The second holds three times.")}
@@ -174,14 +184,19 @@ def test_a_narrow_table_keeps_property_ids_intact(place):
 
 
 def test_a_long_reason_is_not_wrapped(place):
-    """`run` prints a long import error without inserting line breaks."""
+    """Importing an engine raises an error with a very long message. `alkstore-contract run`
+    prints that message without inserting line breaks.
+    """
     place.engine("raise ValueError('no import' * 30)")
     assert "no import" * 30 in place.run(check=3)[1]
 
 
 @pytest.mark.parametrize("code", ["import os; os._exit(0)", "raise ValueError('no import')"])
 def test_an_engine_that_fails_to_load_is_incomplete(place, code):
-    """If importing the engine raises or exits, every property is missing and `run` exits with 3."""
+    """An engine's module raises an error or ends the process when it is imported.
+    `alkstore-contract run` lists every contract property as missing, and exits with 3
+    (incomplete).
+    """
     place.engine(code)
     _, _, report = place.run(check=3)
     assert {"missing"} == set(states(report).values())
@@ -199,7 +214,10 @@ def test_an_engine_that_fails_to_load_is_incomplete(place, code):
     ids=["missing", "unknown value", "none"],
 )
 def test_missing_or_invalid_facts_are_incomplete(place, old, new, why):
-    """If a harness's facts are missing or invalid, `run` names the problem and exits with 3."""
+    """An engine's test harness must declare the engine's capabilities in `facts`. If that
+    declaration is absent or invalid, `alkstore-contract run` names the problem and exits with 3
+    (incomplete).
+    """
     package = place.engine_home / "fake_engine/__init__.py"
     assert old in ENGINE
     package.write_text(ENGINE.replace(old, new))
@@ -210,8 +228,8 @@ def test_missing_or_invalid_facts_are_incomplete(place, old, new, why):
 
 
 def test_a_selection_never_conforms(place):
-    """With `--select`, `run` exits with 3 if the selected properties hold, and with 1
-    if one fails.
+    """`alkstore-contract run` checks only some contract properties, chosen with `--select`.
+    Even if they all pass, it exits with 3 (incomplete). If one of them fails, it exits with 1.
     """
     _, said, report = place.run("--select", "fake", check=3)
     assert ALL_HELD | {"other.last": "missing"} == states(report)
@@ -222,7 +240,10 @@ def test_a_selection_never_conforms(place):
 
 
 def test_select_does_not_consume_the_harness_argument(place):
-    """Each `-s` takes one value, so the harness can follow it on the command line."""
+    """`alkstore-contract run` is given `-s PREFIX` twice, directly followed by the name of an
+    engine's test harness. That name is not read as a third prefix, and the selected contract
+    properties are checked.
+    """
     options = ("-s", "fake.second", "-s", "other", "fake_engine:Engine", "--report", "report.json")
     place.cli("run", *options, check=3)
     outcomes = states(json.loads((place.work / "report.json").read_text()))
@@ -230,7 +251,9 @@ def test_select_does_not_consume_the_harness_argument(place):
 
 
 def test_a_selection_that_matches_nothing_exits_with_2(place):
-    """A `--select` that matches no property lists the valid prefixes, and writes no report."""
+    """`alkstore-contract run` is given a `--select` prefix that matches no contract property.
+    It lists the valid prefixes, writes no report and exits with 2.
+    """
     _, said, report = place.run("--select", "fak", check=2)
     assert "the mechanisms are fake, other" in said
     assert report is None
@@ -247,20 +270,26 @@ def test_an_unimportable_harness_exits_with_2(place):
 
 
 def test_an_unregistered_engine_name_exits_with_2(place):
-    """`run nobody` exits with 2 and says that no installed engine registers that harness."""
+    """`alkstore-contract run` is given an engine name that no installed package registers. It
+    says so, and exits with 2.
+    """
     _, said = place.cli("run", "nobody", check=2)
     assert "no installed engine registers a harness 'nobody'" in said
 
 
 def test_the_old_report_is_deleted_before_a_run(place):
-    """`run` deletes an earlier report before it imports the engine."""
+    """A report from an earlier `alkstore-contract run` exists at the `--report` path. A new run
+    deletes that file before it imports the engine to be tested.
+    """
     place.run(check=0)
     place.engine("import pathlib\nassert not pathlib.Path('report.json').exists()")
     place.run(check=0)
 
 
-def test_optimized(place):
-    """Under `python -O`, `run` exits with 2 and writes no report."""
+def test_python_without_assertions_is_refused(place):
+    """`alkstore-contract run` is started under `python -O`, which removes assertions. It says
+    that it cannot run that way, writes no report and exits with 2.
+    """
     _, said, report = place.run(options=("-O",), check=2)
     assert "cannot run under `python -O`" in said
     assert report is None
@@ -351,7 +380,9 @@ def test_a_replaced_property_is_missing(place):
     ids=["what compares", "what opens stores", "what runs"],
 )
 def test_patching_the_suite_is_incomplete(place, code, why):
-    """If the engine patches the suite's own functions, the verdict is "incomplete"."""
+    """When it is imported, an engine replaces one of the contract suite's own functions.
+    `alkstore-contract run` exits with 3, and reports the run as "incomplete".
+    """
     place.engine(f"import sys, alkstore_contract\n{code}")
     _, said, report = place.run("--jobs", "1", check=3)
     assert "incomplete" == report["canonical"]["verdict"]
@@ -380,8 +411,9 @@ def test_facts_that_can_change_make_the_run_incomplete(place):
 
 @pytest.mark.parametrize("name", ["''", "5", "None"])
 def test_an_invalid_distribution_name_is_incomplete(place, name):
-    """If the harness's `distribution` is empty or not a string, `run` exits with 3 without a
-    traceback.
+    """An engine's test harness names the engine's package in its `distribution` attribute. If
+    that value is empty or not a string, `alkstore-contract run` exits with 3 (incomplete) and
+    prints no traceback.
     """
     place.engine(f"Engine.distribution = {name}")
     _, said, _ = place.run(check=3)
@@ -410,8 +442,9 @@ def test_a_case_that_swallows_its_timeout_fails(place):
 
 @pytest.mark.parametrize("message", ["'x' * 70_000_000", r"'\udcff'"], ids=["huge", "surrogate"])
 def test_a_huge_or_unencodable_error_is_an_ordinary_failure(place, message):
-    """An error message of 70 MB, or with a lone surrogate, fails its property with
-    bounded output.
+    """An engine raises an error whose message is 70 MB long, or cannot be encoded as UTF-8.
+    `alkstore-contract run` fails only the property that was being checked, and prints fewer
+    than 200,000 characters.
     """
     place.engine(NAMED.format(then=f"raise ValueError({message})"))
     _, said, report = place.run("--jobs", "1", check=1)
@@ -420,9 +453,10 @@ def test_a_huge_or_unencodable_error_is_an_ordinary_failure(place, message):
 
 
 def test_a_harness_defined_elsewhere_gives_no_digest(place):
-    """`run` is given a harness subclass that is defined outside the engine's package. Its report
-    then has no digest (hash) of the engine's files. A harness that is only re-exported from outside
-    does get one.
+    """`alkstore-contract run` is given a test harness class that is defined outside the
+    engine's package. Its report then has no digest (hash) of the engine's files. If the class
+    is defined inside the package and merely imported by another module, the report has a
+    digest.
     """
     place.write("mine.py", "from fake_engine import Engine")
     place.write("other.py", "import fake_engine\nclass Engine(fake_engine.Engine): pass")
@@ -435,8 +469,9 @@ def test_a_harness_defined_elsewhere_gives_no_digest(place):
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGKILL])
 def test_a_signal_leaves_no_child_running(place, number):
-    """`run` gets SIGINT, SIGTERM or SIGKILL while its child process checks a contract property. The
-    child always ends. Only after SIGINT is a report written, which says "incomplete".
+    """`alkstore-contract run` gets SIGINT, SIGTERM or SIGKILL while its child process checks a
+    contract property. The child ends in all three cases. A report is written only after SIGINT,
+    and says "incomplete".
     """
     started = place.work / "started"
     then = f"import time; print(os.getpid(), file=open({str(started)!r}, 'w', 1)); time.sleep(60)"
@@ -474,23 +509,29 @@ def test_a_signal_leaves_no_child_running(place, number):
 @pytest.mark.parametrize("option", ["--report", "--markdown"])
 @pytest.mark.parametrize("where", [".", "/proc/none/x", "conftest.py/x"])
 def test_an_unwritable_report_path_exits_with_2(place, option, where):
-    """If `--report` or `--markdown` cannot be written, `run` exits with 2 without a traceback."""
+    """`alkstore-contract run` is given a `--report` or `--markdown` path that cannot be
+    written. It names that path and exits with 2, without a traceback.
+    """
     place.write("conftest.py", "")
     _, said = place.cli("run", "fake_engine:Engine", option, where, check=2)
     assert f"cannot write to {where!r}" in said
     assert "Traceback" not in said
 
 
-def test_report_into_a_new_directory(place):
-    """`run` creates the missing parent directories of `--report` and `--markdown`."""
+def test_missing_report_directories_are_created(place):
+    """`alkstore-contract run` is given `--report` and `--markdown` paths in directories that do
+    not exist. It creates the directories and writes both files.
+    """
     options = ("--report", "a/r.json", "--markdown", "b/c/r.md", "-s", "other")
     place.cli("run", "fake_engine:Engine", *options, check=3)
     assert (place.work / "a/r.json").exists()
     assert (place.work / "b/c/r.md").exists()
 
 
-def test_output_is_lost(place):
-    """If stdout is a closed pipe or a full device, `run` still finishes and writes its report."""
+def test_an_unwritable_stdout_does_not_stop_the_run(place):
+    """The stdout of `alkstore-contract run` is a closed pipe or a full device. The command
+    still finishes and writes its JSON report.
+    """
     command = "-m alkstore_contract.cli run fake_engine:Engine --report report.json"
     for sink in ("| true", *(f">{full}" for full in ("/dev/full",) if Path(full).exists())):
         (place.work / "report.json").unlink(missing_ok=True)
@@ -505,21 +546,24 @@ def test_output_is_lost(place):
 
 @pytest.mark.parametrize("named", [":", "fake_engine:", ":Engine", ".fake_engine:Engine"])
 def test_a_malformed_harness_name_exits_with_2(place, named):
-    """For a malformed harness name, `run` exits with 2 and shows the form MODULE:HARNESS."""
+    """`alkstore-contract run` is given a malformed name for an engine's test harness, such as
+    `:Engine`. It exits with 2, and shows the expected form, MODULE:HARNESS.
+    """
     _, said = place.cli("run", named, check=2)
     assert f"{named!r} does not name a harness; use MODULE:HARNESS" in said
 
 
 @pytest.mark.parametrize("jobs", ["0", "-1", "many", "1.5"])
 def test_an_invalid_jobs_value_exits_with_2(place, jobs):
-    """`run` exits with 2 unless `--jobs` is an integer of at least 1."""
+    """`alkstore-contract run` exits with 2 if `--jobs` is not an integer of at least 1."""
     _, said = place.cli("run", "fake_engine:Engine", f"--jobs={jobs}", check=2)
     assert f"at least 1, not {jobs!r}" in said
 
 
 def test_an_engine_can_use_stdin_and_stdout(place):
-    """An engine that prints JSON or reads stdin does not disturb the suite's messages, and
-    conforms.
+    """An engine prints JSON and reads stdin while `alkstore-contract run` tests it in a child
+    process. This does not disturb the results that the child sends to its parent, and every
+    property passes.
     """
     place.engine(
         """
@@ -536,14 +580,19 @@ def test_an_engine_can_use_stdin_and_stdout(place):
     assert ALL_HELD == states(report)
 
 
-def test_progress_in_a_log(place):
-    """Without a terminal, `run` prints its progress as plain lines."""
+def test_progress_is_plain_text_without_a_terminal(place):
+    """When its output is not a terminal, `alkstore-contract run` prints progress as plain
+    lines, such as "4 of 4 run".
+    """
     _, said, _ = place.run(check=0)
     assert "4 of 4 run, 0 did not hold" in said
 
 
 def test_the_markdown_report_shows_the_results(place):
-    """The `--markdown` report has the verdict, the engine's facts and the failed properties."""
+    """`alkstore-contract run` is given `--markdown`, and one contract property fails. The
+    Markdown file says that the engine does not conform, and shows the failed property with its
+    error.
+    """
     place.engine(NAMED.format(then="raise ValueError('a | b')"))
     place.cli("run", "fake_engine:Engine", "--markdown", "page.md", check=1)
     page = (place.work / "page.md").read_text()
@@ -554,8 +603,10 @@ def test_the_markdown_report_shows_the_results(place):
     assert f"| `fake.second` | The second holds three times. | {told} |" in page
 
 
-def test_warnings_are_errors(place, monkeypatch):
-    """With PYTHONWARNINGS=error, a multi-process property still holds on the SQLite engine."""
+def test_a_property_passes_with_warnings_as_errors(place, monkeypatch):
+    """PYTHONWARNINGS=error turns every warning into an exception. A contract property that uses
+    several processes still passes on the SQLite engine.
+    """
     monkeypatch.setenv("PYTHONWARNINGS", "error")
     place.kit = place.engine_home
     place.cli("run", "sqlite", "--select", "processes.once", "--report", "r.json", check=3)
@@ -565,7 +616,9 @@ def test_warnings_are_errors(place, monkeypatch):
 
 @pytest.mark.parametrize("engine", ["mem", "sqlite"])
 def test_an_installed_engine_is_found_by_its_entry_point(place, engine):
-    """`run mem` and `run sqlite` find the installed engines and test them."""
+    """`alkstore-contract run` is given only the short name `mem` or `sqlite`. It finds that
+    installed engine through its entry point, and tests it.
+    """
     command = ("run", engine, "--select", "names.empty", "--report", place.work / "r.json")
     place.kit = place.engine_home
     place.cli(*command, check=3)

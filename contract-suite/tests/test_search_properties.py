@@ -43,8 +43,9 @@ def test_the_default_search_methods_pass(monkeypatch):
 
 
 def test_unfiltered_minimal_pages_pass(monkeypatch):
-    """An engine's search methods leave filtering to their caller, and return the smallest pages
-    that the interface allows. The engine still passes the contract properties for searching.
+    """The memory engine's job search is patched to do as little as the engine interface allows:
+    it returns very small pages, and leaves filtering to its caller. The engine still passes the
+    contract properties for searching.
     """
 
     async def search_jobs(self, scan, queues, before_id):

@@ -164,9 +164,10 @@ def test_a_failing_history_is_shortened():
     assert sum("try_lock" in call for call in calls) >= 2
 
 
-def test_histories_are_the_same_in_every_run(monkeypatch):
-    """Two runs of random calls on the same faulty engine report the same failing sequence. With
-    `ALKSTORE_HISTORIES` set, the seeds are not fixed and the two reports differ.
+def test_histories_are_repeatable_by_default(monkeypatch):
+    """A faulty engine is tested twice with random sequences of calls. The random seeds are
+    fixed by default, so both runs report the same failure. With `ALKSTORE_HISTORIES` set, the
+    seeds vary and the two failure reports differ.
     """
     monkeypatch.setattr(histories, "SHORTENING_SECONDS", 0.0)
     fault = nothing("release_lock", True)
@@ -176,8 +177,9 @@ def test_histories_are_the_same_in_every_run(monkeypatch):
 
 
 def test_the_environment_variable_multiplies_the_histories(monkeypatch):
-    """`run_histories` is asked for three random sequences of calls, and runs three with fixed
-    seeds. With `ALKSTORE_HISTORIES=4`, it runs twelve without fixed seeds.
+    """`run_histories` is asked to test an engine with three random sequences of calls, and runs
+    three with fixed seeds. With `ALKSTORE_HISTORIES=4`, it runs four times as many, without
+    fixed seeds.
     """
     played = []
     monkeypatch.setattr(histories, "_play", lambda *args: played.append(args[1]))
@@ -190,8 +192,8 @@ def test_the_environment_variable_multiplies_the_histories(monkeypatch):
 
 
 def test_an_exception_in_the_machine_is_reported(monkeypatch):
-    """An unexpected exception in the state machine's own code fails the run and is named in the
-    error.
+    """A state machine compares an engine with the reference model, but the machine's own code
+    raises `ZeroDivisionError`. `run_histories` fails with an error that names that exception.
     """
     monkeypatch.setattr(histories, "SHORTENING_SECONDS", 0.0)
     monkeypatch.setattr(machine.Locks, "same_locks", lambda *_: 1 // 0)
@@ -229,9 +231,9 @@ def test_mixins_define_no_conflicting_names():
     ids=lambda kind: kind.__name__,
 )
 def test_each_step_is_taken(kind, monkeypatch):
-    """Each state machine runs up to twelve random sequences of calls on the memory engine. Every
-    kind of step that the machine defines is taken at least once, except those listed in its
-    `omits`.
+    """Each state machine tests the memory engine with up to twelve random sequences of steps.
+    Every kind of step that the machine defines is taken at least once, except those that it
+    explicitly omits.
     """
     taken = set()
 

@@ -18,14 +18,18 @@ BOTH = [outcome(), outcome("a.two", "d2", 3)]
 
 
 def test_all_properties_passing_conforms():
-    """The verdict is "conforms" if every property has a complete outcome without an error."""
+    """`judge` is given a passing result for every contract property. It rates the run
+    "conforms".
+    """
     verdict = judge(EXPECTED, BOTH)
     assert "conforms" == verdict.status
     assert ["a.one", "a.two"] == list(verdict.in_state("held"))
 
 
 def test_duplicate_outcomes_still_conform():
-    """The verdict is still "conforms" if each passing outcome is recorded twice."""
+    """`judge` is given two identical passing results for every contract property. It still
+    rates the run "conforms".
+    """
     assert "conforms" == judge(EXPECTED, BOTH + BOTH).status
 
 
@@ -40,8 +44,9 @@ def test_duplicate_outcomes_still_conform():
     ids=["not run", "another source", "not all cases", "once another source"],
 )
 def test_a_missing_or_mismatched_outcome_is_incomplete(second, why):
-    """A contract property was not run, was run with altered source code, or was run for only some
-    of its cases. `judge` rates the run "incomplete", and gives the reason.
+    """`judge` finds that one contract property has no result, or has a result from altered
+    source code or from only some of its inputs. It rates the run "incomplete", and gives the
+    reason.
     """
     verdict = judge(EXPECTED, [outcome(), *second])
     assert "incomplete" == verdict.status
@@ -59,8 +64,8 @@ def test_one_failure_does_not_conform():
 
 
 def test_a_lost_property_is_incomplete():
-    """A contract property has a passing result, but is also listed in `lost` because its process
-    ended. `judge` rates the run "incomplete".
+    """A contract property has a passing result, but `judge` is also told that the process which
+    checked it ended unexpectedly. `judge` rates the run "incomplete".
     """
     verdict = judge(EXPECTED, BOTH, lost={"a.two": "its process ended"})
     assert "incomplete" == verdict.status
@@ -75,21 +80,27 @@ def test_a_run_level_reason_is_incomplete():
 
 
 def test_an_unknown_property_is_incomplete():
-    """An outcome for a property that the suite does not have makes the verdict "incomplete"."""
+    """Every contract property has passed, but `judge` is also given a result for a property
+    that the suite does not have. It rates the run "incomplete", and names the unknown property.
+    """
     verdict = judge(EXPECTED, [*BOTH, outcome("b.three")])
     assert "incomplete" == verdict.status
     assert ("b.three is not a property of this suite",) == verdict.reasons
 
 
 def test_an_empty_run_is_incomplete():
-    """With no outcomes, the verdict is "incomplete" and no property counts as held."""
+    """`judge` is given no results at all. It rates the run "incomplete", and counts no contract
+    property as passed.
+    """
     verdict = judge(EXPECTED, [])
     assert "incomplete" == verdict.status
     assert {} == verdict.in_state("held")
 
 
 def test_gist_returns_the_exception_message():
-    """`gist` reduces a traceback to the message on its last line."""
+    """Given the text of a traceback, `gist` returns only the exception's message from the last
+    line.
+    """
     told = (
         "Traceback (most recent call last):\n  File …\nalkstore_contract.expect.UnmetError: gone\n"
     )
@@ -98,6 +109,8 @@ def test_gist_returns_the_exception_message():
 
 
 def test_expectations_have_digest_and_case_count():
-    """`expectations` returns each property's source digest and number of cases."""
+    """`expectations` describes what a complete run must cover. For each contract property, it
+    returns a hash of the property's code and the number of inputs to check.
+    """
     prop = manifest()["names.empty"]
     assert Expected(digest=prop.digest, cases=3) == expectations({"x": prop})["x"]

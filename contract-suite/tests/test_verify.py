@@ -34,7 +34,9 @@ def refused(place, why, subject="report.json"):
 
 
 def test_a_matching_report_is_verified(place, report):
-    """`verify` accepts a conforming report that was made on the installed engine."""
+    """An engine passes the contract suite, and nothing changes afterwards.
+    `alkstore-contract verify` accepts the report of that run.
+    """
     assert "fake-engine 1.0, contract 0.6: verified" in place.cli("verify", report, check=0)[1]
 
 
@@ -50,21 +52,26 @@ def test_a_report_can_ship_inside_the_package(place, report):
 
 
 def test_a_missing_report_or_distribution_exits_with_2(place):
-    """`verify` exits with 2 for a distribution that has no report or is not installed."""
+    """`alkstore-contract verify` is given a package name instead of a report file. It exits
+    with 2 if that package is not installed, or ships no conformance report.
+    """
     assert "without a contract-report.json" in place.cli("verify", "fake-engine", check=2)[1]
     for name in ("fake-nothing", ""):
         assert f"no distribution {name!r}" in place.cli("verify", name, check=2)[1]
 
 
 def test_a_different_build_is_rejected(place, report):
-    """`verify` rejects a report if the engine's code has changed under the same version."""
+    """After a conformance report is made for an engine, the engine is reinstalled with
+    different code but the same version number. `alkstore-contract verify` rejects the report.
+    """
     place.engine("# changed\n")
     refused(place, "a different build than the installed fake-engine")
 
 
 def test_a_changed_top_level_module_is_rejected(place):
-    """`verify` rejects a report if a module that the engine installs beside its package has
-    changed.
+    """An engine installs a top-level module beside its package. After a conformance report is
+    made, the engine is reinstalled with a change in only that module.
+    `alkstore-contract verify` rejects the report.
     """
     beside = place.engine_home / "fake_beside.py"
     beside.write_text("x = 1\n")
@@ -76,9 +83,9 @@ def test_a_changed_top_level_module_is_rejected(place):
 
 
 @pytest.mark.parametrize("how", ["changed", "added", "removed", "bytecode", "link"])
-def test_changed_after_installation(place, report, how):
-    """`verify` rejects a report if the engine's files were changed, added or removed after
-    installation.
+def test_files_changed_after_installation_are_rejected(place, report, how):
+    """After a conformance report is made for an engine, a file in the engine's installed
+    package is edited, added or removed. `alkstore-contract verify` rejects the report.
     """
     package = place.engine_home / "fake_engine"
     if how == "changed":
@@ -100,30 +107,37 @@ def test_changed_after_installation(place, report, how):
     refused(place, said.get(how, "was not installed"))
 
 
-def test_other_version(place, report):
-    """`verify` rejects a report that was made on another version of the engine."""
+def test_a_report_for_another_engine_version_is_rejected(place, report):
+    """A conformance report is made for version 1.0 of an engine, and then version 1.1 is
+    installed. `alkstore-contract verify` rejects the report.
+    """
     (info,) = place.engine_home.glob("*.dist-info")
     shutil.rmtree(info)
     place.papers(version="1.1")
     refused(place, "fake-engine 1.0, not 1.1")
 
 
-def test_not_installed(place, report):
-    """`verify` rejects a report whose engine is not installed."""
+def test_a_report_for_an_uninstalled_engine_is_rejected(place, report):
+    """After a conformance report is made for an engine, the engine is uninstalled.
+    `alkstore-contract verify` rejects the report.
+    """
     shutil.rmtree(place.engine_home)
     refused(place, "no distribution 'fake-engine' is installed")
 
 
-def test_editable(place, report):
-    """`verify` rejects a report if the engine is now an editable installation."""
+def test_an_engine_that_is_now_editable_is_rejected(place, report):
+    """After a conformance report is made for an engine, the engine's installation is changed to
+    editable mode. `alkstore-contract verify` rejects the report.
+    """
     (info,) = place.engine_home.glob("*.dist-info")
     (info / "direct_url.json").write_text('{"url": "file:///x", "dir_info": {"editable": true}}')
     refused(place, "editable installation")
 
 
-def test_made_on_editable(place):
-    """`verify` rejects a report that was made on an editable installation, since it has
-    no digest.
+def test_a_report_made_on_an_editable_engine_is_rejected(place):
+    """A conformance report is made while an engine is installed in editable mode. Such a report
+    has no hash of the engine's files. `alkstore-contract verify` rejects that report even after
+    the engine is installed normally.
     """
     (info,) = place.engine_home.glob("*.dist-info")
     mark = info / "direct_url.json"
@@ -133,47 +147,63 @@ def test_made_on_editable(place):
     refused(place, "has no engine digest")
 
 
-def test_no_longer_pinned(place, report):
-    """`verify` rejects a report if the installed engine no longer pins core's version."""
+def test_an_engine_that_no_longer_pins_core_is_rejected(place, report):
+    """After a conformance report is made for an engine, the engine's dependency on
+    alkstore-core loses its version range. `alkstore-contract verify` rejects the report.
+    """
     place.papers(core="alkstore-core")
     refused(place, "does not pin the contract")
 
 
-def test_other_contract(place, report):
-    """`verify` rejects a report for another contract version than the engine implements."""
+def test_a_report_for_another_contract_version_is_rejected(place, report):
+    """A conformance report is edited to name contract version 0.7, but the installed engine
+    implements 0.6. `alkstore-contract verify` rejects the report, and names both versions.
+    """
     edit(report, lambda r: r["canonical"].update(contract="0.7"))
     _, said = place.cli("verify", report, check=1)
     assert "The report is for contract 0.7; the installed engine implements contract 0.6." in said
 
 
-def test_other_suite(place, report, tmp_path):
-    """`verify` rejects a report that was made by a different build of the suite."""
+def test_a_report_from_another_build_of_the_suite_is_rejected(place, report, tmp_path):
+    """After a conformance report is made for an engine, the contract suite is replaced by a
+    build with slightly different source code. `alkstore-contract verify` rejects the report.
+    """
     place.kit = install_kit(tmp_path / "other", SUITE + "\n# another\n")
     refused(place, "another suite than the installed alkstore-contract")
 
 
-def test_other_property(place, report, tmp_path):
-    """`verify` rejects a report if one of the suite's properties now has different cases."""
+def test_a_report_is_rejected_if_a_property_has_changed(place, report, tmp_path):
+    """After a conformance report is made for an engine, the inputs that one contract property
+    is checked with are changed. `alkstore-contract verify` rejects the report, and names that
+    property.
+    """
     place.kit = install_kit(tmp_path / "other", SUITE.replace("cases=(1, 2, 3)", "cases=(1, 2)"))
     assert "result of fake.second does not match" in place.cli("verify", report, check=1)[1]
 
 
-def test_missing_property(place, report, tmp_path):
-    """`verify` rejects a report that lacks one of the installed suite's properties."""
+def test_a_report_that_lacks_a_property_is_rejected(place, report, tmp_path):
+    """After a conformance report is made for an engine, a new property is added to the contract
+    suite. `alkstore-contract verify` rejects the report, and names the property that the report
+    lacks.
+    """
     more = '\n@prop("fake.new", decided="Names")\nasync def new(case):\n    """It is new."""\n'
     place.kit = install_kit(tmp_path / "other", SUITE + more)
     assert "The report lacks properties: fake.new." in place.cli("verify", report, check=1)[1]
 
 
-def test_unknown_property(place, report):
-    """`verify` rejects a report with a property that the installed suite does not have."""
+def test_a_report_with_an_unknown_property_is_rejected(place, report):
+    """A conformance report is edited to include a property that the installed contract suite
+    does not have. `alkstore-contract verify` rejects the report, and names that property.
+    """
     wrong = {"state": "held", "cases": 1, "source": "0"}
     edit(report, lambda r: r["canonical"]["outcomes"].update({"fake.gone": wrong}))
     assert "does not know: fake.gone" in place.cli("verify", report, check=1)[1]
 
 
-def test_not_conforming(place):
-    """`verify` rejects a report whose verdict is "incomplete"."""
+def test_a_report_of_an_incomplete_run_is_rejected(place):
+    """Only part of the contract suite is run, so the resulting report says "incomplete".
+    `alkstore-contract verify` rejects the report.
+    """
     place.run("--select", "fake", check=3)
     refused(place, "The report's verdict is incomplete.")
 
@@ -222,8 +252,8 @@ def test_edited_outcomes_are_rejected(place):
     ],
 )
 def test_a_file_that_is_not_a_report_is_rejected(tmp_path, text, why):
-    """`read` raises `ReportError` with a reason for a missing file, bad JSON or another
-    structure.
+    """`read` loads a conformance report from a file. If the file is missing, is not JSON or
+    lacks a report's structure, `read` raises a `ReportError` that gives the reason.
     """
     file = tmp_path / "x.json"
     file.write_text(text)
@@ -248,7 +278,9 @@ def test_a_file_that_is_not_a_report_is_rejected(tmp_path, text, why):
     ],
 )
 def test_a_malformed_report_field_is_named(report, where, value, why):
-    """`read` raises a `ReportError` that names a report's invalid field."""
+    """One field of a conformance report is given an invalid value. Loading the report with
+    `read` raises a `ReportError` that says where the invalid value is.
+    """
 
     def break_it(whole):
         part = whole["canonical"]
@@ -262,8 +294,9 @@ def test_a_malformed_report_field_is_named(report, where, value, why):
 
 
 def test_diff_names_the_changed_fields(place, report):
-    """`diff` prints nothing for two reports on the same code, and otherwise names each changed
-    field.
+    """`alkstore-contract diff` compares two conformance reports. It prints nothing if both come
+    from the same engine code. If the engine was broken between the two runs, it names the
+    fields that changed.
     """
     old = place.work / "old.json"
     shutil.copy(report, old)

@@ -123,8 +123,8 @@ async def scrape():
 
 
 def test_each_rule_fires_and_stays_quiet(promtool, tmp_path):
-    """Under promtool, each documented alert fires for a bad series and stays quiet for a healthy
-    one.
+    """The metrics page shows Prometheus alert rules. Under `promtool test rules`, each alert
+    fires on sample data that shows its problem, and stays quiet on healthy data.
     """
     assert {case[0] for case in CASES} == set(re.findall(r"alert: (\w+)", RULES))
     tests = [
@@ -151,5 +151,7 @@ def test_the_cases_use_real_series(scrape):
 
 
 def test_a_scrape_follows_the_conventions(promtool, scrape):
-    """`promtool check metrics` finds no problem in a real scrape."""
+    """Prometheus's linter, `promtool check metrics`, finds no problem in alkstore's real
+    metrics output.
+    """
     promtool("check", "metrics", text=scrape)

@@ -36,8 +36,9 @@ def demo(tmp_path, *options, directory=CENSUS):
 # CI also runs `make demo`, which uses SQLite.
 @pytest.mark.parametrize("engine", [pytest.param("sqlite", marks=pytest.mark.repeat), "postgres"])
 async def test_demo_counts_correctly_despite_a_killed_worker(engine, tmp_path, request):
-    """The census demo prints the right totals although its worker is killed, and its status-page
-    links show the jobs.
+    """The census demo counts source code with background jobs, and one of its workers is killed
+    during a job. The demo still prints the right totals, along with working links to its jobs
+    on the status page.
     """
     options = ["--url", request.getfixturevalue("postgres_url")] if engine == "postgres" else []
     ran = demo(tmp_path, *options)
@@ -66,8 +67,9 @@ async def test_demo_counts_correctly_despite_a_killed_worker(engine, tmp_path, r
 
 
 def test_demo_fails_without_once(tmp_path):
-    """If the `once` guard is removed from the census demo, the job of its killed worker is counted
-    twice, and the demo's own checks fail. This shows that the kill really repeats a job.
+    """The census demo kills a worker during a job, and relies on `current_job().once` to keep
+    the repeated job from adding its counts twice. With that call removed, the demo's checks of
+    its totals fail.
     """
     broken = shutil.copytree(CENSUS, tmp_path / "broken")
     source = (broken / "census.py").read_text()

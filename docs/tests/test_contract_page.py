@@ -26,7 +26,10 @@ def headings():
 
 
 def test_the_page_lists_every_property_and_requirement():
-    """The built properties page lists every property and every requirement of the specification."""
+    """The reference page of contract properties is built with its generated tables. It lists
+    every property of the conformance suite, and every requirement that the specification makes
+    of engines.
+    """
     text = with_tables(PAGE.read_text(encoding="utf-8"))
     assert [] == [id_ for id_ in manifest() if f"`{id_}`" not in text]
     assert [] == [item.wanted for item in BACKLOG if item.wanted not in text]
@@ -58,8 +61,9 @@ def test_the_backlog_is_complete():
 
 
 def test_an_unknown_property_in_the_backlog_is_an_error():
-    """`ids_of` raises `LookupError` for a backlog entry that names a property that does
-    not exist.
+    """`ids_of` looks up the contract properties that cover one of the specification's
+    requirements. It raises `LookupError` if the requirement names a property that does not
+    exist.
     """
     with pytest.raises(LookupError, match=r"no property 'queues\.gone'"):
         ids_of(Item(wanted="It is gone", shown_by=("queues.gone",)), list(manifest()))

@@ -148,7 +148,10 @@ async def waiting(database):
 
 
 async def test_a_worker_confirms_an_order(running, webhook):
-    """A posted order stays "placed" until a worker confirms it and calls the webhook once."""
+    """An order is posted to the FastAPI example application, and has the state "placed" while
+    no worker runs. Once a worker starts, the order becomes "confirmed" and is sent to a webhook
+    once.
+    """
     answer = running.client.post("/orders", json={"reference": "A-1", "item": "tea"})
     assert 201 == answer.status_code
     order = answer.json()["id"]
@@ -177,7 +180,9 @@ async def test_a_worker_confirms_an_order(running, webhook):
 
 
 async def test_refused_order_leaves_nothing(running, webhook):
-    """An order with a duplicate reference gets 409, and adds no job, event or webhook call."""
+    """Two orders with the same reference are posted to the FastAPI example application. The
+    second gets status 409, and causes no job, event or webhook call.
+    """
     first = running.client.post("/orders", json={"reference": "A-1", "item": "tea"})
     events = running.client.get("/events").json()
 

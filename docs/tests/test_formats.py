@@ -43,7 +43,10 @@ def documented(page) -> sqlite3.Connection:
 @each_format
 @pytest.mark.parametrize("adopted", [False, True])
 async def test_the_documented_ddl_matches_a_real_file(format_, page, adopted, tmp_path):
-    """A format page's DDL creates the same tables, indexes and marker as opening a store does."""
+    """The local key-value store and the local queue each have a page that documents their
+    SQLite file. Running a page's SQL creates the same tables, indexes and `meta` rows as
+    opening the real store does.
+    """
     path = tmp_path / format_.file
     if adopted:
         path.touch()
@@ -62,7 +65,10 @@ async def test_the_documented_ddl_matches_a_real_file(format_, page, adopted, tm
 
 @each_format
 def test_a_page_names_its_format_and_file(format_, page):
-    """Each format page has the format marker as its title, and mentions the file name."""
+    """The local key-value store and the local queue each have a page that documents their file
+    format. Each page has the format's identifier as its title, and mentions the database file's
+    name.
+    """
     text = (ROOT / "docs" / "reference" / page).read_text(encoding="utf-8")
     assert text.startswith(f"# {format_.marker}\n")
     assert format_.file in text

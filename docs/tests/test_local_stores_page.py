@@ -29,8 +29,8 @@ def test_each_documented_command_parses(line):
 
 
 def test_the_documented_binding_is_valid():
-    """The page on the local queue server shows an `export` line that configures the queue `jobs`.
-    `queue_binding` parses that variable, and returns the queue's URL.
+    """The page on the local queue server shows an environment variable that tells clients where
+    the queue `jobs` is. Given that variable, `queue_binding` returns the queue's URL.
     """
     (shown,) = re.findall(r"^export (\w+_BINDING=.+)$", SERVER.read_text(), re.MULTILINE)
     (assignment,) = shlex.split(shown)

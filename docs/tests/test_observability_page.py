@@ -27,8 +27,10 @@ def first_column(page, heading):
     }
 
 
-def test_log_events():
-    """The logs page lists exactly the events that core logs."""
+def test_the_log_events_page_lists_every_event():
+    """The reference page of log events lists exactly the event names that alkstore-core's
+    source code logs.
+    """
     source = "\n".join(path.read_text(encoding="utf-8") for path in CORE.rglob("*.py"))
     logged = set(re.findall(r'(?:events?|\.warn|\.warn_once)\(\s*f?"([a-z_.{}]+)"', source))
     logged.remove("queue.{change}")

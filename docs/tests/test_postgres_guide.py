@@ -73,8 +73,8 @@ async def test_query_copies_the_sequences(postgres_url):
 
 
 async def test_query_shows_sessions(postgres_url):
-    """The guide's session query lists the pool's and the listener's connections by application
-    name.
+    """A store is open on Postgres and listens on a channel. The Postgres guide's query for
+    alkstore's connections returns the application names "alkstore" and "alkstore listener".
     """
     (query,) = [query for query in QUERIES if "'alkstore%'" in query]
     connection = await asyncpg.connect(postgres_url)

@@ -19,9 +19,10 @@ def find(name, pattern):
     return re.search(pattern, (FOLDER / name).read_text(), flags=re.MULTILINE)[1]
 
 
-def test_the_files_agree():
-    """The Docker, systemd, Compose and Kubernetes examples agree on the worker's command, its
-    health port, and a stop timeout of `grace` plus 20 seconds.
+def test_the_deployment_examples_agree():
+    """The production guide's example files describe the same worker: its command and health
+    port match between files. The systemd, Compose and Kubernetes files all wait 20 seconds
+    longer for a shutdown than the worker's `grace` setting.
     """
     command = " ".join(json.loads(find("Dockerfile", r"^CMD (.+)")))
     assert command.startswith(find("shop-worker.service", r"^ExecStart=\S+/(.+)"))

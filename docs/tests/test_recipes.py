@@ -25,8 +25,8 @@ CHANGES = {
 
 @pytest.mark.parametrize(("line", "source"), [(at, body) for at, _, body in fences(PAGE, "python")])
 def test_each_recipe_runs_on_postgres(line, source, postgres_url, tmp_path):
-    """Each Python example on the recipes page also runs on Postgres, with only its store and its
-    primary key type changed.
+    """Each Python example on the recipes page is written for SQLite. It also runs on Postgres
+    once its store class and its SQL primary key type are replaced.
     """
     for old, new in CHANGES.items():
         source = source.replace(old, new)

@@ -91,7 +91,7 @@ def is_documented(name, listed):
 
 @pytest.mark.parametrize("module", MODULES)
 def test_every_exported_name_is_documented(module, listed):
-    """The reference has each name that a public module exports."""
+    """Each name that a public alkstore module exports appears in the API reference."""
     names = [f"{module}.{name}" for name in public(importlib.import_module(module))]
     assert names
     assert [] == [name for name in names if not is_documented(name, listed)]

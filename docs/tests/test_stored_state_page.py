@@ -31,8 +31,8 @@ def start_of(pattern):
 
 
 def test_the_page_lists_every_header():
-    """The stored-state page lists exactly the job headers that core's `stored_names` module
-    defines. These include all that the Celery package defines.
+    """The stored-state reference page lists exactly the job headers that core defines in
+    `stored_names`. Every header that alkstore's Celery package defines is among them.
     """
     assert listed("Headers") == defined(stored_names, "_HEADER")
     assert defined(celery_names, "_HEADER") <= listed("Headers")
@@ -42,8 +42,9 @@ def test_the_page_lists_every_header():
     ("heading", "module"), [("Records", stored_names), ("Celery", celery_names)]
 )
 def test_the_page_lists_every_record_key(heading, module):
-    """Each record key on the stored-state page starts with a key or prefix that a `stored_names`
-    module defines, and each such key or prefix is on the page.
+    """Core and the Celery package define the keys and key prefixes under which they store
+    records. The stored-state reference page lists all of them, and lists no key that the code
+    does not define.
     """
     starts = {start_of(each) for each in listed(heading)}
     whole = defined(module, "_KEY", "_FIELD")
@@ -54,9 +55,9 @@ def test_the_page_lists_every_record_key(heading, module):
     assert {each for each in prefixes if not any(s.startswith(each) for s in starts)} == set()
 
 
-def test_parts_of_keys():
-    """Keys of stored records can have a suffix after a job's ref or a checkpoint's name. The
-    stored-state page lists exactly the suffixes that `stored_names` defines.
+def test_the_page_lists_every_key_suffix():
+    """The key of a stored record can have a suffix after a job's id or a checkpoint's name. The
+    stored-state reference page lists exactly the suffixes that core defines in `stored_names`.
     """
     found = (re.fullmatch("(?:job|step)/REF/([a-z].*)", each) for each in listed("Records"))
     assert {start_of(each[1]) for each in found if each} == defined(stored_names, "_PART")
@@ -64,17 +65,18 @@ def test_parts_of_keys():
 
 
 def test_celery_uses_the_namespaces_that_core_and_the_page_expect():
-    """The Celery package has its own copies of two record key prefixes. One equals the prefix that
-    core defines, and the other equals the prefix that the stored-state page gives.
+    """The alkstore-celery package stores records under two key prefixes. The prefix for
+    parameters equals core's `PARAMETERS_PREFIX`. The prefix for its other records is the one
+    that the stored-state reference page gives.
     """
     prefix = stored_names.EXTENSION_PREFIX
     assert f"{prefix}{celery_names.PARAMETERS_NAMESPACE}/" == stored_names.PARAMETERS_PREFIX
     assert f"These keys follow `{prefix}{celery_names.NAMESPACE}/`." in PAGE
 
 
-def test_records_that_a_copy_leaves_out():
-    """The stored-state page says which record key prefixes are left out when a store is copied.
-    They are exactly those in `TRANSIENT`.
+def test_the_page_lists_the_records_that_a_copy_leaves_out():
+    """When a store is copied, records whose keys start with a prefix in `TRANSIENT` are left
+    out. The stored-state reference page lists exactly those prefixes.
     """
     sentence = re.search(r"A copy of a store leaves out (.*?)\. ", PAGE)[1]
     assert set(re.findall("`(.*?)`", sentence)) == set(TRANSIENT)

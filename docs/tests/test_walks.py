@@ -76,7 +76,9 @@ def test_each_framework_guide_works(page, tmp_path, request):
 
 
 def test_a_shell_syntax_error_is_reported(tmp_path):
-    """If a page's shell block has a syntax error, `walk` fails with the shell's message."""
+    """The test helper `walk` runs the shell blocks of a documentation page. If a block has a
+    syntax error, `walk` fails with the shell's error message.
+    """
     page = tmp_path / "page.md"
     page.write_text("# A page\n\n```bash\nif true\n```\n")
     with pytest.raises(AssertionError, match="syntax error"):
@@ -84,9 +86,10 @@ def test_a_shell_syntax_error_is_reported(tmp_path):
 
 
 @pytest.mark.parametrize("page", INSTALLING, ids=lambda page: page.stem)
-def test_framework_installs(page):
-    """Each framework guide installs alkstore from a checkout, and names only packages and extras
-    that the test environment has.
+def test_framework_guides_install_from_a_checkout(page):
+    """The `pip install` commands in each framework guide take alkstore from a checkout, not
+    from PyPI. Every package that they name is installed in the test environment, and offers the
+    extras that they ask for.
     """
     lines = [
         line

@@ -133,7 +133,9 @@ def run(python, code):
 
 @each_distribution
 def test_wheel_has_its_package_and_licence(house, name):
-    """A wheel contains its import package with py.typed, its licence, and no tests."""
+    """Each alkstore package's wheel contains its Python package, a `py.typed` marker and the
+    MIT licence. It contains no tests.
+    """
     package = name.replace("-", "_")
     with zipfile.ZipFile(wheel(house, name)) as archive:
         names = archive.namelist()
@@ -149,7 +151,9 @@ def test_wheel_has_its_package_and_licence(house, name):
 
 @each_distribution
 def test_wheel_has_every_source_file(house, name):
-    """A wheel contains every file under its `src`, including templates and style sheets."""
+    """Each alkstore package's wheel contains every file in that package's `src` directory,
+    including templates and style sheets.
+    """
     source = ROOT / next(m for m, p in PROJECTS.items() if p["name"] == name) / "src"
     files = {p.relative_to(source).as_posix() for p in source.rglob("*") if p.is_file()}
     with zipfile.ZipFile(wheel(house, name)) as archive:
@@ -157,8 +161,10 @@ def test_wheel_has_every_source_file(house, name):
 
 
 @each_distribution
-def test_sdist(house, name):
-    """A source distribution holds sources, tests, licence and changelog, and no bytecode."""
+def test_sdist_has_sources_tests_and_licence(house, name):
+    """Each alkstore package's source distribution contains its sources, tests, licence and
+    changelog. It contains no `.pyc` files.
+    """
     root = f"{name.replace('-', '_')}-{MEMBERS[name]['version']}"
     with tarfile.open(house / f"{root}.tar.gz") as archive:
         names = archive.getnames()
@@ -171,7 +177,9 @@ def test_sdist(house, name):
 
 @each_distribution
 def test_wheel_installs_alone(alone, name):
-    """A wheel installs with exactly the expected dependencies, and imports without a warning."""
+    """Each alkstore wheel is installed into its own empty environment. It brings in exactly the
+    expected dependencies, and its package can then be imported.
+    """
     python = alone(name)
     uv("pip", "check", "--quiet", "--python", python)
     listing = "from importlib.metadata import distributions as d\nfor x in d(): print(x.name)"
