@@ -62,9 +62,10 @@ def test_distributions_share_one_version():
 
 
 @each_member
-def test_pins(member):
-    """A package that uses core's internal `sql` extra requires exactly core's current version.
-    Other requirements between alkstore packages allow any patch release of that version.
+def test_packages_pin_each_other_to_the_current_version(member):
+    """An alkstore package that uses the internal `sql` extra of alkstore-core requires exactly the
+    current version of alkstore-core. Every other requirement between alkstore packages allows any
+    patch release of the current minor version.
     """
     core = Version(PROJECTS[ROOT / "packages/core"]["version"])
     minor = SpecifierSet(f">={core.major}.{core.minor}.0,<{core.major}.{core.minor + 1}")
@@ -77,8 +78,8 @@ def test_pins(member):
 
 
 @each_member
-def test_needs_core(member):
-    """Every distribution but core itself requires core."""
+def test_every_other_distribution_requires_core(member):
+    """Every other distribution in the repository lists alkstore-core as a requirement."""
     project = PROJECTS[member]
     needed = {Requirement(r).name for r in project.get("dependencies", [])}
     core = {"alkstore-core"}
@@ -106,14 +107,17 @@ def test_each_distribution_has_the_standard_layout(member):
 
 @each_member
 def test_changelog_fragments_have_valid_names(member):
-    """Each changelog fragment's name has an issue number or `+name`, and a known type of change."""
+    """Each file in a package's `changelog.d` folder has a name that towncrier accepts. The name
+    starts with an issue number, or with `+` and a label, and continues with a configured type of
+    change such as `bugfix`.
+    """
     kinds = "|".join(t["directory"] for t in ROOT_PROJECT["tool"]["towncrier"]["type"])
     for fragment in (member / "changelog.d").glob("[!.]*"):
         assert re.fullmatch(rf"(\d+|\+[\w-]+)\.({kinds})(\.\d+)?\.md", fragment.name)
 
 
 @each_member
-def test_known_to_tools(member):
+def test_each_package_is_known_to_the_development_tools(member):
     """Each package in the workspace is listed in the configuration of uv, mypy, import-linter,
     coverage and tox.
     """
@@ -131,16 +135,18 @@ def test_known_to_tools(member):
     ]
 
 
-def test_every_member_is_published():
-    """The release workflow has an upload job for each distribution."""
+def test_every_distribution_is_published():
+    """GitHub's release workflow has an upload job for each distribution in the repository."""
     workflow = (ROOT / ".github/workflows/release.yml").read_text()
     projects = re.search(r"project: \[(.*)\]", workflow)[1].split(", ")
     assert NAMES == {f"alkstore-{project}" for project in projects}
 
 
 @each_python
-def test_lock_covers(python):
-    """Each declared requirement is in the lock file, at a version that satisfies it."""
+def test_the_lock_file_satisfies_every_requirement(python):
+    """Each third-party requirement that the repository declares is pinned in the dependency lock
+    file, at a version that satisfies the requirement.
+    """
     versions = locked(python)
     for requirement in declared():
         version = versions[canonicalize_name(requirement.name)]
@@ -150,8 +156,10 @@ def test_lock_covers(python):
         )
 
 
-def test_lock_names_no_index():
-    """The lock file contains no URL, path or workspace member, and has a hash for each pin."""
+def test_the_lock_file_has_hashes_and_no_locations():
+    """The dependency lock file has a hash for each pinned package. It contains no URLs and no
+    paths, and pins none of alkstore's own packages.
+    """
     text = LOCK.read_text()
     assert "/" not in text
     assert "@" not in text
@@ -175,9 +183,9 @@ def test_no_assertion_is_a_bare_conditional():
     assert not found, "put the conditional in parentheses and compare its value"
 
 
-def test_a_failed_lint_environment_fails_the_total(tmp_path, monkeypatch, capsys):
-    """If a tox environment without tests fails, the CI summary exits with 1 although all tests
-    passed.
+def test_a_failed_lint_environment_fails_the_ci_summary(tmp_path, monkeypatch, capsys):
+    """In a CI run, all tests pass, but tox's `lint` environment fails. The script that sums up the
+    run's results exits with status 1.
     """
     leg, result = tmp_path / "core.xml", tmp_path / "result.json"
     leg.write_text('<testsuites><testsuite tests="3" failures="0" errors="0"/></testsuites>')
@@ -189,8 +197,10 @@ def test_a_failed_lint_environment_fails_the_total(tmp_path, monkeypatch, capsys
     assert "3 passed, 0 failed" == capsys.readouterr().out.splitlines()[-1]
 
 
-def test_total_names_what_was_left_out(tmp_path, monkeypatch, capsys):
-    """The CI summary lists skipped tests and environments, and still exits with 0."""
+def test_the_ci_summary_lists_what_was_skipped(tmp_path, monkeypatch, capsys):
+    """A CI run skips one test and one tox environment. The script that sums up the run's results
+    lists both as left out, and still exits with status 0.
+    """
     case = '<testcase><skipped message="install it"/></testcase>'
     (tmp_path / "a.xml").write_text(f'<testsuite tests="2" skipped="1">{case}</testsuite>')
     skipped = {"core-py314": {"result": {"success": True, "skipped": True}}}
@@ -200,9 +210,10 @@ def test_total_names_what_was_left_out(tmp_path, monkeypatch, capsys):
     assert "Left out: install it (1 tests)\nLeft out: core-py314: " in capsys.readouterr().out
 
 
-def test_tasks_are_created_in_one_place():
-    """Only `support.spawning` calls `create_task` or `ensure_future`, because it is safe under
-    asyncio's eager task factory. Code that runs on alkstore's own event loops is exempt.
+def test_asyncio_tasks_are_created_in_one_place():
+    """The source of alkstore calls `create_task` or `ensure_future` only in `spawning.py`, whose
+    helpers are safe if an application uses asyncio's eager task factory. Code that runs on
+    alkstore's own event loops is exempt.
     """
     found = {
         path.name

@@ -67,8 +67,9 @@ def test_a_chord_sends_its_body_once(rig):
 
 
 def test_a_publish_signal_needs_no_second_connection(postgres_url, rigs):
-    """With a pool of one connection, an `after_task_publish` receiver can use the backend while a
-    chord's body is being sent.
+    """Celery's result backend has a pool of only one database connection. While the backend sends a
+    chord's body, an `after_task_publish` receiver reads and stores a task's state. The receiver
+    gets the connection, and the body is sent.
     """
     rig = rigs(f"{postgres_url}?pool_size=1", settings={"result_backend_max_retries": 0})
     backend = rig.app.backend
@@ -89,8 +90,9 @@ def test_a_publish_signal_needs_no_second_connection(postgres_url, rigs):
 @pytest.mark.parametrize("broker", [{}, {"broker_url": "memory://"}])
 @pytest.mark.parametrize("fails", [False, True])
 def test_application_code_runs_without_the_write_lock(tmp_path, rigs, request, broker, fails):
-    """While a chord completes, signal receivers, routers, serializers and errbacks run without
-    SQLite's write lock held.
+    """Completing a Celery chord calls application code, such as serializers and errbacks. SQLite's
+    write lock is free during each of those calls, which leaves the application able to write to the
+    same database.
     """
     free, locked = set(), set()
 
@@ -135,8 +137,9 @@ def test_application_code_runs_without_the_write_lock(tmp_path, rigs, request, b
 
 
 def test_only_one_of_two_racing_senders_commits_a_chord_body(rig):
-    """Two runs of a chord's last header task race to send the chord's body, which is itself a
-    chord. Only the faster run's messages and chord state are stored.
+    """A chord's last header task is run twice, and both runs try to send the chord's body. That
+    body is itself a chord with two header tasks. Only one run's sends are committed, so two
+    messages are queued instead of four.
     """
     backend, overtaken = rig.app.backend, []
 
@@ -160,7 +163,8 @@ def test_only_one_of_two_racing_senders_commits_a_chord_body(rig):
 
 
 def test_another_broker_gets_the_body_once(url, rigs, monkeypatch):
-    """With a broker other than alkstore, two concurrent runs of a chord's last task send the body
+    """Celery uses alkstore as its result backend, but has another broker. A chord's last header
+    task is recorded as finished by two threads at the same time. The chord's body is sent only
     once.
     """
     rig = rigs(url, settings={"broker_url": "memory://"})
@@ -174,8 +178,9 @@ def test_another_broker_gets_the_body_once(url, rigs, monkeypatch):
 
 
 def test_a_nested_group_does_not_shrink_its_chord(rig):
-    """A chord's size is set to 3 and then to 2, as a nested group can cause. The chord's body is
-    still sent with the results of all three header tasks.
+    """Celery tells the result backend that a chord has three header tasks, and then that it has
+    two, as can happen with a nested group. The backend keeps the larger size, and sends the chord's
+    body with all three results.
     """
     for size in (3, 2):
         rig.app.backend.set_chord_size("g", size)
@@ -204,16 +209,19 @@ def exit_now():
 
 
 def test_a_body_that_cannot_be_sent_fails(url, rigs):
-    """If a chord's body cannot be serialized, its result holds the `EncodeError`."""
+    """A chord's header task returns a set, which cannot be encoded as JSON in the message for the
+    chord's body. The body's result then holds an `EncodeError`.
+    """
     rig = rigs(url, settings={"result_serializer": "pickle"})
     rig.app.backend.set_chord_size("g", 1)
     finish(rig, 0, {1, 2})
     assert EncodeError.__name__ in str(rig.app.AsyncResult("body").result)
 
 
-def test_a_slow_chord_keeps_its_parts(rig, monkeypatch):
-    """One header task of a chord finishes a day after two others. The stored results of the earlier
-    tasks are written again, so that they do not expire before the chord completes.
+def test_a_slow_chord_renews_its_stored_results(rig, monkeypatch):
+    """Two header tasks of a chord finish, and a third finishes a day later. Recording the third
+    also rewrites the first task's stored result, so that it does not expire while the chord is
+    still waiting.
     """
 
     def version():

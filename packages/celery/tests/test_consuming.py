@@ -28,7 +28,9 @@ def use_deliveries(rig, *errors):
 
 
 def test_requeues_back_off(rig):
-    """A message that is requeued on its eighth delivery waits 128 seconds, as the delay doubles."""
+    """The delay before a requeued Celery message is delivered again doubles with each delivery. A
+    message that is requeued on its eighth delivery waits 128 seconds.
+    """
     rig.send("echo", 1)
     use_deliveries(rig, *[None] * 7)
     before = rig.store.now()
@@ -39,9 +41,10 @@ def test_requeues_back_off(rig):
 
 @pytest.mark.parametrize("crashed", [False, True])
 def test_a_last_delivery_is_alone_only_after_a_crash(url, rigs, monkeypatch, crashed):
-    """A message is delivered for the last time that `max_deliveries` allows. If its previous
-    delivery ended in a crash, the consumer claims no other message until this one is acknowledged.
-    If that delivery ended in a requeue, the consumer keeps claiming.
+    """A consumer receives a Celery message for the last time that `max_deliveries` allows. If the
+    previous delivery ended in a crash, the consumer claims nothing else until it has acknowledged
+    this message, so that a different task cannot crash that last try. If the previous delivery
+    ended in a requeue, the consumer claims other messages as usual.
     """
     monkeypatch.setattr("alkstore_celery._feeder.ISOLATION_S", 10 * PATIENCE)
     rig, messages = rigs(url, max_deliveries=3), []
@@ -61,10 +64,10 @@ def test_a_last_delivery_is_alone_only_after_a_crash(url, rigs, monkeypatch, cra
 
 
 @slow
-def test_dead_messages_fail_their_canvases(postgres_url, rigs):
-    """Celery messages become dead because they keep crashing or being requeued, are rejected, or
-    name an unknown task. For each, the worker logs one error, calls the task's errback once, and
-    fails any chain or chord that it is part of.
+def test_dead_messages_fail_their_chains_and_chords(postgres_url, rigs):
+    """Several Celery messages become dead for different reasons, such as repeated crashes or an
+    unknown task name. A worker calls each task's errback once, and fails any chain or chord that
+    the task belongs to.
     """
     rig = rigs(postgres_url, max_deliveries=2)
 
@@ -93,10 +96,10 @@ def test_dead_messages_fail_their_canvases(postgres_url, rigs):
         assert 1 == len(rig.runs(f"errback-{name}")), name
 
 
-def test_another_worker_finishes_an_interrupted_death_report(url, rigs, monkeypatch, caplog):
-    """A chord's header task is dead, and a worker exits while it records that failure under a lock.
-    Another worker does nothing while the lock exists. Once the lock is gone, it fails the chord
-    with `ChordError`.
+def test_another_worker_fails_a_chord_after_the_first_exits(url, rigs, monkeypatch, caplog):
+    """The message of a chord's header task is dead. A worker takes a lock in order to fail the
+    chord, but exits halfway. A second worker leaves the chord alone while that lock exists, and
+    fails it with `ChordError` once the lock is gone.
     """
     rig = rigs(url, max_deliveries=1)
     result = chord([rig.sig("echo", 1)], rig.sig("echo")).delay()
@@ -125,9 +128,9 @@ def test_another_worker_finishes_an_interrupted_death_report(url, rigs, monkeypa
 
 @pytest.mark.parametrize(("error", "unreported"), [(KeyError, 0), (OperationalError, 1)])
 def test_errbacks_are_repeated_only_after_an_outage(rigs, tmp_path, monkeypatch, error, unreported):
-    """A worker calls the errbacks of a task whose message is dead, and the call raises. After an
-    `OperationalError`, which signals an outage, the errbacks are left to be tried again. After a
-    `KeyError`, they are not.
+    """A Celery message is dead, and a worker gets an exception while it calls that task's errbacks.
+    If the exception is an `OperationalError`, which signals an outage, the errbacks remain due for
+    another try. If it is a `KeyError`, they are not tried again.
     """
     rig = rigs(f"sqlite:///{tmp_path}/app.db", max_deliveries=1)
     result = rig.send("echo", 1, link_error=rig.sig("echo"))
@@ -165,8 +168,9 @@ def test_a_requeue_at_shutdown_is_not_counted(postgres_url, rigs):
 @slow
 @pytest.mark.parametrize("pool", ["threads", "solo", "gevent"])
 def test_a_task_is_acknowledged_before_it_starts(postgres_url, rigs, pool):
-    """A task without `acks_late` suspends its whole worker process as soon as it starts. Its
-    message has already been acknowledged and deleted by then.
+    """Without `acks_late`, a Celery worker must acknowledge a message before it starts the task.
+    Here the task suspends the whole worker process as soon as it starts. The task's message is
+    already gone from the queue by then.
     """
     rig = rigs(postgres_url)
     rig.app.send_task("freeze")
@@ -176,9 +180,10 @@ def test_a_task_is_acknowledged_before_it_starts(postgres_url, rigs, pool):
 
 
 @slow
-def test_a_prefetched_task_that_was_lost_does_not_run(postgres_url, rigs):
-    """If another worker claims a prefetched message while the first worker is frozen, the first
-    worker does not run it after resuming.
+def test_a_prefetched_task_that_another_worker_took_does_not_run(postgres_url, rigs):
+    """A Celery worker prefetches a message, and is then suspended until its claim expires. A second
+    worker claims and acknowledges the message. When the first worker resumes, it does not run that
+    task.
     """
     rig = rigs(postgres_url, visibility_timeout=2)
     first = rig.app.send_task("freeze")
@@ -197,8 +202,10 @@ def test_a_prefetched_task_that_was_lost_does_not_run(postgres_url, rigs):
 
 @slow
 @pytest.mark.parametrize("pool", ["prefork", "gevent"])
-def test_disable_prefetch(postgres_url, rigs, pool):
-    """With `worker_disable_prefetch`, a worker claims a message only when it has a free slot."""
+def test_disable_prefetch_claims_only_for_a_free_slot(postgres_url, rigs, pool):
+    """With `worker_disable_prefetch`, a Celery worker claims a message only when it has a free slot
+    to run the task.
+    """
     rig = rigs(postgres_url, settings={"worker_disable_prefetch": True})
     for name in "abcd":
         rig.app.send_task("occupy", (name,))
@@ -213,8 +220,9 @@ def test_disable_prefetch(postgres_url, rigs, pool):
 
 @slow
 def test_an_eta_in_the_worker_occupies_no_slot(postgres_url, rigs):
-    """With `worker_disable_prefetch`, a worker receives three tasks whose ETA is far off and has no
-    time zone, so they wait in the worker. A fourth task without an ETA still runs.
+    """A Celery task whose ETA has no time zone waits in a worker's memory instead of in the
+    database. With `worker_disable_prefetch`, three such tasks that are far from due do not use up
+    the worker's slots: a fourth task without an ETA still runs.
     """
     rig = rigs(postgres_url, settings={"worker_disable_prefetch": True})
     for _ in range(3):

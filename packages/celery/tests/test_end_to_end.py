@@ -74,9 +74,10 @@ def test_an_application_runs_unchanged(request, tmp_path, rigs, database, pool):
 
 
 @slow
-def test_time_limits_beat_and_replaced_processes(postgres_url, rigs):
-    """On a prefork worker, time limits apply, replacement processes store results, and beat sends
-    tasks.
+def test_prefork_supports_time_limits_beat_and_replaced_processes(postgres_url, rigs):
+    """A prefork Celery worker runs with `--beat`, and replaces each child process after two tasks.
+    A task that exceeds its time limit fails with `TimeLimitExceeded`. Later tasks still return
+    their results, and beat's periodic task keeps running.
     """
     schedule = {"tick": {"task": "note", "args": ["tick"], "schedule": 1}}
     rig = rigs(postgres_url, settings={"beat_schedule": schedule})
@@ -107,8 +108,10 @@ def test_a_new_worker_learns_of_revoked_tasks(postgres_url, rigs):
     until(new_worker_knows)
 
 
-def test_prefork_on_sqlite_names_the_remedy(tmp_path, rigs, capfd):
-    """A prefork worker on SQLite exits before it takes a message, and suggests `--pool=threads`."""
+def test_prefork_on_sqlite_exits_and_suggests_threads(tmp_path, rigs, capfd):
+    """A Celery worker is started with the prefork pool on SQLite, whose locks do not survive a
+    fork. It exits with status 1 before it claims a message, and suggests `--pool=threads`.
+    """
     rig = rigs(f"sqlite:///{tmp_path}/a.db")
     rig.send("echo", time.time())
     assert 1 == rig.start("prefork").wait(PATIENCE)

@@ -21,9 +21,9 @@ from alkstore_core.worker._loop.reporting import external
 
 @pytest.mark.parametrize("fate", ["succeeded", "running", "retried"])
 def test_a_lost_task_that_turns_up_is_not_redriven(shop, fate):
-    """A task is recorded as lost because its worker seems dead, and an operator prepares to redrive
-    it. Before the operator confirms, the task turns out to have succeeded, to be running or to have
-    been retried. The redrive skips it.
+    """A Celery task is recorded as lost because its worker seems dead, and an operator prepares to
+    redrive it. Before the operator confirms, the worker turns out to be alive: for example, it
+    reports that the task succeeded. The redrive then skips the task.
     """
     job, ref = acknowledged(shop)
     keep(shop, job, ref, error=external.LOST)
@@ -41,9 +41,9 @@ def test_a_lost_task_that_turns_up_is_not_redriven(shop, fate):
 
 
 def test_a_delayed_report_of_a_lost_task_keeps_its_real_outcome(rig, monkeypatch):
-    """One worker stalls, and a second concludes that the first one's task is lost. Before the
-    second saves that conclusion, the first resumes and records a success. The task stays recorded
-    as succeeded.
+    """A Celery worker stalls while it runs a task, and a second worker concludes that the task is
+    lost. Before the second worker saves that conclusion, the stalled worker resumes and records a
+    success. The task stays recorded as succeeded.
     """
     monkeypatch.setattr(external, "RENEW_S", 0)
     as_worker(rig, "put_records", [])
@@ -66,9 +66,9 @@ def test_a_delayed_report_of_a_lost_task_keeps_its_real_outcome(rig, monkeypatch
 
 
 def test_the_task_of_a_killed_worker_becomes_dead(rig, command, monkeypatch):
-    """A worker is killed after it acknowledged and started a task. Another worker records that task
-    as failed, and an operator can redrive it. Tasks that are unacknowledged, finished or on a live
-    worker keep their states.
+    """A Celery worker acknowledges and starts a task, and is then killed. Another worker notices,
+    and records the task as dead, so that an operator can redrive it. A task that is running on the
+    surviving worker is not affected.
     """
     monkeypatch.setattr(external, "RENEW_S", 0)
     as_worker(rig, "put_records", [])
@@ -101,10 +101,11 @@ def test_the_task_of_a_killed_worker_becomes_dead(rig, command, monkeypatch):
 
 @pytest.mark.parametrize("is_lost", [False, True])
 @pytest.mark.parametrize("tool", ["search --task echo --redrive --yes", "dead redrive celery 1"])
-def test_a_redriven_task_counts_once_for_its_chord(shop, command, tool, is_lost):
-    """An operator redrives a chord's header task. If the task was lost when its worker died, the
-    new message still belongs to the chord. If the task had failed, the new message is detached from
-    the chord, and the command prints a warning.
+def test_a_redriven_task_stays_in_its_chord_only_if_it_was_lost(shop, command, tool, is_lost):
+    """An operator redrives a chord's header task. If the task's worker died before it recorded an
+    outcome, the new message still belongs to the chord. If the task had failed, the chord has
+    already counted it, so the new message is detached from the chord and the operator gets a
+    warning.
     """
     chord([shop.sig("echo", 1)], shop.sig("echo")).delay()
     job, _ = acknowledged(shop)
@@ -115,9 +116,9 @@ def test_a_redriven_task_counts_once_for_its_chord(shop, command, tool, is_lost)
 
 
 def test_a_task_is_lost_after_four_spaced_writable_checks(shop, monkeypatch):
-    """A worker stops renewing its record of a running task. The fourth call of `take_lost` reports
-    the task as lost. Calls that cannot write to the database, or that come before the check
-    interval has passed, are not counted.
+    """A worker stops renewing the database record that says that it is running a task. `take_lost`,
+    the periodic check for such records, reports the task as lost on its fourth call. A call does
+    not count if it cannot write to the database, or if it comes too soon after the previous one.
     """
     job, records = acknowledged(shop)[0], Records(shop.store.wrapped)
     as_worker(shop, "put_records", [started_record(job)._replace(ttl=3600)])
@@ -131,9 +132,9 @@ def test_a_task_is_lost_after_four_spaced_writable_checks(shop, monkeypatch):
 
 
 def test_unsaved_outcomes_are_bounded(shop, monkeypatch, caplog):
-    """A worker buffers the outcomes of finished tasks until its next write. Once the buffer exceeds
-    `MAX_UNSAVED_BYTES`, it drops further outcomes and logs how many. After the write, it accepts
-    outcomes again.
+    """A worker keeps the outcomes of finished tasks in a buffer until it next saves them to the
+    database. Once the buffer exceeds `MAX_UNSAVED_BYTES`, the worker drops further outcomes and
+    logs how many. After the buffer is saved, new outcomes are kept again.
     """
     monkeypatch.setattr(external, "MAX_UNSAVED_BYTES", 0)
     shop.send("echo", 1)

@@ -29,9 +29,9 @@ def is_revoked(rig, job):
 
 
 def test_actions_that_cannot_work_say_why(shop, command, monkeypatch):
-    """An operator tries to rerun a pickled Celery task that has a callback, to pause one task
-    instead of its queue, or to cancel a task without alkstore-celery installed. Each attempt is
-    refused with an explanation.
+    """An operator asks for an action that cannot work on a Celery task, such as pausing one task
+    instead of its whole queue. The action is refused with an explanation, and the queue is left as
+    it was.
     """
     fleet = SyncFleet(shop.store)
     alone = shop.send("echo", 1, serializer="pickle")
@@ -51,8 +51,9 @@ def test_actions_that_cannot_work_say_why(shop, command, monkeypatch):
 
 
 def test_a_redrive_clears_an_earlier_revoke_and_expiry(rig, command):
-    """A Celery task with `expires` is revoked, dies and is then redriven. The new message has the
-    same task id and no expiry, and the old revoke does not apply to it. Revoking the id again does.
+    """A Celery task with `expires` is revoked, becomes dead and is then redriven. The new message
+    has the same task id and no expiry, and the earlier revoke does not apply to it. A new revoke of
+    that id does apply.
     """
     fleet, sent = SyncFleet(rig.store), rig.send("echo", 1, expires=60)
     handle = rig.queue.claim_one("w")
@@ -90,9 +91,9 @@ def test_a_revoke_after_a_redrive_allows_for_an_operators_clock(shop, monkeypatc
 
 @pytest.mark.parametrize("state", ["pending", None])
 def test_a_cancel_of_pending_tasks_spares_retries(rig, state):
-    """A Celery task is cancelled while a worker has prefetched it, and later sends a retry with the
-    same id. `cancel_matching(state="pending")` revokes only the prefetched message. Without
-    `state`, the retry is revoked too.
+    """An operator cancels a Celery task whose message a worker has prefetched. A retry with the
+    same task id is sent afterwards. If `cancel_matching` was limited to `state="pending"`, only the
+    prefetched message is revoked. Without that limit, the retry is revoked too.
     """
     as_worker(rig, "put_records", [])
     sent, held = rig.send("echo", 1), rig.queue.claim_one(WORKER).job
@@ -104,7 +105,10 @@ def test_a_cancel_of_pending_tasks_spares_retries(rig, state):
 
 
 def test_a_worker_skips_any_number_of_revoked_tasks():
-    """Skipping more revoked tasks than the recursion limit in a row does not overflow the stack."""
+    """Celery recurses once for each revoked task that is waiting for a slot in a worker's pool.
+    With alkstore's replacement for that code, a worker skips as many such tasks as Python's
+    recursion limit, and then starts the next task.
+    """
     slots, started = LaxBoundedSemaphore(1), []
     release = _worker._without_recursion(slots.release)
     slots.acquire(started.append, "first")
@@ -117,9 +121,10 @@ def test_a_worker_skips_any_number_of_revoked_tasks():
 
 
 def test_actions_allow_for_older_workers(rig):
-    """A Celery queue is served by workers of an older alkstore release. `run_now_matching` removes
-    a delayed task's ETA from the message itself. Cancelling a message that such a worker has
-    claimed raises an error that suggests `celery control revoke`.
+    """A Celery queue is served by workers of an older alkstore release. "Run now" removes a delayed
+    task's ETA from the message itself, so that those workers do not wait for it. Once such a worker
+    has claimed the message, cancelling the task raises an error that suggests
+    `celery control revoke`.
     """
     fleet, records = SyncFleet(rig.store), Records(rig.store.wrapped)
     rig.send("echo", 1, countdown=3600)
@@ -182,7 +187,10 @@ def test_actions_distinguish_jobs_with_the_same_id(shop, command):
 
 
 def test_concurrent_actions_leave_one_message(rig):
-    """Of several concurrent redrives or run-nows of one task, only one takes effect."""
+    """Three concurrent calls redrive the same dead Celery task, and three others ask to run the
+    same delayed task now. Afterwards, the queue holds exactly one message for each of the two
+    tasks.
+    """
     keep(rig, *acknowledged(rig))
     rig.send("echo", 2, countdown=3600)
     redrive, (delayed,) = plan(rig, "redrive"), rig.queue.jobs()
@@ -199,9 +207,9 @@ def test_concurrent_actions_leave_one_message(rig):
 
 @pytest.mark.slow
 def test_an_operator_controls_the_tasks_of_a_real_worker(url, rigs, command):
-    """An operator uses `Fleet` while a real Celery worker runs. Searches show each task's current
-    state, and cancelled tasks do not run. Run-now, redrive and rerun each make the worker run the
-    chosen task.
+    """While a real Celery worker runs, an operator acts on its tasks through alkstore's `Fleet`
+    API. Tasks that the operator cancels do not run. The worker does run the tasks that the operator
+    redrives, reruns or asks to run now.
     """
     rig = rigs(url, keep_finished="1h")
     fleet, sig = SyncFleet(rig.store), rig.sig

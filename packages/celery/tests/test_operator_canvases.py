@@ -15,8 +15,9 @@ from alkstore_core.sync import SyncFleet
 
 
 def test_cancel_and_redrive_warn_about_chains_and_chords(rigs, tmp_path, capsys):
-    """Cancelling a Celery task that is part of a chain or a chord's header prints a warning that
-    the later tasks will not run. Redriving a task calls for a warning only if a chord waits for it.
+    """Cancelling a Celery task that is part of a chain or of a chord's header prints a warning that
+    the later tasks will not run. A redrive has a warning too, but only for a task that a chord
+    waits for.
     """
     shop = rigs(f"sqlite:///{tmp_path}/app.db")
 
@@ -50,9 +51,10 @@ def test_cancel_and_redrive_warn_about_chains_and_chords(rigs, tmp_path, capsys)
 
 @pytest.mark.slow
 def test_a_redrive_completes_a_chord_only_if_it_has_not_failed(rigs, tmp_path, capsys):
-    """With Celery's own database result backend, a header task fails in each of two chords and is
-    redriven. The chord that was still waiting for another task runs its body. The chord that
-    already had a `ChordError` does not.
+    """Two chords use Celery's own database result backend, and each has a header task that fails
+    and is redriven. The first chord had no other task left, so it failed with `ChordError` before
+    the redrive, and its body never runs. The second was still waiting for a slow task, and its body
+    runs.
     """
     settings = {"result_backend": f"db+sqlite:///{tmp_path}/results.db"}
     settings["result_chord_retry_interval"] = 0.1

@@ -67,8 +67,9 @@ def test_arguments_are_real_unless_redacted_or_pickled(shop):
 
 
 def test_a_redacted_argument_is_neither_printed_nor_matched(shop, command):
-    """`alkstore search` and `alkstore jobs` neither print nor match a redacted argument or the
-    encoded message body.
+    """A Celery task is sent with `argsrepr`, which hides a secret argument. `alkstore search` and
+    `alkstore jobs` print neither the secret nor the encoded message body that contains it. A text
+    search for either finds no job.
     """
     sent = shop.app.send_task("pay", ["secret"], {"order": 4711}, argsrepr="(***)")
     body = json.loads(shop.queue.jobs()[0].payload)["body"]
@@ -92,10 +93,10 @@ def test_json_output_has_the_stored_message(shop, command):
     assert sent.id in command(shop, f"run-now celery {job['id']}")
 
 
-def test_counts_do_not_load_held_messages(rig):
-    """Celery workers hold 30 messages of 100 KB each. `Fleet.stats` counts those that are only
-    prefetched as ready and the others as processing, and uses less than half the memory that all
-    the payloads would take.
+def test_counting_claimed_messages_does_not_load_their_payloads(rig):
+    """Celery workers have claimed 30 messages of 100 KB each, and have started only some of them.
+    `Fleet.stats` counts the unstarted messages as ready, and the started ones as processing. It
+    does so without loading all the payloads: its peak memory stays below half their total size.
     """
     for _ in range(30):
         rig.send("echo", "x" * 100_000)
@@ -161,8 +162,8 @@ def test_retries_stay_redacted(shop):
 
 
 def test_a_retry_shows_its_attempts_and_error(shop, command):
-    """The job that `task.retry` sends shows the earlier attempts and the error that caused the
-    retry.
+    """A Celery task fails for the second time and calls `retry` with the exception. `Fleet.search`
+    shows the queued retry with two attempts and the text of that exception.
     """
     task = shop.app.tasks["echo"]
     task.push_request(id="x", args=[1], kwargs={}, retries=1, called_directly=False)
@@ -213,8 +214,9 @@ def test_retries_are_not_shown_as_crashes(shop, state):
 
 
 def test_reading_a_call_runs_no_decoder_of_the_application(shop, monkeypatch):
-    """Reading a message's arguments for display does not call the application's custom JSON
-    decoders.
+    """An application has registered its own JSON decoder with kombu, and sends a Celery task with
+    an argument of that type. When alkstore reads the message to display its arguments, it does not
+    call that decoder.
     """
     monkeypatch.setitem(kombu_json._encoders, Card, ("card", lambda _: 1))
     monkeypatch.setitem(kombu_json._decoders, "card", lambda _: pytest.fail("decoded"))
@@ -223,8 +225,10 @@ def test_reading_a_call_runs_no_decoder_of_the_application(shop, monkeypatch):
 
 
 @pytest.mark.slow
-def test_other_jobs_do_not_import_celery(shop):
-    """`alkstore search` does not import kombu if no job is a Celery message."""
+def test_a_search_without_celery_jobs_does_not_import_kombu(shop):
+    """`alkstore search` runs on a database in which no job is a Celery message. It does not import
+    kombu, Celery's messaging library.
+    """
     shop.queue.enqueue({"delivery_info": 1})
     code = "import atexit, sys; from alkstore_core.cli import main; "
     code += "atexit.register(lambda: print('kombu' in sys.modules)); main()"

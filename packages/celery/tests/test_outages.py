@@ -69,7 +69,7 @@ def run(rig, function, **request):
 
 
 @pytest.mark.parametrize("then", ["chord", "chain"])
-def test_a_finished_task_waits(postgres_url, rigs, allow, pauses, then):
+def test_a_finished_task_waits_for_the_database(postgres_url, rigs, allow, pauses, then):
     """The database goes down just as a task in a chain or chord finishes. The worker waits for the
     database, even past the task's soft time limit, and then stores the result and sends the next
     task.
@@ -84,8 +84,9 @@ def test_a_finished_task_waits(postgres_url, rigs, allow, pauses, then):
 
 
 def test_a_soft_time_limit_does_not_repeat_a_send(postgres_url, rigs, monkeypatch):
-    """If the soft time limit fires just after a chain's next task is stored, that task is not sent
-    again.
+    """A Celery task in a chain finishes, and its worker sends the chain's next task. The first
+    task's soft time limit fires just after that message is stored. The first task still succeeds,
+    and the next task is queued only once.
     """
     rig, patiently, signals = rigs(postgres_url), Database._patiently, [signal.SIGUSR1]
 
@@ -125,9 +126,9 @@ def test_a_running_task_waits_until_its_time_limit(postgres_url, rigs, allow, pa
 
 
 def test_only_workers_wait(postgres_url, rigs, allow, pauses):
-    """While the database is down, a call to the result backend from outside a worker raises
-    `DatabaseError` at once. A call from a worker's consumer waits for the database, and then
-    succeeds.
+    """While the database is down, a call to Celery's result backend from outside a worker raises
+    `DatabaseError` at once. A call from the part of a worker that consumes messages waits until the
+    database is back, and then succeeds.
     """
     backend = rigs(postgres_url).app.backend
     allow(False)
@@ -152,9 +153,12 @@ def test_only_workers_wait(postgres_url, rigs, allow, pauses):
         {"result_backend_always_retry": False},
     ],
 )
-def test_retry_settings_apply(postgres_url, rigs, allow, pauses, settings):
-    """With explicit result-backend retry settings, a task's write raises during an outage instead
-    of waiting.
+def test_explicit_retry_settings_replace_waiting_for_the_database(
+    postgres_url, rigs, allow, pauses, settings
+):
+    """By default, a Celery task that writes to the result backend waits out a database outage. If
+    the application limits the backend's retries, for example with
+    `result_backend_always_retry=False`, the write raises `DatabaseError` instead.
     """
     rig = rigs(postgres_url, settings=settings)
 
@@ -192,9 +196,9 @@ def test_events_outlast_an_outage(postgres_url, rigs, allow, monkeypatch):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("pool", ["prefork", "threads"])
-def test_a_cold_shutdown_ends_the_wait(postgres_url, rigs, allow, pool):
-    """SIGQUIT stops a worker that waits to store a result, and the task is not recorded
-    as failed.
+def test_a_cold_shutdown_ends_the_wait_to_store_a_result(postgres_url, rigs, allow, pool):
+    """A Celery task finishes while the database is down, so its worker waits to store the result.
+    SIGQUIT stops the waiting worker, and the task is not recorded as failed.
     """
     rig = rigs(postgres_url)
     worker, result = rig.start(pool, "--without-mingle", *DEBUG_LOG), rig.send("hold", "a")
@@ -228,8 +232,8 @@ def test_a_time_limit_starts_with_its_task(postgres_url, rigs, allow):
 
 @pytest.mark.slow
 def test_a_cold_shutdown_ends_the_wait_for_an_ack(postgres_url, rigs, allow):
-    """SIGQUIT stops a worker that waits to acknowledge a task, and the task stays queued without
-    running.
+    """A Celery worker must acknowledge a task before running it, but the database is down, so the
+    worker waits. SIGQUIT stops the waiting worker. The task has not run, and is still queued.
     """
     rig = rigs(postgres_url)
     rig.app.send_task("occupy", ("a",), ignore_result=True)

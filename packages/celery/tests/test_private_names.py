@@ -38,9 +38,10 @@ NAMES = {
 }
 
 
-def test_private_names():
-    """The private names that this package uses still exist, and Celery still calls the methods that
-    the package replaces.
+def test_private_names_of_other_libraries_still_exist():
+    """The alkstore-celery package relies on some private names of other libraries, such as Celery
+    and Django. Each of those names exists in the installed versions, and Celery still calls the
+    methods that alkstore-celery overrides.
     """
     owners = [(resolve_name(path), names) for path, names in NAMES.items()]
     connection = ConnectionHandler({"default": {"ENGINE": "django.db.backends.sqlite3"}})["default"]

@@ -33,9 +33,10 @@ def last_call(shop):
 
 
 def test_arguments_changed_by_json_are_not_treated_as_redacted(shop, monkeypatch):
-    """A task has an argument that JSON encoding changes, such as a datetime or a dict with integer
-    keys. That is not mistaken for redaction: `Fleet.search` still finds the task by another of its
-    arguments.
+    """JSON encoding changes some arguments of a Celery task, such as a datetime, so they no longer
+    match Celery's display text for them. alkstore does not take that mismatch to mean that the
+    sender has hidden the arguments. `Fleet.search` still shows them, and finds the task by an
+    argument.
     """
     monkeypatch.setitem(kombu_json._encoders, Pin, ("pin", lambda _: "secret"))
     fleet, booking = SyncFleet(shop.store), uuid.uuid4()
@@ -66,8 +67,9 @@ def test_a_subclass_of_a_number_is_shown_by_its_repr(shop):
 
 @pytest.mark.parametrize("sender", ["current", "0.5"])
 def test_each_way_to_redact_hides_the_arguments(shop, monkeypatch, sender):
-    """However a sender redacts arguments, `Fleet.search` neither shows nor matches them, also for
-    messages from release 0.5.
+    """Celery tasks are sent with a secret argument that is hidden in various ways, such as with
+    `kwargsrepr` or by a signal receiver. `Fleet.search` never shows the secret, and a search for it
+    finds nothing. This also holds for messages in the format of release 0.5.
     """
     if sender == "0.5":
         monkeypatch.setattr(_channel, "note_unredacted", lambda _: None)
@@ -119,9 +121,9 @@ def test_a_retry_is_redacted_only_if_its_task_was(shop, monkeypatch, way):
 
 
 def test_a_retry_hides_a_deeply_nested_custom_object(shop, monkeypatch):
-    """A task's argument is a secret in a custom object, nested in too many lists to appear in
-    Celery's `argsrepr`. The worker decodes it to a plain string and retries the task. A search for
-    the secret still finds no job.
+    """A Celery task's argument is a custom object, nested so deeply in lists that Celery's display
+    text leaves it out. The object is encoded as a secret string, which the worker receives and
+    passes on in a retry. A search for that secret finds neither the original message nor the retry.
     """
     task = shop.app.tasks["echo"]
     monkeypatch.setitem(kombu_json._encoders, Pin, (None, lambda _: "secret"))

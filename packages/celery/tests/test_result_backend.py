@@ -8,9 +8,9 @@ from celery_rig import until
 
 
 def test_the_backend_stores_states_and_results(url, rigs):
-    """A task's state is stored as PROGRESS, then SUCCESS with a binary result, then FAILURE.
-    `AsyncResult.get` sees the first two states and returns the result, since a failure cannot
-    overwrite a success. After `forget`, the state is PENDING.
+    """While `AsyncResult.get` waits for a Celery task, the result backend stores a success and then
+    a failure for it. `get` returns the successful result, because a failure cannot overwrite a
+    success. After `forget`, the task's state is PENDING.
     """
     rig = rigs(url, settings={"result_serializer": "pickle"})
     backend, result, seen = rig.app.backend, rig.app.AsyncResult("é/ 1"), []
@@ -37,8 +37,8 @@ def test_a_group_after_a_failed_task_fails(rig):
 
 
 def test_results_expire_with_another_broker(url, rigs):
-    """`result_expires` takes effect when only the result backend is alkstore, and not
-    the broker.
+    """Celery uses alkstore as its result backend, but has another broker. With `result_expires` set
+    to one second, a task's stored state expires, and is then read as PENDING.
     """
     rigs(url)
     app = Celery(broker="memory://", backend=f"alkstore+{url}", set_as_current=False)

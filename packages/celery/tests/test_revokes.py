@@ -34,7 +34,9 @@ def test_a_revoke_needs_no_running_worker(postgres_url, rigs):
 
 
 def test_a_revoke_is_stored_while_json_is_disabled(rig):
-    """`control.revoke` stores its revoke even if JSON is disabled, as `setup_security` does."""
+    """Celery's JSON serializer is disabled, as it is after `setup_security`. `control.revoke` still
+    records the revoked task id in the database, for workers that start later.
+    """
     registry.disable("json")
     try:
         rig.app.control.revoke("x")
@@ -45,8 +47,9 @@ def test_a_revoke_is_stored_while_json_is_disabled(rig):
 
 @slow
 def test_a_discarded_task_does_not_revoke_its_id_again(postgres_url, rigs, monkeypatch):
-    """A queued task is revoked, and later a second task is sent with the same id. A worker discards
-    the first task. Doing so does not revoke the id anew, so the second task runs.
+    """A queued Celery task is revoked. A second task with the same id is sent too late for that
+    revoke to cover it. When a worker discards the first task, it does not record a newer revoke of
+    the id, so the second task runs.
     """
     monkeypatch.setattr(_revokes, "LATER_MESSAGES_S", 0)
     rig = rigs(postgres_url)
@@ -61,15 +64,18 @@ def test_a_discarded_task_does_not_revoke_its_id_again(postgres_url, rigs, monke
 
 
 def test_a_revoke_is_stored_with_the_pickle_serializer(url, rigs):
-    """`control.revoke` stores its revoke when `task_serializer` is pickle."""
+    """With `task_serializer` set to pickle, Celery's `control.revoke` still records the revoked
+    task id in the database, for workers that start later.
+    """
     rig = rigs(url, settings={"task_serializer": "pickle"})
     rig.app.control.revoke("x")
     assert 1 == len(rig.store.call(values(rig.store.wrapped).scan, "revoked/"))
 
 
 def test_a_revoke_stays_within_its_control_exchange(url, rigs):
-    """A revoke applies only to workers with the same `control_exchange`, so applications can share
-    a database.
+    """A Celery application with its own `control_exchange` revokes a task. The stored revoke
+    applies to workers that use this exchange, and not to workers that use the default one.
+    Applications that share a database thus do not revoke each other's tasks.
     """
     rig = rigs(url, settings={"control_exchange": "other"})
     rig.send("echo", 1, task_id="x")

@@ -56,8 +56,9 @@ async def session(url):
 
 @pytest.mark.parametrize(("end", "jobs"), [("commit", 6), ("rollback", 0)])
 def test_sends_commit_or_roll_back_with_the_transaction(rig, tx, end, jobs):
-    """Tasks and canvases sent in `using(tx=...)` are queued only if the transaction commits.
-    Calling `get` before the commit raises.
+    """Celery tasks, chains, groups and chords are sent inside `using(tx=...)`. They are queued if
+    that database transaction commits, and not if it rolls back. Calling `get` on their results
+    before the commit raises `UncommittedTaskError`.
     """
     echo = rig.sig("echo", 1)
     with using(tx=tx):
@@ -81,9 +82,9 @@ def test_sends_commit_or_roll_back_with_the_transaction(rig, tx, end, jobs):
 
 
 def test_other_results_can_be_awaited(rig, tx):
-    """Inside `using(tx=...)`, `get` is called on a task that was not sent in this transaction. It
-    waits until its timeout as usual, instead of being rejected. `control.revoke` also works inside
-    the block.
+    """Calling `get` for a Celery task that was sent in an uncommitted transaction is an error, but
+    other tasks are not affected. Inside `using(tx=...)`, `get` for a task that was not sent in this
+    transaction waits until its timeout as usual.
     """
     with using(tx=tx):
         (rig.sig("echo", 1) | rig.sig("add", {"task_id": "earlier"})).delay()
@@ -93,8 +94,8 @@ def test_other_results_can_be_awaited(rig, tx):
 
 
 def test_tx_none_sends_outside_the_transaction(postgres_url, rigs):
-    """A task sent in a nested `using(tx=None)` is queued even though the outer transaction rolls
-    back.
+    """A Celery task is sent in a `using(tx=None)` block, which is inside a `using(tx=tx)` block.
+    The task is queued even though `tx` rolls back.
     """
     rig = rigs(postgres_url)
     with rig.store.begin_tx() as tx, using(tx=tx), using(tx=None):
@@ -103,9 +104,9 @@ def test_tx_none_sends_outside_the_transaction(postgres_url, rigs):
 
 
 def test_retries_and_replacements_survive_the_rollback(postgres_url, rigs):
-    """Inside `using(tx=...)`, a task sends another task and then raises `self.retry()` or
-    `self.replace()`. The exception rolls back the first send, but the retry or replacement is still
-    queued.
+    """Inside a transaction and `using(tx=...)`, a running Celery task sends a second task, and then
+    raises `self.retry()` or `self.replace()`. The exception rolls the transaction back, so the
+    second task is not queued. The retry or replacement is queued nevertheless.
     """
     rig = rigs(postgres_url)
 
@@ -136,7 +137,7 @@ def test_a_failed_transaction_is_not_bypassed(postgres_url, rigs):
 
 
 @pytest.mark.parametrize(("end", "jobs"), [("commit", 2), ("rollback", 0)])
-async def test_async_transaction(rig, session, end, jobs):
+async def test_sends_commit_or_roll_back_with_an_async_session(rig, session, end, jobs):
     """Tasks sent in `async with using(tx=session)` are queued only if the session commits."""
     async with using(tx=session):
         result = chord([rig.sig("echo", 1), rig.sig("echo", 2)], rig.sig("echo")).delay()
@@ -162,9 +163,10 @@ async def test_async_misuse_is_reported(rig, session):
     assert rig.is_idle()
 
 
-async def test_async_savepoint(rig, session):
-    """If a savepoint is rolled back inside `async with using(...)`, its task is not sent and the
-    block raises.
+async def test_rolling_back_a_savepoint_inside_an_async_block_raises(rig, session):
+    """Inside `async with using(tx=session)`, a Celery task is sent within a savepoint, which is
+    then rolled back. The block raises `InvalidArgument`, and the task is not queued even when the
+    session commits.
     """
     with pytest.raises(InvalidArgument, match="inside the savepoint"):  # noqa: PT012
         async with using(tx=session):
@@ -175,22 +177,26 @@ async def test_async_savepoint(rig, session):
     assert rig.is_idle()
 
 
-def test_django(url):
-    """With `alkstore+django://`, tasks commit or roll back with `atomic` blocks and their
-    savepoints.
+def test_sends_commit_or_roll_back_with_django_transactions(url):
+    """With the broker URL `alkstore+django://`, a Celery task that is sent in a Django `atomic`
+    block is queued only if that block commits. The same holds for nested blocks.
     """
     run_django(url)
 
 
-def test_django_in_memory():
-    """`alkstore+django://` follows `atomic` blocks on an in-memory SQLite database, as in Django's
-    tests.
+def test_sends_follow_django_transactions_in_memory():
+    """Django uses an in-memory SQLite database, as it does in tests, and Celery's broker URL is
+    `alkstore+django://`. A task that is sent in an `atomic` block is queued only if that block
+    commits.
     """
     run_django("sqlite:///:memory:")
 
 
 def test_django_on_one_pooled_connection(server_url, postgres_url):
-    """Sending inside `atomic` never waits for a second connection."""
+    """Django connects through a PgBouncer that has one server connection, and an `atomic` block
+    occupies it. Celery tasks can still be sent inside that block, without waiting for a second
+    connection.
+    """
     settings = {"default_pool_size": "1", "query_wait_timeout": "20"}
     with PgBouncer(server_url, settings) as pooler:
         url = urlsplit(pooler.url)._replace(path=urlsplit(postgres_url).path).geturl()

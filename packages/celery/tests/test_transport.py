@@ -24,8 +24,10 @@ def arguments(messages):
 
 
 @pytest.mark.parametrize(("lowest_first", "order"), [(False, [9, 5, 0]), (True, [0, 5, 9])])
-def test_priorities(url, rigs, lowest_first, order):
-    """Higher priorities are delivered first, or lower ones with `lowest_priority_first`."""
+def test_messages_are_delivered_in_priority_order(url, rigs, lowest_first, order):
+    """Three Celery tasks are queued with different priorities. A consumer receives the highest
+    number first, or the lowest number first if `lowest_priority_first` is set.
+    """
     rig = rigs(url, lowest_priority_first=lowest_first)
     for priority in (5, 0, 9):
         rig.send("echo", priority, priority=priority)
@@ -79,9 +81,10 @@ def test_a_late_acknowledgement_prevents_a_second_delivery(rig):
 def test_a_vanished_message_runs_only_if_its_failed_ack_may_have_been_written(
     rig, monkeypatch, not_written
 ):
-    """A worker acknowledges a message before running its task. The write raises an error, and a
-    second try finds the message gone. The worker runs the task if its own write may have succeeded,
-    and skips it if that write certainly failed.
+    """A Celery worker acknowledges a message before running its task, which deletes the message.
+    The acknowledgement raises a database error, and a second try finds the message gone. If the
+    first try may have been committed, the worker runs the task. If it certainly was not, someone
+    else removed the message, so the worker skips the task.
     """
     rig.send("echo", 1)
     background, ack = Background(rig.store, lambda: None), JobHandle.ack
@@ -106,8 +109,8 @@ def test_a_vanished_message_runs_only_if_its_failed_ack_may_have_been_written(
 
 
 def test_countdown_waits_in_the_database(rig):
-    """A task with a countdown is stored as a delayed job, which `purge` deletes with the ready
-    ones.
+    """One Celery task is sent with a countdown, and another without. The first is stored as a
+    delayed job, and the second as a ready job. `control.purge` deletes both.
     """
     rig.send("echo", 1, countdown=3600)
     rig.send("echo", 2)
@@ -138,8 +141,10 @@ def test_a_paused_queue_delivers_nothing_until_resumed(rig):
     assert ["other", "paused"] == arguments(messages)
 
 
-def test_the_workers_timeout_applies(url, rigs):
-    """A claim uses the consumer's `visibility_timeout`, not the sender's."""
+def test_a_claim_uses_the_consumers_visibility_timeout(url, rigs):
+    """The sender and the consumer of a Celery message have different `visibility_timeout` settings.
+    The consumer's setting decides how long its claim on the message lasts.
+    """
     rigs(url, visibility_timeout=9000).send("echo", 1)
     rig = rigs(url, visibility_timeout=100)
     with rig.app.connection() as connection:
@@ -147,7 +152,7 @@ def test_the_workers_timeout_applies(url, rigs):
         assert rig.queue.jobs()[0].claim_expires_at <= rig.store.now() + 100
 
 
-def test_routing_across_connections(rig, caplog):
+def test_bindings_route_messages_from_other_connections(rig, caplog):
     """One connection binds queues to a topic exchange and a fanout exchange. A second connection
     publishes to those exchanges without declaring anything, and its messages reach the matching
     queues.
@@ -168,9 +173,9 @@ def test_routing_across_connections(rig, caplog):
 
 
 def test_a_foreign_job_is_dead_lettered(rig):
-    """A queue holds a job that is not a Celery message, followed by one that is. The consumer makes
-    the first job dead, and delivers the second with its headers intact, even a NUL or a lone
-    surrogate.
+    """A queue holds a job that is not a Celery message, followed by one that is. A consumer marks
+    the first job as dead, and still receives the second. Unusual header values in the second, such
+    as a NUL character, arrive intact.
     """
     rig.queue.enqueue({"order": 7})
     rig.send("echo", 1, headers={"odd": "\ud800", "big": math.inf, "nul": "\0"}, unknown=object())
@@ -208,8 +213,9 @@ def test_senders_trim_broadcasts(url, rigs):
 
 
 def test_passwords_are_hidden():
-    """`as_uri` and `info` mask the URL's passwords, while a cloned connection keeps the
-    real ones.
+    """A Celery broker URL contains a password and an `sslpassword`. A kombu connection for that URL
+    masks the passwords when it describes itself with `as_uri` or `info`. A clone of the connection
+    still has the real passwords.
     """
     url = "alkstore+postgresql://ada:s%40cret@db/shop?sslpassword=key"
     connection = Connection(url)
@@ -221,9 +227,9 @@ def test_passwords_are_hidden():
 
 @pytest.mark.parametrize("query", ["", "?keepalives=1", "?sslpassword=key&keepalives=1"])
 def test_a_connection_rebuilt_from_info_has_the_real_url(query):
-    """A kombu connection that is rebuilt from another's `info()` has the original URL, password
-    included. Cloning it with a new password works, unless the URL also has an `sslpassword`, which
-    gives `InvalidArgument`.
+    """A kombu connection is rebuilt from another connection's `info()`, and has the original URL
+    with its password. `clone(password=...)` on the rebuilt connection replaces that password. If
+    the URL also has an `sslpassword`, using such a clone raises `InvalidArgument` instead.
     """
     connection = Connection(url := f"alkstore+postgresql://ada:old@db/shop{query}")
     copy = Connection(**json.loads(json.dumps(connection.info())))
@@ -237,7 +243,9 @@ def test_a_connection_rebuilt_from_info_has_the_real_url(query):
 
 @pytest.mark.slow
 def test_a_worker_shows_no_password(rigs, postgres_url, capfd):
-    """Passwords in the URL's query appear neither in a worker's log nor in `inspect stats`."""
+    """A Celery worker's broker URL has passwords in its query string. They appear neither in the
+    worker's debug log nor in its reply to `inspect stats`.
+    """
     url = f"{postgres_url}?sslpassword=Marked"
     rig = rigs(f"{url}&listen_url={quote(url, safe='')}")
     rig.start("solo", "--loglevel=debug", "--without-mingle")
@@ -249,7 +257,7 @@ def test_a_worker_shows_no_password(rigs, postgres_url, capfd):
 
 
 @pytest.mark.parametrize(("given", "used"), [("a@b", "a@b:setting"), ("a@b:own", "a@b:own")])
-def test_the_password_setting(given, used):
+def test_broker_password_applies_only_if_the_url_has_none(given, used):
     """`broker_password` is used only if the broker URL has no password of its own."""
     connection = Connection(f"alkstore+postgresql://{given}@db/shop", password="setting").clone()
     assert f"alkstore+postgresql://{used}@db/shop" == connection.as_uri(include_password=True)
@@ -264,9 +272,9 @@ def test_the_password_setting(given, used):
         ("alkstore+django://", {"max_deliveries": "3"}, "max_deliveries.*not '3'"),
     ],
 )
-def test_bad_settings(url, options, message):
-    """An invalid broker URL or transport option raises `InvalidArgument` instead of
-    being retried.
+def test_invalid_settings_raise_without_a_retry(url, options, message):
+    """In kombu, `ensure_connection` normally retries a connection that fails. With an invalid
+    alkstore broker URL or transport option, it raises `InvalidArgument` instead.
     """
     with pytest.raises(InvalidArgument, match=message):
         Connection(url, transport_options=options).ensure_connection()

@@ -40,8 +40,8 @@ def test_long_tasks_and_countdowns_run_once(postgres_url, rigs, pool):
 
 @each_pool
 def test_kill_loses_nothing(postgres_url, rigs, pool):
-    """After a worker is killed, another worker completes its running and prefetched `acks_late`
-    tasks.
+    """A Celery worker is killed while it runs two `acks_late` tasks and has prefetched others. A
+    second worker starts, and completes every one of those tasks.
     """
     rig = rigs(postgres_url, visibility_timeout=3)
     results = [rig.send("hold", "a"), rig.send("hold", "b")]
@@ -94,8 +94,9 @@ def test_a_task_that_kills_its_process_is_dead_lettered(postgres_url, rigs):
 
 
 def test_a_task_that_kills_the_worker_dies_alone(postgres_url, rigs):
-    """If a task keeps killing its worker, only that task is dead-lettered. Messages prefetched with
-    it run.
+    """A Celery task kills its worker on every delivery, and three harmless tasks are queued behind
+    it, where the same worker prefetches them. After `max_deliveries` crashes, only the crashing
+    task is dead. The harmless tasks succeed.
     """
     rig = rigs(postgres_url, visibility_timeout=3, max_deliveries=2)
     crash = rig.send("crash")
@@ -111,10 +112,10 @@ def test_a_task_that_kills_the_worker_dies_alone(postgres_url, rigs):
     assert isinstance(crash.get(PATIENCE, propagate=False), DeadMessageError)
 
 
-def test_storage_is_bounded(postgres_url, rigs):
-    """With `result_expires` and `broadcast_retention` set to two seconds, a worker runs a task and
-    answers a ping. It later deletes the unread result, and the events and control messages, from
-    the database.
+def test_old_results_events_and_control_messages_are_deleted(postgres_url, rigs):
+    """`result_expires` and `broadcast_retention` are set to two seconds. A Celery worker with task
+    events enabled runs a task and answers a ping. The task's unread result, its events and the
+    ping's messages are all deleted from the database afterwards.
     """
     rig = rigs(postgres_url, broadcast_retention=2, settings={"result_expires": 2})
     rig.start("threads", "--task-events", "--without-heartbeat")

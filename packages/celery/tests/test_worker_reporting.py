@@ -27,10 +27,11 @@ def kept(rig):
 
 
 @pytest.mark.parametrize("pool", ["prefork", "threads", "solo", "gevent"])
-def test_tasks_are_reported(postgres_url, rigs, pool):  # noqa: PLR0915 - workers start slowly.
-    """A Celery worker runs with `keep_finished`, but without a result backend or task events. With
-    each pool type, the database still shows which tasks are running, and whether each finished task
-    succeeded, failed or was cancelled.
+def test_a_worker_records_running_and_finished_tasks(postgres_url, rigs, pool):  # noqa: PLR0915 - workers start slowly.
+    """A Celery worker runs with alkstore's `keep_finished` option, but has no result backend and
+    sends no task events. The database still shows which tasks are running, and whether each
+    finished task succeeded, failed or was cancelled. This holds for each of the worker's pool
+    types.
     """
     rig = rigs(postgres_url, keep_finished="7d", settings={"result_backend": None})
     fleet, expected = SyncFleet(rig.store), {}

@@ -48,9 +48,9 @@ def log_in(browser, url, name):
 
 @pytest.mark.parametrize("interface", ["wsgi", "asgi3"])
 def test_the_page_follows_admin_logins_and_permissions(browser, environment, interface):
-    """Behind Django's admin login, the status page shows a view-only user no action forms. An
-    operator's form still works after a server restart, and an open page says when the login has
-    ended.
+    """The status page is served behind Django's admin login. A user with view-only permission sees
+    no forms for actions, while an operator can redrive a job. When the operator's session ends, the
+    open page says "Logged out".
     """
     with socket.create_server(("127.0.0.1", 0)) as listener:
         url = f"http://127.0.0.1:{listener.getsockname()[1]}/admin/jobs/errors"

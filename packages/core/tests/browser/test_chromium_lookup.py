@@ -8,8 +8,9 @@ from chromium import GIVEN
 
 
 def test_missing_browser_is_no_silent_skip(monkeypatch):
-    """If Chromium is not installed and `ALKSTORE_TEST_CHROMIUM` is not `off`, `chromium.program`
-    raises `LookupError`, so the browser tests cannot be skipped unnoticed.
+    """The browser tests locate Chromium with `chromium.program()`. If Chromium is not installed,
+    that call raises `LookupError`, so the tests fail instead of being skipped silently. The error
+    says how to turn them off explicitly.
     """
     monkeypatch.setenv(GIVEN, "")
     monkeypatch.setattr("chromium.shutil.which", lambda *_, **__: None)

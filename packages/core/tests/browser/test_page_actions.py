@@ -14,9 +14,9 @@ from alkstore_core.worker import App, current_job
 from alkstore_mem.testing import drain
 
 
-def test_pause_a_schedule(served, visit):
-    """On the status page, an operator can pause and resume a task schedule whose name contains
-    markup.
+def test_a_schedule_can_be_paused_and_resumed(served, visit):
+    """On the status page, an operator can pause and resume a task schedule, even if the schedule's
+    name contains HTML markup.
     """
 
     async def save(store):
@@ -50,8 +50,10 @@ def test_a_selected_dead_job_stays_selected_and_is_redriven(served, visit):
     assert [] == browser.find_elements(By.ID, "done")
 
 
-def test_delete(served, visit):
-    """The form deletes dead jobs only after its confirmation box is ticked."""
+def test_deleting_dead_jobs_needs_a_confirmation(served, visit):
+    """An operator submits the status page's form for deleting a queue's dead jobs. The browser
+    refuses until the form's confirmation box is ticked, and then the jobs are deleted.
+    """
     served.do(bury(served.store))
     browser = visit("queue?queue=mail&state=dead")
     browser.find_element(By.TAG_NAME, "summary").click()
@@ -66,9 +68,9 @@ def test_delete(served, visit):
     assert "3 dead jobs were deleted." == text(browser, "#done")
 
 
-def test_without_scripts(served, visit):
-    """With JavaScript disabled, a job can still be redriven, and the refresh
-    controls are hidden.
+def test_the_status_page_works_without_javascript(served, visit):
+    """With JavaScript disabled in the browser, an operator can still redrive a dead job on the
+    status page. The controls for automatic refreshing are hidden.
     """
     served.do(bury(served.store))
     browser = visit()
@@ -99,9 +101,10 @@ def test_control_a_queue(served, visit):
     assert "Resume queue" == text(browser, "#control button")
 
 
-def test_control_a_named_queue(served, visit):
-    """When jobs are enqueued to a named queue, an overview page that is already open lists the
-    queue. An operator can pause it, see on a task's page that it is paused, and resume it.
+def test_a_named_queue_can_be_paused_and_resumed(served, visit):
+    """Jobs of two tasks are enqueued to a named queue, which then appears on the status page
+    without a reload. An operator pauses the queue, and the page of one of those tasks shows the
+    queue as paused. The operator then resumes the queue.
     """
     app = App(served.store, queues=["urgent"])
 
@@ -145,8 +148,9 @@ def test_sort_and_filter_tasks(served, visit):
 
 
 def test_run_held_jobs_now(served, visit):
-    """When two workflow jobs are held for breaking a rule, the overview page links to a list of
-    them. After "Run now" is confirmed there, neither job is held.
+    """Two workflow jobs are held: they stay pending because their code broke a rule for workflows.
+    The status page's overview links to a list of held jobs. After an operator confirms "Run now"
+    for that list, the list is empty.
     """
     app = App(served.store)
 
@@ -171,8 +175,10 @@ def test_run_held_jobs_now(served, visit):
     assert browser.execute_script("return window.hacked") is None
 
 
-def test_find_and_rerun(served, visit):
-    """An operator finds a finished job by an argument, reruns it, and cancels the new job."""
+def test_a_finished_job_can_be_found_and_rerun(served, visit):
+    """On the status page, an operator searches for a finished job by one of its arguments, and
+    reruns it. The rerun enqueues a new job, which the operator can then cancel.
+    """
     app = App(served.store, keep_finished=600)
     task = app.task(lambda note: note, name="invoice")
 

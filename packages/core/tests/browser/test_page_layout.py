@@ -49,8 +49,10 @@ def tab(browser):
         browser.execute_cdp_cmd("Input.dispatchKeyEvent", key)
 
 
-def test_keyboard(served, visit):
-    """The Tab key reaches every control, and the focus is always visible."""
+def test_the_tab_key_reaches_every_control(served, visit):
+    """The status page lists a queue's dead jobs. Pressing Tab repeatedly reaches every link, field
+    and button, and the focused one is always visibly marked.
+    """
     served.do(bury(served.store))
     browser = visit("queue?queue=mail&state=dead")
     browser.find_element(By.TAG_NAME, "body").send_keys(Keys.TAB)
@@ -64,8 +66,10 @@ def test_keyboard(served, visit):
     assert 0 == browser.execute_script("return window.left.size")
 
 
-def test_skip_link(visit):
-    """The first control of a page moves the focus past the header."""
+def test_the_skip_link_moves_the_focus_to_the_content(visit):
+    """On the status page, the first press of Tab focuses a "Skip to content" link. Pressing Enter
+    then moves the focus to the page's main content.
+    """
     browser = visit()
     browser.find_element(By.TAG_NAME, "body").send_keys(Keys.TAB)
     wait(browser, lambda b: b.switch_to.active_element.text == "Skip to content")
@@ -73,8 +77,10 @@ def test_skip_link(visit):
     wait(browser, lambda b: b.switch_to.active_element.get_attribute("id") == "main")
 
 
-def test_widths(served, visit):
-    """At widths from 320 to 1280 pixels, no page is wider than the window."""
+def test_no_view_is_wider_than_the_window(served, visit):
+    """In browser windows from 320 to 1280 pixels wide, no view of the status page needs horizontal
+    scrolling.
+    """
     served.do(fill(served.store))
     browser = visit()
     beyond = "const e = document.documentElement; return e.scrollWidth - e.clientWidth"
@@ -86,8 +92,10 @@ def test_widths(served, visit):
             assert (page, width, 0) == (page, width, browser.execute_script(beyond))
 
 
-def test_tiles(served, visit):
-    """A duration such as "23 h 59 min" stays on one line and inside its tile at every width."""
+def test_a_duration_fits_its_tile_at_every_width(served, visit):
+    """The status page shows a queue's figures in small boxes called tiles. In windows from 320 to
+    1280 pixels wide, the duration "23 h 59 min" fits on one line inside its tile.
+    """
     served.do(fill(served.store))
     browser = visit("queue?queue=mail")
     for width in (320, 390, 660, 700, 800, 1000, 1100, 1280):
@@ -105,9 +113,9 @@ def test_tiles(served, visit):
         assert (width, [1, 0, 0]) == (width, found)
 
 
-def test_contrast(served, visit):
-    """In light and dark mode, all text has a contrast of at least 4.5 to 1, as WCAG level AA
-    requires.
+def test_text_has_enough_contrast(served, visit):
+    """In both light and dark mode, all text on the status page has a contrast of at least 4.5 to 1
+    with its background, as WCAG level AA requires.
     """
     served.do(fill(served.store))
     browser = visit()
@@ -122,9 +130,9 @@ def test_contrast(served, visit):
             assert ratio >= 4.5, (page, scheme, element)
 
 
-def test_structure(served, visit):
-    """Every page has table headers, labelled fields and buttons, unique ids, a title and exactly
-    one `h1`.
+def test_every_view_has_accessible_html(served, visit):
+    """Every view of the status page has the HTML structure that screen readers need. For example,
+    each field has a label, each table row has a header cell, and there is exactly one `h1`.
     """
     served.do(fill(served.store))
     browser = visit()
@@ -147,8 +155,9 @@ def test_structure(served, visit):
 
 
 def test_overview_leads_with_problems(served, visit):
-    """With dead jobs and 30 idle tasks, the overview page on a phone links to the dead jobs without
-    scrolling, and reduces the tasks to the line "30 idle tasks".
+    """An application has some dead jobs, and 30 tasks without any jobs. In a phone-sized window,
+    the status page's overview shows a link to the dead jobs without scrolling. It sums up the tasks
+    in one line, "30 idle tasks", instead of listing them.
     """
     app, stop = App(served.store), StopToken()
     for n in range(30):

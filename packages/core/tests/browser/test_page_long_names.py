@@ -78,9 +78,10 @@ async def fill(app, release):
     return ref
 
 
-def test_rows_are_short_and_names_whole(served, visit):
-    """With long task names, rows take at most two lines on a laptop, and no name is cut off or
-    broken within a word, even on a phone.
+def test_long_task_names_stay_whole_in_short_rows(served, visit):
+    """The status page shows tasks with long names in its tables. In a laptop-sized window, each row
+    takes at most two lines. Even in a phone-sized window, no name is cut off or broken within a
+    word.
     """
     app, stop, release = App(served.store, keep_finished=600), StopToken(), asyncio.Event()
     ref = served.do(fill(app, release))

@@ -19,8 +19,9 @@ def requests_while_waiting(browser):
 
 
 def test_a_refresh_keeps_scroll_position_and_focus(served, visit):
-    """An open overview shows new counts and queues without reloading, scrolling or moving the
-    focus.
+    """The status page's overview is open, scrolled down and with a link focused. When more jobs are
+    enqueued, the page shows the new counts without a reload. The scroll position and the focus stay
+    where they were.
     """
     served.do(fill(served.store))
     browser = visit()
@@ -38,8 +39,9 @@ def test_a_refresh_keeps_scroll_position_and_focus(served, visit):
 
 
 def test_refreshing_can_be_stopped(served, visit):
-    """With refreshing stopped, the page sends no requests, even after a reload, until refreshing is
-    started again.
+    """A user turns off the status page's automatic refresh. The page then requests no updates, even
+    after a reload. Once the user turns refreshing back on, the page shows a queue that was created
+    in the meantime.
     """
     browser = visit()
     browser.find_element(By.ID, "live-toggle").click()
@@ -57,8 +59,10 @@ def test_refreshing_can_be_stopped(served, visit):
     wait(browser, lambda b: b.find_elements(By.CSS_SELECTOR, "tr[data-key='queue:q']"))
 
 
-def test_hidden_tab(served, visit):
-    """A hidden tab sends no requests, and refreshes when it becomes visible."""
+def test_a_hidden_tab_does_not_refresh(served, visit):
+    """While the browser tab with the status page is hidden, the page requests no updates. When the
+    tab becomes visible again, the page shows a queue that was created in the meantime.
+    """
     browser = visit()
     hide = """Object.defineProperty(document, "hidden", {value: HIDDEN, configurable: true});
     document.dispatchEvent(new Event("visibilitychange"))"""
@@ -74,9 +78,10 @@ def test_hidden_tab(served, visit):
     wait(browser, lambda b: b.find_elements(By.CSS_SELECTOR, "tr[data-key='queue:q']"))
 
 
-def test_database_gone(served, visit):
-    """While the database is unavailable, the page says so and keeps its contents, and it recovers
-    by itself.
+def test_an_open_page_outlasts_a_database_outage(served, visit):
+    """The database becomes unavailable while the status page is open. The page keeps its contents
+    and says "No response; retrying". When the database is back, the page says "Live" again without
+    a reload.
     """
     served.do(served.store.queue("q").enqueue(1))
     browser = visit()
@@ -88,9 +93,9 @@ def test_database_gone(served, visit):
     wait(browser, lambda b: text(b, "#live-state") == "Live")
 
 
-def test_session_over(served, visit):
-    """When its session cookie is gone, an open page says that it is logged out and hides the
-    refresh button.
+def test_an_open_page_notices_that_its_login_has_ended(served, visit):
+    """The browser's session cookie is deleted while the status page is open. The page then says
+    "Logged out", and hides its button for automatic refreshing.
     """
     browser = visit()
     browser.delete_all_cookies()
@@ -98,7 +103,7 @@ def test_session_over(served, visit):
     assert not browser.find_element(By.ID, "live-toggle").is_displayed()
 
 
-def test_job_is_done(served, visit):
+def test_an_open_job_page_says_when_the_job_is_deleted(served, visit):
     """The page of a running job in a plain queue is open in a browser. When the job is
     acknowledged, and so deleted, the page changes to "No longer exists".
     """
@@ -114,8 +119,10 @@ def test_job_is_done(served, visit):
     wait(browser, lambda b: text(b, "#live-state") == "No longer exists")
 
 
-def test_task_page_outlives_its_job(served, visit):
-    """An open job page shows the result once the task has finished."""
+def test_an_open_job_page_shows_the_result_when_the_job_succeeds(served, visit):
+    """The status page is open on a pending job. When a worker has run the job, the page shows the
+    job's result without a reload.
+    """
     app, stop = App(served.store), StopToken()
 
     @app.task(name="double", keep_result=600)

@@ -15,8 +15,9 @@ from alkstore_core import EnqueueOpts
 
 
 def test_log_in_and_out(served, visit):
-    """Logging in to the status page opens the requested view, and sets a cookie that scripts cannot
-    read. Logging out deletes the cookie, and a login with a wrong access token then fails.
+    """A user opens a queue's address on the status page, logs in, and arrives at that queue. The
+    login sets a cookie that scripts cannot read, and logging out deletes the cookie. A later login
+    with a wrong access token is refused.
     """
     served.do(fill(served.store))
     browser = visit("queue?queue=mail")
@@ -44,7 +45,7 @@ def test_the_token_is_never_shown(served, browser):
     assert TOKEN not in browser.page_source + browser.current_url
 
 
-def test_behind_a_proxy(served, browser):
+def test_the_status_page_works_behind_a_proxy(served, browser):
     """The status page is behind a proxy that strips a path prefix and requires HTTP basic
     authentication. Logging in and redriving jobs work, and the proxy asks for its password only
     once.
@@ -70,8 +71,9 @@ def test_behind_a_proxy(served, browser):
 
 
 def test_pages_log_no_browser_errors(served, visit):
-    """The refreshing pages cause no content security policy violation or script error in the
-    browser's console.
+    """Each view of the status page that refreshes automatically is opened in a browser. The
+    browser's console stays empty: there are no script errors and no violations of the content
+    security policy.
     """
     served.do(fill(served.store))
     browser = visit()
@@ -83,8 +85,9 @@ def test_pages_log_no_browser_errors(served, visit):
 
 
 def test_stored_markup_is_shown_and_never_runs(served, visit):
-    """Markup in names and payloads is shown as text, and the content security policy blocks a
-    script that is inserted into the page.
+    """A queue's name and its jobs' payloads contain HTML markup, and the status page shows that
+    markup as plain text. If a script is inserted into the page anyway, the content security policy
+    keeps it from running.
     """
 
     async def work(store):

@@ -26,8 +26,9 @@ async def refuse(*_, **__):
 async def test_a_check_that_hits_a_database_error_reports_its_own_code(
     store, engine, monkeypatch, call, code
 ):
-    """When a database call fails during one of `alkstore doctor`'s checks, the result is an error
-    under that check's own name, such as `clock` or `notify`.
+    """Each check of `alkstore doctor` reports its findings under a code, such as `clock` or
+    `notify`. If a database call fails during a check, the failure is reported as an error under
+    that check's code.
     """
     monkeypatch.setattr(engine.auto if call == "signal" else engine, call, refuse)
 
@@ -35,8 +36,8 @@ async def test_a_check_that_hits_a_database_error_reports_its_own_code(
 
 
 async def test_failing_reads_fail_the_latency_and_overview_checks(store, engine, monkeypatch):
-    """When reading from the database raises, doctor reports both `latency` and `overview` as
-    errors.
+    """Two checks of `alkstore doctor`, named `latency` and `overview`, read the list of locks from
+    the database. When that read raises, each of the two checks reports an error.
     """
     monkeypatch.setattr(engine.auto, "list_locks", refuse)
 

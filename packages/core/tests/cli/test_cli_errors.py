@@ -24,8 +24,8 @@ HOST = "postgresql://me:hunter2@host/db"
 
 @pytest.mark.parametrize("missing", ["click", "rich"])
 def test_a_missing_cli_extra_prints_the_install_command(missing):
-    """Without click or rich, `alkstore` prints the pip command on stderr and exits with
-    status 2.
+    """If click or rich is not installed, the `alkstore` command exits with status 2. It prints a
+    `pip install` command for the `cli` extra on stderr.
     """
     code = (
         f"import sys; sys.modules[{missing!r}] = None; from alkstore_core.cli import main; main()"
@@ -39,8 +39,9 @@ def test_a_missing_cli_extra_prints_the_install_command(missing):
 
 @pytest.mark.parametrize("missing", ["jinja2", "starlette", "uvicorn"])
 def test_a_missing_web_extra_prints_the_install_command(missing):
-    """Without the `web` extra, `alkstore web` prints the pip command and exits with status 2, even
-    if no URL was given.
+    """If a library of the `web` extra is not installed, `alkstore web` exits with status 2, and
+    prints a `pip install` command for that extra. It reports this even if the database URL is
+    missing too.
     """
     code = (
         f"import sys; sys.modules[{missing!r}] = None; sys.argv[1:] = ['web']; "
@@ -99,7 +100,9 @@ def test_error_messages_mask_passwords_and_escape_control_characters(capsys):
 
 @pytest.mark.parametrize("arguments", [(HOST,), ("status", HOST), ("status", f"--{HOST}")])
 def test_usage_errors_do_not_show_a_password(arguments):
-    """A database URL in the wrong position is a usage error whose message omits the password."""
+    """A database URL with a password is passed to `alkstore` as a stray argument, instead of with
+    `--url`. The command exits with a usage error, whose message does not contain the password.
+    """
     done = run(*arguments)
 
     assert 2 == done.exit_code
@@ -108,8 +111,9 @@ def test_usage_errors_do_not_show_a_password(arguments):
 
 @pytest.mark.parametrize("arguments", [("status",), ("locks",), ("jobs", "q"), ("doctor",)])
 def test_a_missing_url_is_a_usage_error(arguments):
-    """Without a database URL a command suggests `--url`. An empty `ALKSTORE_URL` exits with status
-    2.
+    """A command such as `alkstore status` is run without a database URL, and its error message
+    suggests `--url`. If `ALKSTORE_URL` is set but empty, the command exits with status 2, as for
+    any usage error.
     """
     assert "--url" in run(*arguments).stderr
     assert 2 == run(*arguments, ALKSTORE_URL="").exit_code
@@ -148,14 +152,17 @@ def test_a_file_path_as_url_suggests_the_sqlite_url(path):
     ],
 )
 def test_the_displayed_database_name_never_contains_the_password(url, name):
-    """`name_of` returns the database name in a URL, for display. It returns `alkstore` instead if
-    the URL has no such name, or if an unescaped password could be mistaken for one.
+    """`name_of` extracts the database's name from a URL, for display. It falls back to the word
+    `alkstore` if the URL names no database. It also does so if a password has an unescaped `/`, so
+    that part of the password could be taken for the name.
     """
     assert name == name_of(url)
 
 
 def test_an_unknown_url_scheme_exits_with_status_3():
-    """A URL that no installed engine supports exits with status 3 and an error that says so."""
+    """`alkstore status` is given an `oracle://` URL. The command exits with status 3, and says that
+    no engine supports the URL's scheme.
+    """
     done = run("status", "--url", "oracle://host")
 
     assert (3, "") == (done.exit_code, done.stdout)

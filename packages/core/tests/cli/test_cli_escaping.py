@@ -31,8 +31,9 @@ from alkstore_core.cli._worker_logging import configure_logging
     ],
 )
 def test_unprintable_characters_are_escaped(raw, escaped):
-    """Terminal escape sequences, line breaks, bidirectional controls and lone surrogates are
-    printed as backslash escapes.
+    """`shown` prepares stored text for printing on a terminal. It turns unprintable characters,
+    such as line breaks and terminal control codes, into backslash escapes. Printable non-ASCII
+    characters are kept.
     """
     assert escaped == shown(raw)
     assert escaped.isprintable()
@@ -49,7 +50,9 @@ def test_unprintable_characters_are_escaped(raw, escaped):
     ],
 )
 def test_passwords_in_messages_are_masked(text):
-    """`safe` replaces the password of a URL with `***`, wherever the URL is in the message."""
+    """`safe` prepares an error message for printing. If the message contains a database URL with a
+    password, at any position, the password is replaced with `***`.
+    """
     told = safe(text)
 
     assert "hunter2" not in told
@@ -57,13 +60,15 @@ def test_passwords_in_messages_are_masked(text):
 
 
 def test_messages_keep_their_line_breaks():
-    """`safe` keeps the line breaks of a message and escapes other control characters."""
+    """`safe` prepares an error message for printing. It keeps the message's line breaks, but turns
+    a terminal control code into a backslash escape.
+    """
     assert "one\n\\x1b[2Jtwo" == safe("one\n\x1b[2Jtwo")
 
 
 def test_a_non_json_payload_is_escaped_or_base64_encoded():
-    """A payload that is not JSON is shown with escapes in text output, and as `payload_base64` in
-    JSON output.
+    """A job's payload consists of bytes that are not JSON. The command line's text output shows
+    those bytes as backslash escapes. Its JSON output has them in a `payload_base64` field.
     """
     assert r"\x00\xff\x1b" == payload_line(b"\0\xff\x1b")
     text, cut = payload_text(b"\0\xff\x1b")
@@ -74,8 +79,9 @@ def test_a_non_json_payload_is_escaped_or_base64_encoded():
 
 
 def test_payloads_with_unprintable_numbers_are_base64_encoded():
-    """JSON output uses `payload_base64` if a number overflows to infinity or exceeds Python's limit
-    on digits.
+    """A job's JSON payload has a number that Python cannot write back as JSON, such as `1e999` or
+    an integer with too many digits. The command line's JSON output then has the payload's bytes in
+    a `payload_base64` field.
     """
     assert {"payload_base64": "WzFlOTk5XQ=="} == payload_fields(b"[1e999]")
     before = sys.get_int_max_str_digits()
@@ -89,15 +95,15 @@ def test_payloads_with_unprintable_numbers_are_base64_encoded():
 
 @pytest.mark.parametrize("depth", range(900, 1_000, 5))
 def test_deeply_nested_payloads_can_be_printed_as_json(depth):
-    """The JSON output for a payload can be serialized even if its nesting is near the recursion
-    limit.
+    """A job's payload consists of 900 or more nested lists, close to Python's recursion limit. The
+    command line can still build its JSON output for that job without an error.
     """
     json.dumps({"jobs": [payload_fields(b"[" * depth + b"]" * depth)]})
 
 
 def test_a_payload_is_shown_as_indented_json():
-    """`payload_text` indents a JSON payload, keeps non-ASCII letters and escapes control
-    characters.
+    """`payload_text` formats a job's JSON payload for display, with indentation. It keeps non-ASCII
+    letters, and turns control characters into backslash escapes.
     """
     data = json.dumps({"to": "ädä", "n": [1, "\x9b\x7f"]}, ensure_ascii=False).encode()
 
@@ -120,8 +126,8 @@ def test_a_payload_is_shown_as_indented_json():
     ],
 )
 def test_a_huge_payload_is_truncated(data):
-    """`payload_text` truncates a payload that is very long, or that becomes very long when
-    indented.
+    """`payload_text` formats a job's payload for display. If the payload is huge, or becomes huge
+    when indented, the function truncates the text and reports that it did so.
     """
     text, cut = payload_text(data)
 
@@ -130,7 +136,9 @@ def test_a_huge_payload_is_truncated(data):
 
 
 def test_a_huge_payload_is_truncated_in_tables():
-    """In a table, a one-megabyte payload becomes a short line that ends with an ellipsis."""
+    """`payload_line` formats a job's payload for a table cell. Given a one-megabyte payload and a
+    limit of 20 characters, it returns the first 20 characters and an ellipsis.
+    """
     line = payload_line(b'"' + "ä".encode() * 500_000 + b'"', 20)
 
     assert '"' + "ä" * 19 + "…" == line
@@ -145,8 +153,9 @@ def test_a_huge_payload_is_truncated_in_tables():
     ids=["worker", "other commands"],
 )
 def test_the_log_escapes_control_characters(start, monkeypatch, capsys):
-    """If the application has configured no log handler, the command escapes control characters in
-    log messages and tracebacks.
+    """An `alkstore` command runs for an application that has configured no log handler. Terminal
+    control codes in a logged message, or in a logged exception's text, are printed as backslash
+    escapes.
     """
     with monkeypatch.context() as patch:
         patch.setattr(logging.root, "handlers", [])

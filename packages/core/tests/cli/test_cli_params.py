@@ -22,8 +22,8 @@ from alkstore_core.cli._params import (
 
 
 def test_an_unquoted_string_payload_gets_a_hint_about_quotes():
-    """A payload argument that is a bare word raises `CodecError`, which shows how to quote a JSON
-    string in the shell.
+    """A job's payload that is typed on the command line must be JSON. The bare word `ada` raises
+    `CodecError`, whose message shows how to quote a JSON string in the shell.
     """
     assert {"to": "ada"} == typed_payload(b'{"to": "ada"}')
     with pytest.raises(
@@ -37,13 +37,17 @@ def test_an_unquoted_string_payload_gets_a_hint_about_quotes():
     [("0", 0), ("90", 90), ("90s", 90), ("15m", 900), ("2h", 7_200), ("7d", 604_800)],
 )
 def test_durations_are_parsed_into_seconds(text, seconds):
-    """A duration is a number of seconds, or a number with the unit s, m, h or d."""
+    """A duration on the command line is a number of seconds, or a number with the unit s, m, h or
+    d. Each form is converted to seconds, so `15m` gives 900.
+    """
     assert seconds == Seconds().convert(text, None, None)
 
 
 @pytest.mark.parametrize("text", ["", "-1", "9" * 18 + "d"])
 def test_invalid_durations_are_usage_errors(text):
-    """An empty, negative or overflowing duration raises `BadParameter`."""
+    """A duration on the command line is rejected with click's `BadParameter` if it is empty,
+    negative or too large.
+    """
     with pytest.raises(click.BadParameter, match=r"not a duration|more than"):
         Seconds().convert(text, None, None)
 
@@ -59,7 +63,9 @@ def test_a_duration_below_its_minimum_is_a_usage_error():
     "text", ["1769860800", "2026-01-31T12:00Z", "2026-01-31T12:00", "2026-01-31T13:00+01:00"]
 )
 def test_times_are_parsed_from_unix_seconds_or_iso_8601(text):
-    """A time is given in Unix seconds or in ISO 8601, which means UTC unless it has an offset."""
+    """A point in time on the command line can be given in Unix seconds or in ISO 8601 format. An
+    ISO time without a UTC offset is read as UTC.
+    """
     moment = int(datetime(2026, 1, 31, 12, tzinfo=UTC).timestamp())
 
     assert moment == Moment().convert(text, None, None)
@@ -78,7 +84,9 @@ def test_a_duration_given_as_a_past_time_means_that_long_ago():
 
 @pytest.mark.parametrize("text", ["yesterday", "2026-13-01", "-5", "7d"])
 def test_invalid_times_are_usage_errors(text):
-    """A time that cannot be parsed raises `BadParameter` with the accepted formats."""
+    """An invalid point in time on the command line, such as `yesterday`, raises click's
+    `BadParameter`. The error message names the accepted formats.
+    """
     with pytest.raises(click.BadParameter, match="Unix seconds"):
         Moment().convert(text, None, None)
 
@@ -118,8 +126,8 @@ def test_integer_parameters_accept_their_bounds():
 
 
 def test_a_header_is_split_at_the_first_equals_sign():
-    """A header argument is split into name and value at its first `=`, and is rejected
-    without one.
+    """A job header on the command line is split into name and value at its first `=`, so
+    `trace=a=b` has the value `a=b`. A header that contains no `=` is rejected.
     """
     assert ("trace", "a=b") == Header().convert("trace=a=b", None, None)
     with pytest.raises(click.BadParameter, match="name=value"):

@@ -30,8 +30,9 @@ def rates(**after):
 
 
 def test_the_backlog_rate_counts_all_jobs_that_are_not_dead():
-    """Between two snapshots taken two seconds apart, one job of a queue dies and others only change
-    state. The backlog's rate of change is -0.5 per second, and that of the dead jobs is +0.5.
+    """The command line compares two snapshots of a queue, taken two seconds apart. In between, one
+    job has died, and others have only moved between states such as ready and delayed. The backlog
+    changes by -0.5 jobs per second, and the number of dead jobs by +0.5.
     """
     stats = evolve(STATS, ready=4, delayed=7, processing=1, dead=6)
     queue = evolve(QUEUE, stats=stats)
@@ -40,8 +41,9 @@ def test_the_backlog_rate_counts_all_jobs_that_are_not_dead():
 
 
 def test_a_new_queue_has_no_rate():
-    """Rates of change compare two snapshots of a store. A queue or outbox that is only in the later
-    one has the rate `None`, even if the outbox shares its name with an older queue.
+    """The command line computes rates of change from two snapshots of a store. A queue that is only
+    in the later snapshot has the rate `None`. So has a new outbox, even if the earlier snapshot has
+    an ordinary queue of the same name.
     """
     assert rates().backlog(evolve(QUEUE, name="new")) is None
     assert rates().dead(evolve(QUEUE, kind="outbox")) is None
@@ -64,8 +66,9 @@ def test_the_event_rate_counts_events_instead_of_offsets(bounds, per_s):
 
 
 def test_the_lag_rate_is_computed_per_consumer():
-    """A consumer's lag rate is its change in lag per second, or `None` if the earlier snapshot
-    lacks the consumer or its stream.
+    """The command line computes how fast a stream consumer's lag changes per second, from two
+    snapshots of a store. The rate is `None` if the consumer or its stream is missing from the
+    earlier snapshot.
     """
     consumer = evolve(READER, lag=2)
 
@@ -79,8 +82,8 @@ def test_the_lag_rate_is_computed_per_consumer():
     [(None, "-"), (0, "0s"), (59, "59s"), (300, "5m"), (3_725, "1h2m"), (2 * 86_400 + 60, "2d")],
 )
 def test_ages_are_formatted_with_at_most_two_units(seconds, text):
-    """An age is shown in at most two adjacent units, such as `1h2m`, and the second is omitted if
-    it is zero.
+    """The command line shows an age in at most two adjacent units, so 3725 seconds become `1h2m`.
+    The smaller unit is left out if it is zero, as in `5m`.
     """
     assert text == age(seconds)
 
@@ -90,5 +93,7 @@ def test_ages_are_formatted_with_at_most_two_units(seconds, text):
     [(None, "-"), (0.01, "0"), (1.26, "+1.3"), (-2.0, "-2.0"), (-1234.5, "-1,234")],
 )
 def test_rates_are_formatted_with_a_sign(per_second, text):
-    """A rate is shown with `+` or `-`, a negligible one as `0`, and an unknown one as a dash."""
+    """The command line shows a rate of change per second with its sign, such as `+1.3` or `-2.0`. A
+    rate close to zero is shown as `0`, and an unknown rate as a dash.
+    """
     assert text == rate(per_second).plain

@@ -4,8 +4,9 @@ from alkstore_core.cli._commands.dead import redriven
 
 
 async def test_a_job_that_dies_again_is_not_redriven_twice(store):
-    """`redrive --all` redrives each dead job once and ends, even if a worker fails every redriven
-    job at once.
+    """While the command line redrives all dead jobs of a queue, a worker immediately makes each
+    redriven job dead again. Each of the original jobs is redriven only once, so the command does
+    not loop forever.
     """
     queue = store.queue("q")
     ids = await queue.enqueue_many(range(3))

@@ -39,8 +39,8 @@ run_until_stopped(work)
 
 
 def test_a_signal_that_does_not_wake_the_event_loop_stops_a_command():
-    """A SIGTERM that is delivered to a thread other than the event loop's still stops
-    the command.
+    """An `alkstore` command is waiting in its event loop when a SIGTERM is delivered to another of
+    its threads. Such a signal does not itself wake the loop, but the command still stops.
     """
     assert (
         0 == subprocess.run([sys.executable, "-c", UNNOTICED], timeout=60, check=False).returncode
@@ -49,8 +49,8 @@ def test_a_signal_that_does_not_wake_the_event_loop_stops_a_command():
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
 def test_a_second_signal_ends_a_cleanup_that_hangs(number):
-    """When a command's cleanup hangs after the first signal, a second one makes the process exit
-    with status 130.
+    """An `alkstore` command receives SIGINT or SIGTERM, and then hangs while it cleans up. Sending
+    the signal again makes the process exit with status 130.
     """
     process = subprocess.Popen(
         [sys.executable, "-c", HANGING], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True

@@ -55,8 +55,9 @@ async def test_an_unknown_stream_gets_a_spelling_suggestion(store, consumers, ca
 
 @pytest.mark.usefixtures("consumers")
 async def test_following_stops_when_a_printed_event_was_lost(store, monkeypatch):
-    """If the database loses an event that `stream read --follow` has already printed, the command
-    raises `DatabaseError`, since new events could reuse that event's offset.
+    """`alkstore stream read --follow` has printed an event, and the database then loses that
+    event's commit, as can happen in a failover. The command raises `DatabaseError`, because new
+    events could reuse the lost offset and be missed.
     """
 
     async def has_lost(_, progress):

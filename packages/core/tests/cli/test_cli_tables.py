@@ -32,7 +32,9 @@ def sheet():
 
 @pytest.mark.parametrize("width", [12, 20, 40, 50, 80, 200])
 def test_no_line_is_wider_than_the_terminal(sheet, width):
-    """At any terminal width, a table's lines fit and its numbers and short names are all shown."""
+    """The command line prints a table on terminals from 12 to 200 columns wide. No line is wider
+    than the terminal, and every number and every short name is still shown in full.
+    """
     lines = drawn(sheet, width)
 
     assert width >= max(map(cell_len, lines))
@@ -42,8 +44,8 @@ def test_no_line_is_wider_than_the_terminal(sheet, width):
 
 
 def test_a_wide_terminal_shows_a_table(sheet):
-    """On a wide terminal a table has a header line and one line per row, with long text truncated
-    to fit.
+    """On a terminal that is 100 columns wide, the command line prints a table with column headings
+    and one line per row. Text that is too long for its column ends with an ellipsis.
     """
     lines = drawn(sheet, 100)
 
@@ -53,8 +55,9 @@ def test_a_wide_terminal_shows_a_table(sheet):
 
 
 def test_a_narrow_terminal_shows_paragraphs(sheet):
-    """On a narrow terminal each table row becomes a paragraph: its name, then its values with their
-    column titles.
+    """On a terminal that is too narrow for a table of queues, the command line prints each row as a
+    paragraph. The queue's name comes first, followed by the row's values, each labelled with its
+    column heading.
     """
     lines = [line.rstrip() for line in drawn(sheet, 30)]
 

@@ -33,13 +33,15 @@ HTTP = [
 
 
 def test_python_api(release):
-    """No public name of an earlier release is removed, and no signature is narrowed."""
+    """Each public Python name of an earlier release still exists, and still accepts every call that
+    it accepted in that release.
+    """
     api = release.recorded("api")
     problems = [f"{name}: {why}" for name, old in api.items() for why in breaks(name, old)]
     assert not problems, "\n".join(problems)
 
 
-def test_entry_points(release):
+def test_entry_points_of_earlier_releases_still_exist(release):
     """Each entry point that an earlier release's packages declared, such as a script or a pytest
     plugin, still exists under the same name.
     """
@@ -49,8 +51,9 @@ def test_entry_points(release):
 
 @pytest.mark.parametrize(("release", "line"), COMMANDS, indirect=["release"])
 def test_a_command_keeps_its_interface(release, line, request):
-    """Each command line that was recorded for an earlier release still has the flags, choices, exit
-    code and JSON keys that it had then.
+    """For each earlier release, a list of commands was run, and their flags, exit codes and JSON
+    keys were recorded. Running the same commands with the current code still gives everything that
+    was recorded.
     """
     connects = line.startswith("alkstore-postgres") and "--help" not in line
     url = request.getfixturevalue("postgres_url") if connects else ""
@@ -82,9 +85,10 @@ async def test_an_http_route_keeps_its_interface(release, probe, tmp_path):
         ("(a, b=1, *, c=None, d)", False),
     ],
 )
-def test_signature_check(new, compatible):
-    """`narrowings` compares a function's old and new signatures. It reports a problem only if a
-    call that was valid before would now fail or behave differently.
+def test_the_signature_check_reports_only_breaking_changes(new, compatible):
+    """The compatibility tests use the helper `narrowings` to compare a function's old and new
+    signatures. It reports a problem only if a call that was valid before would now fail or behave
+    differently.
     """
     assert compatible == (not list(narrowings("(a, b=1, *, c=None)", new)))
 
@@ -100,9 +104,10 @@ def test_signature_check(new, compatible):
         ("alkstore_core:Closed", {"bases": ["alkstore_core:CodecError"]}, "no longer a subclass"),
     ],
 )
-def test_name_check(name, old, reason):
-    """`breaks` compares a public name with its description from an earlier release. It reports each
-    kind of incompatible change, such as a removed member or a new abstract method.
+def test_the_name_check_reports_each_kind_of_breaking_change(name, old, reason):
+    """The compatibility tests use the helper `breaks` to compare a public class or function with
+    what an earlier release recorded about it. The helper reports each kind of incompatible change,
+    such as a removed member or a new abstract method.
     """
     (found,) = breaks(name, old)
     assert reason in found

@@ -41,7 +41,7 @@ def refs(release, engine):
     return release.recorded(f"{engine}_branches")["refs"]
 
 
-async def test_state_reads_the_same(release, engine, flows, refs):
+async def test_old_branches_finished_jobs_and_schedules_read_the_same(release, engine, flows, refs):
     """An earlier release left a database with branching workflows, finished jobs and schedules. The
     current code reads the same values from it as that release did.
     """
@@ -100,7 +100,7 @@ async def test_an_old_job_can_be_rerun(flows, refs, clock):
     assert ("urgent", 3, HEADERS) == (kept.queue, kept.priority, kept.headers)
 
 
-async def test_paused_schedules(flows, clock):
+async def test_schedules_paused_by_an_earlier_release_stay_paused(flows, clock):
     """Schedules that an earlier release paused do not fire under the current code. Once they are
     resumed, they make up for missed runs as their settings say.
     """

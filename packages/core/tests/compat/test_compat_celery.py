@@ -95,8 +95,8 @@ def test_an_old_worker_runs_new_messages(release, environment_of, tmp_path):
 # `test_every_setting_has_a_check` shows that the latest release has all earlier options.
 @pytest.mark.parametrize("release", [LATEST], indirect=True)
 def test_celery_options_are_still_read(release, tmp_path):
-    """Each option of alkstore's Celery transport and result backend in the latest release is still
-    accepted, and has the same default.
+    """The most recent release of alkstore accepted a set of options for its Celery transport and
+    result backend. The current code still accepts each of those options, with the same default.
     """
     assert {
         "validated": release.recorded("settings")["celery"],

@@ -45,7 +45,7 @@ async def keep_the_lost_task(url):
         reporting.cancel()
 
 
-async def test_state_reads_the_same(release, engine, restored):
+async def test_old_celery_history_reads_the_same(release, engine, restored):
     """An earlier release stored the history of its Celery tasks. The current code reads the same
     states, arguments, errors, timelines and counts from it as that release did.
     """
@@ -55,10 +55,10 @@ async def test_state_reads_the_same(release, engine, restored):
 
 
 @pytest.mark.slow
-async def test_tasks_run_again(restored):
-    """Celery tasks that ended under an earlier release can run again. A redriven task continues its
-    chain, and a rerun gets the real values of arguments that are displayed redacted. Cancelled
-    tasks do not run.
+async def test_old_celery_tasks_can_be_redriven_and_rerun(restored):
+    """An earlier release stored Celery tasks that had failed, succeeded or been cancelled. The
+    current code redrives the failed tasks and reruns a successful one. A current worker runs them
+    with their original arguments, and does not run the cancelled tasks.
     """
     await keep_the_lost_task(url := restored("kept"))
     async with open_store(url) as store:

@@ -21,7 +21,7 @@ async def test_every_row_is_found(release, engine, store):
     assert expected == known_fields(found, expected)
 
 
-async def test_work_continues(store):
+async def test_old_jobs_can_be_claimed_and_redriven(store):
     """In a database written by an earlier release, the current code can claim waiting jobs and
     redrive dead jobs. Claims and locks that have not expired are still respected.
     """
@@ -42,8 +42,11 @@ async def test_work_continues(store):
 
 
 @each_driver
-async def test_local_kv(release, driver, tmp_path):
-    """An earlier release's `LocalKv` file keeps its values, expiry times and version tokens."""
+async def test_an_old_local_kv_file_is_still_usable(release, driver, tmp_path):
+    """The current code opens a key-value file that an earlier release wrote with `LocalKv`. It
+    reads the expected values, and a version token from that release is still valid for a
+    conditional write.
+    """
     release.copy_files(tmp_path)
     async with LocalKv(tmp_path, driver=driver, clock=lambda: NOW * 1000) as kv:
         found = {key: (await kv.get(key)).value for key in await kv.keys()}
@@ -52,8 +55,11 @@ async def test_local_kv(release, driver, tmp_path):
 
 
 @each_driver
-async def test_local_queue(release, driver, tmp_path):
-    """An earlier release's `LocalQueue` file keeps its messages, attempt counts and receipts."""
+async def test_an_old_local_queue_file_is_still_usable(release, driver, tmp_path):
+    """The current code opens a queue file that an earlier release wrote with `LocalQueue`. It
+    receives the stored messages with the right attempt counts. A receipt that was issued by that
+    release can still return its message to the queue.
+    """
     release.copy_files(tmp_path)
     async with LocalQueue(tmp_path, driver=driver, clock=lambda: NOW * 1000) as queue:
         found = [(message.payload, message.attempt) for message in await queue.receive(10)]

@@ -19,7 +19,7 @@ if django.VERSION >= (6,):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("worker", ["old", "current"])
-def test_django_project(worker, tmp_path, environment_of):
+def test_django_jobs_run_across_versions(worker, tmp_path, environment_of):
     """A Django project enqueues jobs under release 0.2 and runs them under the current code, or the
     reverse. The side that enqueued them reads the expected results.
     """

@@ -91,8 +91,9 @@ def certify(release, tmp_path, *options):
     indirect=True,
 )
 def test_an_old_engine_passes_the_conformance_suite(release, tmp_path):
-    """The example engine of an earlier release passes the current conformance suite at that
-    release's contract version. The suite still checks every property that it checked then.
+    """The conformance suite checks that a database engine behaves as alkstore requires. The example
+    engine of an earlier release passes the current suite, judged by that release's requirements.
+    Every property that was checked in that release is still checked.
     """
     found, output = certify(release, tmp_path)
     assert (release.version, "conforms") == (found["contract"], found["verdict"]), output
@@ -106,9 +107,10 @@ def test_an_old_engine_passes_the_conformance_suite(release, tmp_path):
     [("0.1", "0.4"), pytest.param("0.2", "0.3", marks=pytest.mark.repeat)],
     indirect=["release"],
 )
-def test_conformance_to_additions(old, release, tmp_path):
-    """The example engine of a release, such as 0.4, passes each conformance property that was added
-    between an older release, such as 0.1, and its own.
+def test_an_old_engine_passes_the_checks_added_up_to_its_release(old, release, tmp_path):
+    """The conformance suite for database engines gained checks between two earlier releases, such
+    as 0.1 and 0.4. The example engine of the later of the two passes the current versions of those
+    checks.
     """
     previous = RELEASES[old]
     added = set(release.recorded("properties")["ids"]) - set(previous.recorded("properties")["ids"])
@@ -118,9 +120,10 @@ def test_conformance_to_additions(old, release, tmp_path):
 
 
 @pytest.mark.parametrize("release", SAME_AS_0_4, indirect=True)
-def test_repeated_engines_are_the_same(release):
-    """The example engines of releases 0.2 and 0.3 have the same source as that of 0.4. Their tests
-    may therefore carry the `repeat` marker for redundant runs.
+def test_example_engines_of_0_2_to_0_4_have_the_same_source(release):
+    """The example engines of releases 0.2 and 0.3 have the same source code as that of 0.4. This
+    justifies leaving some of their tests out of the default test run, as duplicates of the tests
+    for 0.4.
     """
     assert _sources(RELEASES["0.4"]) == _sources(release)
 
@@ -137,7 +140,7 @@ def listed():
 
 
 @pytest.mark.slow
-def test_property_ids(release, listed):
+def test_conformance_properties_keep_their_ids(release, listed):
     """Each property that an earlier release's conformance suite checked still has the same id, and
     is still required of engines written for that release.
     """
@@ -147,9 +150,9 @@ def test_property_ids(release, listed):
 
 
 @pytest.mark.parametrize("release", ["0.1"], indirect=True)
-async def test_missing_feature(store):
-    """An engine written for release 0.1 cannot release a job with a delay. `handle.release(5)`
-    raises `NotSupported`, and the job can still be acknowledged.
+async def test_an_old_engine_rejects_a_delayed_release(store):
+    """An engine written for alkstore 0.1 cannot put a claimed job back in its queue with a delay.
+    `handle.release(5)` raises `NotSupported`, and the job can still be acknowledged.
     """
     await store.queue("jobs").enqueue(1)
     handle = await store.queue("jobs").claim_one("worker")
@@ -269,10 +272,10 @@ async def test_fleet_works_on_an_old_engine(release, store):
     await check_reports(store, has_records=release.version in WITH_TASKS)
 
 
-async def test_reports_on_an_old_schema(release, tmp_path):
-    """A store opens an earlier release's SQLite database without migrating it, and `Fleet` works on
-    it. Once a second store upgrades the schema, features such as `Fleet.workers` work on the first
-    store too.
+async def test_fleet_works_on_an_old_schema(release, tmp_path):
+    """A store opens an earlier release's SQLite database without migrating it, and `Fleet` can
+    report on its jobs. A second store then upgrades the schema. Reports that need the new tables,
+    such as `Fleet.workers`, now work through the first store too.
     """
     release.copy_files(tmp_path)
     path = tmp_path / "store.sqlite"

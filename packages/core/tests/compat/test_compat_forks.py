@@ -35,7 +35,7 @@ async def store(clock, restored):
         yield opened
 
 
-async def test_state_reads_the_same(release, engine, store):
+async def test_old_map_parallel_and_race_calls_read_the_same(release, engine, store):
     """An earlier release left workflows in the middle of `map`, `parallel` and `race` calls. The
     current code reads the same branches, checkpoints and timelines for them as that release did.
     """
@@ -54,10 +54,10 @@ async def test_state_reads_the_same(release, engine, store):
         pytest.param("postgres", False, marks=pytest.mark.repeat),
     ],
 )
-async def test_forks_are_finished(release, engine, store, clock, deploy):
+async def test_old_map_parallel_and_race_calls_are_finished(release, engine, store, clock, deploy):
     """A worker of an earlier release was killed in the middle of workflows that use `map`,
-    `parallel` and `race`. The current code ends each with the expected outcome, and repeats no
-    saved step.
+    `parallel` and `race`. A current worker brings each workflow to its expected outcome, and
+    repeats no step whose result was saved.
     """
     flows, fleet = Forks(store, deploy=deploy), Fleet(store)
     refs = release.recorded(f"{engine}_forks")["refs"]

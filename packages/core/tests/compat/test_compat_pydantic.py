@@ -43,9 +43,10 @@ app.close_sync()
 
 @pytest.mark.slow
 @pytest.mark.parametrize("old", ["producer", "parent"])
-def test_values_arrive_in_a_mixed_fleet(old, environment_of, tmp_path):
-    """Release 0.5 and the current code share the enqueuing and running of a job and its child job.
-    Pydantic arguments and results arrive intact, including 500 models with unset fields.
+def test_pydantic_values_arrive_intact_across_versions(old, environment_of, tmp_path):
+    """A job with Pydantic arguments calls a child job, which returns a Pydantic model. Release 0.5
+    either enqueues or runs the parent job, and the current code does everything else. The arguments
+    and the child's result arrive intact.
     """
 
     def run(role, command):

@@ -60,10 +60,10 @@ def refs(release, engine):
     return release.recorded(f"{engine}_enqueues")["refs"]
 
 
-async def test_state_reads_the_same(release, engine, flows, refs):
-    """An earlier release enqueued jobs with `replace=True` and from SQL. The current code reads the
-    same states and timelines for them as that release did, and the same delay and expiry for a
-    replaced job.
+async def test_old_replaced_and_sql_jobs_read_the_same(release, engine, flows, refs):
+    """An earlier release enqueued some jobs with `replace=True`, and others with a SQL `INSERT`.
+    The current code reads the same details for those jobs, such as states and timelines, as that
+    release did.
     """
     expected = release.recorded(f"{engine}_enqueues")
     assert expected == known_fields({"refs": refs} | await read(flows, refs), expected)
@@ -103,8 +103,9 @@ async def test_jobs_are_replaced_again(flows, refs, clock):
 
 
 async def test_the_view_still_enqueues(flows, clock):
-    """In a database from an earlier release, a job inserted with SQL through the enqueue view runs
-    with the given queue, priority and headers. Without a priority, it gets the default of its task.
+    """In a database from an earlier release, a job is enqueued by a SQL `INSERT` into alkstore's
+    view for that purpose. The job runs with the queue, priority and headers of the inserted row. A
+    row without a priority gets its task's default priority.
     """
     fleet = Fleet(flows.store)
     await flows.insert(

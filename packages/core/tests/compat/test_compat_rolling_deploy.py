@@ -42,7 +42,7 @@ def test_every_job_runs_once(pair, calls, name):
     assert 40 == len(calls.labels()) == len(set(calls.labels()))
 
 
-def test_failure_and_progress(pair, calls, name):
+def test_errors_and_progress_are_readable_across_versions(pair, calls, name):
     """An earlier release and the current code share a database. Each can read the error and the
     progress of jobs that the other runs.
     """
@@ -58,9 +58,9 @@ def test_failure_and_progress(pair, calls, name):
 
 @pytest.mark.parametrize("unique_until", ["finished", "started"])
 def test_unique_key(pair, calls, name, unique_until):
-    """An earlier release and the current code share a database. When one enqueues a job with a
-    unique key, the other treats that key as a duplicate. Running the job on the other version frees
-    the key.
+    """An earlier release and the current code share a database. One version enqueues a job with a
+    unique key, and the other version's enqueue with that key returns the same job as a duplicate.
+    After the job has run, the key can be used for a new job.
     """
     one, other = pair
     options = {"unique_key": "ключ", "unique_until": unique_until}
@@ -76,8 +76,9 @@ def test_unique_key(pair, calls, name, unique_until):
 
 
 def test_once(pair, calls, name):
-    """A job's first attempt runs on an earlier release and its retry on the current code, or the
-    reverse. The job's `once` call returns `True` in the first attempt, and `False` in the retry.
+    """A job calls `once`, which returns `True` only the first time, to guard a write against
+    repeats. The job's first attempt runs on an earlier release and its retry on the current code,
+    or the reverse. `once` returns `True` in the first attempt, and `False` in the retry.
     """
     one, other = pair
     one.serve(name)
@@ -91,8 +92,9 @@ def test_once(pair, calls, name):
 
 
 def test_a_lock_is_shared_between_versions(pair, calls, name):
-    """Workers of an earlier release and the current code share a database. While a job on one holds
-    a lock, jobs on the other that need the lock wait. They then run one at a time.
+    """A worker of an earlier release and a current worker share a database. One worker runs a job
+    that holds a lock, and the other worker has two jobs that need the same lock. Those two jobs
+    wait until the lock is free, and then run one at a time.
     """
     one, other = pair
     one.serve(name)
@@ -125,7 +127,7 @@ def test_lock_waiters_change_workers(pair, calls, name):
     assert other.version() == other.result(name, waiter)
 
 
-def test_global_concurrency(pair, calls, name):
+def test_a_concurrency_limit_is_shared_between_versions(pair, calls, name):
     """Workers of an earlier release and the current code serve a task that may run only one job at
     a time. While one of them runs a job, the other does not start a second.
     """
@@ -143,8 +145,9 @@ def test_global_concurrency(pair, calls, name):
 
 
 def test_a_rate_limit_is_shared_between_versions(pair, calls, name):
-    """Workers of an earlier release and the current code each start one job of a task, which uses
-    up its rate limit. Neither worker then starts another.
+    """A task's rate limit allows two jobs. A worker of an earlier release runs one job, and a
+    current worker runs another. When more jobs are enqueued, neither worker starts them, because
+    both count towards the same limit.
     """
     one, other = pair
     task = f"metered {name}"
@@ -189,7 +192,7 @@ def test_a_pause_applies_to_the_other_version(pair, calls, name):
     assert other.version() == one.result(name, ref)
 
 
-def test_cancellation(pair, calls, name):
+def test_jobs_can_be_cancelled_across_versions(pair, calls, name):
     """An earlier release and the current code share a database. Each can cancel both a delayed job
     that the other enqueued, and a job that the other is running.
     """
@@ -222,8 +225,9 @@ def test_fleet_lists_a_worker_of_the_other_version(pair, calls, name):
 
 
 def test_an_old_worker_runs_sent_and_scheduled_jobs(peers):
-    """The current code enqueues a job with `app.send`, and saves a task schedule. A worker of 0.2
-    runs the sent job, but the schedule fires only once a current worker is running too.
+    """The current code enqueues a job by its task's name with `app.send`, and also saves a schedule
+    for that task. A worker of release 0.2 runs the sent job, but does not know about such
+    schedules. The scheduled job runs only once a current worker has started too.
     """
     old, current, directory = peers
     calls, task = Calls(directory), f"plain {uuid.uuid4()}"

@@ -66,7 +66,7 @@ def test_every_setting_has_a_check(release):
 
 
 @pytest.mark.parametrize("name", COMMANDS)
-def test_variable_of_a_command(project, name):
+def test_commands_still_read_their_environment_variables(project, name):
     """Each environment variable that a command read in an earlier release still affects that
     command's exit code or output.
     """
@@ -75,7 +75,7 @@ def test_variable_of_a_command(project, name):
     assert (expected, True) == (code, part in out + err), out + err
 
 
-async def test_variables_of_the_library(tmp_path, monkeypatch):
+async def test_the_library_still_reads_its_environment_variables(tmp_path, monkeypatch):
     """`App()` still takes its database from `ALKSTORE_URL`, and `LocalKv.from_binding` still takes
     its directory from an `ALIEN_*_BINDING` variable.
     """
@@ -90,7 +90,7 @@ async def test_variables_of_the_library(tmp_path, monkeypatch):
     assert {"app.db", "localkv.sqlite"} <= {path.name for path in tmp_path.iterdir()}
 
 
-def test_variables_of_the_conformance_suite(postgres_url, monkeypatch):
+def test_the_conformance_suite_still_reads_its_environment_variables(postgres_url, monkeypatch):
     """The conformance suite still takes its Postgres server from `ALKSTORE_TEST_POSTGRES`. The
     names of its other settings, such as `ALKSTORE_HISTORIES`, still appear in its source.
     """
@@ -103,7 +103,7 @@ def test_variables_of_the_conformance_suite(postgres_url, monkeypatch):
         assert f'"{name}"' in code
 
 
-async def test_sqlite_url(tmp_path):
+async def test_old_sqlite_urls_are_still_accepted(tmp_path):
     """`open_store` still accepts the SQLite URL schemes and query options of earlier releases. The
     options do not become part of the database's file name.
     """
@@ -117,7 +117,7 @@ async def test_sqlite_url(tmp_path):
         open_store(f"sqlite:///{tmp_path}/app.db?timeout=soon")
 
 
-async def test_postgres_url(postgres_url):
+async def test_old_postgres_urls_are_still_accepted(postgres_url):
     """`open_store` still accepts the Postgres URL schemes and query options of earlier releases. A
     store with those options connects, and uses the given schema and application name.
     """
@@ -137,18 +137,18 @@ async def test_postgres_url(postgres_url):
 
 
 @pytest.mark.parametrize("options", [{"poll_interval": 0.5}, {"pgbouncer": "true"}])
-async def test_postgres_url_that_polls(postgres_url, options):
-    """`poll_interval` or `pgbouncer=true` in a URL replaces LISTEN with polling, so `listen` raises
-    `NotSupported`.
+async def test_postgres_url_options_still_turn_off_listen(postgres_url, options):
+    """With `poll_interval` or `pgbouncer=true` in its Postgres URL, a store polls for changes
+    instead of using LISTEN. Calling `listen` on such a store raises `NotSupported`.
     """
     async with open_store(_with(postgres_url, options)) as store:
         with pytest.raises(NotSupported):
             await store.listen("news")
 
 
-def test_postgres_url_with_tls(postgres_url):
+def test_postgres_url_tls_options_are_still_accepted(postgres_url):
     """`open_store` still accepts a Postgres URL with TLS options such as `sslmode` and
-    `sslrootcert`. No connection is made.
+    `sslrootcert`. The test only creates the store object, and does not connect.
     """
     files = dict.fromkeys(("sslrootcert", "sslcert", "sslkey", "sslcrl", "sslpassword"), "file")
     versions = dict.fromkeys(("ssl_min_protocol_version", "ssl_max_protocol_version"), "TLSv1.3")
@@ -162,9 +162,10 @@ def _with(url, options):
 
 
 @each_release
-def test_exception_names(release):
-    """Each public exception class has the same module and name as in earlier releases, and can be
-    imported by them. Pickles and stored Celery results depend on those names.
+def test_exception_classes_keep_their_import_paths(release):
+    """Each public exception class has the same module and name as in earlier releases, and can
+    still be imported from that module. Pickles and stored Celery results refer to exceptions by
+    these names.
     """
     expected = release.recorded("exceptions")
     classes = {name: pkgutil.resolve_name(name) for name in expected}
@@ -186,7 +187,7 @@ def test_django_settings_and_loggers(tmp_path):
 
 
 @pytest.mark.slow
-def test_health_routes(project):
+def test_a_worker_still_serves_its_health_routes(project):
     """A worker started with `--health-port` still serves `/live`, `/ready` and `/metrics` over
     HTTP.
     """

@@ -41,7 +41,7 @@ async def sample(release, engine, store):
 
 
 @each_release
-async def test_state_reads_the_same(sample):
+async def test_old_task_state_reads_the_same(sample):
     """A worker of an earlier release was killed with jobs in various states. The current code reads
     the same states, errors, results and other task data as that release did.
     """
@@ -54,7 +54,7 @@ async def test_state_reads_the_same(sample):
 
 
 @each_release
-async def test_unique_keys(sample):
+async def test_unique_keys_of_old_jobs_still_apply(sample):
     """In a database from an earlier release, enqueuing with a unique key that an old job still
     holds returns that job as a duplicate. A key that an old job has freed can be used again.
     """
@@ -70,10 +70,10 @@ async def test_unique_keys(sample):
 
 
 @each_release
-async def test_redrive_takes_its_key_back(sample):
-    """A job that died under an earlier release is redriven, and does not repeat the write that it
-    guarded with `once`. If it is redriven while a new job holds its unique key, it dies without
-    running.
+async def test_a_redriven_old_job_keeps_its_once_guard_and_unique_key(sample):
+    """A job with a unique key died under an earlier release, after a write that it guarded against
+    repeats with `once`. When the job is redriven, it skips that write, and then dies again. A new
+    job takes the unique key, so after a second redrive the old job dies without running.
     """
     queue = sample.store.queue("plain")
     (dead,) = await queue.dead_jobs()
@@ -111,9 +111,10 @@ async def test_restrictions_still_hold(sample):
 
 
 @each_release
-async def test_work_continues(sample, clock):
+async def test_interrupted_and_waiting_old_jobs_run_once(sample, clock):
     """A worker of an earlier release was killed, and its claims have expired. A current worker runs
-    each interrupted or waiting job once, and repeats no periodic run or write guarded by `once`.
+    each interrupted or waiting job exactly once. It does not enqueue an occurrence of a periodic
+    task that the old worker had already enqueued.
     """
     await clock.advance(LEASE + 1)
     interrupted = ["retrying", "started", "lock holder", "at the limit"]
@@ -145,7 +146,7 @@ def _times(sample):
 
 
 @only_0_2
-async def test_result_stored_before_the_acknowledgement(sample, clock):
+async def test_an_old_job_with_a_stored_result_counts_as_succeeded(sample, clock):
     """A worker of 0.2 stored a job's result, and was killed before it acknowledged the job. A
     current worker removes the job from its queue, and the job counts as succeeded with that result.
     """
@@ -158,9 +159,10 @@ async def test_result_stored_before_the_acknowledgement(sample, clock):
 
 
 @only_0_2
-async def test_result_of_a_last_attempt(sample, clock):
-    """A worker of 0.2 stored a job's result, and was killed before it acknowledged the job. Even if
-    the job is later marked as dead, its ref reports success and returns that result.
+async def test_a_stored_result_outranks_the_death_of_an_old_job(sample, clock):
+    """A worker of release 0.2 stored a job's result, and was killed before it acknowledged the job.
+    The job is claimed again and marked as dead, as if it had no attempts left. Asking for the job's
+    status still reports success, and its stored result is returned.
     """
     await clock.advance(LEASE + 1)
     await (await sample.store.queue("unacknowledged").claim_one("worker")).fail("out of attempts")

@@ -139,7 +139,7 @@ async def flows(release, engine, clock, restored):
         yield Recorded(store, clock, release.recorded(f"{engine}_flows"))
 
 
-async def test_state_reads_the_same(flows):
+async def test_old_workflow_state_reads_the_same(flows):
     """A worker of an earlier release was killed in the middle of workflows. The current code reads
     the same states, checkpoints, child jobs and other workflow data as that release did.
     """
@@ -151,8 +151,9 @@ async def test_state_reads_the_same(flows):
 
 
 async def test_signals_and_keys_are_not_taken_twice(flows):
-    """A workflow from an earlier release rejects a signal that it has already received, or whose
-    wait has timed out. A waiting workflow also still holds its unique key against new jobs.
+    """An earlier release left unfinished workflows in a database. Signalling a workflow returns
+    `False` if the workflow already has that signal, or if its wait for the signal has timed out.
+    Enqueuing a job with a waiting workflow's unique key returns that workflow as a duplicate.
     """
     for label in ("after a signal", "signalled early", "signalled unnoticed", "dead at a step"):
         assert not await flows.app.ref(flows.refs[label]).signal("signal", "again"), label

@@ -60,8 +60,9 @@ async def dies(store):
 
 
 def test_purge_before_counts_back_from_the_stores_time(do, alkstore, clock):
-    """`dead purge --before 7d` deletes only jobs that died seven days before the store's time, and
-    a cutoff after that time is a usage error.
+    """The database's clock differs from this machine's. `alkstore dead purge --before 7d` goes by
+    the database's clock, and deletes only jobs that have been dead for more than seven days. A
+    `--before` time that is in the database's future is a usage error.
     """
     do(dies)
     asyncio.run(clock.advance(7 * DAY))
@@ -79,8 +80,8 @@ def test_purge_before_counts_back_from_the_stores_time(do, alkstore, clock):
 
 
 def test_ages_are_computed_with_the_stores_clock(do, alkstore, clock):
-    """Commands show the ages and due times of jobs, events, locks and schedules relative to the
-    store's clock.
+    """The database's clock differs from this machine's. Commands such as `alkstore jobs` and
+    `alkstore locks` compute relative times, like "due in 50s", from the database's clock.
     """
 
     async def fill(store):
@@ -133,8 +134,9 @@ def test_jobs_and_status_agree_on_expired_jobs_and_claims(do, alkstore, clock):
 
 
 def test_doctor_warns_when_the_stores_clock_is_behind(do, alkstore):
-    """`doctor` warns that the store's clock is behind this machine's, and reports no schedule as
-    late because of that.
+    """The database's clock is behind this machine's, and a schedule is due in a minute by the
+    database's clock. `alkstore doctor` warns about the clock, but does not report the schedule as
+    late.
     """
     do(lambda store: store.schedule("tidy", "@every 1m", "nightly", None))
 

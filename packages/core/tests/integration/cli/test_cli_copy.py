@@ -73,9 +73,9 @@ class TestCopy:
     def test_copy_writes_a_map_and_a_second_run_verifies(
         self, do, path, tmp_path, alkstore, monkeypatch
     ):
-        """`alkstore copy --map FILE` copies every job and lists the old and new job ids in that
-        file. Its source URL can come from the environment as `@VARIABLE`. Running it again reports
-        that the copy is complete.
+        """`alkstore copy` copies all jobs to a new database, and lists their old and new ids in the
+        file that `--map` names. A second `alkstore copy` between the same databases reports that an
+        earlier run has already completed the copy.
         """
         do(lambda store: store.queue("mail").enqueue_many(range(9)))
         urls = [f"sqlite:///{path}", f"sqlite:///{tmp_path / 'copy.db'}"]
@@ -98,9 +98,10 @@ class TestCopy:
 
     @pytest.mark.slow
     def test_copy_errors_have_an_exit_status_and_leave_no_map(self, do, path, tmp_path, alkstore):
-        """`alkstore copy` exits with 1 if the source is also the target or has claimed jobs, and
-        with other statuses for a missing source, an unset variable or an unwritable file. A failed
-        copy leaves no `--map` file.
+        """`alkstore copy` is run with various mistakes, and exits with a specific status for each
+        kind. For example, the status is 1 if workers still have claims in the source database, and
+        3 if that database does not exist. A failed run does not create the file of job ids that
+        `--map` asks for.
         """
         do(fill)
         numbers = tmp_path / "numbers.jsonl"
@@ -128,8 +129,8 @@ class TestCopy:
 
     @pytest.mark.slow
     def test_copy_shows_its_progress_on_a_terminal(self, do, path, tmp_path, start, terminal):
-        """When stderr is a terminal, `copy` shows its progress there and prints only the report on
-        stdout.
+        """`alkstore copy --json` runs with a terminal as its stderr. It shows its progress on that
+        terminal, and its stdout holds only a JSON summary of what was copied.
         """
         do(lambda store: store.queue("mail").enqueue_many(range(5)))
         ours, theirs = terminal
@@ -143,8 +144,8 @@ class TestCopy:
             assert told in seen
 
     def test_a_hard_link_to_the_source_is_rejected_as_target(self, copy, source, tmp_path):
-        """`copy` exits with 1 and leaves the source unchanged if the target is a
-        hard link to it.
+        """`alkstore copy` is asked to copy a SQLite database to a path that is a hard link to the
+        same file. The command exits with status 1, and leaves the file unchanged.
         """
         os.link(source, tmp_path / "hard.db")
         before = source.read_bytes()
@@ -161,8 +162,9 @@ class TestCopy:
         ids=["behind a file", "a circle of links", "too long a name"],
     )
     def test_a_target_path_that_cannot_be_created_exits_with_3(self, copy, tmp_path, part):
-        """A target below a file, behind a symlink loop or with too long a name makes `copy` print
-        an error, exit with 3 and create nothing.
+        """`alkstore copy` is asked to copy a database to a SQLite file that cannot be created, for
+        example because its name is too long. The command prints an error, exits with status 3 and
+        creates no file.
         """
         (tmp_path / "note").write_text("mine")
         (tmp_path / "loop").symlink_to("loop")
@@ -182,8 +184,9 @@ class TestMapFile:
     @pytest.mark.parametrize("end", ["", "-wal", "-shm", "-journal"])
     @pytest.mark.parametrize("side", ["app.db", "new.db"])
     def test_a_map_never_replaces_a_database(self, copy, source, tmp_path, side, end):
-        """`copy` exits with 1 and writes nothing if `--map` names the source, the target or one of
-        their journal files.
+        """`alkstore copy --map FILE` writes the old and new job ids to FILE. If FILE is the source
+        or target SQLite database, or one of their journal files, the command exits with status 1
+        and writes nothing.
         """
         before = source.read_bytes()
 
@@ -196,8 +199,9 @@ class TestMapFile:
 
     @pytest.mark.parametrize("link", [os.symlink, os.link])
     def test_a_map_never_replaces_a_link_to_a_database(self, copy, source, tmp_path, link):
-        """If `--map` names a symlink or hard link to the source, `copy` exits with 1 and the source
-        stays intact.
+        """`alkstore copy --map FILE` writes the old and new job ids to FILE. If FILE is a symlink
+        or a hard link to the source database, the command exits with status 1, and does not
+        overwrite that database.
         """
         link(source, tmp_path / "numbers.jsonl")
 
@@ -205,7 +209,10 @@ class TestMapFile:
         assert b"SQLite" == source.read_bytes()[:6]
 
     def test_a_map_never_replaces_a_named_pipe(self, copy, tmp_path):
-        """If `--map` names a pipe, `copy` exits with 1, leaves the pipe and creates no target."""
+        """`alkstore copy --map FILE` writes the old and new job ids to FILE. If FILE is a named
+        pipe, the command exits with status 1. The pipe stays in place, and the target database is
+        not created.
+        """
         os.mkfifo(tmp_path / "pipe")
 
         done = copy(tmp_path / "pipe")
@@ -216,8 +223,8 @@ class TestMapFile:
         assert not (tmp_path / "new.db").exists()
 
     def test_a_map_is_written_through_a_symlink(self, copy, tmp_path):
-        """If `--map` names a symlink, `copy` replaces the linked file, keeps its mode, and leaves
-        existing `.part` files untouched.
+        """`alkstore copy --map FILE` writes the old and new job ids to FILE. If FILE is a symlink,
+        the link stays, and the file that it points to gets the ids and keeps its permissions.
         """
         (tmp_path / "there").mkdir()
         real = tmp_path / "there" / "numbers.jsonl"
@@ -235,8 +242,9 @@ class TestMapFile:
         assert ["mine", "mine"] == [mine.read_text() for mine in tmp_path.rglob("*.part")]
 
     def test_an_unwritable_map_fails_before_the_target_is_created(self, copy, tmp_path):
-        """If the directory of `--map` is missing, `copy` names the file and exits with 74 without
-        creating the target.
+        """`alkstore copy --map FILE` writes the old and new job ids to FILE. If FILE's directory
+        does not exist, the command says that FILE cannot be written, and exits with status 74
+        before it creates the target database.
         """
         done = copy(tmp_path / "nowhere" / "numbers.jsonl")
 
@@ -261,9 +269,9 @@ class TestMapFile:
         assert [1, 2, 3] == numbers_in(tmp_path / "numbers.jsonl")
 
     def test_a_map_that_fails_after_the_copy_is_reported_as_such(self, copy, tmp_path, monkeypatch):
-        """All jobs are copied, but the `--map` file cannot be flushed to disk. `alkstore copy`
-        exits with 74, says that the copy is complete but its map is not, and leaves no temporary
-        file.
+        """`alkstore copy` copies all jobs, but then cannot flush the list of job ids that `--map`
+        asks for to disk. The command exits with status 74, and says that the copy is complete but
+        the list is not. It leaves no temporary file.
         """
 
         def full(_):
@@ -282,8 +290,9 @@ class TestCopyToPostgres(OnPostgres):
 
     @pytest.mark.slow
     def test_a_killed_copy_resumes(self, postgres_url, do, alkstore, tmp_path):
-        """After `copy` is killed, `doctor` reports an unfinished copy. Running `copy` again copies
-        every job once and writes the complete map.
+        """`alkstore copy` is killed after it has copied some jobs, and `alkstore doctor` then
+        reports an unfinished copy in the target database. After the same command is run again, the
+        target has every job exactly once, and the `--map` file lists all their ids.
         """
         source, numbers = f"sqlite:///{tmp_path / 'app.db'}", tmp_path / "numbers.jsonl"
 
