@@ -15,8 +15,8 @@ pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
 
 @pytest.mark.slow
 def test_url_option_overrides_the_environment(do, path, tmp_path, alkstore):
-    """`--url` before the subcommand overrides `ALKSTORE_URL`, and `--url` after it overrides both.
-    `completion` rejects the option.
+    """`--url` overrides `ALKSTORE_URL`, whether it comes before or after the subcommand. If `--url`
+    is given in both places, the one after the subcommand is used.
     """
     do(lambda store: store.queue("mail").enqueue(1))
     url, nowhere = f"sqlite:///{path}", f"sqlite:///{tmp_path / 'nowhere.db'}"
@@ -100,7 +100,7 @@ def test_an_inaccessible_database_path_exits_with_3(tmp_path, monkeypatch, comma
 
 @pytest.mark.parametrize("url", ["sqlite:///shop.db", "sqlite:////var/lib/shop.db"])
 def test_a_database_is_named_after_its_file(url):
-    """`name_of`, which titles the status page, returns a SQLite file's name without
-    its directory.
+    """The status page takes its title from `name_of(url)`. For a SQLite URL, that function returns
+    the file's name without its directory.
     """
     assert "shop.db" == name_of(url)

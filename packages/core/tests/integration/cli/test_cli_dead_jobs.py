@@ -13,8 +13,9 @@ pytestmark = [pytest.mark.slow, pytest.mark.oldest, pytest.mark.usefixtures("blo
 
 
 def test_dead_show_prints_the_error_and_time_of_death(do, alkstore):
-    """`dead show` prints a multi-line error escaped and indented, and shows the time of death
-    instead of a claim's expiry.
+    """A job has died with a multi-line error that contains a terminal control sequence. `dead show`
+    prints the error's lines indented, with the sequence escaped. It also prints the time at which
+    the job died.
     """
     do(fill)
 
@@ -37,8 +38,9 @@ def test_dead_show_prints_the_error_and_time_of_death(do, alkstore):
 
 
 def test_redrive_prints_the_new_ids(do, told, alkstore):
-    """`dead redrive` prints each job's new id, exits with 1 for an id that is not dead, and
-    requires either ids or `--all`.
+    """Redriving a dead job gives it a new id, and `dead redrive` prints both the old and the new
+    id. If one of the requested ids is not a dead job, the command redrives the others and exits
+    with 1.
     """
     do(fill)
 
@@ -57,8 +59,8 @@ def test_redrive_prints_the_new_ids(do, told, alkstore):
 
 
 def test_purge_asks_for_confirmation(do, told, alkstore):
-    """`dead purge` deletes nothing unless it is confirmed, and `--before` spares jobs that died
-    later.
+    """`dead purge` asks before it deletes a queue's dead jobs. It deletes them if the user answers
+    yes, and exits with 1 after a no or an empty answer.
     """
     do(fill)
 
@@ -77,9 +79,10 @@ def test_purge_asks_for_confirmation(do, told, alkstore):
     assert {"purged": 0} == told("dead", "purge", "mail")
 
 
-def test_sweep_covers_the_named_queues_or_all(do, told):
-    """`sweep` dead-letters the expired jobs of the named outbox, or of all queues and outboxes, and
-    prints a count for each.
+def test_sweep_covers_one_outbox_or_everything(do, told):
+    """A queue and an outbox each have an expired job. `sweep --outbox NAME` marks only the outbox's
+    job as dead. `sweep` without a name covers every queue and outbox, and prints the number of
+    expired jobs in each.
     """
     do(fill)
     do(lambda store: store.queue("mail").enqueue(1, EnqueueOpts(expires=0)))
@@ -94,7 +97,9 @@ def test_sweep_covers_the_named_queues_or_all(do, told):
 
 @pytest.mark.parametrize("names", [[], ["pay"]])
 def test_sweep_lets_a_running_task_finish(do, told, path, names):
-    """Of a task's two expired jobs, `sweep` dead-letters only the one that has not started."""
+    """Two jobs of a task are past their expiry time. One is running and the other is pending.
+    `sweep` marks the pending job as dead, and leaves the running job alone.
+    """
 
     async def start_one(store):
         for _ in range(2):

@@ -23,8 +23,8 @@ class TestOnSqlite:
     """`doctor` examines a SQLite file."""
 
     def test_doctor_passes_on_a_healthy_store(self, do, told):
-        """On a healthy store, `doctor --strict` succeeds, lists each check as ok and leaves no lock
-        behind.
+        """On a healthy store, `doctor --strict` succeeds and lists each of its checks as ok. No
+        lock is held in the store afterwards.
         """
         do(lambda store: store.queue("q").enqueue(1))
 
@@ -41,8 +41,9 @@ class TestOnSqlite:
         assert {"locks": []} == told("locks")
 
     def test_doctor_reports_neglected_work(self, do, sqlite_sql, alkstore, monkeypatch):
-        """`doctor` reports expired claims, expired and dead jobs, lagging consumers and late
-        schedules, and fails for these warnings only with `--strict`.
+        """A store has neglected work, such as an expired claim, a lagging stream consumer and an
+        overdue schedule. `doctor` prints a warning for each problem and exits with 0. With
+        `--strict`, the warnings make it exit with 1.
         """
         monkeypatch.setattr(examination, "SERVED_WITHIN_S", 0)
         do(fill)
@@ -93,8 +94,10 @@ class TestOnSqlite:
             swept = do(lambda store, kind=source: opened_source(store, kind, name).stats())
             assert (0, 2) == (swept.expired, swept.dead)
 
-    def test_doctor_fails_on_an_error_finding(self, do, sqlite_sql, alkstore):
-        """`doctor` exits with 1 if the database is the target of an unfinished copy."""
+    def test_doctor_fails_on_an_unfinished_copy(self, do, sqlite_sql, alkstore):
+        """A database is marked as the target of an `alkstore copy` that never finished. `doctor`
+        reports the unfinished copy and exits with 1, even without `--strict`.
+        """
         do(fill)
         sqlite_sql("UPDATE __alkstore_schedules SET name = '__alkstore_copy' WHERE name = 'tidy'")
 
@@ -121,8 +124,8 @@ class TestOnPostgres(OnPostgres):
     """`doctor` examines a Postgres database."""
 
     def test_status_and_doctor_work_on_a_healthy_database(self, do, alkstore):
-        """`status` counts the ready job, and `doctor --strict` passes its clock and notification
-        checks without leaving a lock.
+        """A healthy database holds one ready job. `status` counts that job, and `doctor --strict`
+        exits with 0.
         """
         do(lambda store: store.queue("mail").enqueue({"to": "ada"}))
 

@@ -10,8 +10,8 @@ pytestmark = [pytest.mark.slow, pytest.mark.oldest, pytest.mark.usefixtures("blo
 
 
 def test_enqueue_stores_its_options_on_the_job(told, do, alkstore):
-    """The job gets the delay, priority, attempts, expiry, headers, visibility timeout, backoff and
-    retention from the command's options.
+    """`enqueue` is given options such as `--delay`, `--priority`, `--max-attempts` and `--header`.
+    The job that it stores has the value of each option.
     """
     options = "--delay 15m --priority 7 --max-attempts 9 --expires 2h --header a=b --header c=d=e"
     stamps = "--visibility-timeout 60 --backoff 1 --retention 1d --create"
@@ -65,8 +65,9 @@ def test_invalid_line_keeps_only_the_completed_batches(do, alkstore):
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
 def test_enqueue_from_an_open_pipe_stops_on_a_signal(do, start, number):
-    """A signal stops `enqueue --lines` with status 130 while it waits for input, and the job whose
-    id it printed stays enqueued.
+    """`enqueue --lines` has enqueued one line from a pipe, and is waiting for more input. SIGINT or
+    SIGTERM makes it exit with 130. The job from that line stays enqueued, and the command says so
+    on stderr.
     """
     process = start("enqueue", "q", "--lines", "--batch", "1", "--create", stdin=subprocess.PIPE)
     process.stdin.write("7\n")

@@ -40,8 +40,9 @@ def ready(path):
 
 @pytest.mark.parametrize("outbox", [[], ["--outbox"]])
 def test_a_database_error_reports_its_batch_as_uncertain(enqueue, sqlite_sql, outbox):
-    """After a database error, `enqueue --lines` says which lines were enqueued, which may have been
-    and which were not, and how to check.
+    """`enqueue --lines` commits its input in batches, and the second batch fails with a database
+    error. The message says that the first batch was enqueued, that the second may or may not have
+    been, and that later lines were not.
     """
     assert 0 == enqueue("1\n", *outbox).exit_code
     sqlite_sql(
@@ -60,7 +61,7 @@ def test_a_database_error_reports_its_batch_as_uncertain(enqueue, sqlite_sql, ou
     ) == done.stderr.splitlines()[0]
 
 
-def test_a_database_error_in_the_first_batch(enqueue, sqlite_sql):
+def test_a_database_error_in_the_first_batch_reports_it_as_uncertain(enqueue, sqlite_sql):
     """If the database fails on the very first batch of `enqueue --lines`, the error begins by
     naming that batch's lines and saying that they may or may not have been enqueued.
     """
@@ -151,8 +152,8 @@ def test_a_broken_pipe_reports_the_enqueued_jobs(alkstore, path):
 
 
 def test_closed_standard_streams_fail_before_enqueuing(alkstore, path):
-    """If stdout is closed or stdin is unreadable, `enqueue` prints a short error and creates no
-    database.
+    """`enqueue --create` is started with stdout closed, or is told to read its payload from a
+    closed or unreadable stdin. In each case it prints a short error and creates no database.
     """
     closed = "Error: standard output is closed, so nothing was done; redirect it to a file\n"
     assert (74, closed) == alkstore("$A enqueue q 1 --create >&-")

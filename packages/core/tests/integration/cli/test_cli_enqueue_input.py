@@ -13,9 +13,9 @@ pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
 @pytest.mark.parametrize(
     "encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "utf-32"]
 )
-def test_encodings_and_line_endings(enqueue, encoding):
-    """`enqueue` reads UTF-8, UTF-16 and UTF-32 with any line ending, and keeps a byte order mark or
-    line separator that is inside a string.
+def test_enqueue_reads_unicode_encodings_and_any_line_ending(enqueue, encoding):
+    """`enqueue` reads JSON from stdin in UTF-8, UTF-16 or UTF-32, with any line ending. A byte
+    order mark or Unicode line separator inside a JSON string is stored unchanged.
     """
     text = "\ufeffé\u2028\u010a🐙"
     enqueue("-", f'[\r\n"{text}"\r\n]\r\n'.encode(encoding))
@@ -61,8 +61,9 @@ def test_invalid_input_is_explained(enqueue, mode, data, cause):
     ("data", "expected", "notice"), [(b"", [], "is empty"), (b"[1,2]\n", [[1, 2]], "one job")]
 )
 def test_valid_but_unlikely_lines_get_a_notice(enqueue, data, expected, notice):
-    """`enqueue --lines` succeeds for empty input or a single array, but prints a
-    notice about it.
+    """`enqueue --lines` makes one job from each input line. Input that is empty, or is a single
+    line with a JSON array, is probably a mistake. The command accepts it, but prints a notice on
+    stderr.
     """
     result, stored = enqueue("--lines", data)
     assert (result.exit_code, stored) == (0, expected)

@@ -43,9 +43,9 @@ def wait_for(text, line):
         time.sleep(0.02)
 
 
-def test_pause_and_resume_show_in_status_and_doctor(store):
-    """A paused queue or outbox is marked as paused in `status`, and `doctor` says how to resume the
-    queue. `pause` with a misspelled name suggests the right one.
+def test_a_pause_shows_in_status_and_doctor(store):
+    """After a queue and an outbox have been paused, `status` marks both as paused. `doctor` prints
+    the command that resumes the queue.
     """
     store.queue("mail").enqueue(1, EnqueueOpts(run_at=1))
     assert cli("pause mail") == "queue 'mail' paused\n"
@@ -69,9 +69,9 @@ def test_cancelling_claimed_jobs(store):
     assert "2 jobs cancelled, 1 asked to stop" in cli("search --cancel --all --yes")
 
 
-def test_run_now_and_cancel(store):
-    """`run-now` and `cancel` act on a job once and exit with 1 when repeated. `run-now` also
-    enqueues a run of a schedule.
+def test_run_now_and_cancel_fail_when_repeated(store):
+    """`run-now` makes a delayed job ready, and `cancel` then removes that job. Repeating either
+    command exits with 1, because there is nothing left for it to do.
     """
     store.queue("q").enqueue(1, EnqueueOpts(delay=999))
     assert cli("run-now q 1") == "job 1 is ready\n"
@@ -89,8 +89,9 @@ def test_run_now_and_cancel(store):
 
 
 def test_commands_show_what_a_live_worker_reports(store, monkeypatch):
-    """While a worker runs, `workers` lists its running job and `schedules` lists its periodic task.
-    After the job fails, `jobs --id` shows the traceback without raw terminal control characters.
+    """While a worker is running a job, the `workers` command lists that job, and the `schedules`
+    command lists the worker's periodic task. After the job has failed, `jobs --id` shows its
+    traceback.
     """
     monkeypatch.setattr(reporter, "REPORT_S", 0.02)
     app, stop, finish = App(), StopToken(), threading.Event()
@@ -132,8 +133,9 @@ def test_commands_show_what_a_live_worker_reports(store, monkeypatch):
 
 @pytest.mark.usefixtures("store")
 def test_doctor_reports_a_late_periodic_task(tmp_path):
-    """`doctor` warns about a periodic task whose worker stopped an hour ago, until `schedules
-    remove` unlists the task.
+    """The only worker of a task that is due every minute stopped an hour ago. `doctor` warns that
+    the task is late. The warning ends after `schedules remove` has taken the task off the list of
+    schedules.
     """
     app, stop = App(), StopToken()
     app.task(name="tick", every=60)(lambda: None)
@@ -152,8 +154,8 @@ def test_doctor_reports_a_late_periodic_task(tmp_path):
 
 
 def test_jobs_and_cancel_accept_a_ref_id(store):
-    """`jobs --id` and `cancel` find a job by its `ref.id`, and reject an invalid id or one of
-    another task.
+    """`jobs --id` and `cancel` accept a job's `ref.id` in place of its number. `cancel` fails if
+    the id is malformed, or if the job belongs to a different task than the command names.
     """
 
     @App(store).task(name="t")
@@ -184,8 +186,8 @@ def test_run_now_and_dead_accept_a_ref_id(store):
 
 
 def test_idle_tasks_of_a_live_worker_are_listed(store):
-    """`tasks` lists, sorts and filters the tasks that a live worker declares, and `status` includes
-    them.
+    """A running worker declares eight tasks, and seven of them have never had a job. The `tasks`
+    command lists them anyway, and `status` includes all eight.
     """
     app, stop = App(), StopToken()
 

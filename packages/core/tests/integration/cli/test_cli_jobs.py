@@ -28,8 +28,9 @@ def test_jobs_are_paged_and_filtered_by_state(do, told, alkstore):
 
 @pytest.mark.slow
 def test_an_empty_result_prints_a_hint(do, alkstore):
-    """When `jobs`, `dead list`, `stream read` or `sweep` finds nothing, it suggests a similar name
-    or says what the queue does hold.
+    """A command such as `jobs` or `dead list` finds nothing to show. If the queue's name was
+    misspelled, the command suggests a similar name. If a filter excluded every job, it says how
+    many jobs the queue holds.
     """
     do(fill)
 

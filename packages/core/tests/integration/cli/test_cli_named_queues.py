@@ -52,16 +52,18 @@ def alkstore(tmp_path):
     ],
 )
 def test_worker_flags_select_and_order_queues(alkstore, flags, queues, last):
-    """`alkstore worker --in-order` runs only the named queues that `--queue` or `--exclude-queue`
-    select. It empties them one after another, in the order of the flags or else of their
-    declaration.
+    """`alkstore worker --in-order` empties its named queues one after another. With `--queue`
+    flags, it serves only those queues, in the order of the flags. With `--exclude-queue`, it serves
+    the remaining queues in the order in which they were declared.
     """
     printed = alkstore(f"worker shop:app --burst --concurrency 1 --in-order {flags}")
     assert printed.split() == [queue for queue in queues for _ in range(2)] + last
 
 
-def test_a_task_covers_its_jobs_in_every_queue(alkstore):
-    """`jobs TASK` lists the task's jobs from all named queues, oldest first."""
+def test_jobs_lists_a_tasks_jobs_from_every_named_queue(alkstore):
+    """A task has jobs in several named queues. `alkstore jobs TASK` lists them together, oldest
+    first.
+    """
     jobs = json.loads(alkstore("jobs show --limit 14 --json"))["jobs"]
     assert [job["queue"] for job in jobs] == [
         "show",

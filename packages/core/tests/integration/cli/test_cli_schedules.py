@@ -52,8 +52,9 @@ def test_a_schedule_whose_time_has_passed_is_overdue(do, sqlite_sql, alkstore):
 
 
 def test_task_schedules_are_listed_run_and_removed(tmp_path):
-    """`schedules` pages through task schedules, `run-now` enqueues a run without moving the next
-    one, and `schedules remove` deletes one.
+    """Three schedules of a task have been saved at run time. `schedules` lists them page by page,
+    and `schedules remove` deletes one. `run-now` enqueues a schedule's job immediately, and leaves
+    the time of its next regular run unchanged.
     """
     url = f"sqlite:///{tmp_path}/app.db"
 
@@ -108,8 +109,9 @@ def test_doctor_reports_late_schedules(tmp_path):
 
 
 def test_pausing_a_schedule_and_warnings_about_undeclared_tasks(tmp_path):
-    """After `schedules pause`, `doctor` does not report an overdue schedule as late. Separately,
-    `schedules` and `doctor` warn if no worker declares a schedule's task.
+    """A schedule is overdue, and no worker declares its task. `schedules` and `doctor` both warn
+    about the undeclared task. Once `schedules pause` has paused the schedule, `doctor` does not
+    report it as late.
     """
     url = f"sqlite:///{tmp_path}/app.db"
 

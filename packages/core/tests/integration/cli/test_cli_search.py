@@ -43,8 +43,9 @@ def printed(line):
 
 
 def test_search_filters_pages_and_escapes(refs):
-    """`search` applies its filter options, continues with `--after`, escapes arguments and suggests
-    a name for a mistyped task.
+    """`alkstore search` lists the jobs that match filters such as `--task` and `--arg`, and
+    `--after` fetches the next page. Its table escapes any terminal control characters in the jobs'
+    arguments.
     """
     line = "search --task invoice --arg order=4711 --state cancelled --since 1d --limit 1"
     (first,) = printed(line)
@@ -71,9 +72,10 @@ def test_search_actions_need_confirmation(refs):
 
 
 @pytest.mark.usefixtures("refs")
-def test_rerun_of_a_job_whose_unique_key_is_held():
-    """If another job holds the unique key, `rerun` names that job and reports that it enqueued
-    nothing.
+def test_rerun_enqueues_nothing_while_the_unique_key_is_held():
+    """`alkstore rerun` is called twice for a cancelled job that had a unique key. The first call
+    enqueues a copy, which takes the key. The second call enqueues nothing, says so, and names the
+    existing copy.
     """
     with SyncStore(open_store(os.environ["ALKSTORE_URL"])) as store:
         task = App(store, keep_finished=60).task(name="once")(lambda: None)
@@ -85,7 +87,9 @@ def test_rerun_of_a_job_whose_unique_key_is_held():
 
 
 def test_only_the_confirmed_jobs_are_changed(refs, monkeypatch):
-    """`search --rerun` leaves out a job that finishes while the confirmation prompt is open."""
+    """`search --rerun` has matched three finished jobs, and asks the user to confirm. A fourth job
+    is cancelled while the prompt is open, so it would now match too. Only three jobs are rerun.
+    """
     cli(f"rerun {refs[0]}")
 
     def ask(*_, **__):

@@ -32,8 +32,9 @@ def cli(line, status=0):
 
 
 def test_pause_resolves_a_short_task_name(store):
-    """`pause` resolves a unique short name, fails for an ambiguous one and warns about an unknown
-    one.
+    """`pause invoice` pauses the task "shop.invoice", because no other task has the short name
+    "invoice". The command fails if two tasks share the short name. It warns if the name matches no
+    task.
     """
     assert "queue 'shop.invoice' paused" in cli("pause invoice")
     assert "'blog.send', 'shop.send'" in cli("pause send", 1)
@@ -42,8 +43,9 @@ def test_pause_resolves_a_short_task_name(store):
 
 
 def test_resume_prefers_a_pause_stored_under_the_short_name(store):
-    """Both "invoice" and the task "shop.invoice" are paused. The first `resume invoice` ends the
-    pause of "invoice" and says that the task is still paused. A second call resumes the task.
+    """Two pauses are stored: one under the name "invoice", and one for the task "shop.invoice".
+    `resume invoice` ends only the first, and says that the task is still paused. Running the same
+    command again resumes the task.
     """
     for name in ("invoice", "shop.invoice"):
         SyncFleet(store).pause(name)
@@ -53,8 +55,8 @@ def test_resume_prefers_a_pause_stored_under_the_short_name(store):
 
 
 def test_job_commands_resolve_a_short_task_name(store):
-    """`jobs`, `run-now`, `cancel` and `dead list` accept a short name and print the task that they
-    used.
+    """`jobs`, `run-now`, `cancel` and `dead list` accept the short name "invoice" for the task
+    "shop.invoice". Each command prints the full name that it used.
     """
     cli("enqueue shop.invoice@urgent {} --delay 99")
     for line in ("jobs invoice", "run-now invoice 1", "cancel invoice 1", "dead list invoice"):
@@ -80,8 +82,9 @@ def test_writing_commands_do_not_resolve_a_short_name(store):
 
 @pytest.mark.parametrize("payload", ["1", '{"order": 1, "pdf": true}'])
 def test_a_payload_that_fits_no_task_goes_to_the_plain_queue(store, payload):
-    """`enqueue` with a task's short name uses a plain queue of that name if the payload does not
-    match the task's parameters.
+    """The task "shop.invoice" exists, and `enqueue invoice PAYLOAD` uses its short name. If the
+    payload does not fit the task's parameters, it cannot be meant for the task. The command then
+    enqueues it in a plain queue called "invoice".
     """
     options = _options_of(App(store).task(name="shop.invoice")(lambda order: order)._task)
     writes = [record("options/shop.invoice", options)]
@@ -92,8 +95,9 @@ def test_a_payload_that_fits_no_task_goes_to_the_plain_queue(store, payload):
 
 
 def test_a_queue_with_the_exact_name_wins_over_a_short_name(store):
-    """Commands use a known queue instead of a task with the same short name, even while the queue
-    is empty and has no worker.
+    """The store knows a plain queue called "emails", which is also the short name of a task.
+    `pause`, `enqueue` and `sweep` take "emails" to mean the queue, even though the queue is empty
+    and has no worker.
     """
     store.call(Deaths(store._store, "emails").unreported)
     assert "queue 'emails' paused" in cli("pause emails")

@@ -47,8 +47,9 @@ def test_status_fits_the_terminal(do, alkstore, columns):
 
 
 def test_status_reports_rates_with_watch_for(do, told):
-    """`status --watch-for` reports the elapsed time and the rates of backlog, events and consumer
-    lag.
+    """`status --watch-for` observes the store for the given time. It reports how fast each queue's
+    backlog, each stream's length and each consumer's lag changed. On an idle store, these rates are
+    zero.
     """
     do(fill)
 
@@ -61,8 +62,8 @@ def test_status_reports_rates_with_watch_for(do, told):
 
 
 def test_an_empty_store_says_so(do, alkstore):
-    """On an empty store, `status` succeeds with a note on stderr, and `jobs` says that the queue is
-    empty.
+    """On an empty store, `status` succeeds and prints only a note on stderr that there is nothing
+    to show. `jobs q` says that the queue "q" is empty or unknown.
     """
     do(lambda store: store.queues())
 

@@ -10,8 +10,9 @@ pytestmark = [pytest.mark.slow, pytest.mark.oldest, pytest.mark.usefixtures("blo
 
 
 def test_stream_read_starts_at_an_offset_or_a_consumer(do, alkstore):
-    """`stream read` starts at `--from` or after a consumer's offset, which it does not move. Giving
-    both is a usage error.
+    """`stream read --from N` prints a stream's events from offset N. `stream read --consumer NAME`
+    prints the events that this consumer has not read, and leaves its saved offset unchanged. Giving
+    both options is a usage error.
     """
     do(fill)
 
@@ -29,7 +30,9 @@ def test_stream_read_starts_at_an_offset_or_a_consumer(do, alkstore):
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
 def test_stream_read_follows_until_a_signal(do, start, number):
-    """`stream read --follow` prints new events as they arrive, and exits with 0 on a signal."""
+    """`stream read --follow` prints new events as they are published, and exits with 0 on SIGINT or
+    SIGTERM.
+    """
     do(fill)
     process = start("stream", "read", "orders", "--from", "5", "--follow", "--json")
     assert 5 == json.loads(process.stdout.readline())["offset"]

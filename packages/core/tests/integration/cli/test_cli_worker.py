@@ -98,8 +98,9 @@ failing.handler("mail")(print)
 
 @pytest.mark.parametrize("wrong", ["mails", "Mail"])
 def test_a_worker_warns_about_queues_that_it_does_not_serve(do, start, tmp_path, wrong):
-    """At start-up, a worker warns about jobs and schedules in queues that it has no handler for,
-    and about a database file that did not exist.
+    """A worker starts without a handler for a queue in which jobs are waiting, or for a queue that
+    a schedule fills. It logs a warning about each such queue. It also warns if its database file
+    did not exist before it started.
     """
     do(lambda store: store.queue("mail").enqueue(1))
     do(lambda store: store.outbox(wrong).enqueue(1))
@@ -130,8 +131,8 @@ def test_a_worker_warns_about_queues_that_it_does_not_serve(do, start, tmp_path,
 
 
 def test_a_worker_runs_an_app_until_a_signal(do, start, tmp_path):
-    """`worker` imports the App from the working directory, runs its job, and exits with 0 on
-    SIGTERM.
+    """`alkstore worker tasks:app` imports an App from the working directory, and runs a job that is
+    waiting in the store. On SIGTERM, the worker exits with 0.
     """
     (tmp_path / "tasks.py").write_text(APP)
     do(lambda store: store.queue("mail").enqueue({"to": "ada"}))
@@ -148,8 +149,9 @@ def test_a_worker_runs_an_app_until_a_signal(do, start, tmp_path):
 
 @pytest.mark.parametrize("kind", ["queue", "outbox", "consumer"])
 def test_a_worker_serves_only_the_selected_source(do, start, tmp_path, kind):
-    """With `--queue`, `--outbox` or `--consumer`, a worker runs only that handler and does not warn
-    about the others.
+    """An App has a queue handler, an outbox handler and a stream consumer, and each has work
+    waiting. A worker that selects one of them with `--queue`, `--outbox` or `--consumer` runs only
+    that one. It logs no warning about the work that it leaves.
     """
     (tmp_path / "tasks.py").write_text(MANY)
 
@@ -201,8 +203,8 @@ def test_sys_exit_in_a_handlers_asyncio_task_fails_only_its_job(do, start, tmp_p
 
 
 def test_a_worker_enters_the_lifespan_of_its_app(do, start, tmp_path):
-    """The App's lifespan gets the open store, starts before the first handler and
-    ends at shutdown.
+    """An App has a lifespan, which is a context manager for set-up and clean-up. `alkstore worker`
+    enters it with an open store before any job runs, and leaves it on SIGTERM.
     """
     (tmp_path / "tasks.py").write_text(LIFE)
     do(lambda store: store.queue("mail").enqueue({"to": "ada"}))
@@ -250,8 +252,9 @@ def test_a_worker_enters_the_lifespan_of_its_app(do, start, tmp_path):
 def test_an_app_that_cannot_run_is_reported_without_a_traceback(
     alkstore, tmp_path, monkeypatch, spec, text, sentence
 ):
-    """`worker` names the cause if the App cannot be imported, lacks the selected handler or has a
-    failing lifespan.
+    """`alkstore worker` cannot start, for example because the App's module fails to import or its
+    start-up code raises. The command prints the cause without a traceback, and exits with an error
+    status.
     """
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(sys, "path", [*sys.path])

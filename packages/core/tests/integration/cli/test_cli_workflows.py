@@ -91,10 +91,12 @@ async def test_commands_show_a_workflows_waits_and_send_signals(tmp_path, monkey
         assert "has finished" in await cli("signal", late.id, "other", status=1)
 
 
-async def test_copy_to_postgres_and_back(tmp_path, postgres_url, monkeypatch):
-    """Workflows that wait for a sleep, a signal or children are copied from SQLite to Postgres and
-    back, and each copy is interrupted once. All finish with the right results, and a group's jobs
-    keep their order.
+async def test_waiting_workflows_finish_after_a_copy_to_postgres_and_back(
+    tmp_path, postgres_url, monkeypatch
+):
+    """A SQLite store has workflows that wait for a sleep, a signal or their children. `alkstore
+    copy` copies the store to Postgres and then to a new SQLite file. Each copy is interrupted once
+    and resumed. All the workflows finish with the right results.
     """
     first, last = (f"sqlite:///{tmp_path}/{name}.db" for name in "ab")
     clock, calls, add = ManualClock(start=int(time.time())), [], _keyed_records._add

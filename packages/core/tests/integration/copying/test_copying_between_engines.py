@@ -104,8 +104,8 @@ async def test_copy_from_sqlite_to_postgres_keeps_everything(source, postgres_ur
 
 
 async def test_copy_to_postgres_and_back_keeps_everything(source, postgres_url, clock, tmp_path):
-    """A SQLite store that is copied to Postgres and on to a new file has the same contents and
-    digests.
+    """`copy_store` copies a SQLite store to Postgres, and from Postgres to a new SQLite file. The
+    new file has the same contents as the original.
     """
     async with (
         PostgresStore(postgres_url, clock=clock) as between,
@@ -120,8 +120,9 @@ async def test_copy_to_postgres_and_back_keeps_everything(source, postgres_url, 
 
 
 async def test_a_copy_resumes_after_lost_connections(source, postgres_url, clock, sql):
-    """A copy that is cancelled or disconnected ten times at random points completes without losing
-    or duplicating a row.
+    """`copy_store` to Postgres is interrupted ten times at random points, by cancelling the call or
+    cutting its connections, and is restarted each time. In the end, the Postgres store has the same
+    contents as the source.
     """
     dice = random.Random(3)
     cuts = 0

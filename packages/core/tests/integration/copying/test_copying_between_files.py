@@ -82,8 +82,9 @@ async def buried(store):
 async def test_a_copy_that_is_killed_ten_times_completes(
     path, elsewhere, clock, spawn_script, scaled, integrity
 ):
-    """After ten SIGKILLs at random points, the resumed copy has the same unread events, jobs and
-    schedules as its source.
+    """A process that copies one SQLite store to another is killed ten times at random points, and
+    restarted each time. When the copy completes, both stores have the same jobs, schedules and
+    unread events.
     """
     dice = random.Random(7)
     rows, batch = scaled(4_000, 100_000), scaled(50, 1000)
@@ -125,8 +126,9 @@ async def test_copy_is_refused_while_another_process_publishes(path, elsewhere, 
 
 @pytest.mark.parametrize("write", ["publish_tx", "enqueue_tx"])
 async def test_copy_is_refused_while_the_source_has_an_open_transaction(path, elsewhere, write):
-    """`copy_store` raises `CopyRefused` while another store is writing to the source, and includes
-    that write once it has committed.
+    """A second connection has an uncommitted write in the SQLite file that is to be copied.
+    `copy_store` raises `CopyRefused`. After the write has committed, `copy_store` succeeds and
+    copies it too.
     """
     hasty = SqliteOpts(busy_timeout=0.2)
     async with (
@@ -145,8 +147,9 @@ async def test_copy_is_refused_while_the_source_has_an_open_transaction(path, el
 
 
 async def test_copy_is_refused_until_claims_have_expired(sqlite_store, clock, elsewhere):
-    """A live claim makes `copy_store` raise `CopyRefused`. Once it has expired, the job is copied
-    and can be claimed for its second attempt.
+    """`copy_store` raises `CopyRefused` while a worker has a claim on a job in the source store.
+    Once the claim has expired, the copy succeeds, and the copied job can be claimed for its second
+    attempt.
     """
     await sqlite_store.queue("work", QueueOpts(visibility_timeout_s=5)).enqueue("left")
     await sqlite_store.queue("work").claim_one("killed")

@@ -52,8 +52,9 @@ async def target(clock, tmp_path):
 
 
 async def test_records_are_copied_through_every_engine(source, target, postgres_url, clock):
-    """From memory through Postgres to SQLite, the records' values, versions, owners and expiry
-    times and the jobs' refs arrive unchanged.
+    """Records are the key-value entries in which a store keeps results, checkpoints and pauses.
+    `copy_store` copies a memory store to Postgres, and from Postgres to SQLite. Every record
+    arrives unchanged.
     """
     await session(source).put_records([RecordWrite(f"periodic/{n}", "1", "v") for n in range(450)])
     async with PostgresStore(postgres_url, clock=clock) as postgres:
@@ -64,9 +65,10 @@ async def test_records_are_copied_through_every_engine(source, target, postgres_
 
 
 @pytest.mark.parametrize("done", [1, 3, 5])
-async def test_resume_after_records_expired(source, target, clock, done):
-    """A copy is interrupted, and some of the source's records expire before it is run again. The
-    second run completes, and keeps expired records that belong to a job that still exists.
+async def test_an_interrupted_copy_resumes_after_records_have_expired(source, target, clock, done):
+    """`copy_store` is interrupted while it copies a store's key-value records, and some of those
+    records then expire. A second call still completes the copy. An expired record is kept if it
+    belongs to a job that still exists.
     """
 
     def interrupt(at):
@@ -84,9 +86,10 @@ async def test_resume_after_records_expired(source, target, clock, done):
     assert [write[:3] for write in LASTING[1:]] == [r[:3] for r in await contents(target)]
 
 
-async def test_transient_records_are_ignored(source, target):
-    """Monitoring records, such as worker reports and history, are not copied and do not make the
-    target count as non-empty.
+async def test_monitoring_records_are_not_copied(source, target):
+    """The source and the target of `copy_store` both contain monitoring data, such as the list of
+    workers and job statistics. The source's monitoring data is not copied. The target's does not
+    make `copy_store` refuse it as being in use.
     """
     for store, name in ((source, "old"), (target, "new")):
         kinds = ("chore", "worker", "history", "runtimes", "web", "failure")
@@ -100,8 +103,9 @@ async def test_transient_records_are_ignored(source, target):
 @pytest.mark.parametrize("side", [0, 1])
 @pytest.mark.parametrize("key", ["a", "pause/a", "z"])
 async def test_verification_names_a_record_that_differs(source, target, side, key):
-    """If a record is changed or added on either side after a copy, a second `copy_store` raises
-    `CopyRefused` with its key.
+    """After `copy_store` has finished, a key-value record is changed or added in the source or in
+    the target. A second `copy_store` compares the two stores, and raises `CopyRefused` with the key
+    of that record.
     """
     await copy_store(source, target)
     await session((source, target)[side]).put_records([RecordWrite(key, "2", "4")])
@@ -109,15 +113,17 @@ async def test_verification_names_a_record_that_differs(source, target, side, ke
         await copy_store(source, target)
 
 
-async def test_a_target_with_records_is_not_empty(source, target):
-    """If the target already has a record, `copy_store` raises `CopyRefused` before it writes."""
+async def test_a_copy_into_a_store_that_has_records_is_refused(source, target):
+    """The target of `copy_store` has no jobs, but already holds a key-value record. `copy_store`
+    raises `CopyRefused` because the target is in use, and copies no job.
+    """
     await session(target).put_records(LASTING[:1])
     with pytest.raises(CopyRefused, match="in use"):
         await copy_store(source, target)
     assert [] == await target.queues()
 
 
-async def test_a_target_that_cannot_store_records(source, target, monkeypatch):
+async def test_a_copy_is_refused_if_the_target_cannot_store_records(source, target, monkeypatch):
     """If the target's engine cannot store records, such as results and checkpoints, `copy_store`
     raises `CopyRefused` before it writes. It succeeds if the source's only records are monitoring
     data, which is never copied.

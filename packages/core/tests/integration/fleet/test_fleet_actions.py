@@ -74,8 +74,8 @@ async def test_cancelling_pending_jobs_spares_one_that_starts(
 
 
 async def test_a_backlog_is_cancelled_in_batches(app, store, fleet, pay, monkeypatch):
-    """`cancel_matching` cancels 300 pending jobs in only two transactions. The 150 that belong to a
-    task, rather than a plain queue, can then be found in the state `cancelled`.
+    """A task has 150 pending jobs, and a plain queue has 150 more. `cancel_matching` cancels all
+    300 in only two transactions. The task's jobs are then listed as cancelled.
     """
     refs = await app.enqueue_many([pay.using(group=f"g{n % 2}").bind() for n in range(150)])
     await store.queue("plain").enqueue_many(list(range(150)))
@@ -127,8 +127,8 @@ async def test_a_cancel_reports_what_may_still_run(store, fleet, pay, clock):
 
 @in_memory
 async def test_cancelling_a_workflow_counts_its_running_child(app, store, fleet, pay, clock):
-    """A bulk cancel of a waiting workflow whose child is claimed reports one job that may still
-    run.
+    """A workflow is waiting for a child job, which a worker has claimed. A bulk cancel selects only
+    the workflow. Its result still counts the child as a cancelled job that may be running.
     """
 
     @app.task(name="flow")
@@ -144,8 +144,9 @@ async def test_cancelling_a_workflow_counts_its_running_child(app, store, fleet,
 
 
 async def test_a_delete_skips_a_job_that_has_run_again(store, fleet, pay, before_write):
-    """A bulk delete has selected a finished job, which then runs and finishes again under the same
-    ref. The delete skips the job, instead of removing the newer record.
+    """A bulk delete first selects finished jobs and then deletes them. Between these two steps, a
+    selected job runs and finishes again under the same ref. The delete skips that job, so the
+    outcome of the newer run is kept.
     """
     await (ref := await pay.enqueue()).cancel()
     session = await Records(store).writer()
@@ -160,8 +161,9 @@ async def test_a_delete_skips_a_job_that_has_run_again(store, fleet, pay, before
 
 
 async def test_a_rerun_skips_a_job_that_was_redriven(store, fleet, pay, before_write):
-    """A bulk rerun has selected a dead job, which is then redriven before the rerun is applied. The
-    rerun skips the job, even if it has died again.
+    """A bulk rerun first selects jobs and then enqueues copies of them. Between these two steps, a
+    selected dead job is redriven. No copy of that job is enqueued, even if the job has died again
+    by then.
     """
     await pay.enqueue()
     await (await store.queue("pay").claim_one("w")).fail("first")
@@ -175,8 +177,9 @@ async def test_a_rerun_skips_a_job_that_was_redriven(store, fleet, pay, before_w
 
 
 async def test_run_now_takes_only_jobs_that_can_then_start(store, fleet, pay, clock):
-    """A bulk `run_now` makes delayed jobs ready. It does not select jobs that are already ready or
-    wait for their group, and skips a selected job that expires before the action is applied.
+    """A bulk `run_now` makes delayed jobs ready. It ignores jobs that are ready already, and jobs
+    that wait for their turn in a group. It also skips a job that expires between being selected and
+    being made ready.
     """
     await pay.enqueue()
     await pay.using(group="g").enqueue()
@@ -193,9 +196,9 @@ async def test_run_now_takes_only_jobs_that_can_then_start(store, fleet, pay, cl
 @in_memory
 @pytest.mark.parametrize("cleans_up", [True, False])
 async def test_a_bulk_redrive_predicts_which_workflows_die_again(app, fleet, cleans_up):
-    """A workflow has caught a step's failure and died with an error of its own. A bulk redrive
-    correctly predicts that the job will die again if it ran a clean-up step after the failure, and
-    that it will not otherwise.
+    """A workflow catches the failure of a step and then dies. If it ran a clean-up step in between,
+    a redrive does not retry the failed step, so the job dies again. The preview of a bulk redrive
+    predicts a second death in that case, and not if there was no clean-up step.
     """
     errors = [Fail("declined")]
 
@@ -221,8 +224,8 @@ async def test_a_bulk_redrive_predicts_which_workflows_die_again(app, fleet, cle
 
 
 async def test_run_schedule_enqueues_an_extra_job(store):
-    """`Fleet.run_schedule` enqueues a job with the schedule's payload and options, and does not
-    move the next run.
+    """`Fleet.run_schedule` immediately enqueues a job with a schedule's payload and options. The
+    time of the schedule's next regular run does not change.
     """
     schedule = await store.schedule("s", "@every 1h", "q", [1], ScheduleOpts(priority=4))
     job = await store.queue("q").get_job(await Fleet(store).run_schedule("s"))
@@ -243,8 +246,8 @@ class TestSingleJobs(OnEveryEngine):
             await ref.result(20)
 
     async def test_cancel_interrupts_a_running_queue_handler(self, app, store, fleet, clock):
-        """`Fleet.cancel` deletes a running job, and its handler is cancelled within a third of the
-        visibility timeout.
+        """`Fleet.cancel` deletes a job while an async handler is running it. The worker notices at
+        its next heartbeat, and cancels the handler.
         """
         steps = []
 
@@ -266,7 +269,10 @@ class TestSingleJobs(OnEveryEngine):
             await until(lambda: "cancelled" in steps)
 
     async def test_run_now_skips_a_delay_or_backoff(self, app, fleet):
-        """`Fleet.run_now` makes a delayed job and a waiting retry run without the clock moving."""
+        """A job is delayed by a day, and `Fleet.run_now` makes it run immediately. The attempt
+        fails, so the job must wait an hour for its retry. A second `Fleet.run_now` skips that wait
+        too.
+        """
         ref = await app.task(lambda: 1 / 0, name="t", backoff=HOUR).using(delay=DAY).enqueue()
         job_id = (await fleet.task_job(ref.id)).job.id
         async with running(app):

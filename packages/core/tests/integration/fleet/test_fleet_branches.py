@@ -86,8 +86,9 @@ async def cli(url, line):
 
 @in_memory
 async def test_race_losers_stay_stopped_and_the_winner_is_kept(app, store, clock):
-    """`Fleet.workflow` shows a race's losing branches as stopped even after their deadlines, and
-    the finished job's timeline names the winner.
+    """One branch of `job.race` receives its signal and wins, while the other branches are still
+    waiting. `Fleet.workflow` shows the losing branches as stopped, even after their waits would
+    have ended. Days after the job has finished, its timeline still names the winner.
     """
 
     async def flow(job):
@@ -156,8 +157,9 @@ async def test_page_shows_the_end_of_a_sleep_in_a_race(app, store):
 
 @in_memory
 async def test_long_branch_path_is_returned_in_full(app, store, clock):
-    """When nested branches have very long names, `Fleet.workflow` returns their whole path, both
-    right after the job ends and days later.
+    """A workflow nests `job.map` inside `job.race`, and both have 200-character names.
+    `Fleet.workflow` returns the inner branch's path, which contains both names, without shortening
+    it. It still does so two days later.
     """
     name = "😀" * 200
     ref = await started(app, lambda job: job.race(name, a=lambda: job.map(name, str, [name * 99])))
@@ -174,9 +176,9 @@ async def test_long_branch_path_is_returned_in_full(app, store, clock):
 
 @in_memory
 async def test_page_abridges_many_waiting_branches(app, store):
-    """A job has 25 branches that sleep and five that wait for the same signal. Its status page
-    names the signal once, before the sleeps, and omits some branches from its tables unless
-    `rows=all` is requested.
+    """A workflow has 25 branches that sleep and five that wait for the same signal. The job's
+    status page names that signal once, and says how many further waits it leaves out. Its tables
+    omit ten branches unless the URL has `rows=all`.
     """
 
     def one(n):
@@ -191,8 +193,9 @@ async def test_page_abridges_many_waiting_branches(app, store):
 
 @in_memory
 async def test_run_now_ends_a_retry_delay_but_not_a_sleep(app, store):
-    """The page's Run now retries the step in one branch of a race, and does not end the sleep in
-    the other.
+    """In a `job.race`, one branch waits to retry a failed step and the other sleeps. Run now on the
+    status page retries the step immediately, but does not end the sleep. The branch with the step
+    therefore wins.
     """
     errors = [Retry("busy", 600)]
 
@@ -212,9 +215,9 @@ async def test_run_now_ends_a_retry_delay_but_not_a_sleep(app, store):
 async def test_a_failed_branch_is_reported_while_its_sibling_waits(
     app, store, clock, caplog, ending
 ):
-    """One branch of `parallel` fails while the other goes on waiting for days. The failure is
-    logged once, and the overview lists the job as needing attention until the wait ends or the job
-    is cancelled.
+    """One branch of `job.parallel` fails, while the other goes on waiting for a signal for days.
+    The failure is logged once. The status page lists the job as needing attention until the signal
+    arrives or the job is cancelled.
     """
 
     async def flow(job):
@@ -259,9 +262,9 @@ async def test_a_failed_branch_is_reported_while_its_sibling_waits(
 @pytest.mark.slow
 @on_sqlite
 async def test_signal_command_explains_signals_for_branches(app, url):
-    """When `alkstore signal` is given a checkpoint's path such as `m/1/go-1`, it suggests the
-    signal's name, `go-1`. It also tells a signal that comes too late apart from one that was
-    already sent.
+    """A workflow's branch waits for the signal `go-1` at the checkpoint `m/1/go-1`. If `alkstore
+    signal` is given that path instead of the signal's name, it points to `go-1`. The command also
+    says when a signal comes too late, or has already been sent.
     """
 
     async def flow(job):
@@ -289,9 +292,9 @@ async def test_signal_command_explains_signals_for_branches(app, url):
 @pytest.mark.slow
 @on_sqlite
 async def test_a_rerun_is_suggested_when_a_redrive_cannot_help(app, store, url):
-    """A workflow ran a clean-up step after another step failed, so a redrive would not retry the
-    failed step. The status page and the `dead` commands suggest a rerun instead, and the rerun
-    succeeds.
+    """A workflow ran a clean-up step after another step had failed, and then died. A redrive would
+    not retry the failed step. The status page and the `alkstore dead` commands therefore suggest a
+    rerun, which starts a new job and succeeds.
     """
     errors = [Fail("declined")]
 
@@ -321,8 +324,9 @@ async def test_a_rerun_is_suggested_when_a_redrive_cannot_help(app, store, url):
 
 @in_memory
 async def test_spans_in_branches_are_children_of_the_run(store):
-    """Tracing spans that are opened in a workflow's branches, also in a thread, are children of the
-    span of the job's run. No span records an error when its branch is suspended or loses a race.
+    """A workflow opens OpenTelemetry spans inside its branches. Each of these spans is a child of
+    the span that covers the job's run. None of them records an error when its branch stops to wait
+    for a signal, or loses a `job.race`.
     """
     exporter, provider = InMemorySpanExporter(), TracerProvider()
     provider.add_span_processor(SimpleSpanProcessor(exporter))

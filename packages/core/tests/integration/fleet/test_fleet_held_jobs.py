@@ -121,8 +121,9 @@ async def command(url, line):
 
 
 async def test_held_jobs_gauge_counts_each_queue(shop, store):
-    """With no worker running, the metric of held jobs has a count for each queue. A job leaves the
-    count as soon as it is cancelled or made ready with Run now.
+    """Workflow jobs are held in two queues, and no worker is running. The Prometheus gauge of held
+    jobs has a count for each queue. A job leaves the count as soon as it is cancelled, or is made
+    ready with Run now.
     """
     one, two, _, _ = await shop.held(*[shop.order] * 3, shop.refund.using(queue="slow"))
     assert await counts(store) == {"order": 3, "refund@slow": 1}
@@ -136,8 +137,9 @@ async def test_held_jobs_gauge_counts_each_queue(shop, store):
 
 
 async def test_the_gauges_limit_is_per_queue_and_skips_ended_holds(shop, store, monkeypatch):
-    """The metric of held jobs stops counting at a maximum. That maximum applies to each queue
-    separately, and jobs whose hold has ended do not count towards it.
+    """The Prometheus gauge of held jobs counts up to a limit, which is set to two here. A queue
+    with three held jobs reports two, and a second queue still reports its one held job. Jobs that
+    are no longer held do not use up the limit.
     """
     monkeypatch.setattr(holds, "COUNTED", 2)
     monkeypatch.setattr(holds, "PAGE", 2)
@@ -147,10 +149,10 @@ async def test_the_gauges_limit_is_per_queue_and_skips_ended_holds(shop, store, 
     assert await counts(store) == {"order": 2, "refund": 1}
 
 
-async def test_a_finding_has_the_reason_the_remedy_and_what_is_blocked(shop, store):
-    """A queue with two held jobs gets one warning in the overview, with the cause of the hold and a
-    command that runs them again. A job that waits behind one of them in a group is shown as blocked
-    by a held job.
+async def test_the_warning_about_held_jobs_gives_the_cause_and_the_remedy(shop, store):
+    """A queue has two held workflow jobs. The status page shows one warning for that queue, with
+    the cause of the hold and a command that runs the jobs again. A third job, which is next in the
+    group of a held job, is described as waiting for a held job.
     """
     grouped = shop.order.using(group="acme")
     oldest, _ = await shop.held(grouped, shop.order)
@@ -166,9 +168,9 @@ async def test_a_finding_has_the_reason_the_remedy_and_what_is_blocked(shop, sto
 
 
 async def test_a_hold_that_no_deploy_can_end_offers_only_run_now(shop):
-    """A workflow is held because its `map` function has no step, so a deploy would not run it
-    again. `Fleet.task_job` says that the job waits for Run now, and gives no time at which it would
-    continue.
+    """A workflow is held because the function that it passes to `job.map` uses no step. A deploy
+    does not retry a job that is held for this reason. `Fleet.task_job` therefore says that the job
+    waits for Run now, and gives no time at which it will continue.
     """
 
     async def effect(_):
@@ -182,8 +184,9 @@ async def test_a_hold_that_no_deploy_can_end_offers_only_run_now(shop):
 
 
 async def test_search_selects_exactly_the_held_jobs(shop, store):
-    """A search for `state="held"` finds only the jobs that are held now. It omits jobs that have
-    resumed or been made ready since their hold, and an ordinary job whose error starts with "held".
+    """A search for `state="held"` finds only the workflow jobs that are held at that moment. It
+    omits jobs that were held earlier and have since been made ready or continued. It also omits an
+    ordinary job whose error message happens to start with "held".
     """
     former, ready, held, other = await shop.held(*[shop.order] * 3, shop.refund)
     await shop.fleet.run_now_matching(ref=former.id)
@@ -202,8 +205,8 @@ async def test_search_selects_exactly_the_held_jobs(shop, store):
 
 
 async def test_cancelling_skips_a_job_whose_hold_has_ended_since_the_count(shop):
-    """A bulk cancel has selected a held job, whose hold then ends before the cancel is applied. The
-    job is skipped, and stays pending.
+    """A bulk cancel first selects jobs and then cancels them. It selects a job because the job is
+    held, but the hold ends between these two steps. The job is skipped, and stays pending.
     """
     [ref] = await shop.held(shop.order)
     plan = await Plan.read(shop.fleet, "cancel", JobFilter(state="held"))
@@ -213,9 +216,8 @@ async def test_cancelling_skips_a_job_whose_hold_has_ended_since_the_count(shop)
 
 
 async def test_the_page_and_timeline_show_a_hold_and_no_failure(shop, store):
-    """A job that was waiting for a signal is held after a deploy. The status page and
-    `Fleet.timeline` show it as held, and not as failed, due at some time or still waiting for the
-    signal.
+    """A workflow's job is held because newly deployed code no longer matches its saved steps. The
+    status page and `Fleet.timeline` show the job as held. Neither shows it as failed.
     """
     [ref] = await shop.held(shop.order)
     events = [(each.name, each.state) for each in await shop.fleet.timeline(ref.id)]
@@ -229,8 +231,8 @@ async def test_the_page_and_timeline_show_a_hold_and_no_failure(shop, store):
 
 @on_sqlite
 async def test_the_commands_show_a_hold_and_end_it(shop, url):
-    """`jobs --id` shows a held job as held, and the command that `doctor` suggests
-    makes it ready.
+    """A workflow's job is held, and `alkstore jobs --id` shows it as held. `alkstore doctor`
+    suggests a command for held jobs. Running that command makes the job ready.
     """
     [ref] = await shop.held(shop.order)
     text = await command(url, f"jobs order --id {ref.id}")
@@ -245,8 +247,9 @@ async def test_the_commands_show_a_hold_and_end_it(shop, url):
 
 @pytest.mark.parametrize("ending", ["live", "succeeded", "cancelled"])
 async def test_the_timeline_shows_changes_declared_with_job_changed(shop, store, ending):
-    """When deploys add and remove steps and declare them with `job.changed`, the job's timeline
-    lists each of these changes, both before and after the job has ended.
+    """While a workflow's job is unfinished, new versions of its code add and remove steps, and
+    declare these changes with `job.changed`. The job's timeline has an entry for each changed step,
+    both before and after the job has ended.
     """
     added = [f'{n}.{MARKUP}"é{"x" * 80}' for n in range(40)]
 
@@ -278,8 +281,9 @@ async def test_the_timeline_shows_changes_declared_with_job_changed(shop, store,
 
 @on_sqlite
 async def test_jobs_command_shows_a_change_declared_with_job_changed(shop, url):
-    """A deploy removes a job's wait and declares that with `job.changed`, and the job finishes.
-    `alkstore jobs --id` lists the removed wait as an excused change.
+    """A workflow's job is waiting for a signal. A new version of its code removes that wait,
+    declares the change with `job.changed`, and finishes the job. `alkstore jobs --id` lists the
+    removed wait as a change, and marks it "excused".
     """
 
     async def removed(job):
@@ -305,9 +309,10 @@ async def test_a_held_job_is_still_held_after_copy_store(shop, store, clock, tmp
         assert (await copy.fleet.task_job(ref.id)).status.state == "succeeded"
 
 
-async def test_a_held_job_expires_and_can_be_rerun_only_after_its_end(shop, store, clock):
-    """`rerun` rejects a held job and `delete_finished` skips it. Once it has expired, it is dead,
-    no longer held and can be rerun.
+async def test_a_held_job_can_be_rerun_only_after_it_has_expired(shop, store, clock):
+    """A held workflow job has not ended, so `Fleet.rerun` rejects it and `Fleet.delete_finished`
+    skips it. Once the job has passed its expiry time and been swept, it is dead instead of held,
+    and can be rerun.
     """
     [ref] = await shop.held(shop.order.using(expires=60))
     with pytest.raises(InvalidArgument):

@@ -67,9 +67,9 @@ async def test_last_run_of_a_periodic_task_follows_its_job(store, clock):
 
 
 async def test_last_runs_of_task_schedules(store, clock):
-    """In `Fleet.task_schedules`, each schedule's `last_run` shows whether its latest job succeeded,
-    failed or expired, and when a run was skipped. An older job that ends later does not replace a
-    newer one.
+    """`Fleet.task_schedules` gives each schedule a `last_run`, which says whether the schedule's
+    latest job succeeded, failed or expired. If two jobs of a schedule overlap, `last_run` describes
+    the one that was scheduled later, even if the other ends last.
     """
     app, fleet = App(store), Fleet(store)
 

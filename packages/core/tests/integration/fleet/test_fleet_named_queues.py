@@ -96,9 +96,9 @@ async def counted(store, state):
 @with_a_url
 @pytest.mark.usefixtures("jobs")
 async def test_stats_by_task_or_named_queue(store, tasks, clock):
-    """Given the name of a task or a named queue, `Fleet.stats` adds up all its jobs. A plain queue
-    or task whose own name contains `@`, such as `send@v2`, is not counted under either half of that
-    name.
+    """Given a task's name, `Fleet.stats` adds up the task's jobs in all named queues. Given a named
+    queue, it adds up the jobs of all tasks in that queue. A task that is itself called `send@v2` is
+    not mistaken for the task `send` in a queue `v2`.
     """
     await clock.advance(7)
     await tasks["digest"].enqueue()
@@ -111,8 +111,9 @@ async def test_stats_by_task_or_named_queue(store, tasks, clock):
 
 
 async def test_tasks_are_recognized_before_a_worker_declares_them(store, tasks):
-    """`Fleet.stats` and the overview count a job under its task and named queue although no worker
-    has declared them.
+    """No worker has run yet, so the store has no list of tasks. A job of the task `send` is
+    enqueued in the named queue `mail`. `Fleet.stats` and the status overview still count the job
+    under both `send` and `mail`.
     """
     await tasks["send"].enqueue()
     await store.queue(PLAIN).enqueue(1)
@@ -138,7 +139,10 @@ async def test_jobs_from_before_a_task_moved_to_a_named_queue(store, page):
 
 
 async def test_worker_obeys_the_pause_that_is_shown(store):
-    """A worker runs exactly the jobs that the overview does not show as paused."""
+    """Two tasks each have a job in each of two named queues. One task and one queue are paused, so
+    the status overview shows three of the four combinations as paused. A worker runs only the job
+    of the fourth combination.
+    """
     app, ran = App(store, queues=QUEUES), []
 
     async def function() -> None:
@@ -179,8 +183,9 @@ async def test_worker_declares_its_tasks(store, cli):
 
 
 async def test_declarations_are_renewed_daily(store, clock):
-    """`declare_tasks` rewrites an unchanged task's record only once a day, and a changed one at
-    once.
+    """A worker calls `declare_tasks` to save its list of tasks in the store. Repeating the call for
+    an unchanged task writes nothing until a day has passed. If the task's queue has changed, the
+    task is saved again immediately.
     """
     records = Records(store)
 
@@ -198,9 +203,9 @@ async def test_declarations_are_renewed_daily(store, clock):
 @with_a_url
 @pytest.mark.parametrize("compacted", [False, True])
 async def test_history_by_task_or_named_queue(store, clock, compacted):
-    """Given the name of a task, `Fleet.history` adds up its counts from all named queues. Given a
-    named queue, it adds up those of all its tasks. Compacting the stored history changes neither
-    total.
+    """Given a task's name, `Fleet.history` adds up the task's job counts from all named queues.
+    Given a named queue, it adds up the counts of all tasks in that queue. The totals are the same
+    after the per-minute counts have been merged into hourly records.
     """
     records = Records(store)
     await declare_tasks(records, TASKS, QUEUES)
@@ -218,8 +223,9 @@ async def test_history_by_task_or_named_queue(store, clock, compacted):
 @with_a_url
 @pytest.mark.parametrize("name", ["send", "urgent", "send@urgent"])
 async def test_a_job_is_reached_by_its_task_or_named_queue(store, tasks, jobs, name):
-    """`Fleet.job`, `run_now` and `cancel` find a job under its task or named queue, and under no
-    other name.
+    """A job of the task `send` is in the named queue `urgent`. `Fleet.job`, `run_now` and `cancel`
+    take a name and a job id, and find this job under `send`, `urgent` or `send@urgent`. They do not
+    find it under another task or queue.
     """
     fleet = Fleet(store)
     await tasks["send"].using(queue="urgent", delay=600).enqueue()
@@ -248,8 +254,9 @@ async def test_a_job_is_reached_by_its_task_or_named_queue(store, tasks, jobs, n
     ],
 )
 async def test_overview_shows_what_a_pause_stops(store, name, wholly, partly):
-    """After a task or named queue is paused, the overview marks each task and named queue that this
-    stops as wholly or partly paused. The pause itself adds no entry to the list of queues.
+    """Pausing a task or a named queue stops its jobs. The status overview shows a task or named
+    queue as paused only if all of its jobs are stopped. If only some are stopped, its entry names
+    the pause that is responsible.
     """
     await Fleet(store).pause(name)
     seen = await overview(store)
@@ -330,9 +337,10 @@ async def test_dead_commands_accept_a_task_or_named_queue(store, cli, dead):
 
 
 @pytest.mark.parametrize("line", ["dead purge send --yes", "dead redrive send --all"])
-async def test_bulk_commands_do_not_guess(store, cli, tasks, line):
-    """No worker has declared the task `send@v2`, so its name could also mean the task `send` in a
-    queue `v2`. `dead purge send` and `dead redrive send --all` skip its dead job, and say so.
+async def test_dead_commands_skip_a_job_whose_task_name_is_ambiguous(store, cli, tasks, line):
+    """A dead job is stored under `send@v2`, which could be a task of that name or the task `send`
+    in a queue `v2`. No worker has recorded which it is. `dead purge send` and `dead redrive send
+    --all` leave the job alone, and say that they skipped it.
     """
     await tasks["send@v2"].enqueue()
     await (await store.queue("send@v2").claim_one("worker")).fail()
@@ -340,9 +348,9 @@ async def test_bulk_commands_do_not_guess(store, cli, tasks, line):
     assert {"send@v2"} == await counted(store, "dead")
 
 
-async def test_enqueue_command(store, cli):
-    """`enqueue TASK` puts the job in the task's named queue, and a named queue without a task is a
-    usage error.
+async def test_enqueue_command_uses_the_tasks_named_queue(store, cli):
+    """`alkstore enqueue TASK` puts the new job in the named queue that the task declares. Passing
+    the name of a named queue in place of a task is a usage error.
     """
     await declare_tasks(Records(store), TASKS, QUEUES)
     assert "pass the name of a task, or TASK@mail" in await cli("enqueue mail {}", 2)

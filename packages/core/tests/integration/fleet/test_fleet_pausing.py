@@ -92,9 +92,10 @@ class TestRunningWorkers(WithQuickReports):
                 await until(lambda: not worker.snapshot().busy)
                 job_id = await queue.enqueue(2)
 
-    async def test_a_paused_queue_gives_up_its_isolated_run(self, store):
-        """A worker process holds back its other queues while a job that is suspected of a crash
-        waits to run alone. If that job's queue is paused, the other queues are not held back.
+    async def test_a_paused_queues_crash_suspect_does_not_block_other_queues(self, store):
+        """A job that is suspected of crashing a worker must run alone, so a worker normally stops
+        claiming from its other queues to make room for it. If the suspect's queue is paused, the
+        worker keeps running jobs from its other queues.
         """
         await Fleet(store).pause("a")
         paused = Worker(store, "a", nothing)

@@ -53,9 +53,10 @@ async def test_forget_periodic_unlists_a_task_and_loses_no_run(store, clock):
         assert len(await fleet.periodic()) == 1
 
 
-async def test_the_latest_deploy_counts(store):
-    """When deploys change a periodic task's interval and change it back, `Fleet.periodic` always
-    shows the latest one. `run_periodic` enqueues a job with the options of the latest deploy.
+async def test_a_periodic_task_follows_the_latest_deploy(store):
+    """A periodic task is deployed with an interval of an hour, then a minute, then an hour again.
+    After each deploy, `Fleet.periodic` shows a next run that follows the new interval.
+    `Fleet.run_periodic` enqueues a job with the options of the latest deploy.
     """
     async with store:
         fleet = Fleet(store)

@@ -62,8 +62,9 @@ class TestReporting(WithQuickReports):
         assert await fleet.workers() == []
 
     async def test_crash_report_unlists_the_worker_and_counts_its_job(self, store):
-        """`report_crash` removes a crashed process from `Fleet.workers`. The job that the process
-        was running in its last attempt is counted as dead in `Fleet.history`.
+        """`report_crash` is told that a worker process crashed while it ran a job that had no
+        attempts left. The process disappears from `Fleet.workers`, and `Fleet.history` counts the
+        job as dead.
         """
         fleet, queue = Fleet(store), store.queue("a", QueueOpts(max_attempts=1))
         await queue.enqueue(1)
@@ -73,9 +74,10 @@ class TestReporting(WithQuickReports):
             assert await fleet.workers() == []
         assert (await fleet.history("a"))[-1].dead == 1
 
-    async def test_history_and_tracebacks(self, store, clock, caplog):
-        """`Fleet.history` counts outcomes, waits and queue depth, and `Fleet.job` has the traceback
-        of each failed attempt.
+    async def test_fleet_counts_outcomes_and_keeps_tracebacks(self, store, clock, caplog):
+        """A worker runs jobs that succeed, fail and die. `Fleet.history` counts each kind of
+        outcome, and reports how long the jobs waited to start. `Fleet.job` returns the traceback of
+        each attempt that raised an exception.
         """
         # pytest-xdist cannot transmit a captured log that has a lone surrogate.
         caplog.set_level("CRITICAL")
@@ -126,9 +128,12 @@ class TestReporting(WithQuickReports):
             monkeypatch.setattr(session, "put_records", put)
         assert (await Fleet(store).history())[-1].succeeded == 5
 
-    async def test_unanswered_report_is_replaced(self, store, monkeypatch):
-        """A worker's write that lists a job as running commits, but raises a connection error. When
-        the job ends, the worker still removes it from its entry in `Fleet.workers`.
+    async def test_a_finished_job_is_unlisted_after_a_status_write_lost_its_reply(
+        self, store, monkeypatch
+    ):
+        """A worker updates its entry in `Fleet.workers` to say that it is running a job. The write
+        commits, but the worker gets a connection error and cannot know that. When the job ends, the
+        worker still updates the entry to show no running job.
         """
         fleet, finish, session = Fleet(store), asyncio.Event(), type(Records(store).reader())
         put = session.put_records
@@ -148,7 +153,10 @@ class TestReporting(WithQuickReports):
 
     @pytest.mark.parametrize(("url", "clock"), [("postgres", None)], indirect=["url"])
     async def test_counts_after_a_clock_jump(self, store, monkeypatch):
-        """A job is counted in the current minute when a machine has woken from an hour's sleep."""
+        """The clocks of a running worker and its Postgres server jump forward by an hour, as when a
+        laptop wakes from sleep. A job that succeeds after the jump is counted in the last five
+        minutes of `Fleet.history`, and not an hour earlier.
+        """
         engine, real_time, behind = type(store._runtime.engine), time.time, 3600
         precise_now = engine.precise_now
 
@@ -165,9 +173,9 @@ class TestReporting(WithQuickReports):
         assert sum(point.succeeded for point in await Fleet(store).history(period=300)) == 1
 
     async def test_history_compaction_keeps_the_totals(self, store, clock):
-        """Compaction merges the workers' job counts for each minute into hourly records, which
-        later expire. It does not change what `Fleet.history` returns, even if a worker repeats a
-        write that was already merged.
+        """Each worker stores its job counts for every minute, and compaction later merges them into
+        hourly records. `Fleet.history` returns the same totals before and after compaction. Counts
+        that a worker writes again after they were merged are not added twice.
         """
         fleet, records = Fleet(store), Records(store)
         counts = {"a": Totals(succeeded=1), "b": Totals(succeeded=2)}
@@ -232,8 +240,8 @@ class TestReportContents(OnEveryEngine):
     """What the list of workers, the history and the tracebacks contain."""
 
     async def test_a_workers_entry_lists_at_most_a_hundred_jobs(self, app, store, fleet):
-        """With 101 jobs running, a worker's entry in `Fleet.workers` gives their number as 101 but
-        lists only 100. The worker's stream consumer is not listed as a queue.
+        """A worker is running 101 jobs. Its entry in `Fleet.workers` gives their number as 101, but
+        lists the details of only 100.
         """
         app.handler("q", concurrency=101)(asyncio.Event().wait)
         app.consumer("events", "reader")(_nothing)
@@ -246,9 +254,10 @@ class TestReportContents(OnEveryEngine):
             (worker,) = await until(full)
         assert (len(worker.jobs), [queue.name for queue in worker.queues]) == (100, ["q"])
 
-    async def test_history_of_a_task(self, app, fleet, clock):
-        """`Fleet.history` counts a task's successes, failed attempts and deaths, but not a job that
-        expired.
+    async def test_history_counts_a_tasks_outcomes_but_not_expired_jobs(self, app, fleet, clock):
+        """One job of a task succeeds, a second fails three times and dies, and a third expires
+        before it starts. `Fleet.history` counts one success, three failed attempts and one death.
+        The expired job is not counted.
         """
         task = app.task(lambda n: 1 / n, name="t", backoff=0)
         await task.using(expires=1).enqueue(1)
@@ -283,8 +292,9 @@ class TestReportContents(OnEveryEngine):
 
     @pytest.mark.parametrize(("retention", "kept"), [(None, 7 * DAY), (DAY, DAY), (60, HOUR)])
     async def test_tracebacks_of_a_handler_expire(self, app, store, fleet, clock, retention, kept):
-        """The traceback of a handler's failed job is kept for seven days. If the queue keeps dead
-        jobs for less time, the traceback is kept for that time, but for at least an hour.
+        """A plain queue's handler raises, and its job dies. The job's traceback is kept for seven
+        days by default. If the queue keeps its dead jobs for a shorter time, the traceback expires
+        after that time instead, but never in less than an hour.
         """
         app.handler("q")(lambda: 1 / 0)
         queue = store.queue("q", QueueOpts(dead_letter_retention_s=retention))
@@ -297,8 +307,8 @@ class TestReportContents(OnEveryEngine):
         assert found == [1, 0]
 
     async def test_redriven_job_of_a_handler_has_no_tracebacks(self, app, store, fleet):
-        """After a redrive, `Fleet.job` shows none of the errors from before a
-        handler's job died.
+        """A plain queue's handler raises, and its job dies. After the job has been redriven,
+        `Fleet.job` lists no errors for it.
         """
         app.handler("q")(lambda: 1 / 0)
         queue = store.queue("q", QueueOpts(max_attempts=1))
@@ -310,8 +320,8 @@ class TestReportContents(OnEveryEngine):
         assert (await fleet.job("q", job.id)).status.errors == ()
 
     async def test_tracebacks_of_a_task_last_as_long_as_its_job(self, app, fleet, clock):
-        """A dead task job still has its traceback after 20 days, although a handler's expires after
-        seven.
+        """A task's job dies from an exception. Twenty days later, `Fleet.task_job` still returns
+        its traceback. The seven-day limit on tracebacks applies only to jobs of plain queues.
         """
         ref = await app.task(lambda: 1 / 0, max_attempts=1).enqueue()
         async with running(app):
@@ -331,17 +341,18 @@ class TestReportContents(OnEveryEngine):
         {"queue": MemStore().queue("q")},
     ],
 )
-async def test_bad_history_arguments(options):
-    """`Fleet.history` raises `InvalidArgument` for an unsupported step or period, or a queue of
-    another store.
+async def test_history_rejects_invalid_arguments(options):
+    """`Fleet.history` raises `InvalidArgument` if `step` or `period` has an unsupported length, or
+    if `queue` is a queue object from a different store.
     """
     with pytest.raises(InvalidArgument):
         await Fleet(MemStore()).history(**options)
 
 
 async def test_worker_on_the_old_schema_registers_after_an_upgrade(tmp_path, monkeypatch, caplog):
-    """On a database with the schema of release 0.1, a worker runs jobs without logging database
-    retries. Once the schema is upgraded, the same worker appears in `Fleet.workers`.
+    """A database still has the schema of release 0.1, which has no place for a list of workers. A
+    worker runs jobs on that database, and logs no retries of failed writes. Once the schema is
+    upgraded, the worker appears in `Fleet.workers` without a restart.
     """
     monkeypatch.setattr(reporter, "RECHECK_S", 0.02)
     path = tmp_path / "old.db"

@@ -75,8 +75,9 @@ async def refs(fleet, *where, **filters):
 
 
 async def test_one_search_covers_every_state(app, store, fleet, invoice, clock):
-    """`Fleet.search` lists live, dead and finished jobs newest first with their fields, and each
-    filter narrows the list.
+    """A store has a pending, a running, a cancelled, a dead and a succeeded job. `Fleet.search`
+    lists them all, newest first. Filters such as `task`, `state`, `arguments` and `text` each
+    select only the jobs that match.
     """
     done = await invoice.using(queue="mail", headers={"tenant": "acme"}).enqueue(4711)
     dead = await invoice.enqueue("4711", fail='Card "Ü_1" 100% declined')
@@ -149,8 +150,9 @@ async def test_jobs_that_end_between_pages_are_listed_once(store, fleet, invoice
 @pytest.mark.usefixtures("short_steps")
 @pytest.mark.parametrize("size", [1, 2, 3, 50])
 async def test_jobs_with_one_id_and_time_are_each_listed_once(store, fleet, invoice, size):
-    """Paging lists each job once even if live and finished jobs share an id and enqueue time, as
-    they can after a copy.
+    """Several pending and finished jobs have the same job number and enqueue time, as can happen
+    after `copy_store`. Paging through `Fleet.search` still lists each job exactly once, whatever
+    the page size.
     """
     records, now = Records(store), await store.now()
     expected = [(await invoice.enqueue(order)).id for order in range(2)]
@@ -176,7 +178,9 @@ async def test_jobs_with_one_id_and_time_are_each_listed_once(store, fleet, invo
 async def test_a_job_that_finishes_between_two_reads_is_listed_once(
     store, fleet, invoice, monkeypatch
 ):
-    """A search that reads a job first as live and then as finished returns it only once."""
+    """`Fleet.search` reads unfinished jobs and finished jobs in separate queries. A job finishes
+    between the two queries, so both find it. The search returns it only once.
+    """
     ref, search_jobs = await invoice.enqueue(1), SqlSession.search_jobs
 
     async def then_finish(*args):
@@ -204,8 +208,9 @@ async def test_since_finds_a_job_that_was_enqueued_long_before_it_ran(store, fle
 
 
 async def test_since_finds_an_old_job_that_waits_for_a_retry(app, fleet, clock):
-    """`since` matches a retrying job by its last attempt, not by its enqueue time or
-    next attempt.
+    """A job was enqueued a day ago, failed two minutes ago, and will be retried in about an hour.
+    `Fleet.search` goes by the time of the failed attempt: `since="3m"` finds the job, and
+    `since="1m"` does not.
     """
     ref = await app.task(lambda: 1 / 0, name="t", backoff=3600).enqueue()
     await clock.advance(DAY)
@@ -218,8 +223,9 @@ async def test_since_finds_an_old_job_that_waits_for_a_retry(app, fleet, clock):
 
 @in_memory
 async def test_arguments_match_as_the_task_stores_them(app, fleet):
-    """The `arguments` filter matches UUIDs, datetimes, decimals, enums and `**` keywords, but not
-    the keys inside a dict argument.
+    """`Fleet.search(arguments=...)` finds a job by an argument's Python value, such as a UUID,
+    datetime, decimal or enum member. It also matches a keyword that the task collects in
+    `**kwargs`. A key of the same name inside a dict argument does not match.
     """
 
     @app.task(name="typed")
@@ -241,8 +247,9 @@ async def test_arguments_match_as_the_task_stores_them(app, fleet):
 @in_memory
 @pytest.mark.parametrize("defaults", [False, True])
 async def test_search_finds_jobs_of_other_frameworks(store, fleet, monkeypatch, defaults):
-    """`Fleet.search` finds `django.tasks` jobs, Celery messages and outbox messages. It also does
-    so with the fallback for engines that have no `search_jobs` of their own.
+    """A store holds a `django.tasks` job, a Celery message and an outbox message. `Fleet.search`
+    finds all three. It also finds them with the generic search that is used for engines without a
+    search query of their own.
     """
     if defaults:
         monkeypatch.setattr(SqlSession, "search_jobs", SearchSession.search_jobs)
@@ -269,8 +276,9 @@ async def test_search_finds_jobs_of_other_frameworks(store, fleet, monkeypatch, 
 @in_memory
 @pytest.mark.usefixtures("short_steps")
 async def test_a_search_that_times_out_can_be_continued(fleet, invoice):
-    """`SearchTimeout` carries the results so far and a cursor, from which the next search finds the
-    remaining jobs.
+    """When `Fleet.search` runs out of time, it raises `SearchTimeout` with the jobs found so far
+    and the position that it reached. Passing that position as `after` continues the search, and no
+    job is missed or repeated.
     """
     jobs, found, after = [await invoice.enqueue(order) for order in range(5)], [], None
     for _ in range(2):
@@ -283,8 +291,9 @@ async def test_a_search_that_times_out_can_be_continued(fleet, invoice):
 
 @in_memory
 async def test_filters_accept_what_people_type_and_the_tools_print(store, fleet, clock):
-    """`JobFilter.parse` accepts Python literals, dotted paths, and times and states as the tools
-    print them, and matches only the right job.
+    """`JobFilter.parse` builds a search filter from text. It accepts arguments written like
+    `express=True` or `to.city=Bonn`, and times and states copied from alkstore's output, such as "1
+    min 5 s ago". Each such filter finds only the intended job.
     """
     call = {"express": True, "note": None, "to": {"city": "Bonn", "a.b": 1}, "items": [4, "x"]}
     await store.queue("q").enqueue({"express": 1, "city": "Bonn", "items": ["x", 4]})
@@ -340,9 +349,9 @@ async def test_only_the_tools_resolve_short_task_names(store, fleet, invoice):
 
 
 @pytest.mark.parametrize("first", range(3))
-async def test_a_queue_with_several_kinds_of_jobs(store, fleet, monkeypatch, first):
-    """If plain, Django and Celery jobs share a queue, a search finds each, whichever kind is at the
-    head of the queue.
+async def test_search_finds_each_kind_of_job_in_a_shared_queue(store, fleet, monkeypatch, first):
+    """One queue holds a plain payload, a `django.tasks` job and a Celery message. A search by task,
+    argument or text finds each of them, whichever of the three is first in the queue.
     """
     celery = SimpleNamespace(read=lambda _: frameworks.TaskCall("shop.add", "1", {"to": "ada"}))
     monkeypatch.setattr(frameworks, "_load", lambda _: celery)
@@ -356,8 +365,8 @@ async def test_a_queue_with_several_kinds_of_jobs(store, fleet, monkeypatch, fir
 
 
 async def test_large_jobs_are_loaded_a_few_at_a_time(store, fleet, invoice, monkeypatch):
-    """Each step of a search loads a bounded number of bytes, and the whole search still finds every
-    large job.
+    """`Fleet.search` reads jobs in batches of a limited number of bytes. With 70 kB jobs and a
+    limit of 150 kB, one batch holds only two jobs. A complete search still finds all six jobs.
     """
     monkeypatch.setattr(search_sql, "RECORD_BATCH_BYTES", 150_000)
     jobs = [await invoice.enqueue(f"{'x' * 70_000} n{n}") for n in range(6)]
@@ -373,8 +382,9 @@ async def test_large_jobs_are_loaded_a_few_at_a_time(store, fleet, invoice, monk
 
 @in_memory
 async def test_bad_input_is_rejected(fleet):
-    """An invalid filter raises `InvalidArgument` instead of matching everything, and a bulk action
-    without a filter requires `all=True`.
+    """`Fleet.search` raises `InvalidArgument` for an invalid filter, such as an unknown state or an
+    empty task name. Bulk actions such as `cancel_matching` raise the same error if every filter is
+    empty, and say to pass `all=True`.
     """
     for filters in [
         *({"state": "lost"}, {"state": ""}, {"task": ""}, {"text": ""}, {"ref": "17"}),
@@ -389,8 +399,9 @@ async def test_bad_input_is_rejected(fleet):
 
 
 async def test_rerun_repeats_the_call(store, fleet):
-    """`Fleet.rerun` enqueues a finished job's arguments, options, headers and unique key again, and
-    runs the `on_enqueue` hooks.
+    """`Fleet.rerun` enqueues a copy of a finished job, with the same arguments, queue, priority,
+    unique key and custom headers. The App's `on_enqueue` hooks can add headers to the copy, but
+    cannot overwrite the copied ones.
     """
     seen, added = [], {}
     hooks = [lambda _, headers: headers.update(added)]
@@ -511,9 +522,10 @@ async def test_rerunning_a_workflow_runs_its_descendants_once(app, fleet):
 
 @in_memory
 @pytest.mark.parametrize("action", ["cancel", "redrive"])
-async def test_acting_on_a_workflow_and_its_child(app, fleet, action):
-    """When a bulk cancel matches both a workflow and its child, both are cancelled and neither
-    becomes dead. When a bulk redrive matches both, the child runs only once more.
+async def test_a_bulk_action_can_match_both_a_workflow_and_its_child(app, fleet, action):
+    """A bulk action matches both a workflow and the child job that it called. A bulk cancel cancels
+    the two jobs, and the workflow does not die from its child's cancellation. If the two are dead,
+    a bulk redrive makes the workflow succeed, and the child runs only once more.
     """
     runs = []
 
@@ -543,10 +555,10 @@ async def test_acting_on_a_workflow_and_its_child(app, fleet, action):
 
 
 @in_memory
-async def test_a_rerun_on_dead_alert_of_an_unkept_task_is_not_kept(store, fleet):
-    """A task with `keep_finished=None` dies, and its `on_dead` job, which contains the task's
-    arguments, dies too. A rerun of the `on_dead` job is not kept after it succeeds, although the
-    App keeps other finished jobs.
+async def test_a_rerun_alert_does_not_keep_the_arguments_of_an_unkept_task(store, fleet):
+    """A task has `keep_finished=None`, so that its arguments are not kept. Its job dies, which
+    enqueues an `on_dead` alert job that contains those arguments. The alert job dies too, is rerun,
+    and succeeds. The rerun is not kept either, although the App keeps other finished jobs.
     """
     app, errors = App(store, keep_finished=DAY, on_dead="alert"), ["no mail"]
 
@@ -564,8 +576,8 @@ async def test_a_rerun_on_dead_alert_of_an_unkept_task_is_not_kept(store, fleet)
 
 
 async def test_deleting_a_kept_job_leaves_nothing_of_it(app, store, fleet):
-    """`delete_finished` also deletes the job's errors, step values and result, and leaves other
-    jobs alone.
+    """`Fleet.delete_finished` deletes a succeeded job together with its stored errors, step values
+    and result. Another job of the same task keeps its result.
     """
 
     @app.task(name="mail", keep_result=DAY, backoff=0)
@@ -597,8 +609,8 @@ async def test_refs_name_their_shard(tmp_path):
 
 
 async def test_a_dead_job_has_the_times_of_its_timeline():
-    """A search gives a dead job the same millisecond start and end as its timeline, although the
-    table of dead jobs has whole seconds.
+    """The table of dead jobs stores times in whole seconds. `Fleet.search` still reports a dead
+    job's start and end to the millisecond, with the same values as `Fleet.timeline`.
     """
     async with open_store("mem:") as store:
         app = App(store, keep_finished=DAY)

@@ -30,8 +30,9 @@ async def declared(store):
 
 
 async def test_attempts_count_once_for_their_task_and_queue(store, clock, monkeypatch):
-    """A Celery task has run three times in two queues. `Fleet.tasks` and `Fleet.history` count each
-    attempt once, both before and after the stored statistics are compacted.
+    """A Celery task has had three attempts, spread over two queues. `Fleet.tasks` and
+    `Fleet.history` count each attempt once. The counts stay the same after the per-minute
+    statistics have been merged into hourly records.
     """
     monkeypatch.setattr("alkstore_core.worker._loop.reporting.reporter.LEAVE_S", 60)
     worker, fleet, records = await declared(store), Fleet(store), Records(store)
@@ -60,10 +61,10 @@ async def test_attempts_count_once_for_their_task_and_queue(store, clock, monkey
     assert [0] == [task.succeeded for task in await fleet.tasks()]
 
 
-async def test_messages_are_read_up_to_a_limit(store, monkeypatch):
-    """Several Celery tasks share a queue, so their jobs are counted by reading the messages. The
-    counts and the list of retries include running and prefetched jobs. If there are too many
-    messages to read, the counts are marked as partial.
+async def test_celery_tasks_in_a_shared_queue_are_counted_up_to_a_limit(store, monkeypatch):
+    """Two Celery tasks share a queue, so `Fleet.tasks` has to read the queue's messages to count
+    the jobs of each task. It reads only a limited number of messages. If the queue holds more, the
+    counts are marked as partial.
     """
     worker, fleet, queue = await declared(store), Fleet(store), store.queue("q")
     ids = [await queue.enqueue(message("pay", retries)) for retries in (1, 0, 0, 0, 2)]

@@ -72,9 +72,8 @@ async def nothing() -> None:
 
 @pytest.mark.parametrize("queues", [None, ["urgent"]])
 async def test_idle_tasks_are_listed_while_a_worker_lives(store, queues):
-    """`Fleet.tasks` lists a task without jobs only while a worker that declares it is running. A
-    worker that serves only the queue `urgent` counts among a task's workers once that task has a
-    job in `urgent`.
+    """A task has no jobs. `Fleet.tasks` lists it while a worker that declares the task is running,
+    and no longer lists it after that worker has stopped.
     """
     app, fleet = App(store, queues=["urgent"]), Fleet(store)
     app.task(nothing, name="a@b")
@@ -96,9 +95,9 @@ async def test_idle_tasks_are_listed_while_a_worker_lives(store, queues):
 
 
 @pytest.mark.parametrize("options", [{}, {"keep_result": 600}])
-async def test_workers_measure_attempts(store, clock, options):
-    """`Fleet.tasks` has the successes, failures and run times from all of a task's queues, also
-    after the worker has stopped.
+async def test_task_list_has_outcomes_and_run_times_from_all_queues(store, clock, options):
+    """A worker runs two jobs of a task from different queues, and then stops. One job fails and the
+    other succeeds. `Fleet.tasks` reports the task's failure rate and run times over both jobs.
     """
     app, fleet = App(store, queues=["urgent"], concurrency=1), Fleet(store)
 
@@ -137,9 +136,9 @@ async def test_tasks_that_never_had_a_worker(store):
 
 
 async def test_a_deleted_periodic_task_is_not_late(store, clock, monkeypatch):
-    """An overdue periodic task is no longer reported as late once a worker of the same App runs
-    code without that task. It stays late if the running worker belongs to another App, or merely
-    skips the task's queue or all schedules.
+    """A periodic task is overdue. If a worker starts with a version of the same App that no longer
+    has the task, the task is not reported as late. The task is still reported if the worker runs a
+    different App, or is only configured to skip the task's queue or all schedules.
     """
     fleet = Fleet(store)
     monkeypatch.setattr(sys, "path", sys.path[:])
@@ -173,9 +172,9 @@ async def test_a_deleted_periodic_task_is_not_late(store, clock, monkeypatch):
 
 
 async def test_tasks_of_an_older_worker_are_listed(store):
-    """A worker of an older release reports the queues that it serves, but not its tasks.
-    `Fleet.tasks` still lists the task of such a queue, with that worker and its successful
-    attempts.
+    """A worker of an older release records which queues it serves, but not which tasks it has.
+    `Fleet.tasks` infers a task from the name of such a queue. It lists that task with one worker,
+    and with the successes that the worker reported.
     """
     served = ("a@b", store.outbox("hooks").backing.name)
     worker = {"queues": [[name, "id", 10, 0, False] for name in served]}
@@ -187,8 +186,9 @@ async def test_tasks_of_an_older_worker_are_listed(store):
 
 
 async def test_attempts_count_once_in_each_period(store, clock):
-    """`Fleet.tasks(period=...)` counts each attempt within the period once, including attempts that
-    were reported without a run time. Compacting the stored statistics does not change the counts.
+    """Two workers report attempts of a task, one with run times and one without.
+    `Fleet.tasks(period=...)` counts each attempt once, and only if it falls within the period.
+    Merging the per-minute statistics into hourly records does not change the counts.
     """
     records, fleet = Records(store), Fleet(store)
     await declare_tasks(records, {"a": None}, ())
@@ -229,8 +229,9 @@ def test_percentile_is_at_most_a_tenth_too_high(scale):
 
 
 async def test_tasks_page_sorts_and_filters(store):
-    """The Tasks page sorts, filters and escapes the list, puts tasks without a value last, and
-    rejects an unknown sort or period.
+    """The Tasks page of the status site sorts and filters its list as the URL's `sort` and `filter`
+    parameters ask. A task that has no value in the sorted column comes last. An unknown `sort` or
+    `period` gets status 400.
     """
     await declare_tasks(Records(store), {"a": None, "<b>": None, "c": "Mail"}, ["Mail"])
     await report(store, "1", "a", [0.004], succeeded=9_999, failed=1)

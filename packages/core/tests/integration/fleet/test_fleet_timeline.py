@@ -47,8 +47,10 @@ async def days_later(store, clock):
 
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
-async def test_attempt_that_a_middleware_retries(store):
-    """The timeline shows an attempt that a middleware retried as failed, not as crashed."""
+async def test_attempt_that_a_middleware_retries_is_shown_as_failed(store):
+    """A middleware calls `handle.retry` on a job instead of running its task. `Fleet.timeline`
+    shows that attempt as failed, and not as crashed.
+    """
 
     async def retry(handle, _):
         await handle.retry("busy", 60)
@@ -96,8 +98,9 @@ async def test_attempts_of_a_dead_and_redriven_job(app, store, clock):
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
 async def test_a_redrive_at_the_time_of_the_death(app, store, clock):
-    """A job dies and is redriven within the same second, which changes its number from 9 to 10. Its
-    timeline still lists the failed attempt before the successful one.
+    """A job dies and is redriven within the same second, and then succeeds. The redrive changes its
+    number from 9 to 10, and "10" sorts before "9" as text. The job's timeline still lists the
+    failed attempt before the successful one.
     """
     errors = [Fail("declined")]
 
@@ -118,9 +121,10 @@ async def test_a_redrive_at_the_time_of_the_death(app, store, clock):
     assert attempts == [("attempt 1", "failed", 0, 2), ("attempt 1", "succeeded", 2, 11)]
 
 
-async def test_an_expired_record_is_no_crash(store, clock):
-    """A job fails once and succeeds two days later. When the stored error of the first attempt has
-    expired, the timeline shows that attempt as unknown, not as crashed.
+async def test_an_attempt_whose_error_has_expired_is_shown_as_unknown(store, clock):
+    """A job's first attempt fails, and its second succeeds two days later. Later still, the stored
+    error of the first attempt expires. The job's timeline then shows that attempt's outcome as
+    unknown, and not as a crash.
     """
     app = App(store)
 
@@ -139,9 +143,10 @@ async def test_an_expired_record_is_no_crash(store, clock):
 
 
 @pytest.mark.parametrize("sent", ["early", "in time", "when dead"])
-async def test_a_wait_outlasts_its_signal(store, clock, sent):
-    """A task has `keep_result` but no `keep_finished`. Days after its job has finished, the
-    timeline still shows which `wait_for` received its signal and which timed out.
+async def test_timeline_keeps_the_outcome_of_each_wait_for(store, clock, sent):
+    """A workflow calls `wait_for` twice: one call times out, and the other receives its signal. The
+    workflow keeps only its result (`keep_result`), and not the finished job. Days after the job has
+    ended, its timeline still shows the outcome of both calls.
     """
     app = App(store)
 
@@ -169,9 +174,9 @@ async def test_a_wait_outlasts_its_signal(store, clock, sent):
 
 
 @pytest.mark.parametrize("keep", ["keep_result", "keep_finished"])
-async def test_failed_step_of_a_run_that_succeeds(store, keep):
-    """A step's failure is in the timeline and its traceback is saved, although the workflow catches
-    it and succeeds.
+async def test_a_caught_step_failure_stays_in_the_timeline(store, keep):
+    """A workflow catches the failure of one of its steps, and succeeds. The job's timeline still
+    shows the step as failed, and the step's traceback is among the job's errors.
     """
     app = App(store)
 
@@ -193,9 +198,10 @@ async def test_failed_step_of_a_run_that_succeeds(store, keep):
     ]
 
 
-async def test_a_kept_workflow(app, store, clock):
-    """With `keep_finished`, a finished workflow's timeline keeps its steps, waits and children, but
-    not their values.
+async def test_a_kept_workflow_has_its_timeline_but_no_step_values(app, store, clock):
+    """A workflow's job is kept after it finishes, because of `keep_finished`. Days later, its
+    timeline still lists its steps, waits and children. The value that a step returned and the value
+    of a signal are not stored with the kept job.
     """
     errors, fleet = [Retry("busy", 5)], Fleet(store)
 
@@ -244,8 +250,10 @@ async def test_a_kept_workflow(app, store, clock):
     )
 
 
-async def test_a_workflow_that_is_cancelled_while_it_waits(app, store, clock):
-    """The timeline of a cancelled workflow keeps its steps and the first 100 of its children."""
+async def test_a_cancelled_workflow_keeps_its_timeline(app, store, clock):
+    """A workflow has run a step and is waiting for 101 child jobs when it is cancelled. Days later,
+    its timeline still lists that step and the first 100 children.
+    """
 
     @app.task(name="child")
     async def child() -> None: ...
@@ -267,8 +275,10 @@ async def test_a_workflow_that_is_cancelled_while_it_waits(app, store, clock):
     assert (await Fleet(store).workflow(ref.id)).child_states == {"cancelled": 101}
 
 
-async def test_records_of_release_0_3(app, store):
-    """The timeline shows an attempt and a step that release 0.3 stored without start times."""
+async def test_timeline_reads_records_of_release_0_3(app, store):
+    """Release 0.3 stored failed attempts and workflow steps without their start times.
+    `Fleet.timeline` still lists such an attempt and such a step, with `None` as the start time.
+    """
     ref = await app.task(name="old")(lambda: None).enqueue()
     error = {"attempt": 1, "at": START + 1, "error": "OSError", "traceback": ""}
     step = {"name": "charge", "kind": "step", "n": 1, "value": 1}
@@ -282,7 +292,9 @@ async def test_records_of_release_0_3(app, store):
 
 
 async def test_the_command_shows_a_finished_workflow(tmp_path):
-    """`jobs --id` shows a kept job's arguments, result, step values and timeline."""
+    """A workflow's job has finished, and both the job and its result are kept. `alkstore jobs --id`
+    shows the job's arguments, result and timeline, and the value that its step returned.
+    """
     async with open_store(url := f"sqlite:///{tmp_path}/app.db") as store:
         app = App(store, keep_finished=DAY, queues=["shop"])
 
@@ -308,9 +320,9 @@ async def test_the_command_shows_a_finished_workflow(tmp_path):
 
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
-async def test_failure_of_a_compensating_step(app):
-    """If a step and the step that compensates for it both fail, the job keeps the
-    errors of both.
+async def test_errors_of_a_step_and_its_compensating_step_are_both_kept(app):
+    """A workflow's step "charge" fails. The workflow catches the failure and runs a step "refund",
+    which fails too. The job's list of errors has an entry for each of the two steps.
     """
 
     async def decline() -> None:

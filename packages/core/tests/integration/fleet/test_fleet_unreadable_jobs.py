@@ -102,8 +102,8 @@ async def test_a_celery_message_is_not_shown_instead_of_its_arguments(store):
 
 @pytest.mark.parametrize("depth", [501, 990])
 async def test_a_kept_job_shows_deep_arguments_as_text(store, get, depth):
-    """If a finished job's arguments are nested too deep to decode, `Fleet.task_job` and its page
-    show the stored text.
+    """A finished job's JSON arguments are nested too deeply to decode. `Fleet.task_job` and the
+    job's status page show them as the stored JSON text.
     """
     await insert(store, [b"{}"])
     (job,) = await store.queue("hook").jobs()
@@ -117,8 +117,9 @@ async def test_a_kept_job_shows_deep_arguments_as_text(store, get, depth):
 
 
 async def test_a_worker_dead_letters_unreadable_jobs(store, clock, get):
-    """A worker eventually dead-letters jobs that it cannot decode, with an error that names the
-    cause, and runs the readable job.
+    """A task has several jobs whose payloads cannot be decoded, and one valid job. A worker runs
+    the valid job. Each of the others ends up dead, with an error that says what is wrong with its
+    payload.
     """
     app, ran = App(store, keep_finished=60), []
 
@@ -141,7 +142,9 @@ async def test_a_worker_dead_letters_unreadable_jobs(store, clock, get):
 
 
 async def test_a_bulk_rerun_skips_an_unreadable_job(store):
-    """`rerun_matching` skips a job whose payload is not UTF-8, and enqueues the other job again."""
+    """Two jobs are dead, and the payload of one is not valid UTF-8. `Fleet.rerun_matching` skips
+    that job, and enqueues a copy of the other.
+    """
     await insert(store, [b'{"body":"\xff"}', b'{"body":"fine"}'])
     for _ in range(2):
         await (await store.queue("hook").claim_one("w")).fail("failed")

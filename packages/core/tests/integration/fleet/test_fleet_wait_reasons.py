@@ -53,9 +53,9 @@ async def attention(store):
 
 
 async def test_a_ready_job_names_the_pause_or_limit_that_stops_it(store, clock):
-    """For a job that cannot start, `Fleet` gives the reason: a pause, a rate or concurrency limit,
-    or the lack of a worker. For a rate limit or `global_concurrency`, the overview adds that more
-    workers cannot help.
+    """Several jobs are due but cannot start. `Fleet` gives the reason for each: a pause, a rate
+    limit, a concurrency limit or the lack of a worker. For a rate limit or `global_concurrency`,
+    the status page adds that more workers cannot help.
     """
     app = App(store, grace=0, queues={"video": None, "mail": 1}, concurrency=5)
     options = {
@@ -92,8 +92,9 @@ async def test_a_ready_job_names_the_pause_or_limit_that_stops_it(store, clock):
 @in_memory
 @pytest.mark.parametrize(("slots", "kind"), [(10, "turn"), (100, "global_concurrency")])
 async def test_a_limit_that_cannot_be_reached_is_not_the_reason(store, clock, slots, kind):
-    """A rate limit or global concurrency that the workers' slots cannot reach is not given as the
-    reason why a job waits.
+    """A job is waiting, and its task has `global_concurrency=100`. Workers with only ten slots in
+    total cannot reach that limit, so `Fleet` does not give the limit as the reason for the wait. If
+    the workers have 100 slots, `Fleet` does name the limit.
     """
     ref = await App(store).task(hang, name="t").enqueue()
     await clock.advance(60)
@@ -105,9 +106,9 @@ async def test_a_limit_that_cannot_be_reached_is_not_the_reason(store, clock, sl
 
 
 @in_memory
-async def test_task_that_no_worker_has_declared(store):
-    """When a job waits for a task that no worker has ever declared, the overview advises starting a
-    worker that has the task.
+async def test_a_job_of_an_undeclared_task_gets_advice_to_start_a_worker(store):
+    """A job is enqueued for a task that no worker has ever declared. The status page warns about
+    it, and advises starting a worker that has the task.
     """
     await App(store).task(hang, name="new").enqueue()
     assert "that has the task" in (await attention(store))["new", "queue.unserved"].advice
@@ -127,9 +128,10 @@ async def test_dead_job_is_not_named_as_the_blocker_of_its_group(store):
     assert (await reasons(store, refs[2]))[0].blocker == refs[1].id
 
 
-async def test_jobs_behind_a_lock_or_group(store, clock):
-    """A job that waits for a lock or its group names the blocking job, even one of another task or
-    beyond a cancelled job.
+async def test_a_job_behind_a_lock_or_group_names_its_blocker(store, clock):
+    """One running job holds a lock, and another belongs to a group. Jobs of a different task wait
+    for that lock, or for their turn in that group. After five minutes, the status page warns about
+    both waits, and names the running job that causes each.
     """
     app = App(store, grace=0)
     holder, waiter = (app.task(hang, name=name, visibility_timeout=900) for name in "hw")
@@ -197,10 +199,10 @@ async def test_only_an_unlisted_alkstore_worker_counts_as_lost(store, clock):
 
 
 @in_memory
-async def test_worker_of_release_0_3(store):
-    """A worker of release 0.3 reports only the default queue of each task that it serves. A job of
-    such a task in another named queue is therefore not reported as lacking a worker, unless the
-    worker is stopping.
+async def test_a_worker_of_release_0_3_is_assumed_to_serve_other_named_queues(store):
+    """A worker of release 0.3 records only the default queue of each task that it serves. If a job
+    of such a task is in another named queue, `Fleet` assumes that this worker can run it. The job
+    is reported as lacking a worker only if that worker is shutting down.
     """
     app = App(store, queues=["mail", "video"])
     a, b, c = (app.task(hang, name=name, queue="mail") for name in "abc")

@@ -42,9 +42,10 @@ def fan_out(app):
 class TestWorkflowDetails(OnEveryEngine):
     """`Fleet.workflow` and the job's page, on every engine."""
 
-    async def test_steps_and_waits(self, app, store, clock):
-        """`Fleet.workflow` shows the state of each step, sleep and signal wait as the job advances,
-        and truncates long values.
+    async def test_fleet_workflow_shows_the_state_of_steps_and_waits(self, app, store, clock):
+        """A workflow retries a step, sleeps, and then waits for several signals. At each stage,
+        `Fleet.workflow` says what the job is waiting for and until when. It also shows the state of
+        each checkpoint that the job has passed.
         """
         errors, fleet = [Retry("busy", 5)], Fleet(store)
 
@@ -92,8 +93,9 @@ class TestWorkflowDetails(OnEveryEngine):
             await fleet.workflow(ref.id, offset=-1)
 
     async def test_states_of_children_are_listed_and_counted(self, app, store, monkeypatch):
-        """`Fleet.workflow` shows the state of each child, also after the parent has ended. With
-        many children, it gives their full number, but counts the states of only a sample.
+        """`Fleet.workflow` lists a workflow's child jobs, and counts how many are in each state. It
+        counts the states of only a limited number of children, but still reports the total number
+        of children.
         """
         fleet = Fleet(store)
         ref = await fan_out(app).enqueue(["ok", "bad", "late", "late"])
@@ -114,9 +116,9 @@ class TestWorkflowDetails(OnEveryEngine):
         assert (flow.child_count, flow.child_states) == (4, {"succeeded": 2})
 
     async def test_pages_show_what_a_job_waits_for(self, app, store, clock):
-        """The status page says that a workflow waits for its children, and that the next job of its
-        group waits for its turn. It shows neither a due date nor Run now for them, and escapes HTML
-        in their names.
+        """A workflow waits for its child jobs, and a second job of the same group waits behind it.
+        The status page gives the reason for each wait. It shows no due date and no Run now button
+        for either job.
         """
         parent = fan_out(app).using(group="<b>g")
         first = await parent.enqueue(["bad", "late"])
@@ -153,9 +155,9 @@ class TestWorkflowDetails(OnEveryEngine):
 @pytest.mark.parametrize("traced_sender", [True, False])
 @pytest.mark.parametrize("task", ["async", "plain"])
 async def test_workflow_runs_are_linked_and_a_wait_is_no_error(task, traced_sender):
-    """When a traced workflow calls a child, the child's span is in the parent's trace, and the
-    parent's second run links back to where the job began. Neither spans nor metrics count the
-    suspension as an error.
+    """A workflow that is traced with OpenTelemetry calls a child job, so it runs once before the
+    wait for the child and once after. The span of the second run links to the span in which the
+    workflow's job began. Neither spans nor metrics count the wait as an error.
     """
     exporter, provider, registry = InMemorySpanExporter(), TracerProvider(), CollectorRegistry()
     provider.add_span_processor(SimpleSpanProcessor(exporter))

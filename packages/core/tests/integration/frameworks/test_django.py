@@ -57,8 +57,9 @@ def run(request, tmp_path):
 
 @pytest.mark.drivers
 def test_app_under_the_test_runner(run, tmp_path):
-    """The App's test cases in `shop/app_cases.py` pass under `django test --parallel`. They use
-    only the test database, so no database file is left behind.
+    """The tests in `shop/app_cases.py` use an alkstore App in a sample Django project. They pass
+    under `django test --parallel`. They use only Django's test database, so no database file is
+    left behind.
     """
     assert "Ran 21 tests" in run("django", "test", "shop.app_cases", "--parallel=2")
     assert [] == list(tmp_path.iterdir())
@@ -68,7 +69,10 @@ def test_app_under_the_test_runner(run, tmp_path):
 @pytest.mark.slow
 @pytest.mark.parametrize("run", ["postgres"], indirect=True)
 def test_serial_test_runner(run):
-    """A store that a test has opened does not keep Django from dropping the database."""
+    """Django's test runner runs a sample project's tests on Postgres, without `--parallel`, and
+    those tests open an alkstore store. The store's connections do not prevent Django from dropping
+    its test database at the end.
+    """
     assert "Ran 11 tests" in run("django", "test", "shop.app_cases.RolledBack")
 
 
@@ -113,8 +117,8 @@ def test_settings_are_applied_and_checked(run):
 @pytest.mark.repeat_on("sqlite")
 @pytest.mark.slow
 def test_worker_logs_one_error_for_each_dead_job(run):
-    """An App job and a `django.tasks` job die in a worker that has hooks configured. Each death is
-    logged as one ERROR, with the exception that the task raised.
+    """In a Django worker, one job of an alkstore task and one `django.tasks` job die. Each death is
+    logged as exactly one ERROR record, which carries the exception that the task raised.
     """
     lines = sorted(run("shop.deaths").splitlines())
     assert ["shop.jobs.spoil KeyError", "shop.tasks.spoil KeyError"] == lines
@@ -147,9 +151,9 @@ def test_no_job_reaches_the_next_test(run, mirror):
 @pytest.mark.repeat_on("sqlite")
 @pytest.mark.slow
 def test_jobs_get_working_connections_and_can_time_out(run):
-    """In a Django worker, a job that blocks in `sync_to_async` still times out. After the database
-    has closed Django's connections, the next job gets a working one, in whichever thread it
-    queries.
+    """A Django worker runs the scenarios in `shop/connections.py`. A job that blocks inside
+    `sync_to_async` still times out. After the database server has closed Django's connections, the
+    next job's queries still work, in whichever thread they run.
     """
     assert "" == run("shop.connections")
 
@@ -196,8 +200,8 @@ def test_pool_after_restart(own_server, tmp_path):
 @pytest.mark.repeat_on("sqlite")
 @pytest.mark.slow
 def test_management_command_runs_a_worker(run):
-    """`manage.py alkstore worker` finds a Django project's tasks and runs their jobs. A job can
-    enqueue inside its own transaction, and a broken database connection is replaced.
+    """In a sample Django project, `manage.py alkstore worker` finds the project's tasks and runs
+    their jobs. The scenario is in `shop/scenario.py`.
     """
     assert "shop.tasks.write" in run(
         "shop.scenario", "--concurrency=1", "--settings", "shop.settings"

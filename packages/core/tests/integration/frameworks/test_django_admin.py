@@ -39,9 +39,9 @@ def test_admin_cases(engine, request, tmp_path):
 
 @pytest.mark.slow
 def test_admin_shard_cases(tmp_path):
-    """In a Django project with a shard, the status page in the admin and `manage.py alkstore` can
-    act on the shard's job without touching the main database's job. The cases are in
-    `admin_shard_cases.py`.
+    """A Django project has a main database and one shard, each with a job. The status page in
+    Django's admin and `manage.py alkstore` can act on the shard's job without touching the other
+    job. The cases are in `admin_shard_cases.py`.
     """
     main, eu = (
         {"ENGINE": "django.db.backends.sqlite3", "NAME": name, "TEST": {"NAME": f"test-{name}"}}

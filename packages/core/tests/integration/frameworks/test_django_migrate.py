@@ -130,8 +130,9 @@ assert [0] == list(_forks._open.values())
 
 
 def test_migrate_closes_a_store_that_the_routers_leave_out(tmp_path):
-    """Django's `migrate` leaves alkstore's store closed, so that a later fork is safe. It does so
-    even if a database router allows no model in the database that holds the jobs.
+    """Django's `migrate` command also upgrades alkstore's tables, which opens the store. The store
+    is closed afterwards, so that the process can fork safely. This holds even if a database router
+    keeps all Django models out of the database that stores the jobs.
     """
     subprocess.run([sys.executable, "-c", ROUTED], cwd=tmp_path, check=True)
 

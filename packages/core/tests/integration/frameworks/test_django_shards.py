@@ -87,7 +87,10 @@ def test_worker_of_one_shard(run):
 @pytest.mark.slow
 @pytest.mark.parametrize("aliases", ["postgres"], indirect=True)
 def test_worker_with_aliases_down(run):
-    """A supervised worker serves a shard while the main database and another shard are down."""
+    """A Django project has a main database and two shards, and only one shard is reachable. A
+    worker that is started with `--processes=1` runs that shard's jobs. It logs that it cannot open
+    the other two databases.
+    """
     log = run("regions.scenario", "--processes=1", down="default us")
     assert "cannot open shard 'us'" in log
     assert "cannot open the main store" in log

@@ -30,8 +30,8 @@ connection.close()
     [("50%25 a.db?cache=shared", "50%25 a.db?cache=shared"), ("file:a.db?cache=shared", "a.db")],
 )
 def test_name_with_a_question_mark(tmp_path, name, file):
-    """If the database's `NAME` contains `?`, the store creates the same file that Django uses, and
-    no second one.
+    """The `NAME` of Django's SQLite database contains `?`, either in a plain file name or in a
+    `file:` URI. alkstore opens the same file as Django, and creates no second one.
     """
     subprocess.run([sys.executable, "-c", PROGRAM, name], cwd=tmp_path, check=True)
     assert [file] == [path.name for path in tmp_path.iterdir() if not path.match("*-[ws][ah][lm]")]

@@ -63,8 +63,8 @@ class TestConcurrencyLimits(WithProbes):
     """A second App or worker on the store stands for another process."""
 
     async def test_concurrency_is_per_process(self, app, store, gates, probe):
-        """With `concurrency=2`, each worker runs two jobs of the task, and its other slots stay
-        available to other tasks.
+        """A task has `concurrency=2` and five pending jobs. One worker starts two of them, and a
+        second worker starts two more. Jobs of other tasks can still run meanwhile.
         """
         other = App(store, grace=0)
         task, _ = (gates.task(each, "t", concurrency=2) for each in (app, other))
@@ -76,8 +76,8 @@ class TestConcurrencyLimits(WithProbes):
                 await gates.have_started(4, probe)
 
     async def test_global_concurrency_is_shared_by_all_workers(self, app, store, gates, probe):
-        """With `global_concurrency=2`, two workers together run two jobs, and each job that ends
-        lets one more start.
+        """A task has `global_concurrency=2` and five pending jobs. Two workers together start only
+        two of them. When one of those jobs ends, a third starts.
         """
         other = App(store, grace=0)
         task, _ = (gates.task(each, "t", global_concurrency=2) for each in (app, other))
@@ -88,9 +88,10 @@ class TestConcurrencyLimits(WithProbes):
             gates.end(gates.started[0])
             await gates.have_started(3, probe)
 
-    async def test_global_concurrency_in_two_workers(self, app):
-        """Two workers with 40 jobs reach but never exceed `global_concurrency=3`, and waiting for
-        the limit uses no attempt.
+    async def test_waiting_for_global_concurrency_uses_no_attempt(self, app):
+        """Two workers share 40 jobs of a task with `global_concurrency=3`. At the peak, exactly
+        three jobs run at once. Every job runs as its first attempt, even if it had to wait for the
+        limit.
         """
         inside, seen = [], []
 
@@ -107,8 +108,9 @@ class TestConcurrencyLimits(WithProbes):
         assert (max(seen), {attempt for _, attempt in seen}) == ((3, 1), {1})
 
     async def test_next_job_starts_without_polling_the_limit(self, app, monkeypatch):
-        """With `global_concurrency=1`, a worker starts the next job as soon as its own job ends,
-        without waiting for its next poll of the limit.
+        """A task has `global_concurrency=1` and three jobs, and the worker checks for room under
+        that limit only once an hour. Each job still starts as soon as the same worker has finished
+        the previous one.
         """
         monkeypatch.setattr("alkstore_core._state.limits.RECHECK_S", 3600)
 
@@ -124,8 +126,9 @@ class TestConcurrencyLimits(WithProbes):
     async def test_worker_rechecks_a_full_limit_after_a_failed_read(
         self, app, session, monkeypatch, caplog
     ):
-        """If reading a full `global_concurrency` limit fails, the worker logs the error and still
-        runs the waiting job later.
+        """A task has `global_concurrency=1`, so its second job waits while the first runs. One of
+        the worker's regular checks for room under the limit fails with a database error. The worker
+        logs the error, and still runs the second job after the first has ended.
         """
         gate, started = asyncio.Event(), []
 
@@ -159,8 +162,9 @@ async def test_competing_workers_keep_the_limit(store, monkeypatch):
 
 
 async def test_prefetched_jobs_take_at_most_half_of_the_limit(store, monkeypatch):
-    """Twelve workers each try to prefetch a job of a task with `global_concurrency=8`. At most four
-    succeed, so that half of the limit stays free for jobs that can start now.
+    """A task has `global_concurrency=8`. Twelve workers each try to prefetch one of its jobs, which
+    means claiming it before they have a free slot. At most four succeed, so half of the limit stays
+    free for jobs that can start immediately.
     """
     admitted, listed, _ = await compete(store, monkeypatch, 8, 12, prefetched=1)
     assert 0 < admitted <= 4
@@ -169,9 +173,9 @@ async def test_prefetched_jobs_take_at_most_half_of_the_limit(store, monkeypatch
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
 async def test_sent_job_keeps_its_share_when_it_is_replaced(store, monkeypatch):
-    """A worker replaces a job from `App.send` with a copy that has the task's options. If the
-    deletion of the original is confirmed only after the copy has started, the copy still counts
-    towards `global_concurrency`.
+    """`App.send` enqueues a job without its task's options, so a worker replaces that job with a
+    copy that has them. Here the worker learns that the original was deleted only after the copy has
+    started. The running copy still counts towards the task's `global_concurrency`.
     """
     app, stop, runs, admissions = App(store), StopToken(), [], []
     committed = TaskAdmission.committed

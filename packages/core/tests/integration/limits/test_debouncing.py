@@ -81,8 +81,9 @@ class TestReplacing(OnEveryEngine):
             assert await result == 2
 
     async def test_replacement_takes_effect_only_on_commit(self, rig, store):
-        """Other readers see the old arguments until the replacing transaction commits, and a
-        rollback leaves the job unchanged.
+        """Inside a transaction, a call with `replace=True` gives a pending job new arguments. Other
+        connections see the old arguments until the transaction commits. If it rolls back, the job
+        keeps the old arguments.
         """
         await rig.task.enqueue(1)
         for commits in (False, True):
@@ -97,9 +98,9 @@ class TestReplacing(OnEveryEngine):
 
     @pytest.mark.parametrize("then", ["claimed", "lost", "dead", "expired", "cancelled"])
     async def test_claimed_or_ended_job_is_not_replaced(self, rig, clock, then):
-        """A call with `replace=True` creates a new job if the job with its unique key is claimed,
-        has lost its claim, or is dead, expired or cancelled. The next such call replaces the new
-        job.
+        """A job with a unique key is no longer simply pending: it is claimed, dead, expired or
+        cancelled, or its claim has expired. A call with that key and `replace=True` creates a new
+        job instead of changing the old one. A second such call replaces the new job.
         """
         first = await rig.task.using(expires=2 * DAY).enqueue(1)
         handle = await rig.queue.claim_one("worker")
@@ -134,8 +135,9 @@ class TestReplacing(OnEveryEngine):
     async def test_new_delay_survives_a_race_with_a_lock_handover(
         self, rig, store, monkeypatch, step
     ):
-        """A job waits for a lock that has become free. While a worker is making it ready, a call
-        with `replace=True` gives it a delay of one day. The job stays delayed.
+        """A job waits for a lock, and the lock becomes free. While a worker is about to make the
+        job ready, a call with `replace=True` delays the job by a day. The worker does not undo that
+        delay, so the job cannot be claimed yet.
         """
         task, records = rig.task.using(lock="a"), Records(store)
         await task.enqueue(1)
@@ -159,8 +161,9 @@ class TestReplacing(OnEveryEngine):
 
     @pytest.mark.parametrize("way", ["retry", "snooze", "sleep", "redrive"])
     async def test_started_job_is_not_replaced(self, app, store, way):
-        """A job that is pending again after a retry, snooze, sleep or redrive keeps its arguments,
-        and a replacing call creates a new job.
+        """A job has started once, and is pending again after a retry, snooze, sleep or redrive. A
+        call with the same unique key and `replace=True` creates a new job. The job that had started
+        keeps its arguments.
         """
         started, queue = [], store.queue("flow")
 
@@ -225,8 +228,9 @@ class TestReplacing(OnEveryEngine):
         await reaches(refs[0], state="pending")
 
     async def test_concurrent_replacements_leave_one_job_per_key(self, rig):
-        """Concurrent replacing calls, and batches with their keys in opposite orders, do not
-        deadlock and leave one job for each key.
+        """Many calls with `replace=True` run concurrently on four unique keys. Some are batches
+        that list the keys in opposite orders. The calls do not deadlock, and leave exactly one job
+        for each key.
         """
         calls = [rig.task.using(unique_key=n).bind(n) for n in range(4)]
         batches = [rig.app.enqueue_many(each) for each in (calls, calls[::-1]) * 2]
@@ -234,8 +238,8 @@ class TestReplacing(OnEveryEngine):
         assert sorted(await rig.versions()) == [0, 1, 2, 3]
 
     async def test_replacement_updates_the_trace_context(self, rig, store):
-        """A replacing call overwrites the job's `traceparent` header, so that the run belongs to
-        the trace of the latest call.
+        """With OpenTelemetry enabled, a call with `replace=True` replaces a pending job. The job's
+        `traceparent` header changes, so its run will belong to the trace of the replacing call.
         """
         otel.instrument(store, tracer_provider=TracerProvider(shutdown_on_exit=False))
         contexts = set()
@@ -246,8 +250,9 @@ class TestReplacing(OnEveryEngine):
         assert len(contexts) == 2
 
     async def test_send_can_replace_a_job(self, rig, store):
-        """`App.send(..., replace=True)` replaces a pending job from an App that
-        does not declare the task.
+        """An App that does not declare a task calls `App.send` for it twice, with one unique key
+        and `replace=True`. The second call replaces the first call's job, which then runs with the
+        second call's arguments.
         """
         send, options = App(store).send, {"unique_key": "doc", "replace": True}
         refs = [await send("reindex", {"version": n}, **options) for n in (1, 2)]
@@ -256,8 +261,9 @@ class TestReplacing(OnEveryEngine):
 
 
 async def test_invalid_use_of_replace_is_rejected(monkeypatch):
-    """`replace=True` raises with incompatible options, in a schedule or on an engine that lacks it,
-    and the pending job stays unchanged.
+    """Enqueuing with `replace=True` raises an error if the call has no unique key, has a
+    conflicting option such as `group`, or uses an engine that cannot replace jobs. Saving a
+    schedule with `replace=True` raises too. The existing job keeps its arguments.
     """
     async with MemStore() as store:
         rig = Rig(store)
