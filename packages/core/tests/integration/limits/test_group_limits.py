@@ -67,9 +67,9 @@ class TestGroupLimits(OnEveryEngine):
         assert all(later - earlier >= 100 for earlier, later in zip(slow, slow[2:], strict=False))
 
     async def test_unserved_job_reserves_only_one_start_of_the_rate(self, app, store, clock):
-        """A group may start two jobs per period, and its first job belongs to a task that no worker
-        runs. That job takes up only one of the two starts: the second job runs now, and the third
-        runs later.
+        """A group may start two jobs every 100 seconds. Its first job belongs to a task that no
+        worker runs, but still counts as one of those two. The second job runs at once, and the
+        third has to wait before it runs.
         """
         options = {"group": "g", "group_concurrency": 5, "group_rate_limit": "2/100s"}
         work = app.task(lambda: None, name="work", keep_result="1d").using(**options)
@@ -92,9 +92,9 @@ class TestGroupLimits(OnEveryEngine):
 class TestWithoutPooler(OnEveryEngine):
     """Behaviour that depends on how an engine sorts."""
 
-    async def test_concurrency_above_ten(self, app, hold, started):
-        """With `group_concurrency=12`, exactly 12 jobs are in progress, and each job that finishes
-        lets the next one start.
+    async def test_group_runs_twelve_jobs_at_a_time(self, app, hold, started):
+        """A group with `group_concurrency=12` has 16 jobs. Exactly 12 of them start, and each job
+        that finishes lets the next one start.
         """
         grouped = hold.using(group="g", group_concurrency=12)
         refs = await app.enqueue_many(grouped.bind(n) for n in range(16))

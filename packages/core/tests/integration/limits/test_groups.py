@@ -47,9 +47,9 @@ class TestGroups(OnEveryEngine):
         await drain(app)
         assert await leftovers(store) == []
 
-    async def test_a_job_keeps_its_place(self, app, store, clock):
-        """A group's second job does not start while the first is recovered from a crash, is retried
-        or waits for a signal.
+    async def test_a_job_keeps_its_place_in_its_group(self, app, store, clock):
+        """A group has two jobs. The first loses its worker in a crash, then fails and is retried,
+        and then waits for a signal. The second job starts only after the first has finished.
         """
         calls = []
 
@@ -100,9 +100,9 @@ class TestGroups(OnEveryEngine):
         assert await leftovers(store) == []
 
     async def test_group_is_rechecked_when_an_expired_jobs_claim_ends(self, app, store, clock):
-        """A group's job has passed its expiry, but a killed worker's claim on it lasts ten more
-        seconds. The next check of whether the group can continue is scheduled for a second after
-        that claim expires.
+        """A group's current job is past its `expires` time, but a killed worker's claim on it lasts
+        ten more seconds. alkstore plans to look at the group again in eleven seconds, just after
+        the claim ends, to see whether the group's next job may start.
         """
         work = app.task(lambda: None, name="work", visibility_timeout=20)
         ref = await work.using(expires=5).enqueue()
@@ -132,9 +132,9 @@ class TestGroups(OnEveryEngine):
         assert calls == ["b", "c", "a"]
 
     async def test_copy_keeps_the_order(self, app, store, clock):
-        """A store is copied while a group's first job waits for a child, and the copy gives jobs
-        lower ids. In the copy, the group's jobs finish in their original order, and a newly
-        enqueued job runs last.
+        """A store is copied while a group's first job waits for a child job. In the copy, the
+        group's jobs get new ids but finish in their original order. A job that is added to the
+        group in the copy runs last.
         """
         calls = []
 
@@ -170,8 +170,8 @@ class TestGroups(OnEveryEngine):
     ],
 )
 async def test_invalid_group_options_are_rejected(options, message):
-    """A bad group name or limit, a limit without `group`, or a delay in a group raises
-    `InvalidArgument`, and nothing is enqueued.
+    """Enqueuing with invalid group options raises `InvalidArgument` and stores no job. Examples are
+    a `group_concurrency` without a `group`, and a `group` together with a `delay`.
     """
     async with MemStore() as store:
         with pytest.raises(InvalidArgument, match=message):
@@ -180,8 +180,8 @@ async def test_invalid_group_options_are_rejected(options, message):
 
 
 async def test_group_continues_if_a_middleware_acknowledges(store):
-    """A group's jobs all run in order if a middleware acknowledges each one, so that the worker
-    saves no outcome.
+    """A middleware acknowledges each job before the job's function runs, so the worker has no
+    outcome to save afterwards. The four jobs of a group still all run, in order.
     """
     app, ran = App(store, grace=0), []
 
@@ -258,8 +258,8 @@ class TestInMemory(OnEveryEngine):
             assert started == [number + 12]
 
     async def test_groups_backlog_counts_as_delayed(self, app, store, hold, started):
-        """Jobs that wait for their turn in a group count as delayed, cannot be claimed, use no
-        attempt and do not delay other groups.
+        """A group's first job waits for a signal, and eleven more jobs wait behind it. All twelve
+        are counted as delayed, and none can be claimed. A job of another group still starts.
         """
         refs = await app.enqueue_many(hold.using(group="busy").bind(n) for n in range(12))
         await drain(app)
@@ -308,8 +308,8 @@ class TestInMemory(OnEveryEngine):
 
     @pytest.mark.parametrize("how", ["success", "death", "cancellation"])
     async def test_each_ending_starts_the_next_job(self, app, hold, started, how):
-        """A worker starts a group's next job as soon as the current one succeeds, dies or is
-        cancelled, without a periodic check.
+        """A group has twelve jobs. Whenever the current one succeeds, dies or is cancelled, the
+        worker starts the next one without any further time passing on the store's clock.
         """
         refs = await app.enqueue_many(hold.using(group="g").bind(n) for n in range(12))
         async with running(app):
@@ -399,8 +399,9 @@ class TestInMemory(OnEveryEngine):
     async def test_group_continues_after_a_raw_cancel_or_ack(
         self, app, store, clock, hold, started, how
     ):
-        """A group's current job is ended through the plain queue API, outside a task worker. The
-        group's next job starts at once after `Queue.cancel`, and within a minute after `ack`.
+        """A group's current job is ended through the plain queue API, instead of by a task worker.
+        If `Queue.cancel` ended it, a worker starts the group's next job at once. If `ack` ended it,
+        the next job starts within a minute.
         """
         remote, queue = App(store).task(lambda: None, name="remote"), store.queue("remote")
         refs = []
@@ -415,9 +416,12 @@ class TestInMemory(OnEveryEngine):
                 await until(lambda number=number: number in started)
                 await ref.signal("end")
 
-    async def test_check_reaches_every_group(self, app, store, clock, hold, started):
-        """There are 600 groups, more than a worker examines in one periodic check. When the first
-        job of some groups is deleted, the next job of each of those groups still starts.
+    async def test_stalled_groups_are_found_among_600_groups(
+        self, app, store, clock, hold, started
+    ):
+        """A worker regularly checks for groups that have stalled, but examines fewer than 600 each
+        time. There are 600 groups, and the first job of 60 of them is deleted directly from its
+        queue. The worker still starts the next job in each of those 60 groups.
         """
         remote = App(store).task(lambda: None, name="remote")
         heads = await app.enqueue_many(remote.using(group=n).bind() for n in range(600))
@@ -435,8 +439,8 @@ class TestInMemory(OnEveryEngine):
                 await until(lambda numbers=numbers: continued(numbers))
 
     async def test_copies_keep_order_and_concurrency(self, app, store, clock, hold, started):
-        """After `copy_store` twice in a row, a group's jobs continue in order and within their
-        `group_concurrency`.
+        """A group has `group_concurrency=2` and unfinished jobs. Its store is copied, and that copy
+        is copied again. In the second copy, the group's jobs still start in order, two at a time.
         """
         grouped = hold.using(group="g", group_concurrency=2)
         refs = await app.enqueue_many(grouped.bind(n) for n in range(12))

@@ -61,10 +61,12 @@ class TestPairsInUse(OnEveryEngine):
         async with serving(worker):
             assert set(worker.tasks()) == {*usual, "t0@q3"}
 
-    async def test_the_worker_that_finds_a_pair_tells_the_others(self, store, monkeypatch):
-        """A job is enqueued in a named queue that its task has never used. When one worker finds
-        it, a second, idle worker starts watching that queue for the task too, without a search of
-        its own.
+    async def test_worker_that_finds_a_job_in_a_new_queue_tells_the_others(
+        self, store, monkeypatch
+    ):
+        """A job is enqueued in a named queue that its task has never used, and a running worker
+        does not notice. A second worker starts and finds the job. The first worker then also begins
+        to watch that queue for the task's jobs, without having searched for them itself.
         """
         app, tasks = build(store)
         monkeypatch.setattr(discovery, "NEW_PAIRS_S", 3600)
@@ -94,12 +96,12 @@ class TestPairsInUse(OnEveryEngine):
             await reaches(ref, state="succeeded")
             assert (await other.status()).state == "pending"
 
-    async def test_a_worker_without_queues_searches_while_a_handler_stands_by(
+    async def test_idle_handler_does_not_stop_the_search_for_a_queues_first_job(
         self, store, monkeypatch
     ):
-        """A worker serves only a named queue that has had no jobs yet. It finds and runs the first
-        job there, even while a plain queue's handler on the same store is idle and waiting for a
-        wake.
+        """A worker serves only the named queue "urgent", which has had no jobs yet. On the same
+        store, an idle handler is waiting for jobs in an unrelated plain queue. When a job is
+        enqueued in "urgent", the worker still finds and runs it.
         """
         monkeypatch.setattr(discovery, "NEW_PAIRS_S", 0.02)
         monkeypatch.setattr(discovery, "FULL_SEARCH_S", 3600)

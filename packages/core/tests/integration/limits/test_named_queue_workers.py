@@ -94,9 +94,10 @@ async def test_in_order_follows_the_listed_or_declared_order(store, queues, expe
 
 
 @pytest.mark.parametrize("is_listed", [False, True])
-async def test_a_free_slot_goes_to_the_queue_with_the_fewest(store, is_listed):
-    """Without `in_order`, each free slot goes to the queue with the fewest running jobs, whether
-    that is a named queue or a task's own.
+async def test_free_slot_goes_to_the_queue_with_the_fewest_running_jobs(store, is_listed):
+    """A worker serves 14 queues that all have a backlog, and it runs two jobs from each. When a job
+    finishes, its queue has the fewest running jobs, so the freed slot goes to that queue. A task
+    without a named queue counts as a queue of its own.
     """
     site, labels = Site(store, QUEUES), [*QUEUES, "own1", "own2"]
     for label in labels:
@@ -111,8 +112,8 @@ async def test_a_free_slot_goes_to_the_queue_with_the_fewest(store, is_listed):
 
 
 async def test_the_limit_of_a_queue_is_per_process(store):
-    """With a named queue limited to 11, each of two workers runs 11 of its jobs at a time,
-    whichever tasks they belong to.
+    """The named queue "mail" has a concurrency of 11, and holds jobs of two tasks. Each of two
+    workers runs 11 of these jobs at a time, because the limit applies to each worker separately.
     """
     sites = [Site(store, {"mail": 11, "rest": None}) for _ in range(2)]
     for site in sites:
@@ -166,8 +167,8 @@ async def test_queue_selection_matches_exact_names(store, options, expected):
 
 
 async def test_each_pause_is_resumed_by_its_own_name(store):
-    """If a task, its named queue and `task@queue` are all paused, a job runs only after all three
-    are resumed, in either order.
+    """The task "send" uses the named queue "mail". Three pauses are set, under the names "send",
+    "mail" and "send@mail". The task's job runs only after all three names have been resumed.
     """
     site, fleet = Site(store, ["mail", "last"]), Fleet(store)
     send = site.task("send", queue="mail")
@@ -195,8 +196,8 @@ async def test_each_pause_is_resumed_by_its_own_name(store):
 
 
 async def test_a_name_of_a_task_and_a_queue_covers_both(store):
-    """If a task and a named queue share a name, `Fleet.stats` and `Fleet.pause` cover the task in
-    every queue and every task in the queue.
+    """A task and a named queue are both called "q1". `Fleet.stats("q1")` and `Fleet.pause("q1")`
+    apply to the jobs of that task in any queue, and also to the jobs of other tasks in that queue.
     """
     site, fleet = Site(store, [*QUEUES, "last"]), Fleet(store)
     both, other = site.task("q1"), site.task("other", queue="q1")
@@ -269,8 +270,9 @@ async def test_a_worker_looks_for_moved_jobs_every_30_seconds(store, clock, monk
 
 
 async def test_a_named_queue_is_remembered_for_about_a_week(store, clock):
-    """A job is enqueued directly in the plain queue `send@mail`. `Fleet.stats("mail")` counts it
-    six days after a worker last declared the named queue "mail", but no longer after nine days.
+    """A worker declares the task "send" in the named queue "mail", and then stops. Six days later,
+    `Fleet.stats("mail")` still counts a job that was put directly into the underlying queue
+    `send@mail`. After nine days, it no longer counts that job.
     """
     site, fleet = Site(store), Fleet(store)
     site.task("send", queue="mail")

@@ -77,9 +77,9 @@ class TestNamedQueues(OnEveryEngine):
             log.gate.set()
             await log.has(12)
 
-    async def test_limits_and_keys_belong_to_the_task(self, store):
-        """A task's unique keys, refs and `concurrency` apply across all named
-        queues that its jobs are in.
+    async def test_unique_keys_and_refs_work_across_named_queues(self, store):
+        """One task has jobs in two named queues. A unique key that is held in one queue makes an
+        enqueue in the other a duplicate. `task.ref` finds the task's jobs by id in either queue.
         """
         log = Log(App(store, queues=["x", "y"], grace=0))
         task = log.task("t", holds=True, concurrency=1)
@@ -113,8 +113,9 @@ class TestNamedQueues(OnEveryEngine):
 
     @pytest.mark.parametrize("queues", [None, ["c", "b", "a"]])
     async def test_in_order_fills_earlier_queues_first(self, store, queues):
-        """With `in_order=True`, a later queue gets only the slots that the
-        earlier queues cannot use.
+        """A worker with `in_order=True` has six slots and three queues of three jobs each. It
+        starts two jobs from the first queue, which is limited to two. It then starts all three from
+        the second queue, and gives only the remaining slot to the third.
         """
         declared = {"a": None, "b": None, "c": 2} if queues else {"c": 2, "b": None, "a": None}
         log = Log(App(store, queues=declared, grace=0))
@@ -163,8 +164,9 @@ class TestNamedQueues(OnEveryEngine):
             await log.has(3)
 
     async def test_limited_or_unknown_task_delays_no_other(self, app, store):
-        """In a named queue, high-priority jobs of a rate-limited or undeclared task do not hold up
-        the jobs of another task.
+        """A named queue has high-priority jobs that a worker cannot start: one task has reached its
+        rate limit, and another is unknown to the worker. The lower-priority jobs of a third task in
+        that queue still run.
         """
         log, newer = Log(app), Log(App(store))
         limited = log.task("limited", queue="q", rate_limit="1/h", priority=9)
@@ -191,9 +193,9 @@ class TestNamedQueues(OnEveryEngine):
         await counts(store.queue("t@foreign"), ready=1)
 
     async def test_former_queue_is_remembered(self, app, store, clock):
-        """A deploy moves two tasks from the named queue "a" to "b". A new worker still runs a job
-        that was put directly into "a", and deletes a dead job there once its `keep_dead` has
-        passed.
+        """A deploy moves two tasks from the named queue "a" to "b", and a new worker starts. That
+        worker still runs a job that was left in "a". It also deletes a dead job in "a" that is
+        older than its task's `keep_dead`.
         """
         old, log = Log(App(store)), Log(app)
         dies = old.app.task(lambda: 1 / 0, name="u", queue="a", max_attempts=1, keep_dead=30)
@@ -226,8 +228,12 @@ class TestNamedQueues(OnEveryEngine):
             await until(lambda: queues)
         assert queues == ["t@q"]
 
-    async def test_many_tasks_share_statements(self, app, store, monkeypatch):
-        """Jobs of a hundred tasks are claimed and acknowledged a batch at a time."""
+    async def test_jobs_of_many_tasks_are_claimed_and_acknowledged_in_batches(
+        self, app, store, monkeypatch
+    ):
+        """A hundred tasks have one job each. A worker claims and acknowledges these jobs in
+        batches, with fewer than 70 calls to the database engine instead of two for each job.
+        """
         log, session, calls = Log(app), Records(store).reader(), []
         claim_many, settle = session.claim_many, session.settle
 
@@ -257,8 +263,9 @@ class TestNamedQueues(OnEveryEngine):
             assert [await ref.result(20) for ref in refs] == [7, 7]
 
     async def test_long_name_hides_no_queue(self, store):
-        """A task's name is so long that `task@queue` exceeds the length limit for the first named
-        queue. The worker still runs the task's jobs in a second named queue with a shorter name.
+        """A task's jobs in a named queue are stored under the name `task@queue`. One task's name is
+        so long that this exceeds the length limit for one of two named queues. A worker still runs
+        the task's jobs in the other queue, whose name is shorter.
         """
         app = App(store, queues={"q" * 60: None, "short": None})
         task = app.task(lambda: 7, name="t" * 230, keep_result=60)
@@ -268,8 +275,8 @@ class TestNamedQueues(OnEveryEngine):
 
 
 def test_invalid_or_unknown_queue_names_are_rejected():
-    """`App`, `App.task`, `using` and a starting worker raise for a malformed, undeclared or
-    ambiguous queue name.
+    """A malformed queue name, such as "a@b", raises an error when it is declared. A name that was
+    never declared, such as the typo "mial", raises an error when a call or a worker uses it.
     """
     app = App("mem:", queues={"urgent": None})
     first = app.task(lambda: None, name="first")
@@ -300,10 +307,10 @@ def test_invalid_or_unknown_queue_names_are_rejected():
 
 
 @pytest.mark.parametrize("seed", range(5))
-def test_slots_go_to_the_queue_with_the_fewest(seed):
-    """`divide` distributes a worker's free slots among queues. For random inputs it agrees with a
-    simple model, which gives one slot at a time to the queue of the best rank that has the fewest
-    running jobs.
+def test_slots_go_to_the_queue_with_the_fewest_running_jobs(seed):
+    """`divide` distributes a worker's free slots among queues. For random inputs, it agrees with a
+    simple model that hands out one slot at a time. The model prefers queues that come earlier in
+    the worker's order, and among equals the queue with the fewest running jobs.
     """
     draw, store = random.Random(seed), open_store("mem:")
     for _ in range(200):

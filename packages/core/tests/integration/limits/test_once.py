@@ -15,8 +15,9 @@ class TestOnce(OnEveryEngine):
     """The scope and lifetime of the marker that `once` stores."""
 
     async def test_once_per_job_and_name(self, app, store):
-        """`once` returns true the first time for each job and name, and false for a repeated name
-        and in a retry.
+        """`job.once(tx, name)` tells a job whether it is doing a named action for the first time.
+        It returns true for each job's first use of a name. It returns false when the job uses that
+        name again, in the same attempt or in a retry.
         """
         seen = {}
 
@@ -35,8 +36,9 @@ class TestOnce(OnEveryEngine):
         assert seen == {ref.id: [[True, True, False, True], [False] * 4] for ref in refs}
 
     async def test_direct_call_shares_the_job(self, app, store):
-        """A task that a job calls as a plain function sees the calling job's id
-        and shares its `once` names.
+        """A job calls another task's function directly, twice, instead of enqueuing it. Inside that
+        function, `current_job()` is the calling job. So `current_job().once`, which is true only
+        the first time in a job, returns true and then false.
         """
 
         @app.task(name="inner")
@@ -53,8 +55,9 @@ class TestOnce(OnEveryEngine):
             assert await ref.result() == [(ref.id, True), (ref.id, False)]
 
     async def test_once_is_remembered_while_its_job_exists(self, app, store, clock):
-        """A job commits a `once` call and then dies. Days later, the same `once` call still returns
-        false. After the dead job is purged and old records are pruned, it raises `ClaimLost`.
+        """`job.once` returns true only the first time that a job calls it. A job commits such a
+        call and then dies. Days later, repeating the call returns false. After the dead job is
+        purged and old records are pruned, the call raises `ClaimLost`.
         """
         jobs = []
 
@@ -81,8 +84,9 @@ class TestOnce(OnEveryEngine):
 
 @pytest.mark.pooler
 async def test_once_needs_a_transaction(tmp_path):
-    """`once_sync` raises on a `sqlite3` connection in autocommit mode, and
-    returns true after BEGIN.
+    """A job calls `once_sync`, which guards a transaction's writes against being repeated. On a
+    `sqlite3` connection in autocommit mode, the call raises `InvalidArgument`. After BEGIN on the
+    same connection, it returns true.
     """
     app = App(f"sqlite:///{tmp_path}/a.db")
 

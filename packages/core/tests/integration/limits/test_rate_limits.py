@@ -55,8 +55,9 @@ class TestRateLimits(WithProbes):
         assert starts == [(0, 1), (0, 1), (60, 1), (60, 1)]
 
     async def test_rate_holds_in_any_period(self, app, store, clock, gates, probe):
-        """`rate_limit` counts the starts of all workers together in a sliding window, and the held
-        jobs start once it has passed.
+        """Two workers serve a task with `rate_limit="2/10m"`, and four jobs are enqueued. The
+        workers together start at most two jobs in any ten minutes, and in the end all four jobs
+        start.
         """
         other = App(store, grace=0)
         options = {"rate_limit": "2/10m", **LONG_CLAIM}
@@ -106,8 +107,9 @@ class TestRateLimits(WithProbes):
             await until(has_started_all)
 
     async def test_reserved_starts_are_returned(self, app, store):
-        """A worker far below a rate limit reserves starts in advance, and returns the unused ones
-        when it is idle or stops.
+        """A worker reserves part of a task's generous rate limit in advance, for jobs that it may
+        start soon. When the worker is idle or stops, it gives back what it has not used. Only the
+        jobs that really started then count against the limit.
         """
         task = app.task(lambda: None, name="t", rate_limit="10000/h", keep_result=60)
         async with running(app):
@@ -122,8 +124,9 @@ class TestRateLimits(WithProbes):
         assert await counted_starts(store, task) == 6
 
     async def test_worker_with_max_jobs_reserves_no_extra_starts(self, app, store):
-        """Three workers that may each run only one job together count exactly three starts against
-        the task's rate limit.
+        """A task has `rate_limit="3/h"` and three jobs. Three workers run in turn, and each may run
+        only one job. No worker reserves more of the rate limit than it can use, so all three jobs
+        run.
         """
         task = app.task(lambda: None, name="t", rate_limit="3/h", keep_result=60)
         for ref in [await task.enqueue() for _ in range(3)]:
@@ -169,8 +172,9 @@ class TestClockCorrection:
 
     @pytest.mark.parametrize("is_group", [False, True])
     async def test_rate_limits_resume_after_a_correction(self, store, clock, is_group):
-        """If a job started while the clock was a day ahead, a task's or group's rate limit delays
-        the next job by its period, and not by a day.
+        """A task or a group may start one job every ten seconds. A job starts while the clock is a
+        day ahead, and the clock is then corrected. The next job waits at least ten seconds, but not
+        until the next day.
         """
         app, starts = App(store, grace=0), []
 
@@ -200,8 +204,9 @@ class TestClockCorrection:
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
 async def test_retry_counts_against_a_rate_from_its_real_start(store, monkeypatch):
-    """Before a worker runs a retry, it reads the job's earlier attempts. It records the start for
-    `rate_limit` after that read, so that a slow read cannot make the recorded time too early.
+    """A task has a `rate_limit`, and one of its jobs is retried. The worker first reads the job's
+    earlier attempts, and only then records the job's start time for the rate limit. A slow read
+    therefore cannot make the recorded time earlier than the real start.
     """
     app, stop, events = App(store, keep_finished="1h"), StopToken(), []
     read, started = executor.read_history, Limiter.started

@@ -97,9 +97,10 @@ class TestWaits(OnEveryEngine):
         )
         assert sorted(wait.reason for _, wait in found if wait) == ["children", "signal", "sleep"]
 
-    async def test_group_job_keeps_its_age(self, app, clock):
-        """When a group's job gets its turn, it starts before ungrouped jobs of its task that were
-        enqueued later.
+    async def test_group_job_runs_before_jobs_enqueued_while_it_waited(self, app, clock):
+        """Three jobs are enqueued in a group, and five seconds later a job of the same task is
+        enqueued without a group. All three grouped jobs run first, although two of them had to wait
+        for their turn.
         """
         work = declare(app, done := [])
         await app.enqueue_many(work.using(group="g").bind(what) for what in "abc")
@@ -153,9 +154,10 @@ class TestWaits(OnEveryEngine):
 
     @engine_independent
     async def test_idle_sweep_reads_few_waiters_but_resumes_due_groups(self, app, store, clock):
-        """20 groups wait for their rate limit, and 20 workflows wait for children. An idle worker's
-        periodic check examines only a few of them. When the rate limit's period ends, it makes the
-        next job of all 20 groups ready.
+        """20 groups wait for their rate limit, and 20 workflows wait for children. An idle worker
+        regularly checks for waiting jobs that can continue, but reads only a few of them each time.
+        When the rate limit's period ends, one check still makes the next job of all 20 groups
+        ready.
         """
         work = declare(app, done := [])
         limited = [work.using(group=n, group_rate_limit="1/h").bind("rate") for n in range(20)]
@@ -180,9 +182,9 @@ class TestWaits(OnEveryEngine):
     async def test_all_groups_are_checked_after_the_last_0_3_worker_stops(
         self, app, store, clock, monkeypatch
     ):
-        """Workers of release 0.3 do not schedule checks for stalled groups. Soon after the last
-        such worker has stopped, a current worker therefore checks each of ten groups once, a page
-        at a time.
+        """A worker of release 0.3 can leave a group stalled without recording that the group needs
+        attention. So soon after the last 0.3 worker has stopped, a current worker checks every
+        group once. With ten groups and a batch size of four, it takes three batches.
         """
         monkeypatch.setattr(audit, "PAGE", 4)
         work, records = declare(app, []), Records(store)
@@ -213,8 +215,9 @@ class TestWaits(OnEveryEngine):
 
 @pytest.mark.parametrize("engine", ["sqlite", "postgres"])
 async def test_waits_work_on_a_schema_that_cannot_store_them(engine, request, tmp_path, clock):
-    """An older schema has no columns for why and since when a job waits. Both are still reported
-    correctly for each kind of wait, and jobs that wait for a lock, signal or group still continue.
+    """A store uses an older schema, which lacks the columns that say why a job is waiting and since
+    when. alkstore still reports both facts correctly. Jobs that wait for a lock, a signal or their
+    group also still continue.
     """
     if engine == "sqlite":
         path = await old_sqlite(tmp_path / "app.db", revision=2)
@@ -229,9 +232,9 @@ async def test_waits_work_on_a_schema_that_cannot_store_them(engine, request, tm
 
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
 async def test_open_transaction_delays_only_its_own_jobs(url, store, clock):
-    """An open Postgres transaction has deleted some jobs that wait for a lock, a signal or their
-    group. A worker runs the other waiting jobs without blocking. After a rollback, it ends the
-    waits of the restored jobs too.
+    """Several jobs wait for a lock, a signal or their turn in a group. A Postgres transaction
+    deletes some of them and stays open. A worker runs the others without blocking. After a rollback
+    restores the deleted jobs, they stop waiting too.
     """
     app, records = App(store), Records(store)
     work = declare(app, done := [])
@@ -269,8 +272,9 @@ async def test_open_transaction_delays_only_its_own_jobs(url, store, clock):
 
 
 async def test_job_waiting_for_a_lock_is_shown_without_a_due_time(tmp_path):
-    """`alkstore jobs` and the status page say that a job waits for its lock, and show no
-    placeholder due time for it.
+    """A job waits for a lock that another job holds, so nobody knows when it will start.
+    `alkstore jobs` and the status page say that it waits for its lock, and do not show a time at
+    which it is due.
     """
     url = f"sqlite:///{tmp_path}/app.db"
     async with open_store(url) as store:

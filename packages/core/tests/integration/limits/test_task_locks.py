@@ -29,8 +29,8 @@ class TestLocks(WithProbes):
     """Holding a lock, waiting for it and passing it on."""
 
     async def test_lock_is_per_name(self, app, store, gates, probe):
-        """Across two workers, a job waits only for the holder of its own lock, while jobs with
-        another lock or none run.
+        """Two jobs use the lock "a", and a third uses the lock "b". Two workers start one job for
+        each lock at the same time. The second job for "a" starts only after the first has ended.
         """
         other = App(store, grace=0)
         task, _ = (gates.task(each, "t") for each in (app, other))
@@ -45,7 +45,9 @@ class TestLocks(WithProbes):
     @pytest.mark.pooler
     @pytest.mark.interpreter
     async def test_lock_spans_tasks(self, app):
-        """Jobs of different tasks with one lock never overlap, and waiting uses no attempt."""
+        """Eight jobs of two different tasks use the same lock. They run one at a time, and each
+        succeeds at its first attempt, because waiting for a lock does not count as an attempt.
+        """
         steps = []
 
         async def step() -> int:
@@ -95,9 +97,9 @@ class TestLocks(WithProbes):
         assert [each async for each in Records(store).scan("waiter/")] == []
         assert [each async for each in Records(store).scan("lock/")] == []
 
-    async def test_many_locks_with_many_waiters(self, app):
-        """Two workers run 120 jobs on 40 locks without overlap within a lock, and every job runs at
-        its first attempt.
+    async def test_jobs_with_the_same_lock_never_overlap_among_many_locks(self, app):
+        """Two workers run 120 jobs, three for each of 40 locks. Jobs with the same lock never run
+        at the same time, and every job runs at its first attempt.
         """
         inside, attempts = set(), []
 
@@ -116,9 +118,9 @@ class TestLocks(WithProbes):
 
     @pytest.mark.parametrize("named", [False, True])
     async def test_free_locks_waiter_is_found_behind_a_held_locks_backlog(self, app, store, named):
-        """Many jobs wait for a held lock, more than one database read returns, and two wait for a
-        free lock. `promote_waiters` still finds the free lock, and makes exactly one of its jobs
-        ready.
+        """`promote_waiters` makes jobs ready when the lock that they wait for is free. More jobs
+        wait for a held lock than it reads in one query, and two later jobs wait for a free lock. It
+        still makes exactly one of those two jobs ready.
         """
         task, queue, records = app.task(lambda: None, name="t"), store.queue("t"), Records(store)
         first, second = sorted("ab", key=keys.digest)
@@ -153,8 +155,9 @@ class TestLocks(WithProbes):
     async def test_failed_lock_write_costs_no_attempt_and_delays_no_other_task(
         self, app, store, monkeypatch, caplog
     ):
-        """While taking a job's lock fails with a database error, other tasks run. Afterwards the
-        job runs at its first attempt.
+        """A worker keeps getting a database error when it tries to take a job's lock. Meanwhile it
+        runs a job of another task. When the errors stop, the job with the lock runs, and this is
+        still its first attempt.
         """
         session = Records(store).reader()
         add = session.add_records
@@ -175,8 +178,10 @@ class TestLocks(WithProbes):
             assert await ref.result() == 1
 
     async def test_waiter_record_of_a_job_claimed_by_release_0_2_is_kept(self, store):
-        """Release 0.2 records that a job waits for a lock before it gives up its claim on the job.
-        If `promote_waiters` runs in between, it does not delete that record.
+        """A worker of release 0.2 first stores a record that a job waits for a lock, and only then
+        gives up its claim on the job. Between these steps, a current worker looks for jobs whose
+        lock is free (`promote_waiters`). It does not delete the record, although the job is not
+        waiting yet.
         """
         await App(store).task(lambda: None, name="t").using(lock="a").enqueue()
         ref = (await store.queue("t").claim_one("0.2")).job.headers["alkstore-ref"]

@@ -180,8 +180,8 @@ async def test_transaction_takes_a_key_freed_after_its_snapshot(steps, begin, le
 @pytest.mark.parametrize("level", LEVELS)
 @pytest.mark.parametrize("until", ["finished", "started"])
 async def test_a_duplicate_leaves_the_job_unlocked(steps, begin, level, until):
-    """While a transaction that enqueued a duplicate is open, a worker can claim, extend and
-    acknowledge the existing job.
+    """A Postgres transaction enqueues with the unique key of a pending job, gets that job back as a
+    duplicate, and stays open. A worker can still claim and acknowledge the job without blocking.
     """
     await steps.enqueue(unique_until=until)
     async with await begin() as other:
@@ -199,9 +199,9 @@ async def test_a_duplicate_leaves_the_job_unlocked(steps, begin, level, until):
 
 @pytest.mark.parametrize("level", LEVELS)
 async def test_only_the_job_with_a_locked_key_waits(steps, begin, level):
-    """A worker is about to start three jobs with `unique_until="started"`, and an open transaction
-    has locked the key of one. The other two keys are freed at once, and the locked one only after
-    the commit.
+    """Three jobs have `unique_until="started"`, so a worker must free each job's unique key before
+    it starts the job. An open transaction has locked one key by enqueuing a duplicate. The worker
+    frees the other two keys at once, and the locked key only after the transaction commits.
     """
     refs = [await steps.enqueue(key, unique_until="started") for key in range(3)]
     tx = await begin(level)
@@ -225,9 +225,10 @@ async def test_only_the_job_with_a_locked_key_waits(steps, begin, level):
 async def test_redriven_job_waits_for_the_transaction_that_took_its_key(
     steps, clock, begin, level, commits, record
 ):
-    """An open transaction enqueues a job with the unique key of a dead job, which is then redriven.
-    The redriven job waits. It becomes a duplicate if the transaction commits, and gets the key back
-    if it rolls back.
+    """An open transaction enqueues a new job with the unique key of a dead job. The dead job is
+    then redriven, and cannot start until the transaction ends. After a commit, the new job holds
+    the key, and the redriven job is reported as its duplicate. After a rollback, the redriven job
+    gets the key back.
     """
     dead = await steps.bury()
     if record != "its own":
@@ -251,9 +252,9 @@ async def test_redriven_job_waits_for_the_transaction_that_took_its_key(
 
 @pytest.mark.parametrize("pruned", [True, False])
 async def test_taking_a_key_back_does_not_wait(steps, clock, begin, monkeypatch, pruned):
-    """A worker finds that a redriven job's unique key is free, but an open transaction takes the
-    key before the worker can. The worker's `confirm_keys` reports the key as busy instead of
-    blocking.
+    """A redriven job must take its unique key back before it runs. A worker sees that the key is
+    free, but an open transaction takes it first. The worker does not block on that transaction, and
+    reports the key as busy.
     """
     dead = await steps.bury()
     await steps.enqueue()
@@ -276,9 +277,9 @@ async def test_taking_a_key_back_does_not_wait(steps, clock, begin, monkeypatch,
 async def test_enqueue_does_not_take_the_key_of_a_job_redriven_meanwhile(
     steps, begin, monkeypatch, level
 ):
-    """An enqueue uses the unique key of a dead job, and that job is redriven and started in the
-    middle of the call. No second job is created: the enqueue returns the redriven job, or raises a
-    serialization failure.
+    """A call begins to enqueue a job with the unique key of a dead job. In the middle of the call,
+    the dead job is redriven and started. The call creates no second job: it returns the redriven
+    job or, at a stricter isolation level, raises a serialization failure.
     """
     dead, lock = await steps.bury(), JoinedSession.add_or_lock_records
 
@@ -311,8 +312,9 @@ async def test_enqueue_fails_if_a_seemingly_expired_job_has_started(steps, clock
 
 
 async def test_a_key_that_is_always_locked_does_not_starve_its_job(store, begin):
-    """A job with `unique_until="started"` starts even if transactions keep locking its key, each
-    right after the previous one commits.
+    """A job with `unique_until="started"` can start only after a worker frees its unique key. An
+    application keeps that key locked by enqueuing duplicates in one transaction right after
+    another. The job still starts.
     """
     app, started = App(store), asyncio.Event()
 
@@ -338,8 +340,9 @@ async def test_a_key_that_is_always_locked_does_not_starve_its_job(store, begin)
 @pytest.mark.parametrize("until", ["finished", "started"])
 @pytest.mark.parametrize("joined", [True, False])
 async def test_a_batch_takes_its_keys_in_order(steps, begin, until, joined):
-    """While `enqueue_many` waits for one unique key it holds no later key, so that another batch
-    cannot deadlock with it.
+    """`enqueue_many` locks its unique keys in a fixed order, and blocks on the first key because
+    another transaction holds it. That transaction then enqueues with the batch's remaining keys and
+    commits. There is no deadlock, and both callers get the same jobs.
     """
     rival, monitor, tx = await begin(), await begin(), await begin()
     await monitor.commit()
@@ -402,8 +405,9 @@ async def test_one_enqueue_is_one_statement(steps, begin, sent, level, until):
 @pytest.mark.parametrize("commits", [True, False])
 @pytest.mark.parametrize("state", ["absent", "stale", "dead"])
 async def test_enqueue_waits_for_the_transaction_that_took_its_key(steps, begin, state, commits):
-    """An enqueue blocks while an open transaction has its unique key. After a commit or a rollback,
-    the key has exactly one job.
+    """An open transaction has enqueued a job with a unique key, so a second enqueue with that key
+    blocks. If the transaction commits, the second enqueue returns the transaction's job. If it
+    rolls back, the second enqueue creates the job.
     """
     await steps.prepare([7], state)
     rival, monitor = await begin(), await begin()
@@ -438,9 +442,10 @@ async def test_new_keys_do_not_conflict(steps, begin):
 
 
 @pytest.mark.parametrize("plain", [True, False])
-async def test_unrelated_effects_do_not_conflict(store, url, begin, plain):
-    """Three jobs run at the same time, and each calls `once` and enqueues a job in its own
-    SERIALIZABLE transaction. All three commit at their first attempt.
+async def test_serializable_jobs_that_call_once_do_not_conflict(store, url, begin, plain):
+    """Three jobs run at the same time, each in its own SERIALIZABLE transaction. Each calls `once`,
+    which records that the job has done its writes, and enqueues another job. All three transactions
+    commit without a serialization failure.
     """
     app, follow_up = App(store), Steps(store).task
     barrier = (threading if plain else asyncio).Barrier(3)
@@ -471,8 +476,9 @@ async def test_unrelated_effects_do_not_conflict(store, url, begin, plain):
 
 @pytest.mark.parametrize("level", LEVELS)
 async def test_once_raises_after_its_marker_was_pruned(store, clock, begin, level):
-    """A job finishes, and two days later the record of its `once` call is pruned. If a frozen
-    worker then repeats the call for that job, `once` raises instead of returning true again.
+    """`job.once` returns true only the first time that a job calls it. It stores a record to
+    remember that. Two days after a job has finished, the record is pruned. If a frozen worker then
+    repeats the job's call, `once` raises instead of returning true again.
     """
     app, jobs = App(store), []
 
@@ -499,9 +505,9 @@ async def test_once_raises_after_its_marker_was_pruned(store, clock, begin, leve
 @pytest.mark.parametrize("lock", [None, "a"], ids=["at once", "in steps"])
 @pytest.mark.parametrize("rival", ["replace", "claim", "start"])
 async def test_replace_races_with_another_replace_or_a_claim(steps, begin, level, lock, rival):
-    """A call with `replace=True` races with another replacement of the same job, or with a worker
-    that claims or starts it. Exactly one waiting job ends up with the call's options, though the
-    call may need a retry after a serialization failure.
+    """A call with `replace=True` sets a job's priority to 2. At the same time, another transaction
+    replaces that job with priority 1, or a worker claims it. In each case, exactly one pending job
+    remains, with priority 2. The call may first need a retry after a serialization failure.
     """
     first = await steps.enqueue(replace=True)
     tx, other = await begin(level), await begin()
@@ -527,8 +533,9 @@ async def test_replace_races_with_another_replace_or_a_claim(steps, begin, level
 
 
 async def test_ready_job_is_found_again_after_a_replacement_rolls_back(steps, begin, clock):
-    """While an open transaction replaces a ready job, workers cannot claim that job. `next_due`
-    tells them to look again in two seconds, so they find the job after the transaction rolls back.
+    """An open transaction has replaced a ready job with `replace=True`, so workers cannot claim
+    that job. `next_due`, which tells workers when to look for jobs again, answers two seconds. The
+    transaction rolls back, and two seconds later the job can be claimed.
     """
     session, tx = steps.records.reader(), await begin()
     await steps.enqueue(replace=True)
@@ -544,8 +551,9 @@ async def test_ready_job_is_found_again_after_a_replacement_rolls_back(steps, be
 
 
 async def test_lock_passes_over_waiters_that_are_being_replaced(steps, begin):
-    """Four jobs wait for one lock, and an open transaction is replacing the first two. The third
-    job is made ready in their place. After a rollback, the first job is next.
+    """Four jobs wait for a lock that is free. An open transaction is replacing the first two with
+    `replace=True`, so the third job is made ready instead. After the transaction rolls back, the
+    first job is the next to be made ready.
     """
     tx, gate, options = await begin(), digest("a"), {"replace": True, "lock": "a"}
     refs = await steps.enqueue_many(range(4), **options)
@@ -561,8 +569,9 @@ async def test_lock_passes_over_waiters_that_are_being_replaced(steps, begin):
 
 
 async def test_job_claimed_during_a_replacement_stays_unlocked(steps, begin):
-    """A worker claims a job while a call with `replace=True` is blocked on that job's unique key.
-    The call then creates a new job, and its open transaction holds no row lock on the claimed one.
+    """A call with `replace=True` is blocked, because another transaction has locked the unique key
+    of the job to replace. Meanwhile a worker claims that job. When the call continues, it creates a
+    new job instead, and its open transaction holds no row lock on the claimed job.
     """
     await steps.enqueue(replace=True)
     tx, other = await begin(), await begin()

@@ -127,9 +127,10 @@ class Caller:
 
 @pytest.mark.parametrize("kind", KINDS)
 async def test_only_the_first_commit_counts(sites, kind):
-    """With each driver and isolation level, a transaction that rolls back does not use up a `once`
-    name or a unique key. After one transaction commits them, `once` returns false and the enqueue
-    is a duplicate.
+    """`job.once` returns true only the first time that a job calls it. A transaction calls `once`,
+    enqueues with a unique key and rolls back. In the next transaction, both count as new again.
+    After that one commits, `once` returns false and the enqueue is a duplicate. This holds for each
+    driver and isolation level.
     """
     async with Caller(sites, kind).connect() as client:
         for level in LEVELS if kind in POSTGRES else [None]:
@@ -146,8 +147,9 @@ async def test_only_the_first_commit_counts(sites, kind):
 
 @pytest.mark.parametrize("kind", KINDS)
 async def test_batch_reports_only_held_keys_as_duplicates(sites, kind):
-    """With each driver and isolation level, `enqueue_many` returns duplicates for the keys of
-    pending jobs, but not of cancelled ones.
+    """In an application's transaction, `enqueue_many` is given six unique keys. Two belong to
+    pending jobs, two to cancelled jobs, and two are unused. With each driver and isolation level,
+    only the calls with the keys of pending jobs are reported as duplicates.
     """
     caller = Caller(sites, kind)
     task, app = caller.site.task, caller.site.task._app
@@ -204,8 +206,9 @@ async def test_batches_and_schedules_commit_with_the_caller(sites, kind):
 
 @pytest.mark.parametrize("kind", PSYCOPG)
 async def test_once_and_unique_keys_work_in_a_psycopg_pipeline(sites, kind):
-    """In psycopg's pipeline mode, a statement's row count is not available right away. `once` and
-    unique keys still tell a first call from a repeated one.
+    """In psycopg's pipeline mode, a statement's row count is not available right away. A repeated
+    enqueue with a unique key is still recognized as a duplicate. `job.once`, which guards writes
+    against being repeated, still returns true only the first time.
     """
     caller = Caller(sites, kind)
     async with caller.connect() as client:
@@ -220,8 +223,9 @@ async def test_once_and_unique_keys_work_in_a_psycopg_pipeline(sites, kind):
 
 @pytest.mark.parametrize("kind", ["raw-psycopg", "raw-psycopg_async"])
 async def test_autocommit_pipeline_is_a_transaction_only_after_begin(sites, kind):
-    """On a psycopg connection in autocommit mode, a pipeline with a queued statement does not count
-    as a transaction, so `once` raises. After an explicit BEGIN, `once` works.
+    """`job.once` guards a job's writes against being repeated, and needs a transaction. A psycopg
+    connection in autocommit mode is in a pipeline with a queued statement. That is not a
+    transaction, so `once` raises. After an explicit BEGIN in the pipeline, `once` returns true.
     """
     caller = Caller(sites, kind)
     async with caller.connect(autocommit=True) as client, entered(client.subject.pipeline()):
@@ -239,8 +243,9 @@ async def test_autocommit_pipeline_is_a_transaction_only_after_begin(sites, kind
 
 @pytest.mark.parametrize("kind", [kind for kind in KINDS if "prepared" not in kind])
 async def test_autocommit_mode_rejects_once_but_allows_unique_keys(sites, kind):
-    """On a connection in autocommit mode, `once` raises `InvalidArgument`, and two enqueues with
-    one unique key commit one job.
+    """`job.once` guards a job's writes against being repeated, and needs a transaction. On a
+    connection in autocommit mode, it raises `InvalidArgument`. Unique keys do work on such a
+    connection: two enqueues with the same key create one job.
     """
     caller = Caller(sites, kind)
     async with caller.connect(autocommit=True) as client:
@@ -251,8 +256,9 @@ async def test_autocommit_mode_rejects_once_but_allows_unique_keys(sites, kind):
 @pytest.mark.parametrize("way", ["engine option", "engine copy", "connection option", "driver"])
 @pytest.mark.parametrize("driver", DRIVERS)
 async def test_once_raises_however_sqlalchemy_entered_autocommit_mode(sites, driver, way, layer):
-    """`once` raises whether autocommit was set on the SQLAlchemy engine, on the connection or
-    directly on the driver.
+    """`job.once` guards a job's writes against being repeated, and needs a transaction. It raises
+    on a SQLAlchemy connection or session in autocommit mode. It does so whether that mode was set
+    on the engine, on the connection or directly on the driver.
     """
     caller, options = Caller(sites, driver), {"isolation_level": "AUTOCOMMIT"}
     is_async = driver in {"aiosqlite", "asyncpg", "psycopg_async"}
@@ -289,9 +295,10 @@ async def test_once_raises_however_sqlalchemy_entered_autocommit_mode(sites, dri
         await done(engine.dispose())
 
 
-async def test_autocommit_mode_behind_djangos_back(sites):
-    """`once` raises if the driver is in autocommit mode, even though Django
-    believes that autocommit is off.
+async def test_once_raises_if_the_driver_autocommits_behind_djangos_back(sites):
+    """`job.once` guards a job's writes against being repeated, and needs a transaction. Autocommit
+    is turned on directly on the driver's connection, while Django believes that it is off. `once`
+    detects this and raises.
     """
     caller = Caller(sites, "django-psycopg")
     async with caller.connect() as client:
@@ -311,8 +318,9 @@ if sys.version_info >= (3, 12):
 async def test_once_and_unique_keys_in_each_sqlite3_transaction_mode(
     sites, driver, count_changes, options
 ):
-    """With or without `PRAGMA count_changes`, `once` and unique keys work in each mode of
-    `sqlite3`, except that `once` raises in autocommit.
+    """`job.once` guards a job's writes against being repeated, and needs a transaction. In each
+    transaction mode of `sqlite3`, it returns true only the first time, and in autocommit mode it
+    raises. Unique keys detect duplicates in every mode. `PRAGMA count_changes` makes no difference.
     """
     caller = Caller(sites, "sqlite")
     client = Raw(await done(driver.connect(caller.site.address, **options)))
@@ -327,8 +335,9 @@ async def test_once_and_unique_keys_in_each_sqlite3_transaction_mode(
 
 
 async def test_driver_without_an_adapter_needs_a_transaction(sites, monkeypatch):
-    """On a SQLAlchemy driver for which alkstore has no adapter, `once` and unique keys work in a
-    transaction, and raise in autocommit mode.
+    """A SQLAlchemy connection uses a driver that alkstore has no specific support for. In a
+    transaction, an enqueue with a unique key works, and so does `job.once`, which guards writes
+    against being repeated. In autocommit mode, both raise `InvalidArgument`.
     """
     caller = Caller(sites, "connection-psycopg2")
     monkeypatch.setattr(PostgresEngine, "adapt_connection", lambda *_: None)
@@ -349,9 +358,10 @@ FROM pg_class WHERE relname = '__alkstore_records'"""
 
 @pytest.mark.parametrize("level", LEVELS[1:])
 @pytest.mark.parametrize("committed", [False, True])
-async def test_repeated_calls_leave_nothing_behind(sites, level, committed):
-    """One Postgres transaction repeats the same `once` call and unique enqueues many times, each in
-    a savepoint. Its number of locks and row versions does not keep growing.
+async def test_repeated_calls_add_no_locks_or_row_versions(sites, level, committed):
+    """One Postgres transaction repeats the same calls many times, each time in a savepoint. It
+    enqueues with unique keys and calls `job.once`, which guards writes against being repeated. The
+    numbers of locks and row versions in Postgres do not keep growing.
     """
     caller = Caller(sites, "raw-psycopg")
     async with caller.connect() as client:
@@ -370,8 +380,9 @@ async def test_repeated_calls_leave_nothing_behind(sites, level, committed):
 
 @pytest.mark.parametrize("kind", KINDS)
 async def test_last_committed_replacement_wins(sites, kind):
-    """With each driver and isolation level, the job gets the last `replace=True` call that commits,
-    and not one that a savepoint rolled back.
+    """A transaction sets a job's priority by enqueuing with `replace=True`. It then sets another
+    priority in a savepoint, rolls the savepoint back and commits. With each driver and isolation
+    level, the job has the priority from before the savepoint.
     """
     caller, refs = Caller(sites, kind), set()
 

@@ -23,8 +23,8 @@ class TestUniqueJobs(OnEveryEngine):
 
     @pytest.mark.parametrize("until_", ["finished", "started"])
     async def test_unique_key_belongs_to_one_task(self, app, until_):
-        """Another task with the same unique key, and the same task with another
-        key, each get their own job.
+        """Two different tasks are enqueued with the unique key "k", and the first task also with
+        the key "K". None of the three calls is a duplicate, so each gets its own job.
         """
         a, b = (app.task(_nothing, name=name).using(unique_until=until_) for name in "ab")
         calls = [task.using(unique_key=key) for task, key in ((a, "k"), (b, "k"), (a, "K"))]
@@ -91,8 +91,9 @@ class TestUniqueJobs(OnEveryEngine):
                 assert await ref.result() is (key == "finished")
 
     async def test_redriven_job_runs_only_if_its_key_is_free(self, app, store):
-        """A redriven job fails again if another job holds its unique key. If the key is free, the
-        job takes it back and runs.
+        """A job with a unique key dies, and a new job takes that key. When the dead job is
+        redriven, it fails with an error that names the new job. After the new job is cancelled, a
+        second redrive takes the key back and runs.
         """
 
         @app.task(name="t", keep_result=60)
@@ -112,8 +113,8 @@ class TestUniqueJobs(OnEveryEngine):
             assert await old.result() == old.id
 
     def test_enqueue_sync_detects_a_duplicate(self, url):
-        """A second `enqueue_sync` with the same unique key returns the first job as a duplicate,
-        also on SQLite's fast path.
+        """`enqueue_sync` is called twice with the same unique key. The second call creates no job,
+        and returns the first call's job marked as a duplicate.
         """
         with SyncStore(open_store(url)) as store:
             task = App(store).task(lambda: None, name="t")
@@ -123,8 +124,8 @@ class TestUniqueJobs(OnEveryEngine):
             assert store.queue("t").stats().ready == 2
 
     async def test_enqueue_takes_a_key_that_is_freed_meanwhile(self, app, monkeypatch):
-        """`enqueue_many` fails to take a unique key, but the key is free again when it looks for
-        the job that holds it. It tries again, and creates a job that holds the key.
+        """`enqueue_many` finds that a unique key is taken. By the time it looks up which job holds
+        the key, the key is free again. It tries once more, and creates a job that holds the key.
         """
         task = app.task(lambda: None, name="t").using(unique_key=1)
         transaction, answers = Records.transaction, [0]
@@ -148,9 +149,9 @@ class TestUniqueJobs(OnEveryEngine):
 
 @pytest.mark.parametrize("options", [{}, {"rate_limit": "3/h"}])
 async def test_open_transaction_delays_only_its_jobs(postgres_url, options):
-    """An open transaction has enqueued duplicates of two pending jobs with
-    `unique_until="started"`. Those jobs start only after the commit, at their first attempt.
-    Meanwhile a worker with one slot runs another job.
+    """Two pending jobs have `unique_until="started"`. An open transaction has locked their unique
+    keys by enqueuing duplicates, so they cannot start. A worker with one slot runs a third job
+    meanwhile. After the commit, the two jobs run at their first attempt.
     """
     app, starts = App(postgres_url, concurrency=1), []
 

@@ -20,8 +20,9 @@ async def gauge(store, name):
 
 
 async def test_deaths_without_a_handler_are_recent_for_a_while(store, clock):
-    """`alkstore_queue_recent_deaths` counts jobs that have failed or expired, although no worker
-    ran them. It still counts a job ten minutes after its death, but not after twenty.
+    """One job expires, and another is marked as dead by hand, so no handler sees either death. The
+    Prometheus gauge `alkstore_queue_recent_deaths` counts both jobs. It still counts a job ten
+    minutes after its death, but not after twenty.
     """
     await store.queue("mail").enqueue(1, EnqueueOpts(expires=5))
     await store.outbox("hooks").enqueue(1)
@@ -48,8 +49,9 @@ async def test_a_paused_periodic_task_is_not_late(store, clock):
 
 
 async def test_next_run_gauge_has_a_tasks_earliest_schedule(store, monkeypatch):
-    """When a task has several schedules, the Prometheus gauge of its next run time has the earliest
-    among those that are not paused. Only a limited number of schedules are read, soonest first.
+    """A task has three saved schedules, and the one that is due first is paused. The Prometheus
+    gauge of the task's next run shows the time of the schedule that is due second. Another task
+    gets no gauge, because its schedule is beyond the limit on how many are read.
     """
     monkeypatch.setattr(_reading, "NEXT_SCHEDULES", 2)
     app, fleet = App(store), Fleet(store)

@@ -81,8 +81,9 @@ class TestOnSqlite:
     async def test_each_attempt_is_in_the_trace_of_the_enqueuing_request(
         self, traced, path, provider, exporter, enqueue
     ):
-        """Whichever kind of transaction enqueued a job, the spans of both its attempts are children
-        of the enqueue span.
+        """A traced request enqueues a job, in alkstore's own transaction or in one of the
+        application's. The job is retried once. The spans of both attempts are children of the
+        enqueue span, which is a child of the request's span.
         """
         with provider.get_tracer("tests").start_as_current_span("request") as request:
             await enqueue(traced, path)
@@ -106,7 +107,10 @@ class TestOnSqlite:
         assert ["retried", "acked"] == outcomes
 
     async def test_a_trace_continues_through_a_stream_consumer(self, traced, provider, exporter):
-        """A job that a transactional consumer enqueues is in the trace of the event's publisher."""
+        """An event is published to a stream, and a consumer enqueues a job while it handles the
+        event. The consumer's span is a child of the publish span, and the enqueue span is a child
+        of the consumer's span.
+        """
         await traced.stream("orders").publish(1)
         stop = StopToken()
 
@@ -131,13 +135,16 @@ class TestOnSqlite:
         assert [] == await traced.queue("work").jobs()
 
     async def test_a_traced_transaction_still_has_its_connection(self, traced):
-        """`tx.connection` runs SQL on an instrumented store."""
+        """When a store is instrumented for OpenTelemetry, an application can still run its own SQL
+        on `tx.connection` inside `store.transaction()`.
+        """
         async with traced.transaction() as tx:
             assert 1 == (await tx.connection.execute(text("SELECT 1"))).scalar()
 
     async def test_concurrent_calls_keep_their_own_trace(self, traced, provider):
-        """Twenty callers, each in its own trace, enqueue at once, so their writes may share a
-        commit. Each job's `traceparent` header has the trace of its own caller.
+        """Twenty callers, each in its own trace, enqueue a job at the same time. The store may
+        combine their writes into one commit. Each job's `traceparent` header still names the trace
+        of the caller that enqueued it.
         """
         tracer = provider.get_tracer("tests")
 
@@ -153,7 +160,7 @@ class TestOnSqlite:
 
     async def test_a_batch_of_calls_has_one_span_for_each_queue(self, traced, exporter):
         """`enqueue_many` with calls of two tasks exports one span for each task's queue. Each job's
-        headers have its own ref and the id of its queue's span.
+        `traceparent` header names the span of that job's queue, and the job keeps its own ref id.
         """
         app = App(traced)
         one, other = (app.task(name=name)(lambda: None) for name in ("one", "other"))
@@ -175,8 +182,9 @@ class TestOnPostgres:
         return provider
 
     async def test_concurrent_calls_keep_their_own_trace(self, postgres_store, provider):
-        """On Postgres, fifty callers, each in its own trace, enqueue and publish at once, so their
-        writes may share a statement. Each job and event has the trace of its own caller.
+        """Fifty callers, each in its own trace, enqueue a job and publish an event at the same
+        time. The Postgres store may combine their writes into one statement. Each job and event
+        still carries the trace of its own caller.
         """
         tracer = provider.get_tracer("tests")
         queue, stream = postgres_store.queue("work"), postgres_store.stream("facts")

@@ -56,8 +56,9 @@ async def save(store, **timing):
 
 @all_engines
 async def test_overlapping_bursts_run_each_occurrence_once(store, clock):
-    """Three burst workers start at once, while a killed process still holds the scheduler's lock.
-    Every due run of a periodic task, a task schedule and a queue schedule happens exactly once.
+    """A periodic task, a task schedule and a queue schedule all have runs due. A killed process
+    still holds the lock that the scheduler normally takes. Three burst workers start at the same
+    time, and each due run happens exactly once.
     """
     timing = {"every": 120, "catch_up": 9}
     await save(store, every=150, catch_up=9)
@@ -85,8 +86,9 @@ async def test_overlapping_bursts_run_each_occurrence_once(store, clock):
 async def test_burst_applies_catch_up_to_missed_runs(
     store, clock, caplog, timing, seconds, expected
 ):
-    """A burst worker enqueues missed runs according to `catch_up`, as after downtime, and warns if
-    a due schedule gets no job.
+    """Schedules miss runs between two burst workers. The second worker enqueues the latest missed
+    runs, as many as `catch_up` allows. If `catch_up=0` makes it skip a run that is too late, it
+    logs a warning.
     """
     await save(store, **timing)
     await burst(store, timing)
@@ -97,9 +99,9 @@ async def test_burst_applies_catch_up_to_missed_runs(
 
 
 async def test_due_run_is_left_to_the_next_burst_unless_the_schedule_changed(store, clock):
-    """A burst worker skips a periodic task's due run if the schedule is paused or the worker's
-    options exclude it. A later burst worker makes up that run, unless the schedule has been changed
-    or removed.
+    """A periodic task is due, but a burst worker does not run it, because the schedule is paused or
+    the worker's options exclude the task. A later burst worker enqueues the missed run. It does not
+    do so if the schedule has been changed or removed in between.
     """
     fleet, timing = Fleet(store), {"every": 60}
     await burst(store, timing)
@@ -117,8 +119,8 @@ async def test_due_run_is_left_to_the_next_burst_unless_the_schedule_changed(sto
 
 
 async def test_burst_ends_although_a_job_outlasts_its_interval(store, clock):
-    """If a periodic task is due again when its job finishes, the burst worker
-    still exits after that one run.
+    """A periodic task is due every five seconds, and its job takes five seconds. A burst worker
+    runs the job once and exits, although the task is already due again.
     """
     app, ran = App(store), []
 
@@ -155,9 +157,10 @@ async def test_burst_waits_for_a_scheduling_lease_only_until_it_would_expire(
     assert await burst(store, {"every": 600}) == expected
 
 
-async def test_a_held_lease_is_soon_tried_only_once_a_second(store, clock, monkeypatch):
-    """Another worker holds the lock for enqueuing periodic tasks. A burst worker retries the lock
-    five times quickly and then once a second, and runs the due task when the lock expires.
+async def test_burst_retries_a_held_scheduling_lock_once_a_second(store, clock, monkeypatch):
+    """A periodic task is due, but another worker holds the lock for enqueuing periodic tasks. A
+    burst worker tries to take the lock five times quickly, and then once a second. When the lock
+    expires, it runs the task.
     """
     await burst(store, {"every": 600})
     await clock.advance(600)
@@ -188,7 +191,9 @@ async def test_a_database_error_fails_the_burst(store, monkeypatch):
 
 
 async def test_a_burst_finishes_its_clean_up(store, monkeypatch):
-    """A burst worker with no jobs waits for a slow pruning of old records before it exits."""
+    """A worker deletes old records in the background, and here that is slow. A burst worker with no
+    jobs to run waits for this clean-up to finish before it exits.
+    """
     done = []
 
     async def prune(_):
@@ -200,7 +205,9 @@ async def test_a_burst_finishes_its_clean_up(store, monkeypatch):
 
 
 async def test_a_long_clean_up_is_left_to_the_next_burst(store, monkeypatch):
-    """A burst worker runs its job and exits even if the pruning of old records never finishes."""
+    """A worker deletes old records in the background, and here that clean-up never finishes. A
+    burst worker runs its one job, waits only a limited time for the clean-up, and exits.
+    """
     monkeypatch.setattr(activity, "CHORES_S", 0.05)
     monkeypatch.setattr(Records, "prune", lambda _: asyncio.Event().wait())
     await store.queue("raw").enqueue(None)
@@ -208,7 +215,9 @@ async def test_a_long_clean_up_is_left_to_the_next_burst(store, monkeypatch):
 
 
 async def test_burst_polls_less_often_for_an_unclaimable_job(monkeypatch):
-    """A burst checks less and less often while a job is ready but cannot be claimed."""
+    """A burst worker polls the store to see whether any work is left before it exits. If a job
+    stays ready but cannot be claimed, the pause between polls grows to ten times its first length.
+    """
     watched, sleep = activity.Activity([], None), AsyncMock()
     monkeypatch.setattr(watched, "_backlog", AsyncMock(side_effect=[True] * 20 + [False]))
     monkeypatch.setattr(activity, "asyncio", Mock(wraps=asyncio, sleep=sleep))

@@ -40,9 +40,9 @@ def clock():
 async def test_schedule_continues_after_the_clock_is_set_back(
     store, kind, restart, times, ahead, expected
 ):
-    """A schedule fires while the clock is ahead, and the clock is then corrected. After a large
-    correction, such as a day, runs resume from the corrected time. After a small one, the schedule
-    waits so that no run is repeated.
+    """A schedule fires while the clock is ahead, and the clock is then set back. If it was far
+    ahead, such as by a day, runs resume from the corrected time. If it was only a little ahead, the
+    schedule waits until the clock passes its last run, so that no run is repeated.
     """
     process = await Process.start(store, kind, **times)
     assert len(await process.runs_at(ahead)) == 1
@@ -66,8 +66,9 @@ async def test_schedule_saved_while_the_clock_was_ahead_runs_on_time(store, cloc
 
 
 async def test_lease_from_a_clock_that_ran_ahead_does_not_block_schedules(store, clock):
-    """If a killed worker's scheduling lease ends a day in the future, another worker removes it and
-    fires the schedule within two minutes.
+    """A worker took the lock for firing schedules while its clock was a day ahead, and was then
+    killed. The lock would therefore last another day. Another worker removes the lock, and fires a
+    due schedule within two minutes.
     """
     process = await Process.start(store, "saved", every=MINUTE)
     await store._runtime.session().acquire(firing._LEASE, "killed", DAY)
@@ -91,8 +92,8 @@ async def test_a_frozen_worker_does_not_rewind(store, kind):
 
 
 async def test_signal_ends_a_copied_wait_after_a_clock_correction(store, clock):
-    """The clock is set back a few seconds just before a workflow starts to wait for a signal, and
-    the store is then copied. Sending the signal in the copy lets the workflow finish.
+    """The clock is set back a few seconds just before a workflow starts to wait for a signal. The
+    store is then copied. When the signal is sent in the copy, the workflow finishes there.
     """
     app = App(store)
 
@@ -112,8 +113,8 @@ async def test_signal_ends_a_copied_wait_after_a_clock_correction(store, clock):
 
 
 async def test_a_sleep_ends_although_the_clock_was_set_back(store, clock):
-    """`store.sleep_until` ends after its five seconds, even if the store's clock is set back by a
-    day meanwhile.
+    """`store.sleep_until` is waiting for a moment five seconds away when the store's clock is set
+    back by a day. The call still returns after five seconds.
     """
     sleep = asyncio.create_task(store.sleep_until(store.mark() + 5))
     await asyncio.sleep(0)

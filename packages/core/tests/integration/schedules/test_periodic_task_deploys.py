@@ -54,8 +54,9 @@ class Process:
     ids=["expression", "time zone", "interval", "removed"],
 )
 async def test_restored_schedule_starts_from_now(store, clock, between):
-    """A periodic task whose schedule is changed and later restored enqueues nothing for the time
-    between, and then runs on time.
+    """A deploy changes or removes a periodic task's nightly schedule, and ten days later another
+    deploy restores it. No runs are enqueued for those ten nights, and the next night's run is
+    enqueued on time.
     """
     await Process(store, **NIGHTLY).check()
     await Process(store, **between).check()
@@ -67,8 +68,9 @@ async def test_restored_schedule_starts_from_now(store, clock, between):
 
 
 async def test_quick_rollback_does_not_catch_up(store, clock):
-    """If a schedule is replaced and restored 35 seconds later, its runs in
-    those seconds are not enqueued.
+    """A periodic task runs every ten seconds. A deploy makes it monthly, and is rolled back 35
+    seconds later. The runs that the original schedule would have had in those 35 seconds are not
+    enqueued.
     """
     await Process(store, every=10).check()
     await Process(store, **MONTHLY).check()
@@ -77,8 +79,9 @@ async def test_quick_rollback_does_not_catch_up(store, clock):
 
 
 async def test_changed_schedule_catches_up_only_since_the_change(store, clock):
-    """After downtime, a changed schedule enqueues the runs that it missed since the change, and
-    none from before.
+    """A deploy changes a periodic task from monthly to nightly, and then no worker runs for two
+    days. The next worker enqueues the runs of those two nights, and none for the nights before the
+    deploy.
     """
     await Process(store, **MONTHLY).check()
     await clock.advance(3 * DAY)
@@ -106,9 +109,9 @@ async def test_two_versions_side_by_side(store, clock, new, minutes, order):
 
 
 async def test_running_worker_outlasts_an_outage_during_a_deploy(store, clock):
-    """One worker has a task's old nightly schedule, and a newer worker has a monthly one. After
-    both were unable to check for a day, the old worker still enqueues the nightly run that it
-    missed.
+    """During a deploy, an old worker has a nightly schedule for a task, and a new worker has a
+    monthly one. An outage keeps both from firing schedules for a day. Afterwards the old worker
+    still enqueues the nightly run that it missed.
     """
     old, new = Process(store, **NIGHTLY), Process(store, **MONTHLY)
     await old.check()
@@ -118,8 +121,9 @@ async def test_running_worker_outlasts_an_outage_during_a_deploy(store, clock):
 
 
 async def test_frozen_worker_does_not_catch_up_on_a_replaced_schedule(store, clock):
-    """A worker that resumes after newer workers ran another schedule for three days enqueues no
-    missed run of its old schedule.
+    """A worker that has a nightly schedule for a task freezes for three days. Meanwhile a newer
+    worker has a monthly schedule for that task. When the frozen worker resumes, it does not enqueue
+    the nightly runs that it missed.
     """
     old, new = Process(store, **NIGHTLY), Process(store, **MONTHLY)
     await old.check()
@@ -131,8 +135,8 @@ async def test_frozen_worker_does_not_catch_up_on_a_replaced_schedule(store, clo
 
 async def test_replaced_schedule_stays_in_the_record_for_a_few_minutes(store, clock):
     """After a deploy changes a periodic task's schedule, the task's stored record lists the old
-    schedule for seven more minutes. Then it is dropped, because release 0.2 would enqueue missed
-    runs for it.
+    schedule for seven more minutes. The old schedule is then removed from the record, so that a
+    worker of release 0.2 cannot enqueue missed runs for it later.
     """
 
     async def known():
@@ -149,8 +153,9 @@ async def test_replaced_schedule_stays_in_the_record_for_a_few_minutes(store, cl
 
 @pytest.mark.parametrize(("latest", "runs"), [(NIGHTLY, [15 * HOUR]), (MONTHLY, [])])
 async def test_only_the_latest_schedule_in_a_0_2_record_catches_up(store, clock, latest, runs):
-    """Release 0.2 stored two schedules for one periodic task. After a day of downtime, a worker
-    enqueues a missed run only if the worker's schedule is the one that was declared last.
+    """Release 0.2 stored both a nightly and a monthly schedule for one periodic task. After a day
+    of downtime, a worker with the nightly schedule starts. It enqueues the missed run only if the
+    nightly schedule was the one declared last.
     """
     since = {f"{each['cron']} (UTC)": START for each in (NIGHTLY, MONTHLY)}
     state = {"last": START, "since": since, "spec": f"{latest['cron']} (UTC)", "listed": True}
@@ -171,7 +176,9 @@ async def test_task_without_its_schedule_is_unlisted(store):
 
 
 async def test_extra_run_uses_the_named_queue(store):
-    """`Fleet.run_periodic` enqueues into the named queue that the task's latest deploy declared."""
+    """Successive deploys give a periodic task different named queues, and finally none. Each time,
+    `Fleet.run_periodic` enqueues its extra job in the queue that the latest deploy declared.
+    """
     for queue, name in (("mail", "bill@mail"), ("urgent", "bill@urgent"), (None, "bill")):
         await Process(store, **NIGHTLY, queue=queue).check()
         job_id = await Fleet(store).run_periodic("bill")

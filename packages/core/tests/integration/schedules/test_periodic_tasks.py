@@ -29,8 +29,9 @@ class TestPeriodicTasks(WithProbes):
     async def test_first_run_follows_the_time_zone_or_the_epoch(
         self, app, store, clock, options, first
     ):
-        """A `cron` task first runs at its time in `timezone` or UTC, and an `every` task at the
-        next multiple of its interval since the Unix epoch.
+        """A `cron` task first runs at the next matching time in its `timezone`, which is UTC by
+        default. A task with `every` first runs at the next multiple of its interval, counted from
+        the Unix epoch.
         """
         runs, expected = [], datetime.fromisoformat(first).replace(tzinfo=UTC)
         app.task(lambda: runs.append(current_job().scheduled_at), **LONG_CLAIM, **options)
@@ -41,8 +42,8 @@ class TestPeriodicTasks(WithProbes):
 
     @pytest.mark.parametrize(("catch_up", "hours"), [(0, []), (2, [3, 4])])
     async def test_catch_up_limits_the_missed_runs(self, app, store, clock, catch_up, hours):
-        """After downtime, a worker enqueues only the latest `catch_up` missed runs of a periodic
-        task, and none with 0.
+        """An hourly periodic task misses four runs while no worker is up. With `catch_up=2`, the
+        next worker enqueues the latest two of them. With `catch_up=0`, it enqueues none.
         """
         runs, base = [], clock.now() // HOUR
 
@@ -82,8 +83,9 @@ class TestPeriodicTasks(WithProbes):
     @pytest.mark.pooler
     @pytest.mark.interpreter
     async def test_cron_task_runs_only_while_a_worker_declares_it(self, app, store, clock):
-        """An hourly task runs once for two workers, does not run while no worker declares its
-        schedule, and then catches up once.
+        """Two workers declare an hourly task, which runs once when its hour comes. For the next
+        five hours, the only worker has the task without a schedule, and enqueues no runs. When a
+        worker with the schedule returns, it enqueues only the latest missed run.
         """
         hours, base = [], clock.now() // 3600
 

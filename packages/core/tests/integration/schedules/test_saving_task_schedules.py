@@ -61,7 +61,9 @@ async def next_run_is(app, seconds):
 
 
 async def test_each_save_replaces_the_call(app, report):
-    """Saving a schedule under an existing name replaces its task, arguments and options."""
+    """Three different task calls are saved in turn under the same schedule name. After each save,
+    the schedule's next job has the task, arguments and options of the call that was just saved.
+    """
     other = app.task(_report, name="other")
     calls = [report.using(priority=5, queue="slow").bind(1), other.bind(2), report.bind(3)]
     handled = []
@@ -76,8 +78,9 @@ async def test_each_save_replaces_the_call(app, report):
 
 
 async def test_last_run_is_the_latest_that_was_enqueued(app, report, clock):
-    """`last_run_at` is the time of the latest enqueued run. Neither saving the schedule again nor a
-    skipped run changes it.
+    """A task schedule's `last_run_at` is the time of the latest run that it enqueued. The value
+    stays the same when the schedule is saved again, and when a later run is skipped for being too
+    late.
     """
     assert (await report.bind(1).schedule("n", every=HOUR, catch_up=3)).last_run_at is None
     await clock.advance(5 * HOUR)
@@ -99,8 +102,9 @@ async def test_last_run_is_the_latest_that_was_enqueued(app, report, clock):
     ids="+".join,
 )
 async def test_each_job_gets_the_options_of_the_call(app, options):
-    """Each job of a schedule has the same queue, priority, delay, expiry and headers as a job that
-    the same call enqueues directly.
+    """A task call with options is both enqueued directly and saved as a schedule. Each job that the
+    schedule creates has the same options as the directly enqueued job, such as its queue, priority
+    and delay.
     """
 
     def described(job):
@@ -148,8 +152,8 @@ async def test_a_unique_key_skips_runs_while_one_is_running(app, store, clock):
 
 
 async def test_on_enqueue_is_called_once_for_each_save(store):
-    """`on_enqueue` runs when a schedule is saved and not when it fires, and each job gets the
-    headers from the latest save.
+    """An `on_enqueue` hook sets a header. The hook is called each time a task schedule is saved,
+    and not when the schedule fires. Each scheduled job gets the header from the latest save.
     """
     calls, seen = [], []
 
@@ -166,8 +170,9 @@ async def test_on_enqueue_is_called_once_for_each_save(store):
 
 
 async def test_unschedule_keeps_earlier_jobs(app, report):
-    """`unschedule` stops only the named schedule and leaves its enqueued jobs. Saving the name
-    again starts from now.
+    """A schedule has enqueued two delayed jobs when `unschedule` deletes it. Those jobs still run,
+    and another schedule keeps firing. When the deleted schedule is saved again, it enqueues nothing
+    for the time in between.
     """
     await report.bind(10).schedule("n10", every=10 * MINUTE)
     for start in (0, 600):
@@ -179,8 +184,10 @@ async def test_unschedule_keeps_earlier_jobs(app, report):
 
 
 @pytest.mark.parametrize("url", ENGINES, indirect=True)
-async def test_schedules_with_different_times(app, report):
-    """Each of twelve schedules runs at its own times, whichever is due first."""
+async def test_each_of_many_schedules_runs_at_its_own_interval(app, report):
+    """Twelve saved schedules have intervals from 10 to 120 seconds. Over two minutes, each schedule
+    runs at exactly the multiples of its own interval.
+    """
     for number in range(1, 13):
         await report.bind(number).schedule(f"n{number}", every=10 * number, catch_up=0)
     expected = [(n, t) for n in range(1, 13) for t in range(1, 121) if (START + t) % (10 * n) == 0]

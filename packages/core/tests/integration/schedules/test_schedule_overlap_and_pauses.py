@@ -25,8 +25,9 @@ def clock():
 @both_kinds
 @real_engines
 async def test_overlap_false_skips_runs_while_one_is_unfinished(store, clock, kind):
-    """With `overlap=False`, a schedule enqueues nothing while its job is pending or running, and
-    only the latest of several missed runs.
+    """A schedule has `overlap=False`. While one of its jobs is pending or running, it enqueues no
+    other. After missing several runs, it enqueues only the latest, even though `catch_up` allows
+    five.
     """
     process = await Process.start(store, kind, every="1m", catch_up=5, overlap=False)
     fleet, queue = Fleet(store), store.queue("t")
@@ -64,8 +65,8 @@ async def test_overlap_is_per_schedule(store, clock):
 @both_kinds
 @real_engines
 async def test_paused_schedule_stays_paused_and_catches_up_on_resume(store, kind):
-    """A paused schedule enqueues nothing, even after a deploy. After `resume_schedule`, it enqueues
-    its latest `catch_up` missed runs.
+    """A paused schedule enqueues nothing, and stays paused when a deploy declares it again with
+    `catch_up=3`. After `resume_schedule`, it enqueues the latest three runs that it missed.
     """
     fleet = Fleet(store)
     assert await fleet.pause_schedule("t") is None
@@ -81,8 +82,8 @@ async def test_paused_schedule_stays_paused_and_catches_up_on_resume(store, kind
 
 @both_kinds
 async def test_schedule_paused_while_being_fired_enqueues_nothing(store, kind):
-    """If `pause_schedule` returns after a worker has read the schedule as due but before it
-    commits, no job is enqueued.
+    """A worker finds that a schedule is due. Just before the worker begins the transaction that
+    would enqueue the run, the schedule is paused. No job is enqueued.
     """
     process = await Process.start(store, kind, every=MINUTE)
     transaction = process._runner._transaction
@@ -103,8 +104,9 @@ async def test_schedule_paused_while_being_fired_enqueues_nothing(store, kind):
 
 
 async def test_kind_selects_which_schedule_of_a_name_is_paused(store):
-    """If a periodic task and a task schedule share a name, `pause_schedule(kind=...)` pauses only
-    one. Deleting the task schedule ends its pause.
+    """A periodic task and a task schedule have the same name.
+    `pause_schedule(kind="task_schedule")` pauses only the task schedule. If that schedule is
+    deleted and saved again, it is no longer paused.
     """
     fleet = Fleet(store)
     for kind in ("periodic", "saved"):

@@ -45,8 +45,8 @@ async def test_respelling_keeps_due_runs(store, clock, kind, other):
 
 @both_kinds
 async def test_a_long_catch_up_takes_several_transactions(store, monkeypatch, kind):
-    """If more runs were missed than one transaction enqueues, each of the latest `catch_up` runs is
-    still enqueued once.
+    """A schedule with `catch_up=10` has missed many runs, and a worker enqueues at most three runs
+    in one transaction. The worker still enqueues each of the latest ten runs exactly once.
     """
     monkeypatch.setattr(timetable, "RUNS_AT_ONCE", 3)
     process = await Process.start(store, kind, every=7, catch_up=10)
@@ -54,9 +54,10 @@ async def test_a_long_catch_up_takes_several_transactions(store, monkeypatch, ki
     assert runs == [time for time in range(HOUR - 69, HOUR + 1) if (START + time) % 7 == 0]
 
 
-async def test_idle_cost_does_not_depend_on_schedules(store, clock, monkeypatch):
-    """A store has 60 schedules, each either not due or impossible to fire. A worker's regular check
-    for due schedules reads at most four records, even after another schedule is saved.
+async def test_idle_check_reads_few_records_despite_many_schedules(store, clock, monkeypatch):
+    """A store has 60 schedules. Forty are not due, and twenty cannot fire because their named queue
+    is unknown. A worker's regular check for due schedules reads at most four records, instead of
+    one for each schedule.
     """
     app, former = App(store), App(store, queues=["gone"]).task(lambda: None, name="t")
     task = app.task(lambda: None, name="t")
@@ -83,9 +84,10 @@ async def test_idle_cost_does_not_depend_on_schedules(store, clock, monkeypatch)
         assert len(read) <= 4
 
 
-async def test_a_running_worker_takes_over_a_broken_schedule(store, clock):
-    """A schedule uses a named queue that one of two workers does not know. Although that worker
-    always checks first and fails, the other worker enqueues every run.
+async def test_schedule_that_one_worker_cannot_fire_is_fired_by_another(store, clock):
+    """A saved schedule uses a named queue that only one of two workers knows. Whenever the schedule
+    is due, the other worker tries to fire it first, and fails. The worker that knows the queue
+    still enqueues every run.
     """
     able, unable = App(store, queues=["new"]), App(store)
     unable.task(lambda: None, name="t")
@@ -99,9 +101,9 @@ async def test_a_running_worker_takes_over_a_broken_schedule(store, clock):
 
 
 async def test_a_running_worker_lists_its_task_again(store):
-    """A periodic task is removed from `Fleet.periodic`, by `forget_periodic` or by a worker whose
-    code has no schedule for it. A running worker that still has the schedule puts it back at its
-    next check.
+    """A periodic task is removed from the list that `Fleet.periodic` returns, by `forget_periodic`
+    or by a worker that has the task without a schedule. Another running worker still has the
+    schedule. When that worker next checks for due runs, the task is listed again.
     """
     process, fleet = await Process.start(store, "periodic", cron="@yearly"), Fleet(store)
     for change in (fleet.forget_periodic("t"), Process.start(store, "periodic")):
@@ -112,9 +114,9 @@ async def test_a_running_worker_lists_its_task_again(store):
 
 
 async def test_every_job_passes_the_hooks_once(store):
-    """`on_enqueue` hooks run exactly once for a scheduled run, for a run from `Fleet.run_periodic`,
-    and for a job that is put directly on the task's queue. A header that such a job already has is
-    not overwritten.
+    """An `on_enqueue` hook that sets headers is called exactly once for each job of a periodic
+    task. That holds whether the job came from the schedule, from `Fleet.run_periodic` or from the
+    plain queue API. A header that was given through the queue API is not overwritten.
     """
     numbers = itertools.count(1)
     app = App(
@@ -133,9 +135,9 @@ async def test_every_job_passes_the_hooks_once(store):
     assert [each.result for each in handled] == ["1 app", "2 app", "3 operator"]
 
 
-async def test_workers_of_different_tasks_share_a_lease(store, monkeypatch):
-    """Two workers with different sets of periodic tasks take the same lock to enqueue them. If one
-    freezes while it holds that lock, the other can then end the frozen transaction.
+async def test_workers_with_different_periodic_tasks_take_the_same_lock(store, monkeypatch):
+    """A worker takes a lock while it enqueues the due runs of periodic tasks. Two workers that
+    declare different sets of periodic tasks use the same name for that lock.
     """
     leases, leased = [], firing.leased
     monkeypatch.setattr(firing, "leased", lambda r, name: leases.append(name) or leased(r, name))

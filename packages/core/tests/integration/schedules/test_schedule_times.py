@@ -103,8 +103,9 @@ def site(store):
     ids=lambda value: " ".join(map(str, value.values())) if isinstance(value, dict) else "",
 )
 async def test_cron_and_every_fire_at_the_expected_times(site, kind, times, expected):
-    """`cron` follows its time zone (UTC by default), also across daylight saving changes, and
-    `every` counts from the Unix epoch.
+    """A `cron` schedule fires at the matching times in its time zone, which is UTC by default, also
+    across daylight saving changes. A schedule with `every` fires at multiples of its interval,
+    counted from the Unix epoch.
     """
     moments = [datetime.fromisoformat(f"{each}T00:00"[:16] + "Z") for each in expected.split()]
     seconds = [int(moment.timestamp()) - START for moment in moments]
@@ -146,7 +147,10 @@ async def test_catch_up_after_each_downtime(site, clock, kind, options, late, co
     ids=["time zone", "expression", "interval"],
 )
 async def test_new_or_changed_schedule_starts_from_now(site, clock, kind, other, hour):
-    """A schedule that is new, changed or changed back enqueues nothing for the past."""
+    """A daily schedule is created, changed to other times and changed back, with days of downtime
+    before each step. Each time, it first fires at its next regular time, and enqueues no runs for
+    earlier days despite `catch_up=9`.
+    """
     for times, first in [(NIGHTLY, 3 * HOUR), (other, hour * HOUR)] * 2:
         midnight = ((clock.now() - START) // DAY + 3) * DAY
         await clock.advance(START + midnight + 5 - clock.now())
@@ -174,8 +178,8 @@ async def test_the_same_times_keep_the_next_run(site, clock, kind):
 @pytest.mark.parametrize("url", ENGINES, indirect=True)
 @pytest.mark.parametrize(("kind", "count"), [("periodic", 12), ("saved", 55)])
 async def test_two_workers_enqueue_each_run_of_many_schedules_once(site, clock, kind, count):
-    """With two workers and 12 periodic tasks or 55 task schedules, each run of each schedule is
-    enqueued exactly once.
+    """Two workers run at the same time, with either 12 periodic tasks or 55 task schedules that are
+    due every minute. Each minute, exactly one job is enqueued for each schedule.
     """
     names = sorted(f"t{number}" for number in range(count))
     first, second = [await site.deploy(kind, names, every=MINUTE) for _ in range(2)]
@@ -191,9 +195,9 @@ async def test_two_workers_enqueue_each_run_of_many_schedules_once(site, clock, 
 async def test_restored_task_catches_up_only_if_it_was_deleted_entirely(
     site, clock, is_deleted, missed
 ):
-    """A periodic task comes back after five days without its schedule. If the task was missing from
-    the code altogether, it catches up on missed runs. If it was still declared, but with no
-    schedule, it does not.
+    """A nightly periodic task is deployed again after five days in which no worker had its
+    schedule. If the task was missing from the code in those days, it catches up on missed runs. If
+    it was still declared, but without a schedule, it does not.
     """
     names = sorted(f"t{number}" for number in range(12))
     for day in (0, 5, 10):
@@ -208,8 +212,8 @@ async def test_restored_task_catches_up_only_if_it_was_deleted_entirely(
 
 
 async def test_a_deleted_periodic_task_is_listed_for_a_year(site, clock):
-    """`Fleet.periodic` lists a task that no worker declares any more as overdue after 360 days, but
-    not after 370.
+    """A periodic task is deleted from the code. 360 days later, `Fleet.periodic` still lists the
+    task, with a next run time in the past. After 370 days, the task is no longer listed.
     """
     await drain(await site.deploy("periodic", every=HOUR))
     for days, listed in ((360, [HOUR]), (10, [])):

@@ -60,8 +60,9 @@ async def test_oversized_schedule_option_is_rejected(options, text):
 
 
 async def test_unusable_schedule_is_rejected():
-    """A schedule is rejected if its arguments exceed 1 MiB or its name is too long. So is
-    `overlap=False` together with `unique_until`, or on a task that has no schedule.
+    """Saving a schedule raises an error if its arguments exceed 1 MiB or its name is too long.
+    `overlap=False` also raises an error, when it is combined with `unique_until` or set on a task
+    that has no schedule.
     """
     task = App().task(lambda text: text, name="t")
     with pytest.raises(InvalidArgument, match=r"arguments are 2,000,0.. bytes .* 1,048,576"):
@@ -89,7 +90,10 @@ async def test_unusable_schedule_is_rejected():
     ],
 )
 async def test_schedule_rejects_invalid_names_times_and_options(name, using, times, error, text):
-    """`schedule` raises an error that names the invalid value, before the store is opened."""
+    """`schedule` is given an invalid value, such as a blank name, an unknown time zone or a
+    negative interval. It raises an error that names the problem, even though the App has no
+    database.
+    """
     call = App().task(name="t")(lambda: None).using(**using).bind()
     with pytest.raises(error, match=text):
         await call.schedule(name, **times)

@@ -56,8 +56,9 @@ class TestSavedSchedules(OnEveryEngine):
     """Task schedules follow the same rules as periodic tasks."""
 
     async def test_cron_schedule_runs_in_its_time_zone_with_its_arguments(self, app, report, runs):
-        """A saved weekly schedule runs at 09:00 in Tokyo with its bound argument, and
-        `App.schedules` lists its next and last run.
+        """A task call with an argument is saved as a schedule for Mondays at 09:00 in Tokyo. The
+        task runs at that time each week, with that argument. `App.schedules` reports the times of
+        the schedule's next and last run.
         """
         zone = ZoneInfo("Asia/Tokyo")
         saved = await report.bind(17).schedule("é/17", cron="0 9 * * 1", timezone=zone)
@@ -80,7 +81,9 @@ class TestSavedSchedules(OnEveryEngine):
         assert runs == [(1, time.timestamp() - START) for time in times]
 
     async def test_catch_up_limits_the_missed_runs(self, app, report, runs, clock):
-        """After five missed runs, a task schedule enqueues only the latest `catch_up` of them."""
+        """Three hourly task schedules have `catch_up` values of 0, 1 and 2, and each misses five
+        runs. Each then enqueues that many of its missed runs, choosing the latest.
+        """
         for count in (0, 1, 2):
             await report.bind(count).schedule(str(count), every=timedelta(hours=1), catch_up=count)
         await clock.advance(5 * HOUR + 10 * MINUTE)
@@ -88,8 +91,9 @@ class TestSavedSchedules(OnEveryEngine):
         assert sorted(runs) == [(1, 5 * HOUR), (2, 4 * HOUR), (2, 5 * HOUR)]
 
     async def test_saving_again_keeps_a_due_run(self, app, report, runs, clock, store):
-        """Saving a schedule again with the same times keeps a run that is already due, with the new
-        arguments. New times start from now.
+        """A schedule has a run that is due but not yet enqueued, and is saved again. If its times
+        are unchanged, the due run still happens, with the newly saved arguments. If its times have
+        changed, the due run is dropped.
         """
         for name in ("same", "arguments", "times"):
             await report.bind(1).schedule(name, every=HOUR, catch_up=9)
@@ -231,8 +235,9 @@ class TestSavedSchedules(OnEveryEngine):
         assert "cannot fire schedule 'broken': task 'report': unknown queue 'gone'" in caplog.text
 
     async def test_schedules_are_filtered_by_prefix_after_and_limit(self, app, report):
-        """`App.schedules` applies `prefix`, `after` and `limit`, and returns nothing for a prefix
-        that no name can have.
+        """`App.schedules` lists only the schedules whose names start with `prefix` and sort behind
+        `after`, up to `limit` of them. A prefix with characters that are not allowed in names gives
+        an empty list.
         """
         for name in ("a-1", "a-2", "a-3", "b"):
             await report.bind(1).schedule(name, every=60)
@@ -245,7 +250,9 @@ class TestSavedSchedules(OnEveryEngine):
         assert await names(prefix="\ud800\0") == []
 
     async def test_schedule_fires_in_a_copied_store(self, app, report, runs, store, clock):
-        """After `copy_store`, a task schedule fires on time in the target."""
+        """A store with a task schedule is copied with `copy_store`. A worker that runs on the copy
+        fires the schedule on time.
+        """
         await report.bind(1).schedule("n", every=60)
         async with MemStore(clock=clock) as target:
             await copy_store(store, target)
@@ -257,8 +264,9 @@ class TestSavedSchedules(OnEveryEngine):
     async def test_schedule_copied_from_a_clock_that_ran_ahead_fires(
         self, saves_another, app, report, runs, store, clock
     ):
-        """A schedule from a store whose clock was ten days ahead fires by the target's clock, also
-        if another schedule is saved there first.
+        """A schedule is saved in a store whose clock is ten days ahead. That store is copied to one
+        with the correct time. In the copy, the schedule fires by the correct time, even if another
+        schedule is saved in the copy first.
         """
         await clock.advance(10 * DAY)
         await report.bind(1).schedule("n", every=60)
@@ -273,8 +281,9 @@ class TestSavedSchedules(OnEveryEngine):
 
 @pytest.mark.parametrize("url", SHARED_ENGINES[1:], indirect=True)
 async def test_an_open_transaction_delays_only_its_schedules(store, clock):
-    """While a transaction changes one schedule and holds another's unique key, a worker fires a
-    third without blocking, and the rest after the commit.
+    """Three schedules are due. An open transaction is changing the first, and has locked the unique
+    key that the second uses. A worker fires the third without blocking, and deals with the other
+    two after the transaction commits.
     """
     task = App(store).task(name="t")(lambda number: number)
     await task.bind(1).schedule("changing", every=60)

@@ -68,8 +68,9 @@ def ready(app, queue="q"):
     "urls", ["sqlite", pytest.param("postgres", marks=pytest.mark.slow)], indirect=True
 )
 def test_options_select_the_shard(shop, urls, monkeypatch):
-    """`--shard` selects the database before or after the command name, and overrides
-    `ALKSTORE_URL`.
+    """`alkstore enqueue` puts its job into the shard that `--shard` names, whether that option
+    comes before or after the word `enqueue`. The option takes precedence over the `ALKSTORE_URL`
+    environment variable.
     """
     cli("enqueue q 1")
     cli("--shard eu enqueue q 1")
@@ -85,8 +86,8 @@ def test_options_select_the_shard(shop, urls, monkeypatch):
 
 
 def test_conflicting_shard_options_are_usage_errors(shop, urls, monkeypatch):
-    """A command with an unknown shard, or with options and job ids that name different databases,
-    exits with status 2 and changes nothing.
+    """A command names an unknown shard, or names two different databases, such as with
+    `--shard main` and the id of a job in the shard "eu". It exits with status 2 and changes no job.
     """
     eu = shop.where.using(shard="eu").enqueue_sync().id
     for line, message in {
@@ -112,8 +113,9 @@ def test_conflicting_shard_options_are_usage_errors(shop, urls, monkeypatch):
 
 
 def test_an_id_selects_its_shard(shop):
-    """When every shard has a job number 1, `jobs`, `run-now` and `cancel` act only on the shard
-    named in the given ref id.
+    """The main store and two shards each have a job with the number 1. The commands `jobs`,
+    `run-now` and `cancel` are given a ref id, which includes the name of the job's shard. Each acts
+    only on the job in that shard.
     """
     main, eu, us = (shop.where.using(shard=name, delay=999).enqueue_sync() for name in NAMES)
     assert cli(f"jobs where --id {eu.id} --json")["ref"] == eu.id
@@ -126,8 +128,9 @@ def test_an_id_selects_its_shard(shop):
 
 
 def test_workflows_print_ids_that_the_app_accepts(shop):
-    """`alkstore jobs` lists a sharded workflow's children with ids that `app.ref` accepts, and
-    `alkstore signal` reaches the workflow in its shard.
+    """A workflow runs in a shard. `alkstore jobs` shows its child job with an id that `app.ref` can
+    look up. `alkstore signal`, given the workflow's id, delivers a signal to the workflow in that
+    shard.
     """
 
     @shop.app.task(name="flow", keep_result=60)
@@ -146,8 +149,8 @@ def test_workflows_print_ids_that_the_app_accepts(shop):
 
 
 def test_a_task_is_enqueued_and_run_in_a_shard(shop):
-    """`enqueue --shard` puts a task's job in that shard, and `--shard eu worker` runs only the jobs
-    of `eu`.
+    """`alkstore enqueue --shard` puts one job of a task into the shard "eu" and one into "us".
+    `alkstore --shard eu worker` then runs only the job in "eu".
     """
     for name in ("eu", "us"):
         cli(f"enqueue where {{}} --shard {name}")
@@ -168,8 +171,9 @@ def test_hints_keep_the_shard(shop):
 
 
 def test_shards_given_as_store_objects_work_like_urls(shop, tmp_path):
-    """`--shard` works for shards that the App was given as store objects, and reports a missing
-    SQLite file instead of creating it.
+    """An App's shards are given as store objects instead of URLs. A command with `--shard` still
+    reaches the chosen shard. If that shard's SQLite file does not exist, the command fails and says
+    so.
     """
     main, eu, missing = (SqliteStore(tmp_path / f"{name}.db") for name in (None, "eu", "missing"))
     shop.other = App(main, shards={"eu": SyncStore(eu), "us": missing})

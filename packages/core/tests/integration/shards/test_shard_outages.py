@@ -61,9 +61,9 @@ async def refuse():
 
 
 async def test_a_slow_shard_starts_jobs_beside_a_busy_one(link, monkeypatch):
-    """A worker has one slot, and the main store always has another job for it. A job in a shard
-    still starts, even if the shard answers a claim only after the slot that was reserved for it has
-    been given away.
+    """A worker has one slot, and the main store always has another job ready. A shard answers so
+    slowly that the worker gives the slot to the main store before the shard's job has been claimed.
+    The shard's job still starts.
     """
     monkeypatch.setattr(pool, "SHORTEST_S", 0.01)
     monkeypatch.setattr(pool, "LONGEST_S", 0.01)
@@ -169,9 +169,9 @@ async def test_shard_that_cannot_save_does_not_hold_a_tasks_limit(link):
 
 @pytest.mark.parametrize("outage", ["down", "frozen"])
 async def test_isolated_jobs_do_not_wait_for_an_unavailable_shard(link, outage, monkeypatch):
-    """A shard goes down or freezes while one of its jobs, suspected of causing a crash, is next to
-    run alone. A suspected job in the main store does not wait for it, and the shard's job runs
-    after the outage.
+    """A worker runs a job alone if it suspects the job of having caused a crash. A suspected job in
+    a shard is next in line when that shard goes down or freezes. The worker runs a suspected job
+    from the main store meanwhile, and runs the shard's job after the outage.
     """
     monkeypatch.setattr(isolation, "DRAIN_S", 600)
     monkeypatch.setattr(isolation, "PAUSE_S", 600)
@@ -198,8 +198,9 @@ async def test_isolated_jobs_do_not_wait_for_an_unavailable_shard(link, outage, 
 
 
 async def test_max_jobs_does_not_wait_for_an_unavailable_shard(link):
-    """A worker process with `--max-jobs 1` runs a job of a shard, and cannot save the outcome
-    because the shard is down. The process still counts as finished, and starts no second job.
+    """A worker with `--max-jobs 1` runs a job from a shard, and cannot save the outcome because the
+    shard is down. The worker still concludes that it has reached its limit and may stop. It does
+    not start a second job that is ready in the main store.
     """
     app, stop, started = link.app(), StopToken(), []
     work = app.task(lambda: started.append(1), name="work", keep_result=60)
@@ -221,8 +222,9 @@ async def test_max_jobs_does_not_wait_for_an_unavailable_shard(link):
 
 
 async def test_callers_share_the_opening_of_a_frozen_shard(tmp_path, monkeypatch):
-    """Five concurrent enqueues to a shard that hangs while opening share one attempt to open it,
-    and leave the event loop's thread pool usable.
+    """Five concurrent calls enqueue to a shard whose database hangs while it is being opened. The
+    calls share one attempt to open the database, so they do not use up the threads of the event
+    loop's pool.
     """
     app = App("mem:", shards={"eu": f"sqlite:///{tmp_path}/eu.db"})
     work = app.task(lambda: None, name="work").using(shard="eu")
@@ -246,8 +248,9 @@ async def test_callers_share_the_opening_of_a_frozen_shard(tmp_path, monkeypatch
 
 
 async def test_busy_shards_claim_whole_batches(monkeypatch):
-    """When three shards have backlogs of short jobs, most claims take a full batch of ten jobs
-    instead of one job per free slot.
+    """The main store and two shards each have 100 short jobs, and one worker with ten slots serves
+    them all. The worker claims most of the jobs ten at a time, instead of one whenever a slot
+    becomes free.
     """
     monkeypatch.setattr(pool.Seat, "_time_out", lambda _: None)
     monkeypatch.setattr(pool.Seat, "timeout", property(lambda _: 1, lambda *_: None), raising=False)

@@ -97,8 +97,9 @@ async def test_a_transaction_selects_its_shard(urls):
 
 
 async def test_identical_servers_are_told_apart(cluster):
-    """When two Postgres servers were set up identically, `tx=` still selects the right shard, also
-    after one restarts and the other stops.
+    """An App's main store and its shard are on two Postgres servers that were set up identically. A
+    job enqueued with `tx=` goes to the server that the given connection belongs to. This still
+    works after the shard's server restarts and the main server stops.
     """
     with contextlib.ExitStack() as stack:
         servers = [cluster.server(), cluster.server()]
@@ -123,8 +124,9 @@ async def test_identical_servers_are_told_apart(cluster):
 
 
 async def test_a_foreign_transaction_is_rejected(tmp_path):
-    """Enqueuing with a `tx` of none of the App's databases, or one batch for two shards, raises
-    `InvalidArgument` and enqueues nothing.
+    """Enqueuing raises `InvalidArgument` if `tx` belongs to a database that is neither the App's
+    main store nor one of its shards. So does an `enqueue_many` call that mixes jobs for two of the
+    App's databases. No job is stored in either case.
     """
     urls = {name: f"sqlite:///{tmp_path}/{name}.db" for name in NAMES}
     app, where = sharded(urls)
@@ -142,8 +144,9 @@ async def test_a_foreign_transaction_is_rejected(tmp_path):
 
 
 async def test_what_a_job_enqueues_stays_in_its_shard(caplog):
-    """By default, the jobs that a task or handler enqueues, a workflow's children and `on_dead`
-    jobs stay in its shard. A child in another shard is an error.
+    """When a job that runs in a shard enqueues another job, the new job goes to the same shard by
+    default. This includes a workflow's children and `on_dead` jobs. A workflow fails if it asks for
+    a child in a different shard.
     """
     app, where = sharded()
     seen = {}
@@ -188,8 +191,8 @@ async def test_what_a_job_enqueues_stays_in_its_shard(caplog):
 
 
 async def test_keys_and_schedules_belong_to_a_shard():
-    """A unique key deduplicates only within a shard, a periodic task runs only in the main store,
-    and a saved schedule runs in its own shard.
+    """The same unique key is used in two shards, and each shard gets its own job. A schedule that
+    is saved in a shard runs in that shard. A periodic task runs only in the main store.
     """
     clock = ManualClock()
     app, where = sharded({name: MemStore(clock=clock) for name in NAMES})
@@ -212,8 +215,9 @@ async def test_keys_and_schedules_belong_to_a_shard():
 
 
 async def test_use_shard_rejects_a_context_that_the_route_would_not_see():
-    """`use_shard` raises in a `def` FastAPI dependency, whose context the route would not see, but
-    works inside a `def` route.
+    """FastAPI runs a `def` dependency in a thread whose context variables do not reach the route.
+    `use_shard` would have no effect there, so it raises a `RuntimeError`. Inside a `def` route
+    itself, it selects the shard as usual.
     """
     app, where = sharded()
 
@@ -233,8 +237,8 @@ async def test_use_shard_rejects_a_context_that_the_route_would_not_see():
 
 
 async def test_use_store_replaces_the_shards():
-    """Inside `use_store`, a job for any shard goes to the given store, and the App's real shards
-    are never opened.
+    """An App has shards with unreachable URLs. Inside `app.use_store(store)`, a job that is
+    enqueued for one of those shards goes to `store` instead, and runs there.
     """
     app, where = sharded({name: f"postgresql://unused.invalid/{name}" for name in NAMES})
     async with MemStore() as store:
@@ -268,17 +272,18 @@ async def test_a_worker_serves_the_named_shards():
         ({"eu": "postgresql:///a?schema=eu"}, "'main' and 'eu' are the same database"),
     ],
 )
-def test_invalid_shards(shards, message):
-    """`App` raises a `ValueError` for a shard with a reserved or invalid name, no URL, or the same
-    database as the main store.
+def test_app_rejects_invalid_shards(shards, message):
+    """`App` raises a `ValueError` if a shard's name is reserved or malformed. It also does so if a
+    shard's URL is missing, or points to the main store's database.
     """
     with pytest.raises(ValueError, match=message):
         App("postgresql:///a", shards=shards)
 
 
-async def test_unknown_shards():
-    """`using`, `use_shard` and `run` raise a `ValueError` for an unknown shard, with the valid
-    names or the way to declare shards.
+async def test_unknown_shard_name_is_rejected():
+    """`using`, `use_shard` and `run` raise a `ValueError` for an unknown shard name, and the
+    message lists the valid names. If the App has no shards at all, the message shows how to declare
+    them.
     """
     app, where = sharded()
     for use in (lambda: where.using(shard="asia"), lambda: app.use_shard("asia")):

@@ -42,9 +42,9 @@ def visitor(page, **headers):
 
 
 async def test_a_session_covers_all_shards(app):
-    """A visitor who logs in to the status page from a shard's page is returned to that page.
-    Cancelling job 1 there leaves job 1 of the main store alone, and logging out ends access to the
-    shard.
+    """One login to the status page covers every shard. A visitor who asks for a shard's page is
+    sent back to it after logging in, and can cancel a job in that shard. After logging out, the
+    visitor can no longer see the shard's pages.
     """
     main, eu = [await app.send("send", shard=name) for name in (None, "eu")]
     async with visitor(status_app(app, token=TOKEN, actions=True)) as client:
@@ -121,8 +121,9 @@ async def test_an_id_leads_to_its_shard(app):
 
 
 async def test_a_frozen_main_store_delays_no_shard(app):
-    """While the main store hangs, a status page that needs no login still shows a job in a shard.
-    The job's cancel form works too, even if it is posted to a second instance of the page.
+    """The main store hangs, and the status page is set up without a login. A visitor can still open
+    the page of a job in a shard and cancel that job. This works even if a second instance of the
+    status page receives the cancel form.
     """
     ref, frozen = await app.send("send", shard="eu"), asyncio.Event()
 

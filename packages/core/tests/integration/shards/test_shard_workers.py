@@ -30,8 +30,9 @@ def in_memory(**options):
 
 @pytest.mark.parametrize("concurrency", [1, 2, 7])
 async def test_limits_of_a_process_hold_across_shards(concurrency):
-    """With jobs in three databases, a worker never exceeds its own, a task's or a queue's
-    concurrency, and runs every job once.
+    """One worker runs 90 jobs that are spread over the main store and two shards. The concurrency
+    limits of the worker, of each task and of a named queue hold for all three databases together.
+    Every job runs exactly once.
     """
     app, rng = in_memory(concurrency=concurrency, queues={"few": 2}), random.Random(concurrency)
     now, peak, done = Counter(), Counter(), []
@@ -90,8 +91,9 @@ async def test_shards_take_turns(slots, limit, monkeypatch):
 
 
 async def test_one_shard_can_use_every_slot():
-    """Four jobs of one shard fill all four slots of a worker, and each then awaits the result of a
-    job in another shard. The waiting jobs lend out their slots, so all eight finish.
+    """Four jobs of one shard fill all four slots of a worker. Each enqueues a job in another shard
+    and awaits its result. A job gives up its slot while it awaits a result, so all eight jobs
+    finish.
     """
     app, barrier = in_memory(concurrency=4), asyncio.Barrier(4)
 
@@ -167,9 +169,9 @@ def pay(n: int) -> None:
 
 @pytest.mark.slow
 async def test_killing_a_server_loses_nothing(cluster, tmp_path):
-    """Jobs in the main store and in a shard each insert a row. When the shard's Postgres server and
-    the worker process are killed, the main store's jobs go on. After the server's restart, each
-    database has exactly one row for each of its jobs.
+    """Each job inserts one row, in the main store or in a shard. The shard's Postgres server and
+    the worker's child process are killed, and the main store's jobs continue in a new process.
+    After the server restarts, each database ends up with exactly one row for each of its jobs.
     """
 
     def paid(server):

@@ -44,8 +44,9 @@ async def _work(seconds: int) -> int:
 
 @pytest.mark.parametrize("query", ["", "?pgbouncer=true&poll_interval=0.1"])
 async def test_worker_with_a_hundred_tasks_runs_through_the_pooler(pooled, query, caplog):
-    """A worker with 100 tasks and a second App both connect only through PgBouncer. Enqueuing,
-    results, cancelling, pausing and schedules all work, and no warning is logged.
+    """A worker with 100 tasks, and an App that enqueues jobs for it, both reach Postgres only
+    through PgBouncer. Jobs run and return their results, and can be cancelled or paused. No warning
+    is logged.
     """
     url = pooled + query
 
@@ -93,8 +94,9 @@ async def test_worker_with_a_hundred_tasks_runs_through_the_pooler(pooled, query
 @pytest.mark.parametrize("level", ["REPEATABLE READ", "SERIALIZABLE"])
 @pytest.mark.parametrize("plain", [True, False])
 async def test_once_while_handlers_hold_every_server_connection(pooled, level, plain):
-    """Running jobs hold all of PgBouncer's server connections in their own transactions. Each job's
-    `once` call still returns true, because it needs no further connection.
+    """Running jobs hold all of PgBouncer's server connections, each in its own transaction. Each
+    job then calls `once`, which guards its writes against being repeated. Every call returns true
+    instead of hanging, because it uses only the connection that the job already holds.
     """
     barrier = (threading if plain else asyncio).Barrier(SERVER_CONNECTIONS)
     isolate = f"SET TRANSACTION ISOLATION LEVEL {level}"

@@ -123,8 +123,9 @@ async def test_every_empty_queue_is_reported(store):
 
 
 async def test_more_due_jobs_than_one_claim_makes_ready(store, clock, monkeypatch):
-    """30 delayed jobs become due at once, more than the engine makes ready in one statement.
-    `claim_many` still returns the highest priorities first, and reports no queue as empty.
+    """30 delayed jobs become due at the same time, but the engine is set to move only two from
+    delayed to ready in one statement. Repeated `claim_many` calls still return the highest
+    priorities first, and report no queue as empty.
     """
     monkeypatch.setattr(shared_claims, "CHUNK", 2)
     for n in range(30):
@@ -159,9 +160,10 @@ async def test_oldest_jobs_are_claimed_when_one_queue_has_most(cursors, store):
 
 
 @pytest.mark.parametrize("shape", [["a"], ["abcdefgh"], ["a", "b"]])
-async def test_claim_ahead_uses_its_slots(store, shape):
-    """Some jobs must not be prefetched, such as those with a single attempt. `claim_ahead(slots=n)`
-    claims jobs in order, and takes at most n such jobs from all queues together.
+async def test_claim_ahead_takes_unprefetchable_jobs_only_for_free_slots(store, shape):
+    """`claim_ahead` claims jobs before a worker has room to run them. That is unsafe for a job with
+    a single attempt, which a crash would use up. Told that n slots are free, `claim_ahead` claims
+    jobs in order, but takes at most n single-attempt jobs from all queues together.
     """
     names, ids, session = "".join(shape), [], store._runtime.session()
     for n in range(30):

@@ -100,7 +100,7 @@ def test_options_accept_durations_as_text(read):
     check(read, DURATIONS, BAD_DURATIONS)
 
 
-def test_period_of_a_rate_limit():
+def test_rate_limit_period_is_a_unit_or_whole_seconds():
     """In a rate limit such as "5/Hour", the part after the slash can be any duration of whole
     seconds, or just a unit. A period such as "500ms", "0s" or the ambiguous "M" is rejected.
     """
@@ -109,7 +109,7 @@ def test_period_of_a_rate_limit():
     check(lambda text: parse_rate(f"5/{text}").period, DURATIONS | {"Hour": 3600}, rejected)
 
 
-async def test_delay_and_run_at_of_a_call(store):
+async def test_delay_and_run_at_accept_text(store):
     """With `delay` or `run_at` given as text, `using` enqueues a job that is due at the stated
     time. Ambiguous or malformed text raises an error.
     """
@@ -125,7 +125,7 @@ async def test_delay_and_run_at_of_a_call(store):
     check(lambda text: task.using(run_at=text), {}, BAD_TIMES)
 
 
-def test_times_of_a_search():
+def test_job_filter_accepts_a_time_or_duration_as_text():
     """`JobFilter(since=...)` accepts text for a point in time, or a duration that counts back from
     now. Ambiguous or malformed text raises an error.
     """

@@ -85,8 +85,9 @@ async def written(session):
 
 
 async def test_each_action_changes_its_own_job(session, clock):
-    """One `settle` call with different queues, actions, delays and errors applies each settlement
-    to its own job.
+    """`settle` saves the outcomes of claimed jobs. One call is given ten jobs from different
+    queues, with different actions such as acknowledge, retry and release. Each job gets the state,
+    delay and error that were given for it.
     """
     assert session.settles_atomically
     now = clock.now()
@@ -123,8 +124,9 @@ async def test_each_action_changes_its_own_job(session, clock):
 @pytest.mark.parametrize("alike", [True, False])
 @pytest.mark.parametrize("queues", [1, 3])
 async def test_settle_acknowledges_only_valid_claims(session, clock, queues, alike):
-    """`settle` is given a batch of acknowledgements. It deletes the jobs with valid claims, and
-    leaves those whose claim has expired, belongs to another attempt or names the wrong queue.
+    """`settle` saves the outcomes of claimed jobs. It is given a batch of acknowledgements, and
+    deletes each job whose claim is valid. It leaves a job alone if the claim has expired, belongs
+    to another attempt or names the wrong queue.
     """
     expired = await running(session, "q0", visibility_timeout_s=1)
     jobs = [await running(session, f"q{number % queues}") for number in range(6)]
@@ -145,8 +147,9 @@ async def test_settle_acknowledges_only_valid_claims(session, clock, queues, ali
 
 
 async def test_settle_keeps_finished_jobs_in_a_mixed_batch(session):
-    """One `settle` call mixes successful jobs with other entries, such as a retry or an invalid
-    claim. Each successful job that should be kept is stored as a finished job with its own values.
+    """`settle` saves the outcomes of claimed jobs. A batch mixes successful jobs that are to be
+    kept as history with other entries, such as a retry or an invalid claim. Each of those
+    successful jobs is stored as a finished job with its own data.
     """
     for other in ("plain", "not kept", "row", "retry", "stale", "same ref"):
         refs, batch = [new_id() for _ in range(4)], []
@@ -171,8 +174,9 @@ async def test_settle_keeps_finished_jobs_in_a_mixed_batch(session):
 
 @pytest.mark.parametrize("action", ACTIONS)
 async def test_writes_belong_to_live_claims(session, clock, action):
-    """`settle` ends two jobs, each with records to write and delete and a follow-up job to enqueue.
-    One job's claim has expired, so only the other job's changes are applied.
+    """`settle` saves the outcomes of claimed jobs. It is given two jobs, and each outcome also
+    writes records and enqueues another job. One job's claim has expired, so only the changes that
+    belong to the other job are applied.
     """
     lost, live = await running(session, visibility_timeout_s=1), await running(session)
     batch = [await with_writes(session, job, action) for job in (lost, live)]
@@ -183,7 +187,10 @@ async def test_writes_belong_to_live_claims(session, clock, action):
 
 @pytest.mark.parametrize("size", [1, 100_000])
 async def test_records_are_replaced_and_deleted_by_version(session, clock, size):
-    """`settle` overwrites a record, and deletes one only if its version still matches."""
+    """`settle` saves a job's outcome together with changes to alkstore's key-value records. It
+    overwrites one record, and is asked to delete two others, each with an expected version. It
+    deletes only the record whose version matches.
+    """
     await session.put_records([RecordWrite(key, "0", key) for key in "abc"])
     write = RecordWrite("a", json.dumps("é" * size, ensure_ascii=False), "new", 7, "f" * 32)
     batch = [ending(await running(session), records=[write], deletions=[("b", "c"), ("c", "c")])]
@@ -194,8 +201,8 @@ async def test_records_are_replaced_and_deleted_by_version(session, clock, size)
 
 
 async def test_settle_wakes_every_topic(store, session):
-    """`settle` releases one job and is asked to wake the subscribers of one queue and 120 channels.
-    All 121 subscribers are woken.
+    """`settle` saves a job's outcome, and can send wakes in the same call. It is asked to wake the
+    subscribers of one queue and of 120 channels, and all 121 subscribers are woken.
     """
     topics = [Topic("queue", "q"), *(channel(f"c{number}") for number in range(120))]
     job = await running(session)
@@ -209,8 +216,9 @@ async def test_settle_wakes_every_topic(store, session):
 
 
 async def test_a_refunded_job_runs_again_after_its_deadline(store, session, clock):
-    """`settle` refunds a job's only attempt, with a delay of 30 seconds. The job counts as running
-    during that delay. Afterwards it can be claimed again, as attempt 1.
+    """A job is running its only attempt. `settle` refunds that attempt, so that it does not count,
+    with a delay of 30 seconds. The job counts as running during the delay. Afterwards it can be
+    claimed again, as attempt 1.
     """
     job = await running(session, max_attempts=1)
     assert await session.settle([ending(job, "refund", delay=30)]) == 1
@@ -225,8 +233,9 @@ async def test_a_refunded_job_runs_again_after_its_deadline(store, session, cloc
 
 
 async def test_a_refund_does_not_revive_the_previous_claim(session, clock):
-    """A job's first claim expires, and its second attempt is refunded, so its attempt count is 1
-    again. The expired first claim still cannot be extended or used to end the job.
+    """A job's first claim expires, and the job is claimed again. That second attempt is refunded,
+    which sets the attempt count back to 1, the same as in the first claim. The first claim still
+    cannot be extended or used to end the job.
     """
     first = await running(session)
     await clock.advance(31)
@@ -238,8 +247,8 @@ async def test_a_refund_does_not_revive_the_previous_claim(session, clock):
 
 
 async def test_a_refunded_job_can_be_copied(store, session, clock):
-    """`copy_store` copies a refunded job after its deadline, and the copy still has its one
-    attempt.
+    """A job's only attempt is refunded, so that it does not count, and the job's claim then
+    expires. `copy_store` copies the job. In the copy, it can be claimed again as attempt 1.
     """
     await session.settle([ending(await running(session, max_attempts=1), "refund")])
     await clock.advance(31)
@@ -249,8 +258,9 @@ async def test_a_refunded_job_can_be_copied(store, session, clock):
 
 
 async def test_follow_up_jobs_are_traced(store, session):
-    """Each follow-up job that `settle` enqueues has a root span of its own, which its `traceparent`
-    header names.
+    """`settle` saves a job's outcome and enqueues two follow-up jobs in the same call. With tracing
+    on, each follow-up job gets its own enqueue span, which has no parent. The job's `traceparent`
+    header names that span.
     """
     spans, provider = InMemorySpanExporter(), TracerProvider()
     provider.add_span_processor(SimpleSpanProcessor(spans))
@@ -266,8 +276,9 @@ async def test_follow_up_jobs_are_traced(store, session):
 
 
 async def test_a_supervisor_can_return_a_refunded_job(store, session):
-    """A job's attempt is refunded while the job is still marked as running. A supervisor that reads
-    the job from the database can retry it, and it can then be claimed at once, as attempt 1.
+    """A job's only attempt is refunded, so that it does not count, but the job is still marked as
+    running. The job is then read from the database and retried, as a supervisor does after a worker
+    process is killed. It can be claimed at once, as attempt 1.
     """
     await session.settle([ending(await running(session, max_attempts=1), "refund")])
     (listed,) = await session.list_jobs("q", JobState.PROCESSING, 9, 0)
@@ -276,8 +287,9 @@ async def test_a_supervisor_can_return_a_refunded_job(store, session):
 
 
 async def test_extend_many_answers_for_each_claim(session, clock):
-    """`extend_many` extends only the live claims and returns a result for each, even for two claims
-    of one job.
+    """`extend_many` is given four claims. Two are valid, one names the wrong queue, and one is an
+    expired claim on a job that has been claimed again. It extends only the two valid claims, and
+    returns true or false for each of the four.
     """
     old = await running(session, "a")
     await clock.advance(31)
@@ -308,8 +320,9 @@ async def test_promote_to_restores_a_place_in_line(session, clock):
 
 
 async def test_sweep_unclaimed_leaves_running_jobs(session, clock):
-    """`sweep_unclaimed` dead-letters expired jobs without a live claim, and running jobs do not
-    count towards its limit.
+    """Three jobs are past their `expires` time: one is pending, one has an expired claim, and one
+    is still running. `sweep_unclaimed` marks the first two as dead and leaves the running job
+    alone. The running job does not count towards the limit of jobs per call.
     """
     live = await running(session, expires=1)
     abandoned = await running(session, expires=2, visibility_timeout_s=3)
@@ -322,7 +335,9 @@ async def test_sweep_unclaimed_leaves_running_jobs(session, clock):
 
 
 async def test_jobs_are_found_without_their_payloads(store, session, clock):
-    """`locate_jobs` and `list_deaths` return jobs with every field except the payload."""
+    """`locate_jobs` finds jobs by their ref ids, and `list_deaths` lists the jobs that have died
+    since a given time. Both return each job with an empty payload and all its other fields.
+    """
     refs = [new_id() for _ in range(4)]
     for ref in refs:
         await store.queue("q").enqueue("payload", EnqueueOpts(headers={REF_HEADER: ref}))
@@ -345,8 +360,9 @@ async def test_jobs_are_found_without_their_payloads(store, session, clock):
 @pytest.mark.parametrize("kind", [k for k in KINDS if k.startswith(("raw", "connection"))])
 @pytest.mark.slow_on("asyncpg|psycopg|postgres")
 async def test_settle_commits_with_a_joined_transaction(kind, request, tmp_path, monkeypatch):
-    """`settle` runs in an application's transaction, on each driver. Its changes become visible
-    only at the commit, even if the application has customized the connection's type conversions.
+    """`settle` saves the outcomes of claimed jobs. With each driver, it is called inside an
+    application's transaction, and its changes become visible only at the commit. This works even if
+    the application has customized how its connection converts types.
     """
     on_sqlite = "sqlite" in kind
     address = str(tmp_path / "a.db") if on_sqlite else request.getfixturevalue("postgres_url")
@@ -382,9 +398,10 @@ async def test_settle_commits_with_a_joined_transaction(kind, request, tmp_path,
 
 
 @pytest.mark.parametrize("engine", ["sqlite", "postgres"])
-async def test_a_schema_without_records(engine, request, tmp_path):
-    """The schema of release 0.1 has no records table. There, `settle` raises `NotSupported` and
-    ends no job if its batch deletes a record. The same batch without that deletion succeeds.
+async def test_settle_cannot_delete_records_on_the_0_1_schema(engine, request, tmp_path):
+    """`settle` saves the outcomes of claimed jobs. The schema of release 0.1 has no table for
+    key-value records. On that schema, a batch that also deletes a record raises `NotSupported` and
+    changes no job. The same batch without the deletion succeeds.
     """
     if engine == "sqlite":
         store = SqliteStore(await old_sqlite(tmp_path / "a.db"), opts=SqliteOpts(migrate=False))
@@ -411,9 +428,12 @@ async def blocked(sql, count=1):
 @pytest.mark.parametrize(
     "change", ["DELETE FROM {}", "UPDATE {} SET attempts = 2", "UPDATE {} SET claimed_at = 1"]
 )
-async def test_a_claim_that_is_lost_during_the_call(postgres_url, sql, change, action):
-    """`settle` is ending two jobs while another transaction deletes or reclaims one of them. It
-    waits for that transaction without holding row locks, and then ends only the other job.
+async def test_settle_skips_a_job_whose_claim_is_lost_during_the_call(
+    postgres_url, sql, change, action
+):
+    """`settle` is saving the outcomes of two jobs while another transaction deletes or reclaims one
+    of them. `settle` waits for that transaction without holding any row locks. It then saves only
+    the outcome of the untouched job.
     """
     table = "alkstore.__alkstore_jobs"
     async with open_store(postgres_url) as store:
@@ -431,8 +451,9 @@ async def test_a_claim_that_is_lost_during_the_call(postgres_url, sql, change, a
 
 
 def test_an_engines_own_methods_are_not_bypassed():
-    """A third-party subclass of `SqlSession` overrides `ack`. It gets the generic `settle`, which
-    calls `ack`, instead of the SQL version, which would bypass the override.
+    """`SqlSession.settle` saves jobs' outcomes with its own SQL, without calling `ack`. A
+    third-party subclass overrides `ack`. That subclass gets the generic `Session.settle` instead,
+    which does call `ack`, so the override is not bypassed.
     """
 
     class Older(SqlSession):
