@@ -64,10 +64,10 @@ def test_generated_scenarios_keep_the_documented_guarantees(engine, seed, count,
 
 
 @pytest.mark.parametrize("takes", [2.5, 7])
-def test_a_losing_step_keeps_the_limit(takes, tmp_path):
-    """A task has `global_concurrency=1`, and one of its `def` steps loses a race but keeps running
-    past the task's timeout. In the simulator, the next job does not start until that step's thread
-    has ended.
+def test_step_that_lost_a_race_still_counts_towards_global_concurrency(takes, tmp_path):
+    """A simulated workflow has `global_concurrency=1`, and races a slow `def` step against a branch
+    that ends at once. The step loses, but its thread keeps running past the workflow's timeout. A
+    second job of that workflow does not start until the thread has ended.
     """
     step = {"do": "step", "name": "step1", "takes": takes, "plain": True}
     race = {"do": "parallel", "name": "parallel2", "style": "race", "branches": [[step], []]}
@@ -81,8 +81,9 @@ def test_a_losing_step_keeps_the_limit(takes, tmp_path):
 
 
 def test_job_released_at_shutdown_counts_once_in_a_group_rate(tmp_path):
-    """A job that a stopping worker releases unstarted counts only once against its group's rate
-    limit, so the next job does not wait.
+    """In the simulator, a job group has a rate limit of two starts in three seconds. A stopping
+    worker has claimed one of the group's jobs and releases it unstarted, and another worker runs
+    it. That job counts as one start, not two, so a second job of the group does not have to wait.
     """
     options = {"group": "g1", "group_rate_limit": "2/3s"}
     enqueue = {"do": "enqueue", "task": "t0", "options": options}
@@ -95,9 +96,9 @@ def test_job_released_at_shutdown_counts_once_in_a_group_rate(tmp_path):
 
 
 def test_idle_worker_runs_a_crashed_job_without_releasing_it(tmp_path):
-    """A worker is killed while it runs two jobs. The next worker, which is idle, runs each job
-    alone without first putting it back in the queue, so workers cannot pass such a job around
-    forever.
+    """In the simulator, a worker is killed while it runs two jobs. After a crash, each such job
+    must be retried with no other job beside it. A new, idle worker runs the two jobs one at a time,
+    and does not release the first back to the queue before starting it.
     """
     work = {"do": "work", "name": "work1", "takes": 1}
     task = {"options": {"max_attempts": 2, "visibility_timeout": 6}, "body": [work]}
@@ -111,9 +112,9 @@ def test_idle_worker_runs_a_crashed_job_without_releasing_it(tmp_path):
 
 
 def test_removed_wait_ends_although_the_old_worker_was_unlisted(tmp_path):
-    """A deploy removes a wait while an outage has kept the old worker out of the list of workers.
-    The old worker then suspends a job at that wait and is killed, and the new worker still finishes
-    the job.
+    """In the simulator, a deploy removes a workflow's wait for a signal. A database outage has kept
+    a worker with the old code from registering itself. That worker suspends a job at the removed
+    wait, and is killed. A worker with the new code still finishes the job.
     """
     events = [
         {"do": "outage", "kind": "read_only", "seconds": 2},
@@ -130,8 +131,9 @@ def test_removed_wait_ends_although_the_old_worker_was_unlisted(tmp_path):
 
 
 def test_a_hold_after_a_crash_keeps_its_reason(tmp_path):
-    """When a workflow is held in the attempt after a crash, its last error is the reason for the
-    hold, and not the lost claim.
+    """In the simulator, a worker is killed while it runs a workflow. On the second attempt, the
+    workflow breaks a replay rule and is held. The job's last error is then the reason for the hold,
+    and not the earlier crash.
     """
     step = {"do": "step", "name": "n1", "work": "w1", "takes": 1}
     releases = [{"body": [step, {"do": "violation", "name": "n2", "how": "sleep"}]}]
@@ -145,10 +147,10 @@ def test_a_hold_after_a_crash_keeps_its_reason(tmp_path):
 
 
 @pytest.mark.slow
-def test_awaits_that_beat_a_checkpoint(tmp_path):
-    """In simulated jobs, a polling loop, I/O or an `asyncio.sleep` finishes before a checkpoint
-    that it races. Each job runs the code for that outcome once and does not die, despite replays
-    after suspensions and faults.
+def test_race_won_by_a_plain_await_keeps_its_outcome_in_replays(tmp_path):
+    """A simulated workflow races a checkpoint, such as a wait for a signal, against ordinary code
+    that is not saved, such as `asyncio.sleep`. The ordinary code wins, so the workflow runs a
+    fallback step. Although the workflow is later replayed, it runs that step once and does not die.
     """
     wait, sleep = {"do": "wait", "name": "wait1"}, {"do": "sleep", "name": "sleep1", "seconds": 10}
     step = {"do": "step", "name": "step1", "takes": 5}
@@ -212,8 +214,9 @@ def prefetch_scenarios():
 
 @pytest.mark.slow
 def test_outages_and_released_prefetched_jobs_use_no_attempt(tmp_path):
-    """In scenarios with database outages and with prefetched jobs that are released, no job needs a
-    second attempt and no guarantee is violated.
+    """The simulator runs two kinds of scenario. In one, the database is unavailable for a while. In
+    the other, a worker claims jobs ahead of time and releases them unstarted. Neither costs a job
+    an attempt: no job ever starts as attempt 2.
     """
     for n, scenario in enumerate([*outage_scenarios(), *prefetch_scenarios()]):
         settings = {"seed": n, "brief": True, "concurrency": 2, "latency": 0.002}
@@ -224,9 +227,10 @@ def test_outages_and_released_prefetched_jobs_use_no_attempt(tmp_path):
 
 
 @pytest.mark.slow
-def test_workers_admit_each_others_jobs():
-    """In a simulated burst of jobs under a limit that all workers share, one worker reserves room
-    under the limit for a job, and another worker runs that job. The limit is not exceeded.
+def test_limit_holds_when_one_worker_admits_a_job_and_another_runs_it():
+    """The simulator runs a burst of jobs under a limit that applies across workers. One worker
+    reserves a place within that limit for a job, and a different worker then runs the job. The
+    simulator finds that the limit is never exceeded.
     """
     log = simulate("--bursts", "--seed", 7, "--no-shrink", "--verbose")
     assert "another worker has admitted" in log

@@ -8,9 +8,9 @@ from alkstore_core.extensions import Deaths, KeyValues, prune_expired, purge_pen
 pytestmark = pytest.mark.pooler
 
 
-async def test_keys_and_namespaces(store):
-    """`KeyValues` stores keys with unusual characters, and `scan` returns only the keys of its own
-    namespace that have the given prefix. An overlong key or a value that is not JSON is rejected.
+async def test_scan_returns_only_matching_keys_of_one_namespace(store):
+    """Keys, one of them with unusual characters, are stored with `KeyValues` in two namespaces.
+    `scan("x/")` on one namespace returns only that namespace's keys that start with "x/".
     """
     keys = KeyValues(store, "a")
     for key in ("x/é\0%", "x/2", "y"):
@@ -25,9 +25,10 @@ async def test_keys_and_namespaces(store):
         await keys.put("k", object())
 
 
-async def test_swap_and_expiry(store, clock):
-    """`KeyValues.swap` writes a key only if the entry that the caller read is still the current
-    one. Once a key's `ttl` has passed, the key counts as absent.
+async def test_swap_writes_only_if_the_key_is_unchanged(store, clock):
+    """`KeyValues.swap` takes the entry that the caller last read for a key, and a new value. It
+    writes the value only if the key has not changed since that read. A key whose `ttl` has passed
+    counts as absent.
     """
     keys = KeyValues(store, "a")
     assert (True, False) == (await keys.swap("k", None, 1), await keys.swap("k", None, 2))
@@ -39,9 +40,9 @@ async def test_swap_and_expiry(store, clock):
     assert await keys.swap("k", None, 5)
 
 
-async def test_keys_in_a_transaction(store):
-    """A key that `KeyValues` writes in a transaction is visible there, and is rolled
-    back with it.
+async def test_key_written_in_a_transaction_is_rolled_back_with_it(store):
+    """A key is written with `KeyValues` inside a transaction, and can be read in that transaction.
+    The transaction ends without a commit, and the key is then absent.
     """
     async with store.begin_tx() as tx:
         await KeyValues(tx, "a").put("k", 1)
@@ -49,8 +50,10 @@ async def test_keys_in_a_transaction(store):
     assert await KeyValues(store, "a").get("k") is None
 
 
-async def test_stream_wakes(store):
-    """Publishing an event wakes a receiver from `stream_wakes`."""
+async def test_publishing_wakes_a_listener_of_the_stream(store):
+    """A caller listens for changes to a stream with `stream_wakes`. When an event is published to
+    that stream, the caller's `recv` returns a wake with the stream's name.
+    """
     async with stream_wakes(store, "s") as wakes:
         await store.stream("s").publish(1)
         assert "s" == (await wakes.recv()).channel
@@ -72,8 +75,9 @@ async def test_purge_pending(store):
 
 
 async def test_dead_job_is_listed_until_it_is_marked_as_reported(store, clock):
-    """`Deaths.unreported` lists a job that died days ago, until `mark_reported` is called for it.
-    It ignores a job that died two hours before `unreported` was first called for the queue.
+    """`Deaths.unreported` lists a queue's dead jobs that nobody has been alerted about. A job that
+    dies after the queue was first checked this way is still listed three days later. After
+    `mark_reported` is called for that job, it is no longer listed.
     """
     queue = store.queue("q")
 

@@ -100,9 +100,8 @@ async def check_fields(store):
 
 
 async def test_bundled_engine_needs_no_compatibility_adapter(store):
-    """A store uses one of alkstore's own engines directly, without the adapter for older engines.
-    The features added after release 0.4 work: a byte limit on claims, stored wait reasons and
-    finished jobs.
+    """Engines written for release 0.4 are called through a compatibility adapter. A store that is
+    opened on one of alkstore's own engines has no such adapter, and calls the engine directly.
     """
     assert optional(store._runtime.session()) is store._runtime.engine.auto
     assert store._runtime.adapter is None
@@ -110,26 +109,27 @@ async def test_bundled_engine_needs_no_compatibility_adapter(store):
 
 
 async def test_older_engine_that_wraps_a_bundled_one_keeps_newer_features(url):
-    """A third-party engine has the method signatures of release 0.4, and forwards to one of
-    alkstore's own engines. Byte limits on claims, stored wait reasons and finished jobs still work
-    through it.
+    """A third-party engine has the method signatures of release 0.4, and forwards each call to one
+    of alkstore's own engines. Features that those signatures have no parameter for, such as keeping
+    finished jobs, still work on the third-party engine.
     """
     async with Store(WrappingEngine(open_store(url)._runtime.engine)) as store:
         await check_fields(store)
 
 
 async def test_older_subclass_of_a_bundled_engine_keeps_working():
-    """A third-party subclass of the memory engine has the method signatures of release 0.4.
-    alkstore calls it in that older form, and byte limits on claims, stored wait reasons and
-    finished jobs still work.
+    """A third-party subclass of the memory engine overrides methods with their signatures from
+    release 0.4. Features that those signatures have no parameter for, such as keeping finished
+    jobs, still work on that subclass.
     """
     async with Store(InheritingEngine(None, None)) as store:
         await check_fields(store)
 
 
-async def test_subclass_of_a_newer_engine():
-    """A subclass of the memory engine reads the arguments that were added after release 0.4, but
-    does not declare that with `reads_named_fields`. It still receives their values.
+async def test_engine_subclass_receives_fields_added_after_0_4():
+    """Some fields of the objects that a store passes to its engine were added after release 0.4. A
+    subclass of the memory engine reads those newer fields, but has not declared so with
+    `reads_named_fields`. The subclass still receives the fields' values.
     """
 
     class Subclass(MemEngine):

@@ -49,8 +49,8 @@ print([m.__name__ for m in list(sys.modules.values()) if m.__name__.startswith(i
 
 @pytest.mark.parametrize("setup", [PLAIN, DJANGO], ids=["plain", "django"])
 def test_enqueuing_loads_no_worker(setup, tmp_path):
-    """A process that only declares tasks, enqueues, schedules and inspects jobs does not import
-    alkstore's worker modules, with or without Django.
+    """A process declares a task, enqueues a job, saves a schedule and cancels the job, but runs no
+    worker. It never imports the modules that run jobs, whether or not it uses Django.
     """
     command = [sys.executable, "-c", setup + ENQUEUE]
     printed = subprocess.check_output(command, text=True, cwd=tmp_path)

@@ -17,10 +17,12 @@ CREATE TABLE report (id INTEGER PRIMARY KEY, token BIGINT, body TEXT);
 
 
 @pytest.mark.slow
-async def test_two_processes_run_every_recipe(postgres_store, postgres_url, sql, spawn):
-    """Two processes run the manual's example recipes on one database at once. Each event is counted
-    once and each dead job is redriven once. A row that both write under a lock keeps the write with
-    the highest fencing token.
+async def test_two_processes_can_run_the_manuals_recipes_at_once(
+    postgres_store, postgres_url, sql, spawn
+):
+    """Two processes run the manual's example code for streams, redriving and locks on one Postgres
+    database at the same time. Between them, they count each of 100 stream events exactly once, and
+    redrive each of 10 dead jobs exactly once.
     """
     await sql.execute(TABLES)
     await postgres_store.stream("orders").publish_many([{"event": "placed"}] * 100)

@@ -143,8 +143,9 @@ def logs(caplog, monkeypatch):
 
 @pytest.mark.parametrize("template", UNUSABLE)
 def test_errors_for_an_unusable_url_hide_the_secret(template, closed_port, capsys):
-    """A URL's secret appears in no exception, cause, local variable or command output when the URL
-    is malformed or unreachable.
+    """A database URL contains a secret, such as a password, and is malformed or names a server that
+    is down. Opening a store or running a command with that URL fails. The secret is not in the
+    exception, its traceback's local variables or the command's output.
     """
     url = template.format(mark=MARK, place=f"127.0.0.1:{closed_port}")
 
@@ -166,8 +167,9 @@ def test_errors_for_an_unusable_url_hide_the_secret(template, closed_port, capsy
 
 
 def test_a_connection_error_hides_the_password(closed_port):
-    """If the server refuses connections, `status`, `doctor` and `copy` exit with 3 and print the
-    host but not the password.
+    """A Postgres URL contains a password, and its server refuses connections. Given that URL, the
+    commands `status`, `doctor` and `copy` each exit with code 3, and print the host but not the
+    password.
     """
     url = f"postgresql://me:hunter2@127.0.0.1:{closed_port}/db"
     for arguments in (["status"], ["doctor"], ["copy", url, url]):
@@ -180,8 +182,9 @@ def test_a_connection_error_hides_the_password(closed_port):
 
 
 async def test_a_running_app_hides_the_secret(postgres_url, closed_port, sql):
-    """A worker runs with a password in its database URLs, and one shard is unreachable. The
-    password appears in no object's text, status page, metric, trace span or database row.
+    """An App's database URLs contain a password, and a job fails because one of the App's shards is
+    unreachable. The password does not leak into the status pages, metrics, trace spans, database
+    rows or any `repr` of the App and its store.
     """
     url, down = map(with_secrets, (postgres_url, f"postgresql://me@127.0.0.1:{closed_port}/eu"))
     exporter, provider = InMemorySpanExporter(), TracerProvider()
@@ -219,8 +222,9 @@ async def test_a_running_app_hides_the_secret(postgres_url, closed_port, sql):
 
 
 async def test_errors_of_the_applications_engine_hide_the_secret(postgres_url, closed_port):
-    """If the application's SQLAlchemy engine cannot connect, the password is in no local variable
-    of alkstore's error.
+    """An application gives alkstore a SQLAlchemy engine or session whose URL contains a password,
+    and whose server is down. alkstore raises `DatabaseError`. The password is in neither the
+    error's message nor the local variables of its traceback.
     """
     down = f"://me:{MARK}@127.0.0.1:{closed_port}/shop"
     engine = create_async_engine(f"postgresql+asyncpg{down}")
@@ -235,7 +239,9 @@ async def test_errors_of_the_applications_engine_hide_the_secret(postgres_url, c
 
 
 async def test_errors_of_a_workflow_transaction_hide_the_secret(postgres_url, closed_port, caplog):
-    """The password is not in the logged error of a `job.transaction` that cannot connect."""
+    """A job calls `current_job().transaction` with a SQLAlchemy engine whose URL contains a
+    password, and whose server is down. The worker logs the connection error without that password.
+    """
     engine = create_engine(f"postgresql+psycopg://me:{MARK}@127.0.0.1:{closed_port}/shop")
     async with PostgresStore(postgres_url) as store:
         app = App(store)
@@ -251,9 +257,10 @@ async def test_errors_of_a_workflow_transaction_hide_the_secret(postgres_url, cl
     check(reports)
 
 
-async def test_a_failure_to_listen(postgres_url, closed_port):
-    """If `listen` cannot connect, the error names `listen_url` and its address, without the
-    password.
+async def test_listen_connection_error_hides_the_password(postgres_url, closed_port):
+    """A Postgres store's `listen_url`, its separate URL for notifications, contains a password and
+    names a server that is down. `store.listen` raises an error that mentions `listen_url` and the
+    server's port, but not the password.
     """
     opts = PostgresOpts(listen_url=f"postgresql://me:{MARK}@127.0.0.1:{closed_port}/shop")
     async with PostgresStore(postgres_url, opts=opts) as store:
@@ -263,8 +270,9 @@ async def test_a_failure_to_listen(postgres_url, closed_port):
 
 
 def test_commands_hide_the_secret(postgres_url, tmp_path):
-    """The password is not in the output of commands, or in the debug log of a supervisor and its
-    worker.
+    """`ALKSTORE_URL` holds a working Postgres URL that contains a password. Commands such as
+    `status` and `doctor` do not print that password, and neither does `alkstore worker` with debug
+    logging.
     """
     env = {"ALKSTORE_URL": with_secrets(postgres_url)}
     for command in ("status", "doctor", "workers", "tasks", "locks", "search"):
@@ -280,7 +288,10 @@ def test_commands_hide_the_secret(postgres_url, tmp_path):
 
 
 def test_django_hides_the_secret(postgres_url, closed_port, tmp_path):
-    """The password is not in a Django worker's log, an error mail or the debug page."""
+    """A Django project's `ALKSTORE` setting contains a password, and one of its databases is
+    unreachable. Django's error mail and debug page show the settings and local variables, but not
+    that password. A worker's log does not contain it either.
+    """
     url = with_secrets(postgres_url)
     parts, options = urlsplit(url), {"listen_url": url, "sslpassword": MARK}
     main = {"ENGINE": "django.db.backends.postgresql", "NAME": parts.path[1:], "PORT": parts.port}

@@ -24,9 +24,9 @@ MINUTE = timedelta(minutes=1)
 
 
 def test_timedelta_and_datetime_options_convert_to_seconds():
-    """Options accept a `timedelta` or `datetime` and convert it to seconds. Values that are stored,
-    such as `delay` and `run_at`, are rounded up, while `busy_timeout` keeps its fraction of a
-    second.
+    """Time options accept a `timedelta` or `datetime`, and convert it to seconds. A job's `delay`
+    and `run_at` are rounded up to whole seconds, while SQLite's `busy_timeout` keeps its fraction
+    of a second.
     """
     assert EnqueueOpts(delay=timedelta.resolution, expires=MINUTE) == EnqueueOpts(
         delay=1, expires=60
@@ -63,7 +63,9 @@ def test_sync_store_calls_accept_timedelta_and_datetime(path, clock):
 
 
 async def test_workers_take_timedelta(sqlite_store):
-    """A worker and a consumer run and stop with `timedelta` options."""
+    """A queue's `Worker` and a stream's `Consumer` are given durations, such as `grace`, as
+    `timedelta` objects instead of seconds. Each handles a message and then stops when asked.
+    """
     seen, stop = asyncio.Queue(), StopToken()
 
     async def handle(number: int):
@@ -104,8 +106,9 @@ async def test_invalid_arguments_raise_invalid_argument(sqlite_store, call):
 
 
 async def test_an_oversized_payload_is_rejected_before_sending(sqlite_store, monkeypatch):
-    """Every call that stores a payload rejects one over the byte limit, and the surrounding
-    transaction stays usable.
+    """A payload is larger than `MAX_PAYLOAD_BYTES`. Enqueuing, publishing or scheduling it raises
+    an `InvalidArgument` that gives the size and the limit. A transaction in which such a call
+    failed can still enqueue a smaller payload and commit.
     """
     monkeypatch.setattr(payload, "MAX_PAYLOAD_BYTES", 10)
     big = "ééééx"
@@ -129,9 +132,9 @@ async def test_an_oversized_payload_is_rejected_before_sending(sqlite_store, mon
 
 
 def test_transaction_accepts_a_queue_object_and_a_none_key(path):
-    """In a transaction, `get_job_tx` accepts a `Queue` object in place of a queue name, but rejects
-    one from another store. `publish_with_key_tx` with the key `None` publishes an event without a
-    key.
+    """A transaction's `get_job_tx` accepts a `Queue` object in place of a queue name, unless that
+    object belongs to another store. The transaction's `publish_with_key_tx` accepts `None` as the
+    key, and then publishes an event that has no key.
     """
     with SyncStore(SqliteStore(path)) as store, store.transaction() as tx:
         queue = store.queue("q")

@@ -29,16 +29,18 @@ def violations(**writes):
     ],
 )
 def test_a_new_kind_of_record_under_a_known_prefix_is_reported(listed, unlisted):
-    """The simulation tests check record keys against a list of known key patterns. Given a listed
-    key and an unlisted one with the same prefix, that check reports only the unlisted one.
+    """The simulation tests check that the key of each record that alkstore stores matches a list of
+    known patterns. That check is given two keys with the same prefix, of which only one matches a
+    pattern. It reports only the key that matches none.
     """
     (text,) = violations(records=[record(listed, None), record(unlisted, None)])
     assert f" {unlisted} " in text
 
 
 def test_a_new_header_is_reported():
-    """The simulation tests check that each internal header of a job is listed in `stored_names.py`.
-    For a job with `alkstore-ref` and the unknown `alkstore-new`, the check reports only the latter.
+    """The simulation tests check that each of alkstore's own job headers is listed in
+    `stored_names.py`. A job has the listed header `alkstore-ref` and the unlisted header
+    `alkstore-new`. The check reports only `alkstore-new`.
     """
     options = EnqueueOpts(headers={"alkstore-ref": REF, "alkstore-new": "1"})
     job = FollowUp("queue", b"{}", OptionResolver(QueueOpts()).resolve(options))

@@ -37,7 +37,9 @@ class TestOnSqlite:
         engine.dispose()
 
     def test_enqueue_claim_and_acknowledge(self, store):
-        """A script can enqueue a job, claim it and acknowledge it once, which deletes it."""
+        """Synchronous code enqueues a job through a `SyncStore`, claims it and calls `ack`. The job
+        is deleted, and a second `ack` returns false.
+        """
         queue = store.queue("mails")
         queue.enqueue({"to": "ada"})
         handle = queue.claim_one("w")
@@ -65,8 +67,9 @@ class TestOnSqlite:
         assert list(range(60)) == sorted(j.payload_as(int) for j in store.queue("q").jobs())
 
     def test_rows_commit_with_the_sync_transaction(self, store, engine):
-        """A row written through `tx.call` and a job commit together, or roll back together on an
-        error.
+        """Inside `SyncStore.transaction`, a caller inserts an application row with `tx.call` and
+        enqueues a job. Both are stored if the block ends normally, and neither is stored if the
+        block raises.
         """
         insert = text("INSERT INTO orders VALUES (:item)")
 
@@ -86,8 +89,9 @@ class TestOnSqlite:
         assert ["tea"] == [job.payload_as(str) for job in store.queue("mails").jobs()]
 
     def test_a_sqlalchemy_session_is_joined(self, store, engine):
-        """A job enqueued through a joined `Session` commits or rolls back with it, and the commit
-        wakes a receiver.
+        """A job is enqueued in a SQLAlchemy session's transaction, through
+        `SyncStore.join(session)`. If the session commits, the job is stored and a listener on its
+        queue is woken. If the session rolls back, no job is stored.
         """
         with store.queue("mails").wakes() as wakes:
             with Session(engine) as session, session.begin():
@@ -102,15 +106,17 @@ class TestOnSqlite:
         assert 1 == store.queue("mails").stats().ready
 
     def test_a_write_outside_the_threads_own_transaction_fails_at_once(self, store):
-        """While a thread holds a transaction, its write outside it raises `DatabaseError` instead
-        of waiting for the busy timeout.
+        """A thread has a SQLite transaction open, and enqueues a job without using that
+        transaction. The enqueue would wait for the thread's own write lock, so it raises
+        `DatabaseError` at once.
         """
         with store.transaction(), pytest.raises(DatabaseError, match="this thread holds"):
             store.queue("q").enqueue(1)
 
     def test_an_interrupted_transaction_releases_the_file(self, path, store):
-        """A `KeyboardInterrupt` at the start of a transaction's `__exit__` rolls it back and frees
-        the write lock.
+        """A `KeyboardInterrupt` arrives just as a `with store.transaction()` block on SQLite starts
+        to exit. The transaction is rolled back and its write lock is freed, so this store and
+        another one can both write to the file afterwards.
         """
         tx = None
 
@@ -143,7 +149,9 @@ class TestOnSqlite:
         assert ["q"] == [queue.name for queue in store.call(overview, store.wrapped).queues]
 
     def test_an_event_from_another_store_wakes_a_subscription(self, path, store):
-        """An event that another store publishes to the same file ends a blocking `recv`."""
+        """Two stores are open on one SQLite file. A stream subscriber on the first store blocks in
+        `recv`, and the second store publishes an event to that stream. `recv` returns the event.
+        """
         with SyncStore(SqliteStore(path)) as other, store.stream("s").subscribe("me") as events:
             threading.Timer(0.05, other.stream("s").publish, ("tea",)).start()
             assert "tea" == events.recv(timeout=10).payload_as(str)
@@ -163,8 +171,8 @@ class TestOnSqlite:
     async def test_a_forked_child_is_refused_and_the_parent_works_on(
         self, path, spawn_script, integrity
     ):
-        """If a process forks with the store open, the child's calls fail with an explanation and
-        the parent's still work.
+        """A process opens a `SyncStore` and then forks. Using that store in the child raises an
+        error which says that it was opened before the fork. The parent can go on using the store.
         """
         child = spawn_script("sync_forker.py", path)
         refusal = await child.expect("child")
@@ -175,8 +183,8 @@ class TestOnSqlite:
         assert "ok" == integrity()
 
     async def test_a_store_opened_after_the_fork_works(self, path, spawn_script, integrity):
-        """If a server forks first and opens a store in each child, all the processes can write to
-        the file.
+        """A process forks three children, and each opens its own `SyncStore` after the fork. The
+        parent and all three children can write to the same SQLite file without corrupting it.
         """
         child = spawn_script("sync_forker.py", path, "late")
 
@@ -186,8 +194,9 @@ class TestOnSqlite:
         assert "ok" == integrity()
 
     def test_enqueue_tx_accepts_a_queue_handle(self, store, engine):
-        """In a joined session, `enqueue_tx` and `enqueue_many_tx` accept a blocking or async queue
-        handle and use its options.
+        """In a transaction, `enqueue_tx` and `enqueue_many_tx` are given a synchronous or async
+        queue object instead of a queue name. The new jobs get the visibility timeout that was set
+        on that object.
         """
         queue = store.queue("q", QueueOpts(visibility_timeout_s=7))
         with Session(engine) as session:
@@ -209,7 +218,9 @@ class TestOnPostgres:
             yield store
 
     def test_enqueue_claim_and_acknowledge(self, store):
-        """An enqueue wakes a waiting thread, which claims and acknowledges the job."""
+        """A thread waits for a wake on an empty queue of a `SyncStore` on Postgres. When another
+        thread enqueues a job, the waiting thread claims and acknowledges it.
+        """
         queue = store.queue("mails")
         done = []
 
@@ -231,8 +242,9 @@ class TestOnPostgres:
         assert [] == store.queues()
 
     def test_a_sqlalchemy_session_is_joined(self, postgres_url, store):
-        """A job and a notification sent through a joined psycopg `Session` arrive
-        when it commits.
+        """A job and a notification are sent in a SQLAlchemy session's Postgres transaction, through
+        `SyncStore.join(session)`. After the session commits, the job is ready and a listener
+        receives the notification.
         """
         engine = create_engine(postgres_url.replace("postgresql://", "postgresql+psycopg://", 1))
         with store.listen("c") as wakes:
@@ -245,8 +257,9 @@ class TestOnPostgres:
         assert 1 == store.queue("mails").stats().ready
 
     def test_rows_commit_with_the_sync_transaction(self, store):
-        """An error in a transaction rolls back both its SQL and its job, and the next transaction
-        works.
+        """A `SyncStore.transaction` block on Postgres creates a table, enqueues a job and then
+        raises. Both writes are rolled back, so a second transaction can create the same table, and
+        only its job is stored.
         """
         create = text("CREATE TABLE orders (item TEXT)")
 

@@ -186,9 +186,9 @@ class _Receipt:
 @settings(max_examples=200, deadline=None, database=None)
 @given(TYPED, st.data())
 def test_supported_types_survive_a_round_trip(typed, data):
-    """For randomly generated types and values, a task that returns its argument receives a value
-    equal to the enqueued one, and so does the caller who reads the result. Nested types are kept
-    too.
+    """A task returns its argument, and is run with randomly generated annotations and matching
+    values. The task receives a value that equals the enqueued one and has the same types, also in
+    nested items. The job's result equals that value too.
     """
     value, received = data.draw(typed[1]), []
 
@@ -224,15 +224,17 @@ def spy(function):
     ],
 )
 def test_an_omitted_argument_stays_omitted(function, args, kwargs):
-    """A decorator's wrapper receives only the arguments that the caller passed; the worker does not
-    fill in the function's defaults.
+    """A decorated task has optional parameters, and is enqueued without some of them. When the job
+    runs, the decorator's wrapper receives only the arguments that were enqueued. The worker does
+    not add the defaults of the others.
     """
     assert run_as_job(spy(function), *args, **kwargs) == [args, kwargs]
 
 
 def test_a_gap_before_a_positional_argument_gets_its_default():
-    """`App.send` gives a task's second positional parameter, or its `*args`, but omits the
-    parameters before that. The function gets the defaults for the omitted ones.
+    """A task has positional parameters with defaults, followed by `*args`. `App.send` supplies only
+    the second parameter, or only the `*args` values. The function receives those values in the
+    right positions, and defaults for the other parameters.
     """
     app = App("mem:")
     app.task(lambda first=1, second=2, /, third=3, *more: [first, second, third, *more], name="t")
@@ -284,8 +286,9 @@ class Open:
     ],
 )
 def test_a_value_that_would_change_is_rejected(annotation, value, message):
-    """If a task would receive a different value than the caller passed, such as the key 7 for the
-    key "7", `bind` raises a `TypeError` that names the argument.
+    """An argument would not survive being stored as JSON and decoded by its annotation. For
+    example, the key "7" in a `dict[int, int]` would come back as 7. `Task.bind` raises a
+    `TypeError` that names the argument.
     """
 
     def take(value): ...
@@ -307,8 +310,9 @@ def test_a_generic_model_needs_no_parameters():
 
 
 def test_a_validator_does_not_see_an_unset_default():
-    """A pydantic model can leave out an optional field whose validator would
-    fail on the default `None`.
+    """A pydantic model has an optional field whose validator would fail on the default, `None`. An
+    instance that does not set this field is passed to a task. The job runs without a validation
+    error, and the field is still unset.
     """
 
     class Contact(pydantic.BaseModel):
@@ -322,7 +326,9 @@ def test_a_validator_does_not_see_an_unset_default():
 
 
 def test_signal_keeps_its_integer_keys():
-    """`wait_for` with the type `Counter[int]` restores the integer keys of the signal's value."""
+    """A workflow waits for a signal of type `Counter[int]`, and is sent `Counter({7: 2})`. Although
+    JSON stores keys as strings, the workflow receives the key as the integer 7.
+    """
     app = App("mem:")
 
     @app.task(name="t")

@@ -42,8 +42,9 @@ class TestCancelling(WithProbes):
                 assert not await ref.cancel()
 
     async def test_cancelled_job_does_not_run_after_a_release_or_retry(self, app, store):
-        """A claimed job is cancelled, but its worker does not notice and releases or retries it.
-        The next worker marks the job as cancelled without running it.
+        """Two jobs are cancelled while a worker has claimed them. That worker does not notice, and
+        releases one job and schedules a retry of the other. A second worker marks both jobs as
+        cancelled without running them.
         """
         ran = []
         task = app.task(lambda: ran.append(1), name="t")
@@ -60,8 +61,9 @@ class TestCancelling(WithProbes):
     async def test_nothing_starts_before_cancellations_are_read(
         self, app, store, session, monkeypatch
     ):
-        """A new worker does not run a job that was cancelled and then released, even if its first
-        read of the cancellations is slow.
+        """A claimed job is cancelled, and is then released back to its queue. A new worker starts,
+        and its query for cancellation requests is slow. The worker still marks the job as cancelled
+        without running it.
         """
         ran, scan = [], session.scan_previews
         ref = await app.task(lambda: ran.append(1), name="t").enqueue()

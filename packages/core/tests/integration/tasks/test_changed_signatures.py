@@ -67,8 +67,9 @@ class TestDeploys(OnEveryEngine):
             assert await until(lambda: got) == [7]
 
     async def test_new_parameter_before_varargs_gets_its_default(self, app, store):
-        """If a deploy adds a parameter before `*args`, an older job gets its default, and its
-        stored values still go to `*args`.
+        """A job is enqueued with the values 2 and 3 for a task that takes only `*args`. A deploy
+        then adds a first parameter with a default. When the job runs, the new parameter gets its
+        default, and `*args` still gets 2 and 3.
         """
 
         def old(*extra: int) -> list[int]: ...

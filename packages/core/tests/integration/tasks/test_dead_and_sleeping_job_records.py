@@ -41,8 +41,9 @@ class TestRecords(OnEveryEngine):
 
     @pytest.mark.parametrize("end", ["finish", "cancel", "purge", "redrive"])
     async def test_records_are_unchanged_until_their_job_is_deleted(self, store, clock, end):
-        """The records that are stored for a dead or sleeping workflow, such as its checkpoints, are
-        not rewritten by 20 days of pruning. They are deleted after the job finishes or is removed.
+        """A workflow has saved checkpoints, and is now dead or sleeping. Pruning, which deletes
+        expired records, leaves the checkpoints unchanged even 20 days later. It deletes them only
+        after the job has finished, been cancelled or been purged.
         """
         app, order = declare(store, [])
         ref = await order.enqueue(end in {"purge", "redrive"})
@@ -65,8 +66,9 @@ class TestRecords(OnEveryEngine):
         assert await owned(store) == []
 
     async def test_copied_records_are_deleted_with_their_job(self, store, clock, tmp_path):
-        """After `copy_store`, a sleeping job's records survive pruning in the target until the job
-        is cancelled there.
+        """A sleeping workflow and its saved checkpoints are copied to a second database with
+        `copy_store`. Pruning old records in the second database keeps those checkpoints. Once the
+        copied job is cancelled, pruning deletes them.
         """
         app, order = declare(store, [])
         ref = await order.enqueue(False)
@@ -84,9 +86,9 @@ class TestRecords(OnEveryEngine):
 class TestDeaths(OnEveryEngine):
     """How a store remembers that a dead job has been reported."""
 
-    async def test_a_reported_death_is_not_read_again(self, store):
-        """After the `on_dead` task has run for a dead job, the query for dead jobs that still need
-        an alert (`list_unreported`) no longer returns that job.
+    async def test_dead_job_is_not_listed_again_after_on_dead_has_run(self, store):
+        """`list_unreported` is the query for dead jobs whose `on_dead` task has yet to be enqueued.
+        A job dies, and `drain` runs its `on_dead` task. The query then no longer returns that job.
         """
         app, order = declare(store, alerts := [])
         await order.enqueue(True)
@@ -95,8 +97,9 @@ class TestDeaths(OnEveryEngine):
         assert await Records(store).reader().list_unreported(["order"], 0, 9) == []
 
     async def test_dead_job_is_reported_once_across_a_copy(self, store, clock, tmp_path):
-        """After `copy_store`, the target runs `on_dead` only for the dead jobs that the source had
-        not reported, however old they are.
+        """A store has two dead jobs, and the `on_dead` task has run for only one of them. A day
+        later, `copy_store` copies the store to a second database. `drain` on the second database
+        runs `on_dead` only for the job that has not had it yet.
         """
         app, order = declare(store, alerts := [])
         await order.enqueue(False)
@@ -111,8 +114,8 @@ class TestDeaths(OnEveryEngine):
         assert alerts == [reported.id, unreported.id]
 
     async def test_dead_job_is_reported_after_the_clock_is_set_back(self, url, tmp_path):
-        """A check for dead jobs that ran while the clock was ahead does not hide jobs that die
-        after the correction.
+        """`drain` looks for dead jobs while the clock is wrongly set years ahead. The clock is then
+        corrected, and a job dies. The next `drain` still runs the `on_dead` task for that job.
         """
         url, alerts = url.replace("mem:", f"sqlite:///{tmp_path}/a.db"), []
         async with open_store(url, clock=ManualClock(2_000_000_000)) as store:
@@ -125,8 +128,9 @@ class TestDeaths(OnEveryEngine):
         assert alerts == [ref.id]
 
     async def test_older_schema_reads_only_recent_dead_jobs(self, store, clock, monkeypatch):
-        """An older schema cannot mark a dead job as reported. Three jobs that die a day apart still
-        trigger `on_dead` once each, and a later check no longer reads them.
+        """A database has an older schema, whose job rows cannot record that `on_dead` has run.
+        Three jobs die a day apart, and `on_dead` still runs once for each. A day after the last
+        death, the query for unreported dead jobs returns none of them.
         """
         session, read = Records(store).reader(), []
         monkeypatch.setattr(session, "schema_revision", 2)

@@ -59,8 +59,9 @@ class TestLog(OnEveryEngine):
     async def test_failing_log_handler_is_not_taken_for_a_failed_commit(
         self, app, store, caplog, monkeypatch
     ):
-        """A logging handler raises while the worker logs that a job has died. The worker logs one
-        `dead_unreported` event, and does not claim that saving the job's outcome failed.
+        """A worker has stored a job as dead, and a logging handler raises while the worker logs
+        that death. The worker then logs one `alkstore.job.dead_unreported` event. It does not log a
+        false "cannot save" error for the job.
         """
         handler = logging.Handler(logging.ERROR)  # Its `emit` is not implemented.
         monkeypatch.setattr(logging.getLogger("alkstore_core"), "handlers", [handler])
@@ -77,8 +78,8 @@ class TestLog(OnEveryEngine):
         assert "cannot save" not in caplog.text
 
     async def test_sentry_gets_one_event_for_a_dead_job(self, app, store):
-        """A job that fails twice and dies sends one Sentry event, with the exception, the task and
-        the job's id. The retried failure sends none.
+        """Sentry's logging integration is on, and a job fails both of its two attempts. Sentry
+        receives one event in total, which holds the job's exception, its task's name and its id.
         """
         events = []
 
@@ -107,8 +108,9 @@ class TestLog(OnEveryEngine):
 
     @pytest.mark.parametrize("kind", ["queue", "outbox"])
     async def test_dead_handler_jobs_are_logged_once(self, app, store, clock, caplog, kind):
-        """A dead job of a queue or outbox handler is logged once, whether its handler failed or its
-        last claim expired.
+        """A plain queue or an outbox has two dead jobs. One died because its handler raised, and
+        the other because its claim expired on its last attempt. Each death is logged exactly once,
+        even after repeated checks for dead jobs.
         """
 
         def handler(_):
@@ -153,8 +155,9 @@ class TestLog(OnEveryEngine):
     async def test_dead_job_is_reported_once_after_a_lost_commit_reply(
         self, app, alerts, caplog, monkeypatch
     ):
-        """If the connection is lost after a failure was committed, the worker resends the outcome
-        but logs and alerts only once.
+        """A worker commits a job as dead, but loses its connection before the database replies, and
+        so tries the commit again. The death is logged only once, and the `on_dead` task runs only
+        once.
         """
         commit = completer.commit
 
@@ -200,9 +203,9 @@ class TestOnDead(OnEveryEngine):
     async def test_jobs_that_die_outside_a_worker_are_reported_once(
         self, app, store, clock, alerts, caplog
     ):
-        """Four jobs die without a current worker seeing them fail: through a crash, a lost claim,
-        their `expires` time, or a worker of an older release. Three concurrent checks for dead jobs
-        log each one once, and run `on_dead` once for each.
+        """Four jobs become dead without a worker logging it, for example because their process
+        crashed or they expired before starting. Three checks for dead jobs then run concurrently.
+        In total, each job is logged once and triggers the `on_dead` task once.
         """
 
         @app.task(name="t", max_attempts=1)
@@ -267,8 +270,9 @@ class TestOnDead(OnEveryEngine):
     async def test_failed_report_is_repeated_by_the_next_check(
         self, app, store, alerts, monkeypatch
     ):
-        """If enqueuing the `on_dead` job fails, the dead job is not marked as reported, and the
-        next check delivers the alert.
+        """Workers regularly check for dead jobs, and enqueue the `on_dead` task for each. One such
+        check fails while it enqueues that task. The next check finds the same dead job again, and
+        `on_dead` runs exactly once.
         """
 
         @app.task(name="t", keep_result=60)
@@ -283,9 +287,10 @@ class TestOnDead(OnEveryEngine):
         await drain(app)
         assert len(alerts) == 1
 
-    async def test_alerts_do_not_loop(self, app, alerts):
-        """A task's `on_dead` overrides the App's, and an `on_dead` job that
-        dies enqueues no further alert.
+    async def test_on_dead_tasks_do_not_trigger_each_other_forever(self, app, alerts):
+        """Two tasks always fail, and each names the other as its `on_dead`. A job of one task dies,
+        so the other task runs as its `on_dead` job and dies too. That second death enqueues nothing
+        more, not even the App's own `on_dead` task.
         """
         headers = []
 
@@ -304,8 +309,9 @@ class TestOnDead(OnEveryEngine):
         assert (alerts, headers) == ([], [{"tenant": "7"}])
 
     async def test_on_dead_receives_large_or_malformed_arguments(self, app, store, alerts):
-        """`DeadJob.arguments` holds a 1 MiB argument in full, and is empty if
-        the payload is not a JSON object.
+        """Two jobs die: one has a 1 MiB argument, and the other has a malformed payload that is a
+        JSON list. The `on_dead` task receives the first job's argument in full, and an empty
+        `DeadJob.arguments` for the second job.
         """
 
         @app.task(name="t")
@@ -353,9 +359,9 @@ def test_drain_runs_on_dead_inside_a_joined_transaction(tmp_path):
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
 async def test_a_bad_on_dead_is_rejected(store):
-    """An `on_dead` that is not a task with one parameter is rejected when it is passed to `App` or
-    `App.task`. An unknown task name, or a parameter that is not a `DeadJob`, is rejected when a
-    worker starts.
+    """The `on_dead` option must be a task that takes one `DeadJob`. Passing an ordinary function or
+    a task with two parameters raises `TypeError` at once. An unknown task name or a wrongly
+    annotated parameter raises when a worker is set up.
     """
     app = App(store, on_dead="missing")
 

@@ -266,8 +266,9 @@ class TestShapes(OnEveryEngine):
     """Decorated functions and other callables in a worker."""
 
     async def test_every_callable_runs(self, app):
-        """For each kind of decorator, partial and callable object, the worker makes the call that
-        was enqueued, with the annotated types.
+        """Tasks are declared from many kinds of callable, such as decorated functions, partials and
+        callable objects. A worker runs one job of each, and every job returns the result that is
+        expected for its arguments.
         """
         refs, wanted = {}, {}
         for name, (function, args, kwargs, result) in shapes().items():
@@ -336,15 +337,17 @@ async def stored(function, *args, **kwargs):
     ],
 )
 async def test_payload_records_positions_only_if_needed(function, payload):
-    """The payload of a decorated task stores the arguments by name. Only if the decorator adds
-    arguments of its own does the payload also record, under `*`, which were passed by position.
+    """A decorated task is enqueued with a positional argument, which the job's payload stores by
+    name. If the decorator supplies another of the function's arguments, the payload also records
+    under the key `*` that the argument was passed by position. Otherwise that key is absent.
     """
     assert await stored(function, DAY) == payload
 
 
-async def test_a_wrapper_without_wraps_keeps_its_format():
-    """A wrapper without `functools.wraps` has its call stored as `args` and
-    `kwargs`, as in release 0.2.
+async def test_wrapper_without_wraps_stores_args_and_kwargs():
+    """A task's decorator does not use `functools.wraps`, so only the signature `(*args, **kwargs)`
+    is visible. A job's payload stores the call's arguments under the keys `args` and `kwargs`, as
+    release 0.2 did.
     """
     assert await stored(without_wraps(counted), 1, number=2) == {
         "args": [1],
@@ -368,8 +371,9 @@ async def test_wrong_call_of_a_decorated_task_fails_at_enqueue(function):
 
 
 async def test_closure_is_checked_against_its_own_signature():
-    """A task takes only `*args`, and is a closure over a function that has a required parameter. It
-    is not mistaken for that function's wrapper, so it can be enqueued without arguments.
+    """A task is a closure that takes only `*args`, and calls a helper function that has a required
+    parameter. The task can be enqueued without arguments, because alkstore checks the call against
+    the closure's signature and not the helper's.
     """
     helper = plain
 
@@ -390,8 +394,9 @@ def test_a_periodic_task_may_get_its_arguments_from_a_decorator():
 
 
 def test_callables_are_named_after_their_function_or_class():
-    """A partial or wrapper gets its function's name and a callable object its class's. A string or
-    a class is rejected as a task.
+    """`App.task` is called without a name. A `functools.partial` or a wrapper is named after the
+    function inside it, and a callable object is named after its class. Passing a string or a class
+    itself raises `TypeError`.
     """
     app = App("mem:")
     assert app.task(functools.partial(first, Session())).name == f"{__name__}.first"

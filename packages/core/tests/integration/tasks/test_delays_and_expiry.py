@@ -38,8 +38,9 @@ def check(job, before, delay, expires):
 
 @pytest.mark.parametrize("clock", [None, SystemClock()], ids=["own clock", "SystemClock"])
 async def test_rounding_never_shortens_a_delay_or_extends_an_expiry(store):
-    """With the real clock, `enqueue` stores a `run_at` no earlier and an expiry no later than
-    requested, with or without a transaction.
+    """Job times are stored in whole seconds. A task is enqueued on the real clock with `delay` and
+    `expires`, both inside and outside a transaction. After rounding, the job is due no earlier and
+    expires no later than requested.
     """
     task = task_on(store)
     for block in (contextlib.nullcontext, store.transaction):
@@ -51,9 +52,9 @@ async def test_rounding_never_shortens_a_delay_or_extends_an_expiry(store):
 
 
 def test_enqueue_sync_rounds_times_like_enqueue(url):
-    """A task's `enqueue_sync` rounds times so that the job starts no earlier and expires no later
-    than requested. A plain queue instead adds `delay` and `expires` to the job's whole-second
-    `created_at`.
+    """Job times are stored in whole seconds. A task is enqueued with `enqueue_sync`, `delay=1` and
+    `expires=10.5`. As with `enqueue`, the stored job is due no earlier and expires no later than
+    requested.
     """
     with SyncStore(open_store(url)) as store:
         task, queue = task_on(store), store.queue("t")
@@ -69,8 +70,9 @@ def test_enqueue_sync_rounds_times_like_enqueue(url):
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.slow_on("asyncpg|psycopg|postgres")
 async def test_joined_transactions_round_times_like_enqueue(kind, request, monkeypatch):
-    """On each kind of application connection, `enqueue` never shortens a delay
-    or extends an expiry.
+    """A task is enqueued with `delay=1` and `expires=10.5` in an application's own transaction, for
+    each supported database library. Although job times are rounded to whole seconds, the job is due
+    no earlier and expires no later than requested.
     """
     monkeypatch.setenv("DJANGO_ALLOW_ASYNC_UNSAFE", "1")
     url = url_for(next((name for name in ("mem", "sqlite") if name in kind), "postgres"), request)
@@ -118,8 +120,9 @@ async def test_manual_clock_needs_exactly_the_delay(store, clock):
 async def test_run_at_rounds_up_and_expiry_rounds_down(
     monkeypatch, fraction, options, run_at, expires_at
 ):
-    """For a job that is enqueued partway through a second, `run_at` is rounded up and the expiry
-    down to whole seconds, unless that would make the job expire before it can start.
+    """A job is enqueued partway through a second. A future start time is rounded up to a whole
+    second, and an expiry is rounded down. If rounding would leave the job no time to start, it
+    expires one second after its start time instead.
     """
     monkeypatch.setattr(time, "time", lambda: SECOND + fraction)
     async with MemStore() as store:

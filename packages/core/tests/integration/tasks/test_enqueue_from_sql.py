@@ -80,8 +80,9 @@ def comparable(job, **cleared):
 
 
 async def test_invalid_rows_fail_the_statement(client, store):
-    """An invalid row fails the INSERT with a message that names the column and
-    the rule, and no job is stored.
+    """Jobs can be enqueued with an SQL INSERT into the view `__alkstore_enqueue`. If a row is
+    invalid, for example with an empty task name, the INSERT fails with a message that states the
+    broken rule. No job is stored, even for a valid row of the same statement.
     """
     for columns, message in REJECTED:
         with pytest.raises((sqlite3.IntegrityError, psycopg.DataError), match=message):
@@ -92,8 +93,9 @@ async def test_invalid_rows_fail_the_statement(client, store):
 
 
 async def test_values_at_the_limits_run(client, store):
-    """A row with the longest task name and the largest arguments and headers that the view accepts
-    runs with its values intact.
+    """A job is enqueued with an SQL INSERT. Its task name, arguments and headers each have the
+    largest size that is allowed. The job runs, and receives its argument and its header at their
+    full length.
     """
     app, name, ran = App(store), "é" * 127 + "x", []
 
@@ -126,8 +128,9 @@ async def test_the_simulator_stores_the_same_rows(client, store):
 
 
 async def test_multi_row_insert_creates_one_job_per_row(client, store):
-    """Each row gets its own headers and ref, job ids follow the order of the rows, and a rollback
-    stores nothing.
+    """One SQL INSERT into the view `__alkstore_enqueue` has three rows. It creates three jobs in
+    the order of the rows, each with its own headers and ref. If the INSERT is rolled back, it
+    creates none.
     """
     for end in "ROLLBACK", "COMMIT":
         client.execute("BEGIN")
@@ -146,8 +149,8 @@ async def test_multi_row_insert_creates_one_job_per_row(client, store):
 
 
 async def test_row_without_a_priority_gets_its_tasks_priority(client, store):
-    """Once a worker has declared a task, an inserted row is stored with that task's priority unless
-    the row gives one.
+    """A worker has saved its tasks' priorities in the database. A job that is then enqueued with an
+    SQL INSERT gets its task's priority, unless the inserted row gives a priority of its own.
     """
     app, priorities = App(store), {"shop.t_1-~": None, "a:b/c d%\t": -(2**63), "é😀Z": 7}
     for name, priority in priorities.items():
@@ -162,8 +165,9 @@ async def test_row_without_a_priority_gets_its_tasks_priority(client, store):
 
 
 async def test_run_at_is_never_early(client):
-    """A future `run_at` is rounded up to a whole second, and a job with a past
-    `run_at` is ready at once.
+    """Jobs are enqueued with an SQL INSERT that gives a `run_at`. A future time with a fraction of
+    a second is rounded up, so that the job cannot start early. A time in the past makes the job
+    ready at once.
     """
     for text in "2100-01-01T01:00:00+01:00", "2100-01-01 00:00:00.25Z", "2001-09-09 01:46:40.5Z":
         insert(client, run_at=text)
@@ -172,8 +176,9 @@ async def test_run_at_is_never_early(client):
 
 
 async def test_run_at_accepts_the_command_lines_date_formats(client):
-    """The view reads the same date formats as the command line on both
-    databases, and rejects impossible dates.
+    """An SQL INSERT that enqueues a job gives `run_at` as text, in the date formats that the
+    `alkstore` command accepts. SQLite and Postgres both store the time that the text means. A date
+    that does not exist fails the INSERT.
     """
     is_sqlite = isinstance(client, sqlite3.Connection)
     # Postgres does not read Unix seconds, and guesses where SQLite rejects an ambiguous time.
@@ -229,9 +234,9 @@ async def test_inserted_job_equals_one_from_alkstore_enqueue(client, store, url)
 
 
 async def test_unusual_json_blocks_nothing(client, store, clock):
-    """Rows with unusual JSON arguments are inserted with SQL, such as a missing argument, a
-    5,000-digit number or deep nesting. Every job either runs or ends up dead, and none blocks the
-    rest.
+    """Jobs are enqueued with SQL, and their JSON arguments are unusual: for example, one has a
+    5,000-digit number and another is nested 900 levels deep. None of them blocks the worker. An
+    hour later, every job has either run or become dead.
     """
     app, ran = App(store, keep_finished="1d"), []
 
@@ -258,8 +263,8 @@ async def test_unusual_json_blocks_nothing(client, store, clock):
 
 @pytest.mark.parametrize("clock", [None])
 async def test_search_finds_indented_json(client, store):
-    """`Fleet.search` finds an inserted job by an argument even if its JSON has
-    whitespace between the tokens.
+    """A job is enqueued with SQL, and its JSON arguments have tabs and line breaks between the
+    tokens. `Fleet.search` still finds the job by the value of an argument.
     """
     insert(client, arguments='{"n" :\t1\r\n}')
     assert 1 == len(await Fleet(store).search(arguments={"n": 1}))
@@ -268,8 +273,9 @@ async def test_search_finds_indented_json(client, store):
 @pytest.mark.slow
 @pytest.mark.parametrize("clock", [None])
 async def test_an_idle_worker_finds_the_job(client, store):
-    """An idle worker runs an inserted job without a notification, also if the
-    job is due only a second later.
+    """Jobs are enqueued with an SQL INSERT while a worker is idle, and the caller does nothing to
+    wake the worker. The worker runs every job, including one whose `run_at` is a second in the
+    future.
     """
     app, ran = App(store), asyncio.Queue()
 
@@ -287,9 +293,10 @@ async def test_an_idle_worker_finds_the_job(client, store):
             await ran.get()
 
 
-async def test_assert_enqueued_in_the_tasks_queue(store, client):
-    """A job is inserted with SQL and names no queue. `assert_enqueued` finds it in the named queue
-    that its task declares, and not in another one.
+async def test_assert_enqueued_finds_an_sql_job_in_its_tasks_queue(store, client):
+    """A task is declared with `queue="urgent"`, and a job for it is enqueued with an SQL INSERT
+    that names no queue. The test helper `assert_enqueued` finds that job in "urgent", and not in
+    another named queue.
     """
     task = App(store, queues=["other"]).task(lambda: None, name="t", queue="urgent")
     insert(client)

@@ -170,8 +170,9 @@ async def error_of(app, store):
 
 
 async def test_column_types_arrive_exactly(url, store):
-    """Each SQL value reaches the task with its annotated type and all of its
-    digits, also after `Fleet.rerun`.
+    """Jobs are enqueued with SQL, with arguments that are built from values of various SQL types.
+    Each task receives its argument as the annotated Python type, with no loss of precision. The
+    same holds when `Fleet.rerun` runs the jobs again.
     """
     cases, app = ACCEPTED[url.partition(":")[0].removesuffix("ql")], App(store)
     for index, (expression, annotation, _) in enumerate(cases):
@@ -185,8 +186,8 @@ async def test_column_types_arrive_exactly(url, store):
 
 
 async def test_inexact_sql_values_fail_the_job(url, store):
-    """An SQL value with no exact equivalent in the annotated type fails the attempt with an error
-    that names the argument.
+    """A job is enqueued with SQL, and an argument cannot be converted exactly to its parameter's
+    type, such as 1.5 for an `int`. The job fails with an error that names the argument.
     """
     app = App(store)
     for index, (expression, annotation) in enumerate(
@@ -197,9 +198,10 @@ async def test_inexact_sql_values_fail_the_job(url, store):
         assert f"task 't{index}', argument 'value'" in await error_of(app, store)
 
 
-async def test_jobs_from_python_stay_strict(store):
-    """The conversions for SQL do not apply to `App.send`: a float that is sent for a `Decimal`
-    parameter fails the attempt.
+async def test_float_sent_from_python_is_not_converted_to_decimal(store):
+    """A JSON number is converted for a `Decimal` parameter only if the job was enqueued with SQL.
+    When Python code sends a float for such a parameter with `App.send`, the job fails with
+    "expected a Decimal as text".
     """
     echo(app := App(store), "charge", Decimal)
     await App(store).send("charge", {"value": 0.1 + 0.2})
@@ -222,10 +224,10 @@ class Either:
     first: "Both | Either | Line"
 
 
-def test_a_recursive_union_is_not_converted_once_for_each_path():
-    """An argument from SQL is nested 30 levels deep, and each level could be one of several union
-    members. `from_sql` converts the innermost values without trying every combination, which would
-    never finish.
+def test_deeply_nested_union_from_sql_is_converted_promptly():
+    """`from_sql` converts the arguments of a job that was enqueued with SQL to their annotated
+    types. One argument is nested 30 levels deep, and each level is annotated as a union of classes.
+    The conversion finishes, which it would not if it tried every combination of classes.
     """
     tree = {"paid": 1, "price": 5}
     for _ in range(30):

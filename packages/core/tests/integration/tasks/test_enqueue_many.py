@@ -32,8 +32,9 @@ class TestEnqueueMany(OnEveryEngine):
     """`enqueue_many` stores the same jobs as separate calls would, but atomically."""
 
     async def test_bound_call_copies_its_arguments_and_is_reusable(self, app, note, seen):
-        """Changing an argument after `bind` has no effect, and each enqueue of the bound call
-        creates a new job.
+        """`Task.bind` prepares a call with a list argument, and the caller then changes the list.
+        Enqueuing that call three times creates three jobs, and each receives the list as it was
+        before the change.
         """
         value = [1]
         call = note.bind(value)
@@ -90,8 +91,8 @@ class TestEnqueueMany(OnEveryEngine):
         assert set(seen) == {"before", "holder", 1, 3, 5}
 
     async def test_concurrent_batches_share_their_keys(self, app, note, store):
-        """Two concurrent batches with the same unique keys in opposite orders create one job per
-        key and return the same refs.
+        """Two `enqueue_many` calls run concurrently with the same 30 unique keys, in opposite
+        orders. Only 30 jobs are created, and both callers get the same ref for each key.
         """
         calls = [note.using(unique_key=key).bind(key) for key in range(30)]
         first, second = await asyncio.gather(app.enqueue_many(calls), app.enqueue_many(calls[::-1]))
@@ -113,8 +114,9 @@ class TestEnqueueMany(OnEveryEngine):
         assert seen == [5]
 
     async def test_a_bad_call_enqueues_nothing(self, app, note, store):
-        """If one call is unbound, has a bad option, or belongs to another store or transaction,
-        `enqueue_many` raises and stores no job.
+        """One item in a batch for `enqueue_many` is invalid. For example, it has a bad priority, or
+        is a bare task instead of a call made with `bind`. `enqueue_many` raises, and stores none of
+        the batch's jobs.
         """
         foreign = App("mem:").task(name="foreign")(lambda: None)
         with pytest.raises(TypeError, match=r"calls\[1\] is <Task note>.*bind"):
@@ -128,8 +130,9 @@ class TestEnqueueMany(OnEveryEngine):
         assert await store.queue("note").jobs() == []
 
     async def test_batch_larger_than_one_statement_keeps_its_order(self, app, note, store):
-        """Five calls with 1.5 MB of arguments each are all stored, in the order
-        of the returned refs.
+        """`enqueue_many_sync` is given five calls with 1.5 MB of arguments each, which is too much
+        for one SQL statement. All five jobs are stored, in the same order as the refs that are
+        returned.
         """
         calls = [note.using(priority=n // 2).bind(str(n) * 1_500_000) for n in range(5)]
         refs = await asyncio.to_thread(app.enqueue_many_sync, calls)

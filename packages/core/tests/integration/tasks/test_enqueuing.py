@@ -54,8 +54,9 @@ class TestEnqueuing(OnEveryEngine):
 
     @pytest.mark.parametrize("url", ["mem", "sqlite"], indirect=True)
     async def test_enqueue_without_tx_inside_a_transaction_raises(self, app, store):
-        """An enqueue that would wait for the write lock of the caller's own transaction raises an
-        error that advises `using(tx=...)`.
+        """A caller has a transaction open on SQLite or in memory, and enqueues a task without
+        passing that transaction. The enqueue would wait for the caller's own write lock, so it
+        raises a `DatabaseError` that advises `using(tx=...)`.
         """
         echo = app.task(_echo)
         async with store.transaction():

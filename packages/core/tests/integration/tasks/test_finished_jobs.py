@@ -58,9 +58,9 @@ class TestWorkers:
     """Jobs that run."""
 
     async def test_finished_row_describes_the_call_and_its_last_attempt(self, app, store, clock):
-        """A job succeeds at its second attempt and is kept as finished. Its row has the arguments,
-        headers, attempt count, last error and times, but not the return value. Once `keep_finished`
-        has passed, its status is unknown.
+        """With `keep_finished` set, a job fails once and then succeeds. Its row among the finished
+        jobs holds its arguments, headers, attempt count, last error and times. The row does not
+        hold the job's return value.
         """
 
         @app.task(name="invoice", queue="mail", backoff=0, priority=4)
@@ -96,8 +96,9 @@ class TestWorkers:
         assert (await ref.status()).state == "unknown"
 
     async def test_every_successful_job_is_kept_once(self, app, store):
-        """With `keep_finished`, a successful job is stored as succeeded in the unusual cases too: a
-        middleware acknowledged it, it came from `App.send`, or it died first and was redriven.
+        """With `keep_finished` set, several jobs succeed in unusual ways. For example, a middleware
+        acknowledges one job, and another job dies and is redriven first. Each of them is stored
+        among the finished jobs as succeeded.
         """
         fail = [True]
 
@@ -129,8 +130,9 @@ class TestWorkers:
         assert await states(store) == {ref.id: "succeeded" for ref in (*refs, dead)}
 
     async def test_attempt_with_an_expired_claim_is_not_kept(self, app, store, clock):
-        """An attempt that finishes after its claim expired stores no finished
-        job; the next attempt does.
+        """With `keep_finished` set, a job's first attempt returns only after its claim has expired,
+        so the job runs again. The job is stored as finished only after the second attempt, with an
+        attempt count of 2.
         """
 
         @app.task(name="slow")
@@ -162,7 +164,8 @@ class TestWorkers:
             assert start - 0.001 <= row.started_at < row.finished_at <= time.time() + 0.001
 
     async def test_worker_prunes_old_finished_jobs_in_batches(self, app, store, clock, monkeypatch):
-        """A worker deletes expired finished jobs in several batches, even if its App no longer sets
+        """Forty finished jobs have been kept for longer than their `keep_finished` period. A worker
+        deletes all of them, in several batches. It does so even though its own App does not set
         `keep_finished`.
         """
         monkeypatch.setattr("alkstore_core.worker._tasks.coordinator.CHUNK", 16)
@@ -219,8 +222,9 @@ class TestCancelling:
             await refs[2].result(timeout=5)
 
     async def test_cancelled_workflow_is_kept_with_its_children(self, app, store):
-        """When a workflow is cancelled, it and its running and delayed children
-        are all kept as cancelled.
+        """With `keep_finished` set, a workflow waits for one running child job and one delayed
+        child job. When the workflow is cancelled, all three jobs are stored among the finished jobs
+        as cancelled.
         """
         started = asyncio.Event()
 
@@ -242,9 +246,9 @@ class TestCancelling:
 
     @pytest.mark.parametrize("secret_in", ["producer", "worker"])
     async def test_keep_finished_none_on_either_side_keeps_nothing(self, store, secret_in):
-        """The enqueuing App and the worker's App both keep finished jobs. If just one of them
-        declares a task with `keep_finished=None`, that task's succeeded and cancelled jobs are not
-        kept.
+        """One App enqueues a task's jobs and another App runs them, and both have `keep_finished`
+        set. Just one of the two Apps declares that task with `keep_finished=None`. Whichever App
+        that is, the task's succeeded and cancelled jobs are not kept.
         """
 
         async def reset(token: str) -> None: ...
@@ -279,8 +283,9 @@ ODD_PAYLOADS = [
 
 
 async def test_unusual_payloads_are_kept_as_valid_json(app, store):
-    """A finished job with NUL characters, NaN or non-JSON bytes is stored as JSON that SQL can
-    read, and is restored unchanged.
+    """Jobs whose payloads hold NUL characters, NaN or bytes that are not JSON are kept as finished
+    jobs. The stored rows contain only valid JSON, so SQL can query them. Reading a row back gives
+    the job's original payload and headers.
     """
 
     @app.task(name="any")
@@ -303,8 +308,9 @@ async def test_unusual_payloads_are_kept_as_valid_json(app, store):
 
 
 async def test_copy_store_copies_finished_jobs(app, store, clock):
-    """`copy_store` copies all finished jobs, also when it is interrupted and run again. It raises
-    `CopyRefused` if the target has a finished job that the source lacks.
+    """`copy_store` is interrupted while it copies five finished jobs to a second store. Running it
+    again completes the copy. If one of those jobs is then deleted from the first store, a further
+    `copy_store` raises `CopyRefused`.
     """
 
     async def nothing(n: int) -> None: ...
@@ -334,8 +340,9 @@ async def test_copy_store_copies_finished_jobs(app, store, clock):
 
 @pytest.mark.parametrize("driver", DRIVERS)
 async def test_finished_jobs_commit_with_the_callers_transaction(driver, request, tmp_path):
-    """Jobs that are cancelled or drained in the application's transaction are kept only if that
-    transaction commits.
+    """An App has `keep_finished` set. Inside an application's open transaction, one job is
+    cancelled and `drain` runs another. Both are stored as finished jobs if that transaction
+    commits, and neither is if it rolls back.
     """
     is_sqlite = "sqlite" in driver
     address = str(tmp_path / "a.db") if is_sqlite else request.getfixturevalue("postgres_url")
@@ -412,8 +419,9 @@ async def test_keep_finished_needs_the_upgraded_schema(tmp_path):
 
 
 async def test_restarted_child_is_no_longer_kept_as_cancelled(app, store):
-    """A workflow's child is cancelled and stored as a finished job, and the parent dies. When the
-    redriven parent starts that child again, the cancelled entry is removed from the finished jobs.
+    """A workflow's child job is cancelled and is listed among the finished jobs, and the workflow
+    dies as a result. The workflow is then redriven, and starts that child again. By the time the
+    child runs, it is no longer listed as a cancelled job.
     """
     seen = []
 

@@ -126,7 +126,9 @@ class TestHooks(OnEveryEngine):
         assert "returned 17, not a context manager" in second
 
     async def test_middlewares_wrap_each_attempt_of_their_task(self, app):
-        """A task's middlewares wrap each of its attempts, and no other task."""
+        """One task is declared with a middleware, and its job fails three times. The middleware is
+        called for each of the three attempts. It is not called for a job of another task.
+        """
         seen = []
 
         async def watch(handle, call_next):

@@ -28,8 +28,9 @@ async def coroutine(_):
 
 
 async def test_options_take_duration_text(store, clock):
-    """Task, call and schedule options accept durations such as "90s", while a
-    queue called "5m" keeps its name.
+    """Time options such as `delay`, `backoff` and `every` accept text like "90s" or "5m", and
+    convert it to seconds. The `queue` option is not a duration, so `queue="5m"` selects the queue
+    of that name.
     """
     app = App(store, queues=["5m"], timeout="1h")
     task = app.task(lambda: None, name="t", backoff="1m", visibility_timeout="2m", keep_dead="1w")
@@ -43,7 +44,9 @@ async def test_options_take_duration_text(store, clock):
 
 
 async def test_run_at_in_milliseconds_is_logged(store, clock, caplog):
-    """A `run_at` that looks like Unix milliseconds logs a warning instead of raising."""
+    """`run_at` takes Unix time in seconds, but a caller passes milliseconds by mistake. `enqueue`
+    does not raise, and logs a warning that the time is thousands of years away.
+    """
     task = App(store).task(lambda: None, name="takes milliseconds")
     await task.using(run_at=clock.now()).enqueue()
     assert not caplog.records
@@ -66,8 +69,8 @@ async def test_overlong_call_option_is_rejected(option):
 
 
 async def test_longest_lock_group_and_unique_key_work(store):
-    """A job runs with a lock and a group of the maximum length together, and with a unique key of
-    the maximum length.
+    """One job has both a lock name and a group key of the greatest allowed length. A second job has
+    a unique key of the greatest allowed length. Both jobs run.
     """
     app = App(store)
     task = app.task(lambda: 1, name="t")
@@ -76,9 +79,10 @@ async def test_longest_lock_group_and_unique_key_work(store):
     assert [each.result for each in await drain(app)] == [1, 1]
 
 
-async def test_a_stored_schedule_is_not_held_to_the_limits(store):
-    """A schedule that release 0.3 saved with a `catch_up` and a unique key
-    above today's limits still fires.
+async def test_stored_schedule_with_oversized_options_still_fires(store):
+    """A schedule in the database has a `catch_up` value and a unique key that are too large for a
+    new schedule, as release 0.3 allowed. When the schedule is due, its job is still enqueued and
+    runs.
     """
     app, records = App(store), Records(store)
     await app.task(lambda: 1, name="t").bind().schedule("n", every=60)
@@ -89,8 +93,8 @@ async def test_a_stored_schedule_is_not_held_to_the_limits(store):
 
 
 async def test_an_overlong_result_fails_the_job(store, monkeypatch):
-    """A result above the byte limit of `keep_result` makes the job dead, and
-    the function does not run again.
+    """A task with `keep_result` returns a value that is too large to store. The job becomes dead
+    with an error that gives the size limit, and the function is not run a second time.
     """
     monkeypatch.setattr(signature, "MAX_RESULT_BYTES", 100)
     app, calls = App(store), []

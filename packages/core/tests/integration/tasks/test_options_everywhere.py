@@ -140,8 +140,10 @@ def test_each_call_option_has_an_example():
 
 @pytest.mark.parametrize("option", EXAMPLES)
 async def test_each_way_to_enqueue_applies_a_call_option(option):
-    """Each option of `using` has the same effect on a job that comes from `App.send`, a schedule or
-    a rerun as on one from `enqueue`. The exceptions are listed in `REJECTED` and `DROPPED`.
+    """Each option of `Task.using` is also tried with other ways to create a job, such as
+    `App.send`, a schedule or a rerun. The job must be the same as one that `enqueue` creates with
+    that option. The tables `REJECTED` and `DROPPED` list where an option raises or is ignored
+    instead.
     """
     options = EXAMPLES[option]
     expected = await job_from(enqueue, options)

@@ -53,8 +53,9 @@ async def enqueued(store, queue="t", payload=None):
 
 
 async def test_status_loads_neither_result_nor_payload(store, records):
-    """`status` does not load a job's large result or payload into memory, but
-    returns a long traceback in full.
+    """One job has a 3 MB result, and another job has a 1 MB payload. Reading the `status` of both
+    allocates less than 1 MB, so neither value is loaded. A long traceback in a status is still
+    returned in full.
     """
     task = App(store).task(name="t", keep_result=60)(lambda: None)
     done, waiting = await finished(records, "x" * 3 * MB), await enqueued(store, "t", "x" * MB)
@@ -73,9 +74,9 @@ async def test_status_loads_neither_result_nor_payload(store, records):
 @pytest.mark.parametrize("task", ["t", 'a,"result":'])
 @pytest.mark.parametrize("order", [1, -1])
 async def test_status_of_a_large_outcome_is_read_in_any_field_order(records, task, order):
-    """A succeeded job has a large result. `read_status` returns the right state and attempt count
-    whether the result comes first or last in the stored JSON, even if the task's name contains JSON
-    syntax.
+    """A succeeded job's state, attempt count and large result are stored together in one JSON
+    object. `read_status` returns the right state and attempt count, whether the result is the first
+    or the last field of that object.
     """
     fields = {"task": task, "state": "succeeded", "attempts": 3, "result": {"a": 1, "result": 0}}
     fields["result"]["text"] = "x" * PREVIEW_LENGTH
@@ -86,7 +87,9 @@ async def test_status_of_a_large_outcome_is_read_in_any_field_order(records, tas
 
 
 async def test_cancelling_a_running_job_loads_no_payload(store, records):
-    """Cancelling a claimed job stores its cancellation flag without loading its 1 MB payload."""
+    """A running job has a 1 MB payload. Cancelling the job stores a cancellation request, and
+    allocates less than 1 MB, so the payload is not loaded.
+    """
     ref = await enqueued(store, "t", "x" * MB)
     await records.reader().claim("t", "w", 1)
     assert await cancel(records, await records.locate_job(ref))
@@ -99,7 +102,9 @@ async def test_cancelling_a_running_job_loads_no_payload(store, records):
 @pytest.mark.slow
 @pytest.mark.parametrize("reader", ["scan", "waiters", "copy"])
 async def test_large_results_are_read_in_batches(store, records, reader, tmp_path, clock):
-    """Scanning, awaiting or copying 40 MB of results allocates less than 32 MB at a time."""
+    """Forty jobs each have a stored result of 1 MB. All the results are read, by a scan, by callers
+    that wait for them, or by `copy_store`. In each case, peak memory use stays under 32 MB.
+    """
     refs = [await finished(records, "x" * MB) for _ in range(40)]
 
     async def length(ref):
@@ -116,8 +121,9 @@ async def test_large_results_are_read_in_batches(store, records, reader, tmp_pat
 
 
 async def test_scan_returns_whole_values_in_order(records):
-    """Records are first read as a preview of limited length. `scan` and `get_many` still return
-    whole values in key order, for ASCII and multi-byte text just below and above that length.
+    """`Records.scan` and `get_many` first fetch only the start of each stored value, up to
+    `PREVIEW_LENGTH`. Values just shorter and just longer than that are stored, in ASCII and in
+    multi-byte text. Both methods return every value whole, in key order.
     """
     lengths = [0, *range(PREVIEW_LENGTH - 3, PREVIEW_LENGTH + 1), PREVIEW_LENGTH // 2]
     values = [f'"{letter * length}"' for length in lengths for letter in "aé\U0001f375"]
@@ -128,8 +134,8 @@ async def test_scan_returns_whole_values_in_order(records):
 
 
 async def test_pruning_deletes_a_bounded_size_per_transaction(records, clock, monkeypatch):
-    """`Records.prune` deletes all expired records, but at most four results of
-    1 MB in each batch.
+    """Nine job results of 1 MB each and 600 small records have expired. `Records.prune` deletes all
+    of them in batches, and no batch holds more than four of the large results.
     """
     for _ in range(9):
         await finished(records, "x" * MB)
@@ -151,9 +157,12 @@ async def test_pruning_deletes_a_bounded_size_per_transaction(records, clock, mo
 @pytest.mark.parametrize(
     ("task", "queue"), [("t", "t"), ("t", "t@mail"), ("a@b", "a@b"), ("a@b", "a@b@mail")]
 )
-async def test_refs_belong_to_the_task_in_any_queue(store, records, task, queue, monkeypatch):
-    """Whichever named queue a job is in, a caller that gives the job's id and task name sees it as
-    pending and then as cancelled. With another task's name, the status is unknown.
+async def test_status_lookup_by_task_name_works_in_any_queue(
+    store, records, task, queue, monkeypatch
+):
+    """A job's status is looked up by its id and its task's name. The lookup finds the job, before
+    and after it is cancelled, whether it is in the default queue or a named queue. A lookup with
+    the same id and another task's name gives "unknown".
     """
     monkeypatch.setattr(waiters, "RECHECK_S", 600)
     ref = await enqueued(store, queue)

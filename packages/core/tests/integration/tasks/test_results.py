@@ -36,9 +36,10 @@ class TestStatus(OnEveryEngine):
             states.append((await ref.status()).state)
         assert states == ["unknown", "unknown", "unknown", "pending"]
 
-    async def test_how_long_a_status_is_kept(self, app, store, clock):
-        """Without `keep_result`, a succeeded job's status is unknown at once, or after an hour if
-        the job was retried or reported progress.
+    async def test_status_without_keep_result_lasts_an_hour_at_most(self, app, store, clock):
+        """Jobs of a task without `keep_result` succeed. A job that was retried or reported progress
+        has the status "succeeded" for an hour, and then "unknown". A job that did neither has the
+        status "unknown" as soon as it ends.
         """
 
         @app.task(name="t", backoff=0)
@@ -85,9 +86,10 @@ class TestStatus(OnEveryEngine):
             # The first write may have begun before the timer, and the second may follow at once.
             assert time.monotonic() - began >= 0.3
 
-    async def test_progress_in_a_transaction(self, app, store):
-        """A job can report progress while its own transaction holds the write lock, and the last
-        value that it reports is stored.
+    async def test_progress_can_be_reported_inside_a_transaction(self, app, store):
+        """A job calls `progress` while it has a write transaction open, and the call does not
+        deadlock. The job's status then shows that value. After many more `progress` calls, the
+        finished job's status shows the last value.
         """
         seen = asyncio.Event()
 
@@ -111,8 +113,9 @@ class TestResults(WithProbes):
     """What `TaskRef.result` returns or raises, and when a result is stored."""
 
     async def test_result_needs_keep_result(self, app):
-        """For a task without `keep_result`, `result` raises a `ResultUnavailable` that names the
-        option instead of waiting.
+        """A task is declared without `keep_result`, so its results are not stored. Calling `result`
+        for one of its jobs raises `ResultUnavailable` without waiting, and the message mentions
+        `keep_result`.
         """
         with pytest.raises(ResultUnavailable, match="keep_result"):
             await (await app.task(echo).enqueue()).result(20)

@@ -14,8 +14,8 @@ class TestRetries(OnEveryEngine):
 
     @pytest.mark.parametrize(("options", "base"), [({}, 5), ({"backoff": 1000}, 1000)])
     async def test_retry_delay_doubles_with_each_attempt(self, app, store, clock, options, base):
-        """A failing job waits up to `backoff` seconds and then up to twice as long, and is dead
-        after its third attempt.
+        """A job fails every attempt. Its first retry is delayed by at most `backoff` seconds, and
+        its second retry by at most twice that. After the third failure, the job is dead.
         """
         ref = await app.task(lambda: 1 / 0, name="t", **LONG_CLAIM, **options).enqueue()
         async with running(app):
@@ -124,8 +124,9 @@ class TestRetries(OnEveryEngine):
             await counts(raw, ready=0, processing=0, delayed=0, dead=0)
 
     async def test_redriven_job_keeps_its_ref_and_once_marker(self, app, store):
-        """A job commits a transaction guarded by `once`, and later dies. After a redrive, `once`
-        returns false, so the write is not repeated, and the original ref returns the job's result.
+        """`current_job().once(tx, key)` returns true until the job has committed a transaction with
+        that key. A job commits such a transaction, dies and is redriven. `once` still returns false
+        after the redrive, and the ref from the original enqueue gives the job's result.
         """
         firsts = []
 

@@ -58,9 +58,9 @@ class TestSend(OnEveryEngine):
     """A sent job behaves as if its task had enqueued it."""
 
     async def test_send_uses_the_options_that_a_worker_declared(self, app, charge, sender, store):
-        """After a worker has declared a task, another App that lacks the task calls `send` with its
-        name. The job has the same payload and options as one from `enqueue`. An unknown `queue`
-        raises.
+        """A worker has saved a task's options in the database. Another App, which does not define
+        that task, enqueues it by name with `App.send`. The job has the same payload and options as
+        a job from the task's own `enqueue`.
         """
         await declare(app, store)
         sent = await sender.send("charge", {"amount": Decimal("1.10"), "day": date(2027, 1, 5)})
@@ -77,9 +77,9 @@ class TestSend(OnEveryEngine):
     async def test_job_sent_before_any_worker_gets_the_tasks_options(
         self, app, charge, sender, ran
     ):
-        """A job is enqueued with `App.send` before any worker has declared its task. The first
-        worker runs it with the task's options, without using an extra attempt. Options given to
-        `send` take precedence.
+        """A job is enqueued by name with `App.send`, before any worker has saved its task's options
+        in the database. The first worker applies the task's options, except those that were passed
+        to `send`, and runs the job as attempt 1.
         """
         given = {"priority": -1, "max_attempts": 4, "queue": "money", "unique_key": 1}
         plain = await sender.send("charge", {"amount": "1"}, headers={"a": "b"})
@@ -96,8 +96,9 @@ class TestSend(OnEveryEngine):
 
     @pytest.mark.usefixtures("charge")
     async def test_drain_applies_the_tasks_options_to_a_sent_job(self, app, sender, ran):
-        """`drain` runs a job that was sent by name with the priority, attempts, visibility timeout
-        and backoff of its task.
+        """An App that does not define a task enqueues it by name with `App.send`. `drain` then runs
+        the job in the App that defines the task. The job has the task's priority, `max_attempts`,
+        visibility timeout and backoff.
         """
         await sender.send("charge", {"amount": "1"})
         await drain(app)
@@ -110,9 +111,9 @@ class TestSend(OnEveryEngine):
         assert f"no worker has declared a task {name!r}" in caplog.text
 
     async def test_cancel_follows_a_sent_job_that_was_replaced(self, charge, sender, store):
-        """A worker may replace a job from `App.send` with a copy that has the task's options. If
-        that happens after `cancel` has read the original job, the cancellation is still recorded
-        under the ref that both share.
+        """To apply a task's options to a job from `App.send`, a worker replaces that job with a
+        copy that has the same ref. Here the job is replaced after `cancel` has looked it up. The
+        cancellation request is still stored for that ref, so it applies to the copy.
         """
         ref = await sender.send("charge", {"amount": "1"})
         (before,) = await store.queue("charge").jobs()
@@ -132,9 +133,9 @@ class TestSend(OnEveryEngine):
         assert (await ref.status()).state == "pending"
 
     @pytest.mark.usefixtures("charge")
-    async def test_bad_values_are_named(self, app, sender, store):
-        """`send` rejects bad arguments, an unknown option or an empty name with an error that names
-        the mistake, and stores nothing.
+    async def test_send_rejects_invalid_input_and_names_the_mistake(self, app, sender, store):
+        """`App.send` is called with a mistake, such as an unknown option or an empty task name. It
+        raises an error that describes the mistake, and stores no job.
         """
         with pytest.raises(TypeError, match=r"must be a dict .* not \[1\]"):
             await sender.send("charge", [1])
@@ -153,8 +154,9 @@ class TestRef(OnEveryEngine):
     """`App.ref` needs only a job's id, and not its task."""
 
     async def test_app_ref_gives_status_result_and_cancel(self, app, charge, sender):
-        """`App.ref(id)` gives a job's status and result, and can cancel it. The result has its
-        annotated type if the App declares the job's task, and is plain JSON otherwise.
+        """`App.ref(id)` returns a ref through which a caller can read a job's status and result, or
+        cancel the job. If the App defines the job's task, the result has the task's return type.
+        Otherwise the result is plain JSON data.
         """
         good, bad, unwanted = [await charge.enqueue(Decimal(n)) for n in (1, -1, 2)]
         assert app.ref(good.id) == good

@@ -51,8 +51,8 @@ class Page(TypedDict):
     ],
 )
 def test_sets_of_text_are_sorted(annotation, wrap, unwrap):
-    """A decoded set of strings, at any depth, iterates in sorted order, equals the original and can
-    be encoded again.
+    """A value that contains a set of strings, directly or nested, is encoded as JSON and decoded.
+    The decoded value equals the original, and its set iterates in sorted order.
     """
     codec = codec_of(annotation)
     value = codec.decode(codec.to_json(wrap(WORDS)))
@@ -74,8 +74,9 @@ def test_sets_of_numbers_are_decoded_as_plain_sets(annotation, value):
 
 
 def test_stable_set_order_does_not_depend_on_earlier_iteration():
-    """After an item is added, a `StableSet` has the same order whether or not
-    it was iterated before.
+    """`StableSet` is a set whose iteration order is the same in every process. Two are built from
+    the same items, and only one of them is iterated. After the same item is added to both, they
+    iterate in the same order.
     """
     read, unread = StableSet("bd"), StableSet("bd")
     assert list(read) == ["b", "d"]
@@ -85,8 +86,9 @@ def test_stable_set_order_does_not_depend_on_earlier_iteration():
 
 
 def test_stable_set_behaves_like_a_set():
-    """After random changes a `StableSet` has the same items as a plain set, and copying or pickling
-    it gives a plain set.
+    """`StableSet` is a set whose iteration order is the same in every process. After each of 500
+    random `add`, `discard` and `pop` calls, it has the same items as a plain set that got the same
+    changes. Copying or pickling it gives a plain set.
     """
     random = Random(69)
     stable, plain = StableSet(WORDS[:8]), set(WORDS[:8])
@@ -131,8 +133,8 @@ with SyncStore(MemStore()) as store:
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", ["1", "2"])
 def test_sets_in_a_workflow_are_sorted_under_any_hash_seed(seed):
-    """A set from a workflow's argument, step, child or signal iterates in sorted order, whatever
-    `PYTHONHASHSEED` is.
+    """A workflow receives sets of strings in four ways: as its argument, from a step, from a child
+    job and in a signal. Each set iterates in sorted order, whatever the value of `PYTHONHASHSEED`.
     """
     env = os.environ | {"PYTHONHASHSEED": seed}
     output = subprocess.check_output([sys.executable, "-c", PROGRAM], env=env, text=True)

@@ -13,8 +13,9 @@ from alkstore_core.worker._loop.threads import Threads
 
 @engine_independent
 async def test_sync_task_runs_steps_in_its_own_event_loop(store):
-    """A synchronous task can await `step` inside `asyncio.run`, in several jobs
-    one after another.
+    """A `def` task starts an event loop of its own with `asyncio.run`, and awaits
+    `current_job().step` in that loop. Four such jobs run one after another, and each returns its
+    step's value.
     """
     app = App(store)
 

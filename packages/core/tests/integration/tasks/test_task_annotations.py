@@ -99,8 +99,9 @@ class TestInWorkers(OnEveryEngine):
         assert len(warnings(caplog)) == bool(keep_result)
 
     async def test_a_stored_mistake_is_named_in_the_error(self, app, store):
-        """If a stored argument does not fit its annotation, the job's `last_error` names the
-        parameter, the value and the expected format.
+        """A task has the parameter `day: date`, and a job's stored payload gives it the text
+        "03/04/2026". When a worker tries the job, the job's `last_error` names the parameter, the
+        bad value and the expected format.
         """
 
         @app.task(name="report")
@@ -119,8 +120,9 @@ class TestInWorkers(OnEveryEngine):
 
 
 async def test_a_class_defined_later_is_picked_up():
-    """An annotation that names an undefined class at the first enqueue takes effect once the module
-    defines that class.
+    """A task's parameter is annotated with a class name that is not defined yet, so enqueuing an
+    instance of that class raises `TypeError`. Once the task's module defines the name, the same
+    enqueue succeeds.
     """
     namespace = {"__name__": "shop"}
     exec("def book(day: 'Day'): pass", namespace)
@@ -152,8 +154,9 @@ async def test_a_class_defined_later_is_picked_up():
     ids=lambda each: str(each)[:20],
 )
 def test_a_decoding_error_names_the_failing_part(annotation, data, message):
-    """A `CodecError` from decoding describes the invalid part, and quotes
-    neither other fields nor secrets.
+    """JSON data does not fit the type that it is decoded as. The `CodecError` says which part is
+    invalid, and why. It does not quote a card number from a neighbouring field, or the value of a
+    password field.
     """
     with pytest.raises(CodecError) as caught:
         codec_of(annotation).decode(data)
@@ -180,8 +183,9 @@ def test_an_encoding_error_names_the_failing_part(annotation, value, message):
 
 
 def test_return_codecs_are_shared_and_keep_no_closure_alive():
-    """Closures of one function definition share a cached return codec, and the cache does not keep
-    them from being garbage-collected.
+    """`return_codec` caches the encoder and decoder for a function's return type. Two closures that
+    come from the same `def` get the same cached object. The cache does not prevent a closure from
+    being garbage-collected.
     """
 
     def make():

@@ -77,8 +77,9 @@ def test_a_script_is_named_as_if_imported(tmp_path, monkeypatch, file, packages,
 @pytest.mark.slow
 @pytest.mark.parametrize("arguments", [["shop/jobs.py"], ["-m", "shop.jobs"]])
 def test_spawned_child_gives_a_task_the_same_name(tmp_path, arguments):
-    """A script's task has the same name in a `multiprocessing` child, which imports the script as
-    `__mp_main__`.
+    """A script declares a task and starts a `multiprocessing` child, which imports that script
+    under the name `__mp_main__`. The task is named `shop.jobs.mail` in both the parent and the
+    child.
     """
     write(tmp_path, "shop/jobs.py", JOBS + MAIN, ["shop"])
     output = subprocess.check_output([sys.executable, *arguments], cwd=tmp_path, text=True)
@@ -109,9 +110,9 @@ class TestFormerNames(OnEveryEngine):
     async def test_jobs_that_may_be_another_programs_are_not_claimed(
         self, app, store, tmp_path, monkeypatch, why
     ):
-        """A worker has the task `shop.jobs.mail`, and jobs wait under the shorter name `jobs.mail`.
-        The worker leaves them unclaimed if that name could belong to another task, module or plain
-        queue.
+        """A worker with the task `shop.jobs.mail` can also run jobs stored as `jobs.mail`, a name
+        that the task may have had when its file ran as a script. Here `jobs.mail` could mean
+        something else, such as a task of another module. The worker leaves those jobs unclaimed.
         """
         text = JOBS if why == "no script" else JOBS + MAIN
         function = imported("shop.jobs", write(tmp_path, "shop/jobs.py", text, ["shop"]))

@@ -108,8 +108,9 @@ async def _concurrency_limit(fleet):
 @pytest.mark.repeat_on("pgbouncer")
 @pytest.mark.realtime
 async def test_unique_keys_and_limits_hold_across_processes(fleet):
-    """Four worker processes together obey unique keys, rate limits and `global_concurrency`. When a
-    worker is killed, its jobs stop counting towards `global_concurrency`, and a waiting job starts.
+    """Four worker processes share one database, and together they obey unique keys, rate limits and
+    `global_concurrency`. When running jobs fill a `global_concurrency` limit and one of their
+    workers is killed, a job that waits for that limit starts.
     """
     await fleet.grow(4)
     for check in (_unique_key, _rate_limit, _concurrency_limit):
@@ -124,8 +125,9 @@ async def test_unique_keys_and_limits_hold_across_processes(fleet):
 
 
 async def test_lock_backlog_waits_idle_and_then_runs_serially(fleet):
-    """Jobs that wait for a lock are not claimed again, do not delay other jobs, and run one at a
-    time once the lock is free.
+    """A running job holds a lock, and many other jobs need the same lock. Workers set those jobs
+    aside without polling them, and still run a job that needs no lock. When the lock is freed, the
+    waiting jobs run one at a time.
     """
     jobs, task = 10_000 if FULL else 40, fleet.task("span")
     await fleet.grow(4 if FULL else 2)
@@ -153,8 +155,9 @@ async def test_lock_backlog_waits_idle_and_then_runs_serially(fleet):
 @pytest.mark.repeat_on("postgres")
 @pytest.mark.pooler
 async def test_once_keeps_balances_exact_under_kills_and_freezes(fleet):
-    """Transfers that are guarded by `once` each apply exactly once, although worker processes are
-    killed and frozen.
+    """Each job transfers money between two balances, in a transaction that uses
+    `current_job().once` to skip a repeated write. Worker processes are killed and paused, so some
+    jobs run twice. The final balances show every transfer exactly once.
     """
     jobs, faults, lease = (10_000, 6, 3) if FULL else (150, 1, 1)
     random = Random(17)
@@ -185,8 +188,9 @@ async def test_once_keeps_balances_exact_under_kills_and_freezes(fleet):
 
 
 async def test_nightly_cron_runs_once_despite_kills_and_dst(fleet):
-    """Three worker processes, killed at random, enqueue a nightly task once per night, also across
-    daylight saving changes.
+    """Three worker processes share a task that is scheduled for 02:30 every night, and workers are
+    killed and replaced at random. The task gets exactly one job per night, including the nights on
+    which daylight saving time starts and ends.
     """
     random, first = Random(17), datetime(2025, 1, 1, 2, 30, tzinfo=ZoneInfo("Europe/Berlin"))
     nights = [int((first + timedelta(day)).timestamp()) for day in range(365)]

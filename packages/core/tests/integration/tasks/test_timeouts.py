@@ -36,7 +36,10 @@ class TestTimeouts(OnEveryEngine):
     """Jobs that exceed their timeout or are interrupted."""
 
     async def test_task_timeout_overrides_the_apps(self, store, clock):
-        """A hanging job fails after the App's timeout, or after its task's if the task sets one."""
+        """An App has `timeout=10`, and two of its tasks hang. The job of the task that sets no
+        timeout fails after 10 seconds. The job of the task with `timeout=20` fails after 20
+        seconds.
+        """
         app, started = App(store, timeout=10, grace=0), []
 
         async def hang():
@@ -54,8 +57,9 @@ class TestTimeouts(OnEveryEngine):
             assert "timed out after 20" in (await reaches(long, state="failed")).last_error
 
     async def test_the_supervisor_keeps_to_max_backoff(self, app, store):
-        """A worker process dies with two jobs, one of which had timed out. The supervisor retries
-        the timed-out job after at most `max_backoff`, and makes the other job due at once.
+        """A worker process dies while it runs two jobs, one of which has timed out. The supervisor,
+        its parent process, puts both jobs back in the queue. The timed-out job is delayed by no
+        more than `max_backoff`, and the other job is due at once.
         """
 
         @app.task(name="t", backoff=1000)
@@ -70,9 +74,9 @@ class TestTimeouts(OnEveryEngine):
         assert (4 <= slow.run_at - now <= 8, other.run_at) == (True, now)
 
     async def test_timeout_of_a_call_overrides_the_tasks(self, app, store, clock):
-        """A task has a timeout of 1,000 seconds, and one job is enqueued with `using(timeout=2)`.
-        That job fails with "timed out after 2 s", and the worker reports it as stuck with the
-        2-second timeout.
+        """A task is declared with `timeout=1000`, and one of its jobs is enqueued with
+        `using(timeout=2)`. That job runs for three seconds, and its attempt fails with "timed out
+        after 2 s".
         """
         started, release = threading.Event(), threading.Event()
 
@@ -96,8 +100,9 @@ class TestTimeouts(OnEveryEngine):
             await asyncio.wait([serving])
 
     async def test_timeout_interrupts_a_sync_task(self, app, clock, spin):
-        """With `interrupt=True`, a timeout raises `JobInterrupted` in the function, and the job is
-        retried regardless of `retry_on`.
+        """A `def` task with `interrupt=True` runs past its timeout. The function is interrupted by
+        an exception, and its cleanup code runs. The job is then pending for a retry, even though
+        its `retry_on` lists no exceptions.
         """
         function, steps = spin
         ref = await app.task(function, interrupt=True, timeout=2, retry_on=()).enqueue()
@@ -108,8 +113,8 @@ class TestTimeouts(OnEveryEngine):
         assert steps == ["started", "cleaned up"]
 
     async def test_cancellation_interrupts_a_sync_task(self, app, spin):
-        """With `interrupt=True`, `cancel` raises `JobInterrupted` in the function, and the job ends
-        as cancelled.
+        """A job of a `def` task with `interrupt=True` is cancelled while it runs. The function is
+        interrupted by an exception, its cleanup code runs, and the job ends as cancelled.
         """
         function, steps = spin
         ref = await app.task(function, interrupt=True).enqueue()
@@ -155,8 +160,9 @@ class TestTimeouts(OnEveryEngine):
 
 
 def test_an_interruption_never_outlives_its_call():
-    """One thread makes many short interruptible calls while another keeps interrupting it.
-    `JobInterrupted` is only ever raised inside a call, never in the code between two calls.
+    """`Interrupter.interrupt` raises `JobInterrupted` in a thread that is inside
+    `Interrupter.call`. One thread makes many short calls, while another thread keeps interrupting.
+    The exception is only ever raised inside a call, never in the code between two calls.
     """
     current, escaped, interrupted = [Interrupter()], [], []
 

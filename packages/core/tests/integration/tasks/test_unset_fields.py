@@ -76,8 +76,9 @@ class TestTasks(OnEveryEngine):
         return update
 
     async def test_unset_fields_survive_each_way_to_enqueue(self, app, update, seen, store, clock):
-        """A pydantic argument keeps its unset fields through `enqueue`, `enqueue_many`, `send`,
-        `replace=True` and a schedule, and as a result.
+        """A pydantic model with some fields unset is passed to a task in several ways, such as
+        `enqueue_many`, `App.send` and a schedule. Each job receives the model with the same fields
+        unset. Those fields also stay unset when the task returns the model as its result.
         """
         change = Change(email=None)
         ref = await update.enqueue(change)
@@ -93,8 +94,9 @@ class TestTasks(OnEveryEngine):
         assert facts(await ref.result(5)) == facts(change)
 
     async def test_search_and_rerun_handle_unset_fields(self, app, update, seen, store):
-        """`Fleet.search` matches both set and unset fields of a pydantic argument, and
-        `Fleet.rerun` keeps the unset fields unset.
+        """A job's argument is a pydantic model with some fields left unset. `Fleet.search` finds
+        the job by a field that was set, and also by the default of a field that was not. After
+        `Fleet.rerun`, the new job receives the model with the same fields unset.
         """
         ref = await update.enqueue(change := Change(name="Grace"))
         await assert_enqueued(update, {"change": change}, headers=None)
@@ -122,9 +124,9 @@ class TestTasks(OnEveryEngine):
         assert seen == [facts(complete)]
 
     async def test_many_models_leave_room_for_headers(self, app, store):
-        """A job's arguments are 500 pydantic models with unset fields. The internal header that
-        lists those fields stays under 1,000 characters, and does not count towards the size limit
-        for the caller's headers.
+        """A job's arguments are 500 pydantic models that each have unset fields. alkstore lists
+        those fields in an internal header, which stays under 1,000 characters. That header does not
+        count towards the 4,096-byte limit on the caller's own headers.
         """
         names = random.Random(1).choices(["name", "email"], k=500)
         changes = [Change(**{name: "a"}) for name in names]
@@ -141,8 +143,9 @@ class TestTasks(OnEveryEngine):
             await bulk.using(headers={"tenant": "x" * 4096}).enqueue(*changes)
 
     async def test_a_renamed_field_stays_unset(self, app, store):
-        """If a deploy renames a model's field and keeps the old name as an alias, the field stays
-        unset in an older job.
+        """A job is enqueued with a pydantic model whose `email` field is unset. The task that runs
+        it has a newer model, in which that field is renamed to `mail` with `email` as an alias. The
+        task receives the model with `mail` unset.
         """
 
         class Renamed(pydantic.BaseModel):
@@ -157,8 +160,9 @@ class TestTasks(OnEveryEngine):
         assert [each.result for each in await drain(app)] == [{"name": "a"}]
 
     async def test_explicit_none_stays_set_although_it_is_not_serialized(self, app):
-        """A field that is set to `None` is still set in the job, even if `exclude_if` leaves it out
-        of the model's JSON.
+        """A pydantic field uses `exclude_if` to be left out of JSON when it is `None`. A caller
+        sets that field to `None` explicitly, and passes the model to a task. The task still finds
+        the field in `model_fields_set`.
         """
 
         class Sparse(pydantic.BaseModel):
@@ -172,8 +176,9 @@ class TestTasks(OnEveryEngine):
         assert [each.result for each in await drain(app)] == [["email"]]
 
     async def test_preview_of_a_long_signal_starts_with_its_value(self, app, store):
-        """`Fleet.workflow` previews a signal of 200 models with the start of the value, and not
-        with the list of their unset fields.
+        """A workflow receives a signal whose value is a list of 200 pydantic models. alkstore
+        stores the names of their unset fields along with that value. The signal's preview in
+        `Fleet.workflow` starts with the first model's JSON, and not with those names.
         """
 
         @app.task
@@ -188,8 +193,9 @@ class TestTasks(OnEveryEngine):
         assert (step.state, step.preview[:12]) == ("received", '[{"name":"a"')
 
     async def test_decorated_task_keeps_unset_fields(self, app):
-        """A task's decorator takes a keyword argument of its own. A pydantic model that is nested
-        in the task's dataclass argument still arrives with the same fields unset.
+        """A decorated task is enqueued with a keyword argument for its decorator, and with a
+        dataclass that contains a pydantic model. Some of the model's fields are unset. The function
+        receives the model with the same fields unset.
         """
 
         @app.task
@@ -201,8 +207,9 @@ class TestTasks(OnEveryEngine):
         assert [each.result for each in await drain(app)] == [[facts(change)]]
 
     async def test_workflow_values_keep_unset_fields_in_a_replay(self, app, update):
-        """A model from a step, branch, child or signal has the same values and unset fields in the
-        first run and in a replay.
+        """A workflow obtains a pydantic model with unset fields from steps, a branch, a child job
+        and signals. It then sleeps, and is replayed from its saved checkpoints. In both runs, every
+        model has its original values and the same unset fields.
         """
         change, runs = Change(name="Grace"), []
         page = Page[list[Change] | None](items=[[change]])
@@ -238,8 +245,9 @@ class TestTasks(OnEveryEngine):
 
 
 async def test_queue_payloads_keep_unset_fields(store):
-    """A model that is enqueued on a plain queue, alone, in a batch or in a transaction, is read
-    back with the same unset fields.
+    """A pydantic model tracks which of its fields were set explicitly. Models with some fields
+    unset are enqueued on a plain queue: singly, in a batch and in a transaction. When each payload
+    is decoded, the same fields are unset.
     """
     changes = [Change(name="a"), Change(email=None), Change(name="b")]
     queue, opts = store.queue("q"), EnqueueOpts(headers={"tenant": "north"})
@@ -265,9 +273,9 @@ async def test_queue_payloads_keep_unset_fields(store):
 
 
 async def test_stream_events_keep_unset_fields(store):
-    """A pydantic model that is published to a stream is read back with the same fields unset.
-    Reusing that event's headers for a plain JSON event does not copy the header that lists those
-    fields.
+    """Pydantic models with some fields unset are published to a stream, and are read back with the
+    same fields unset. An internal header lists those fields. Publishing a plain dict with such an
+    event's headers does not copy that header.
     """
     changes = [Change(name="a"), Change(email=None)]
     stream = store.stream("s")

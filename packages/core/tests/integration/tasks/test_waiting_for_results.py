@@ -19,8 +19,9 @@ class TestCallers(WithProbes):
     """Callers outside a job, whose waits share database reads."""
 
     async def test_each_of_many_callers_is_woken_with_its_result(self, app, monkeypatch):
-        """100 callers wait in `result` for 100 jobs, with polling effectively off. Each gets its
-        result, although one more caller for one of those jobs timed out earlier.
+        """100 callers each wait in `result` for a different job, with polling effectively off. An
+        extra caller waits for the first job and times out. When a worker then runs the jobs, each
+        of the 100 callers gets its own job's result.
         """
         monkeypatch.setattr("alkstore_core.tasks._refs.waiters.RECHECK_S", 1000)
         echo = app.task(_echo, keep_result=60)
@@ -63,8 +64,9 @@ class TestCallers(WithProbes):
 
     @pytest.mark.parametrize("recent", [0, 3600])
     async def test_only_finished_jobs_are_read_again(self, app, monkeypatch, recent):
-        """When 3 of 20 awaited jobs are cancelled, their callers are woken without polling, and the
-        other 17 jobs are not read again.
+        """Twenty callers each wait in `result` for a different job, with polling effectively off.
+        Three of the jobs are cancelled, and their callers get `TaskCancelled`. The other 17 jobs
+        are not read from the database again.
         """
         for name, value in (("RECENT_S", recent), ("RECHECK_S", 3600)):
             monkeypatch.setattr(waiters, name, value)
@@ -85,8 +87,9 @@ class TestCallers(WithProbes):
         await asyncio.wait([result for result in results if result.cancel()])
 
     async def test_old_waiters_do_not_delay_new_ones(self, app, monkeypatch):
-        """Two callers wait in `result`, one for a long time and one only briefly. When the newer
-        caller's job ends, that caller is woken without the older caller's job being read again.
+        """One caller has been waiting in `result` for an hour, and a second caller starts to wait
+        for another job of the same task. When the second job is cancelled, its caller gets
+        `TaskCancelled`. The first caller's job is not read from the database again.
         """
         for name, value in (("RECENT_S", 0), ("SWEEP_S", 10**6), ("RECHECK_S", 3600)):
             monkeypatch.setattr(waiters, name, value)
@@ -108,9 +111,10 @@ class TestCallers(WithProbes):
         waiting.cancel()
         await asyncio.wait([waiting])
 
-    async def test_all_tasks_share_the_sweep_rate(self, app, monkeypatch):
-        """Callers that wait in `result` are rechecked less often the more of them there are.
-        Callers of two different tasks are counted together for that interval.
+    async def test_recheck_interval_counts_the_waiting_callers_of_all_tasks(self, app, monkeypatch):
+        """The more callers have waited a long time in `result`, the less often their jobs are read
+        again, which limits database load. Two such callers wait for jobs of two different tasks.
+        Each task uses the interval for two callers, not the interval for one.
         """
         monkeypatch.setattr(waiters, "RECENT_S", 0)
         monkeypatch.setattr(waiters, "SWEEP_WAITERS", 2)
@@ -131,8 +135,9 @@ class TestCallers(WithProbes):
     async def test_result_raises_a_database_error_only_on_its_first_read(
         self, app, store, monkeypatch
     ):
-        """`result` raises if its first read fails. A caller that is already waiting survives a
-        failed read and gets the result.
+        """`result` reads a job from the database when it is called, and again while it waits. If
+        the first read fails, `result` raises `DatabaseError`. If a later read fails, `result` keeps
+        waiting and returns the job's result.
         """
         ref = await app.task(lambda: 1, keep_result=60).enqueue()
         session, fails = Records(store).reader(), [True, False, True]
@@ -161,7 +166,9 @@ class TestCallers(WithProbes):
             await waiting
 
     async def test_timed_out_wait_leaves_no_asyncio_task(self, probe):
-        """After `result` times out, the asyncio task that watched the job ends."""
+        """`result` starts a background asyncio task to watch a pending job. When `result` times
+        out, that background task ends too.
+        """
         ref = await probe.enqueue()
         with pytest.raises(TimeoutError):
             await ref.result(0.05)
@@ -176,8 +183,9 @@ class TestJobs(OnEveryEngine):
     @pytest.mark.parametrize("options", [{}, {"queue": "q"}])
     @pytest.mark.parametrize("style", ["async", "plain"])
     async def test_waiting_parents_lend_their_slots_to_children(self, store, style, options):
-        """Both slots of a worker run jobs that enqueue a child and wait for its result. The
-        children run anyway, so there is no deadlock, and no third parent starts meanwhile.
+        """A worker has two slots, and both are taken by parent jobs that each enqueue a child job
+        and wait for its result. The worker runs the children anyway, so every parent finishes. It
+        does not start a third parent while two are waiting.
         """
         app, parents = App(store, concurrency=2, queues={"q": 2}), []
         double = app.task(lambda n: 2 * n, name="double", keep_result=60, **options)
@@ -223,9 +231,9 @@ class TestJobs(OnEveryEngine):
 
     @pytest.mark.parametrize("obstacle", ["job limit", "isolation"])
     async def test_awaited_job_is_not_delayed(self, app, store, obstacle):
-        """A running job waits for the result of a child job. The worker starts the child even if it
-        has reached `--max-jobs`, or is running the parent alone because the parent's last process
-        crashed.
+        """A running parent job enqueues a child job and waits for its result. The worker would
+        normally start no other job, because it has reached `--max-jobs` or is running the parent in
+        isolation after a crash. It starts the child anyway, so the parent finishes.
         """
         child = app.task(lambda: 1, name="child", keep_result=60)
 
@@ -246,8 +254,9 @@ class TestJobs(OnEveryEngine):
             await worker
 
     async def test_recursive_task_finishes_on_one_slot(self, app):
-        """A task that waits for the results of its own jobs finishes with `concurrency=1`, and the
-        worker runs one job at a time again afterwards.
+        """A factorial task enqueues itself and waits for the result, four levels deep, on a worker
+        with `concurrency=1`. It returns the right value without a deadlock. Afterwards, the worker
+        again runs only one job at a time.
         """
         gate, held = asyncio.Event(), []
 

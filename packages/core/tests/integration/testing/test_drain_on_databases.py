@@ -21,8 +21,9 @@ def url(request, tmp_path):
 
 
 async def test_drain_stays_inside_the_tests_transaction(url):
-    """On a store joined to a test's connection, `drain` runs jobs, their children and `once`
-    markers, and a rollback removes the job and its result.
+    """An App uses a test's open database transaction, through `store.join(connection)`. `drain`
+    runs a job and the child that it enqueues, and their results can be read in that transaction.
+    After the test rolls back, the first job's status is "unknown".
     """
     app, engine = App("unknown://"), create_async_engine(url)
 
@@ -63,9 +64,10 @@ async def test_async_tasks_use_the_tests_loop(url):
 
 
 @pytest.mark.parametrize("level", ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"])
-async def test_children_at_every_isolation_level(postgres_url, level):
-    """On a store joined to a test's Postgres transaction, `drain` runs a workflow and its child at
-    every isolation level.
+async def test_drain_runs_a_workflows_child_at_every_isolation_level(postgres_url, level):
+    """An App uses a test's open Postgres transaction, through `store.join(connection)`. `drain`
+    runs a workflow that calls a child job, and the workflow returns the child's result. This works
+    at each of Postgres's three isolation levels.
     """
     url = postgres_url.replace(":", "+asyncpg:", 1)
     app, engine = App("unknown://"), create_async_engine(url, isolation_level=level)

@@ -25,8 +25,9 @@ class TestAsyncDrain(OnEveryEngine):
 
 @pytest.mark.parametrize("fails", [False, True])
 def test_plain_task_can_wait_for_another_job(url, fails):
-    """Under a synchronous `drain`, a `def` task gets another job's result from `result_sync`. If
-    that job fails, `drain` raises its exception.
+    """Synchronous code calls `drain`, which runs a `def` task that enqueues a child job and blocks
+    in `result_sync`. `drain` runs the child too, so the parent gets its result. If the child
+    raises, `drain` raises the child's exception.
     """
     app = App(url)
 
@@ -55,8 +56,9 @@ class TestAdmission(OnEveryEngine):
     """`drain` starts only the jobs that a worker would start."""
 
     async def test_redriven_duplicate_is_not_run(self, app, store):
-        """If a newer job holds a redriven job's unique key, `drain` makes the redriven job dead
-        again without running it.
+        """A job with a unique key dies, and a new, delayed job is enqueued with the same key. The
+        dead job is then redriven. `drain` does not run the redriven job, and makes it dead again
+        with an error that names the new job.
         """
 
         @app.task(name="charge")
@@ -76,8 +78,9 @@ class TestAdmission(OnEveryEngine):
 
     @pytest.mark.parametrize("advance", [False, True])
     async def test_jobs_with_one_lock_run_one_at_a_time(self, app, clock, advance):
-        """Under `drain`, jobs that share a lock do not overlap while the holder awaits another
-        job's result, and the clock does not move.
+        """Three jobs need the same lock, and each awaits the result of a child job while it holds
+        that lock. `drain` finishes each of the three before it starts the next. It does not advance
+        the test's clock to do so.
         """
         events, start = [], clock.now()
 
@@ -101,7 +104,9 @@ class TestAdmission(OnEveryEngine):
         assert clock.now() == start
 
     async def test_rate_limits_are_ignored(self, app):
-        """`drain` runs all jobs at once despite the rate limits of their task and their group."""
+        """Three jobs belong to a task and to a group that are each limited to one job per hour.
+        `drain` ignores both rate limits, and runs all three jobs without waiting.
+        """
 
         @app.task(rate_limit="1/h")
         async def send(n: int) -> int:

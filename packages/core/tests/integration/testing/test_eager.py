@@ -68,9 +68,9 @@ class TestAsync(Recording):
     def _app(self, store):
         self.define(App(store))
 
-    async def test_every_way_to_enqueue(self):
-        """In eager mode, when `enqueue`, `send` or `enqueue_many` returns, its jobs and the jobs
-        that they enqueued have run.
+    async def test_each_way_to_enqueue_runs_its_jobs_before_returning(self):
+        """In eager mode, `enqueue`, `send` and `enqueue_many` each run their jobs before they
+        return. If such a job enqueues further jobs, those have also run by then.
         """
         with eager(self.app):
             await self.spread.enqueue(["a", "b"])
@@ -81,8 +81,9 @@ class TestAsync(Recording):
             assert self.seen[3:] == ["d", "e"]
 
     async def test_other_jobs_stay_pending(self):
-        """Jobs enqueued before or after an `eager` block do not run in it, and keep their attempts
-        and their order.
+        """Two jobs are enqueued before an `eager` block, one inside it and one after it. Only the
+        job from inside the block runs at once. A later `drain` runs the other three in order, each
+        as its first attempt.
         """
         await self.app.enqueue_many(map(self.note.bind, "ab"))
         with eager(self.app):
@@ -93,8 +94,9 @@ class TestAsync(Recording):
         assert [(each.result, each.job.attempts) for each in handled] == [(c, 1) for c in "ABC"]
 
     async def test_duplicate_runs_the_job_that_holds_the_key(self):
-        """An eager enqueue that duplicates an older job's unique key runs that older job, and no
-        other pending job.
+        """Two jobs are pending before eager mode starts, and one of them has a unique key. In eager
+        mode, a call is enqueued with that same key. The pending job with the key runs, while the
+        duplicate call and the other pending job do not.
         """
         await self.note.using(unique_key=1).enqueue("holder")
         await self.note.enqueue("other")
@@ -103,8 +105,8 @@ class TestAsync(Recording):
         assert self.seen == ["holder"]
 
     async def test_enqueue_raises_the_jobs_exception(self):
-        """An eager enqueue raises its job's exception. The job is dead without a retry, and
-        `on_dead` runs.
+        """In eager mode, a task raises an exception, and the `enqueue` call that started it raises
+        that exception too. The job becomes dead without a retry, and the App's `on_dead` task runs.
         """
 
         @self.app.task
@@ -128,8 +130,9 @@ class TestAsync(Recording):
             await self.app.send("note", {"other": 1})
 
     async def test_delayed_jobs_and_schedules_do_not_run_eagerly(self, clock):
-        """In eager mode, a delayed job waits for `drain` and its `result` raises `TimeoutError`. An
-        enqueue does not fire a due schedule.
+        """In eager mode, a job with a `delay` does not run when it is enqueued, and its `result`
+        raises `TimeoutError`. It runs when `drain` advances the clock. A periodic task that is due
+        does not run just because another job is enqueued.
         """
         with eager(self.app):
             ref = await self.spread.using(delay=60).enqueue(["late"])
@@ -143,8 +146,9 @@ class TestAsync(Recording):
         assert self.seen == ["late", "now"]
 
     async def test_workflow_catches_failures_and_resumes_on_a_signal(self):
-        """In eager mode, a workflow can catch the failures of its steps and children. `ref.signal`
-        continues the workflow at once, and raises any error that the workflow then leaves uncaught.
+        """In eager mode, a workflow catches the errors of a step and of a child job, so `enqueue`
+        does not raise. The workflow then waits for a signal. `ref.signal` resumes it at once, and
+        raises the error of a second child that the workflow does not catch.
         """
 
         @self.app.task
@@ -163,8 +167,9 @@ class TestAsync(Recording):
                 await ref.signal("go", "fail")
 
     async def test_job_may_outlast_its_visibility_timeout(self, clock):
-        """An eager job that runs past its visibility timeout runs once and raises its own error,
-        and an older pending job loses no attempt.
+        """In eager mode, a job runs for longer than its visibility timeout and then raises
+        `KeyError`. It is not started a second time, and `enqueue` raises that `KeyError`. An
+        unrelated job that was already pending keeps all of its attempts.
         """
 
         @self.app.task
@@ -182,9 +187,10 @@ class TestAsync(Recording):
         assert self.seen == ["slow", "older"]
 
     async def test_result_raises_only_its_own_jobs_error(self, clock):
-        """In eager mode, `ref.result` on one delayed job runs all three that are due, and two of
-        them fail. Each `result` call raises only its own job's error. An error that no call has
-        raised is raised when the `eager` block ends.
+        """In eager mode, three delayed jobs have become due: one will succeed and two will fail.
+        `result` for the successful job returns its value, and `result` for one failing job raises
+        that job's error. Nobody calls `result` for the other failing job, so its error is raised
+        when the `eager` block ends.
         """
         with pytest.raises(Fail), eager(self.app):  # noqa: PT012
             calls = map(self.note.using(delay=5).bind, ["bad", "fail", "a"])
@@ -195,8 +201,10 @@ class TestAsync(Recording):
                 await bad.result()
         assert self.seen[-1] == "A"
 
-    async def test_concurrent_callers(self):
-        """When three eager enqueues run concurrently, only the one whose job fails raises."""
+    async def test_only_the_concurrent_enqueue_whose_job_fails_raises(self):
+        """In eager mode, three `enqueue` calls run concurrently, and one of their jobs fails. Only
+        the call that enqueued the failing job raises.
+        """
         with eager(self.app):
             calls = map(self.note.enqueue, ["a", "bad", "b"])
             results = await asyncio.gather(*calls, return_exceptions=True)
@@ -224,8 +232,9 @@ class TestSync(Recording):
         self.app.close_sync()
 
     def test_plain_task_runs_in_the_callers_thread_across_shards(self):
-        """An eager `def` task runs in the caller's thread, and a job that it enqueues on another
-        shard runs too.
+        """In eager mode, a `def` task is enqueued on a shard, and runs in the caller's thread. That
+        task enqueues a second job on the main database and waits for its result. The second job
+        runs too.
         """
 
         @self.app.task
@@ -236,9 +245,10 @@ class TestSync(Recording):
         forward.using(shard="eu").enqueue_sync()
         assert self.seen == [threading.get_ident(), "main"]
 
-    def test_connections_of_the_tests_thread(self):
-        """An eager `def` task can use the test's scoped session, in-memory SQLite engine and
-        thread-local connection.
+    def test_eager_task_can_use_the_tests_per_thread_connections(self):
+        """A test has database connections that are tied to its thread: a SQLAlchemy
+        `scoped_session`, an in-memory SQLite engine and a connection in a `threading.local`. A
+        `def` task that the test enqueues in eager mode can use all three.
         """
         engine = create_engine("sqlite://")
         session = orm.scoped_session(orm.sessionmaker(engine))
@@ -257,8 +267,9 @@ class TestSync(Recording):
         engine.dispose()
 
     def test_task_sees_connections_wrapped_in_a_thread_local(self):
-        """An eager task sees the caller's thread-local value if that is a dict of connections, a
-        cursor or a mock.
+        """Eager mode hides a caller's `threading.local` values from a task, unless they are
+        database connections. A value that is a dict of connections, a database cursor or a `Mock`
+        is not hidden either: the task sees the same object as the caller.
         """
         read = self.app.task(lambda: self.seen.append(Request.stack.items), name="read")
         with contextlib.closing(sqlite3.connect(":memory:")) as connection:
@@ -268,8 +279,9 @@ class TestSync(Recording):
 
     @pytest.mark.parametrize("joins", [False, True])
     def test_each_job_gets_fresh_thread_locals(self, joins):
-        """Each eager job starts with the initial values of a `threading.local` and leaves the
-        caller's unchanged, also on a store joined to the test's connection.
+        """A caller changes an attribute of a `threading.local`, and enqueues two jobs in eager mode
+        that each modify that attribute. Each job starts with the attribute's initial value. The
+        caller's own value is unchanged afterwards.
         """
         pop = self.app.task(lambda: self.seen.append(Request.stack.items.pop()), name="pop")
         Request.stack.items = ["caller"]
@@ -281,9 +293,9 @@ class TestSync(Recording):
 
     @pytest.mark.parametrize("call", ["sync", "session", "transaction", "async", "async session"])
     def test_error_goes_to_the_caller_that_enqueued_the_job(self, call):
-        """In eager mode, a task enqueues a job that fails, and then has a second thread enqueue a
-        job that succeeds. The error is raised to the caller that enqueued the outer task, and not
-        in the second thread.
+        """In eager mode, a test enqueues a parent task. The parent enqueues a job that fails, and
+        then has a helper thread enqueue a job that succeeds. The failing job's error is raised in
+        the test, and not in the helper thread.
         """
 
         @self.app.task
@@ -307,9 +319,9 @@ class TestSync(Recording):
         assert self.seen == ["bad", "a", None]
 
     async def test_enqueue_returns_while_another_callers_loop_is_blocked(self, monkeypatch):
-        """An eager enqueue is in progress on an event loop, which then blocks on a second thread,
-        as with `TestClient`. An eager enqueue in that thread returns without a deadlock, and both
-        jobs run.
+        """In eager mode, an `enqueue` is in progress on an event loop. That loop then blocks to
+        wait for a second thread, which also calls `enqueue`. The second call returns without a
+        deadlock, and both jobs run.
         """
         monkeypatch.setattr("alkstore_mem.testing._eager.POLL_S", 0)
         background = asyncio.create_task(self.note.enqueue("a"))
@@ -321,8 +333,9 @@ class TestSync(Recording):
         assert sorted(self.seen) == ["a", "b"]
 
     def test_keyboard_interrupt_reaches_the_caller(self):
-        """`KeyboardInterrupt` in an eager `def` task is raised to the caller, and the next job does
-        not start.
+        """Two jobs of a `def` task are enqueued together in eager mode, and the first raises
+        `KeyboardInterrupt`. The enqueuing call raises that `KeyboardInterrupt`, and the second job
+        does not start.
         """
 
         @self.app.task
@@ -343,8 +356,9 @@ class TestSync(Recording):
         assert self.seen == ["a", "b"]
 
     def test_task_can_use_the_session_that_enqueued_it(self):
-        """An eager task can query the SQLAlchemy session that enqueued it. If a task raises at the
-        commit, the session stays usable.
+        """In eager mode, a job that is enqueued with a SQLAlchemy session as `tx` runs when that
+        session commits, and can query the same session. If such a job raises, `session.commit()`
+        raises the job's error, and the session is still usable.
         """
         engine = create_engine(f"sqlite:///{self.path}")
         with orm.Session(engine) as session:
@@ -361,9 +375,10 @@ class TestSync(Recording):
 
     @pytest.mark.parametrize("commits", ["session", "connection"])
     @pytest.mark.parametrize("joins", ["session", "connection"])
-    def test_session_and_its_connection(self, joins, commits):
-        """An eager job enqueued with a session or its connection as `tx` runs when either of the
-        two commits.
+    def test_commit_of_a_session_or_its_connection_runs_the_job(self, joins, commits):
+        """In eager mode, a job is enqueued with `tx` set to a SQLAlchemy session, or to that
+        session's connection. The job does not run until a commit. Committing either the session or
+        the connection runs it.
         """
         engine = prepare_engine(create_engine(f"sqlite:///{self.path}"))
         with engine.connect() as connection:
@@ -377,9 +392,10 @@ class TestSync(Recording):
                 assert self.seen == ["a"]
         engine.dispose()
 
-    def test_enqueue_during_the_commit(self):
-        """An eager job enqueued in a session's `before_commit` event runs after the commit, when it
-        can query that session.
+    def test_job_enqueued_in_before_commit_runs_after_the_commit(self):
+        """In eager mode, a listener for a SQLAlchemy session's `before_commit` event enqueues a job
+        in that session's transaction. The job runs before `session.commit()` returns, and can query
+        the same session.
         """
         engine = create_engine(f"sqlite:///{self.path}")
         with orm.Session(engine) as session:
@@ -394,9 +410,11 @@ class TestSync(Recording):
         engine.dispose()
 
     @pytest.mark.parametrize("joins", [False, True])
-    async def test_session_in_a_tests_transaction(self, joins):
-        """When a session uses savepoints inside a test's open transaction, its commit runs its
-        eager jobs, and its rollback discards them.
+    async def test_savepoint_commit_runs_eager_jobs_and_rollback_discards_them(self, joins):
+        """A test keeps an outer transaction open, and a SQLAlchemy session works inside it with
+        savepoints. In eager mode, a job that is enqueued in the session runs at `session.commit()`,
+        although the outer transaction is still open. After `session.rollback()`, such a job never
+        runs.
         """
         engine = prepare_engine(create_engine(f"sqlite:///{self.path}"))
         with engine.connect() as outer, contextlib.ExitStack() as stack:
@@ -421,9 +439,10 @@ class TestSync(Recording):
             assert self.seen == []
         assert self.seen == ["a"]
 
-    def test_result_after_a_drivers_commit(self):
-        """Eager mode cannot observe the commit of a raw sqlite3 connection, so `result_sync` runs
-        the job and returns its result.
+    def test_result_runs_a_job_whose_commit_was_not_observed(self):
+        """In eager mode, a job is enqueued in the transaction of a raw `sqlite3` connection.
+        alkstore cannot observe that connection's commit, so the commit does not start the job. A
+        later `result_sync` runs the job and returns its result.
         """
         with contextlib.closing(sqlite3.connect(self.path)) as connection, connection:
             connection.execute("BEGIN")
@@ -433,9 +452,9 @@ class TestSync(Recording):
 
 @pytest.mark.parametrize("has_plugin", [True, False])
 async def test_eager_jobs_see_context_variables_set_at_import(has_plugin, monkeypatch):
-    """A context variable is set at import, and a test then changes it. An eager job sees the value
-    from the import, with or without the pytest plugin, while a job under `drain` sees the test's
-    value.
+    """A context variable gets one value when a module is imported, and a test then sets another
+    value. A job that runs in eager mode sees the import-time value, whether or not alkstore's
+    pytest plugin is loaded. A job that `drain` runs sees the test's value.
     """
     if not has_plugin:
         monkeypatch.delitem(sys.modules, "alkstore_mem.pytest_plugin")
@@ -450,9 +469,10 @@ async def test_eager_jobs_see_context_variables_set_at_import(has_plugin, monkey
     assert (seen, SETTING.get()) == (["imported", "test"], "test")
 
 
-async def test_cost_is_independent_of_idle_tasks(clock):
-    """An eager enqueue on an App with 300 tasks makes less than one extra function call per task,
-    compared with an App with one task.
+async def test_eager_enqueue_does_no_work_for_each_unused_task(clock):
+    """One job is enqueued in eager mode, first on an App with one task and then on an App with 300
+    tasks. On the larger App, the enqueue makes fewer than 300 extra function calls, which shows
+    that it does not visit each unused task.
     """
 
     async def nothing() -> None: ...
@@ -490,8 +510,8 @@ print(local.user)
 
 @pytest.mark.slow
 def test_plain_task_under_gevent_gets_fresh_locals():
-    """Under gevent, an eager `def` task does not see the caller's `threading.local` values, and the
-    caller keeps them.
+    """In a process that uses gevent, a caller stores a value in a `threading.local` and enqueues a
+    `def` task in eager mode. The task does not see that value. The caller still sees it afterwards.
     """
     pytest.importorskip("gevent")
     output = subprocess.check_output([sys.executable, "-c", ON_GEVENT], text=True, timeout=120)
@@ -499,7 +519,10 @@ def test_plain_task_under_gevent_gets_fresh_locals():
 
 
 def test_commit_methods_are_restored():
-    """`eager` patches SQLAlchemy's `commit`, and restores it when the outermost block ends."""
+    """An `eager` block patches SQLAlchemy's `commit`, in order to run jobs when their transaction
+    commits. With two nested blocks, the patch stays after the inner block ends. The original method
+    is restored when the outer block ends.
+    """
     before = orm.SessionTransaction.commit
     with eager(App()):
         with eager(App()):
