@@ -155,8 +155,9 @@ CASES = [(p, o) for p in PROGRAMS for o in OPTIONS if (p, o) != ("workflow", "un
 
 @pytest.mark.parametrize(("program", "options"), CASES)
 async def test_eager_mode_has_the_same_effects_as_a_worker(program, options):
-    """Each sample program runs once in a worker and once in eager mode, with the same effects and
-    errors. In eager mode, `enqueue` also raises the first error that the program leaves uncaught.
+    """Each of several small applications is run by a real worker, and then in eager mode, where
+    `enqueue` runs a job at once. Both ways produce the same effects and errors. If a job leaves an
+    error uncaught, the eager `enqueue` also raises that error.
     """
     async with open_store("mem:", clock=ManualClock()) as store:
         real = Shop(store, OPTIONS[options])

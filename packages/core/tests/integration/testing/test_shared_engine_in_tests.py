@@ -35,9 +35,9 @@ async def backend(engine):
 async def test_jobs_on_another_loop_get_their_own_connections(
     engine, postgres_url, mode, disposes, store_in
 ):
-    """A test and its jobs share an async SQLAlchemy engine, but `eager` or `drain` runs the jobs on
-    another event loop. The jobs never get the test's pooled connection, and that connection stays
-    open even if the App's lifespan disposes of the engine.
+    """A test and its jobs share an async SQLAlchemy engine, but the jobs run on another event loop.
+    No job is given the connection that the test has used. That connection stays open, even if the
+    App's lifespan disposes of the engine.
     """
 
     @contextlib.asynccontextmanager
@@ -66,7 +66,9 @@ async def test_jobs_on_another_loop_get_their_own_connections(
 
 
 async def test_jobs_on_the_same_loop_share_the_pool(engine):
-    """A job that runs on the test's loop uses the test's pooled connection."""
+    """A test and a job share an async SQLAlchemy engine, and `drain` runs the job on the test's
+    event loop. Both get the same connection from the engine's pool.
+    """
     async with open_store("mem:") as store:
         app = App(store)
 

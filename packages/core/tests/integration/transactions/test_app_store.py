@@ -32,9 +32,9 @@ def echo(n: int) -> int:
 @on_files_and_servers
 @pytest.mark.parametrize("passed", [False, True])
 async def test_callers_beside_a_worker_do_not_depend_on_it(url, passed):
-    """A process runs a worker and also enqueues jobs, on the same event loop. `enqueue_sync` works
-    there. A `result` call keeps waiting when that worker stops, and gets its result from a later
-    worker.
+    """Application code shares an App and an event loop with a running worker. It enqueues a job
+    that this worker does not handle, and awaits the result. The wait continues when the worker
+    stops, and returns the result once a later worker has run the job.
     """
     app = App(url)
     task, later = app.task(echo, keep_result=60), app.task(echo, name="later", keep_result=60)
@@ -52,8 +52,9 @@ async def test_callers_beside_a_worker_do_not_depend_on_it(url, passed):
 
 @on_files_and_servers
 async def test_a_job_enqueues_from_any_thread_and_loop(url):
-    """A job's enqueues from any thread or event loop go to the worker's database, even if the App
-    was configured with another.
+    """An App is configured with one database, but its worker is started on a second one. A running
+    job enqueues more jobs from several threads and event loops. All of them are stored in the
+    worker's database.
     """
     app = App("sqlite:///unused/a.db")
     task = app.task(echo, name="echo")
@@ -134,8 +135,8 @@ def use_sync_store(app):
 
 @pytest.mark.parametrize("replaced", [False, True])
 async def test_the_application_uses_the_apps_store(url, replaced):
-    """`app.async_store` can be used from two different event loops, and `app.store` from a thread.
-    Inside `use_store`, both refer to the substituted store.
+    """Application code can use `app.async_store` from two different event loops, and `app.store`
+    from a thread. Inside `with app.use_store(other)`, both attributes lead to the store `other`.
     """
     app = App("sqlite:///unused/a.db" if replaced else url)
     async with contextlib.AsyncExitStack() as stack:
@@ -165,8 +166,9 @@ def test_the_apps_store_takes_part_in_a_joined_transaction(tmp_path):
 
 
 async def test_a_blocking_call_that_cannot_work_names_the_async_one(store):
-    """A synchronous call on the event loop of the App's store, or with an async transaction, raises
-    an error that names the async method.
+    """A synchronous call such as `enqueue_sync` is made on the event loop that runs the App's
+    store, where it would block that store. It raises `InvalidArgument`, and the message names the
+    async alternative. The same happens if the call is given an async transaction.
     """
     app = App(store)
     task = app.task(echo, keep_result=60)

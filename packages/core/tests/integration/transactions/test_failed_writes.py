@@ -129,9 +129,9 @@ async def check_every_outcome(store, clock, faulty, monkeypatch):
 async def test_failed_postgres_write_is_classified_and_outcomes_survive(
     store, url, clock, sql, fault, monkeypatch
 ):
-    """A Postgres write fails. The error's `not_written` is true for a refused connection, a
-    read-only database or a full disk, and false if the connection broke during the commit. A worker
-    saves every job's outcome despite each fault.
+    """A write to Postgres fails. The error's `not_written` is true if the write was certainly
+    rejected, as on a full disk, and false if the connection broke during the commit. A worker that
+    meets the same fault still saves the outcome of every job.
     """
     await sql.execute(TRIGGER.format(FAULTS[fault]))
     named = f"{url}{'&' if '?' in url else '?'}application_name=faulty"
@@ -170,8 +170,8 @@ async def test_partly_committed_operation_does_not_claim_not_written(store):
 async def test_failed_sqlite_write_is_not_written_and_outcomes_survive(
     store, url, clock, pragma, monkeypatch
 ):
-    """A write to a read-only or full SQLite database fails with `not_written`, and a worker loses
-    no job outcome to that failure.
+    """A write to a SQLite database fails because the database is read-only or full. The error's
+    `not_written` is true. A worker that meets the same fault still saves the outcome of every job.
     """
     with contextlib.closing(sqlite3.connect(store._runtime.engine.path)) as plain:
         plain.execute("CREATE TABLE ballast (x)")
@@ -276,9 +276,9 @@ class TestRetries:
     """How a worker repeats a write after an error with `not_written`."""
 
     async def test_one_unsavable_outcome_does_not_block_the_others(self, rig, clock):
-        """A worker acknowledges five jobs, and the database rejects every batch that contains the
-        first job. The other four are still saved. The worker counts the first as refused until its
-        claim expires.
+        """A worker tries to save five jobs as succeeded, and the database rejects every batch that
+        contains the first job. The other four outcomes are still saved. The worker counts one
+        outcome as unsaved until the first job's claim expires.
         """
         bad, *others = await rig.start(5)
         seen = []

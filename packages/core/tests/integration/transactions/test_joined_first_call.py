@@ -135,9 +135,9 @@ async def test_first_call_needs_one_connection_with_every_driver(
 def test_each_sync_call_needs_one_connection_at_any_isolation_level(
     level, pooled, postgres_url, make_app
 ):
-    """An application's transaction holds PgBouncer's only server connection. At each isolation
-    level, a new App's very first call succeeds in it, whether that is `send`, `signal`, `schedule`
-    or `enqueue_many`.
+    """An application's transaction holds PgBouncer's only server connection. An App that has never
+    connected makes a call such as `send` or `schedule` in that transaction. The call succeeds at
+    every isolation level.
     """
     publish_options(make_app, postgres_url)
     sender = App(pooled)
@@ -185,8 +185,9 @@ def test_call_that_waits_for_the_pooler_does_not_block_one_with_tx(pooled, postg
 
 
 async def test_store_on_a_pool_of_one_opens_through_the_transaction(postgres_url):
-    """A store that shares the application's SQLAlchemy pool of one can make its first call in the
-    transaction that holds that connection.
+    """A store shares the application's SQLAlchemy pool, which has one connection. A transaction
+    holds that connection before the store has been opened. `app.send` still enqueues a job in that
+    transaction.
     """
     engine = create_async_engine(sqlalchemy_url(postgres_url), pool_size=1, max_overflow=0)
     app = App(PostgresStore(engine))
@@ -205,8 +206,9 @@ async def test_store_on_a_pool_of_one_opens_through_the_transaction(postgres_url
 async def test_localhost_and_its_ip_address_are_one_server(
     kind, store_host, own_host, pooled, make_app
 ):
-    """A first call needs no second connection if the store's URL says `localhost` and the
-    transaction's says `127.0.0.1`, or the reverse.
+    """An App that has never connected enqueues in a transaction that holds PgBouncer's only server
+    connection. The App's URL says `localhost` and the transaction's says `127.0.0.1`, or the
+    reverse. Both count as the same server, so the enqueue succeeds.
     """
     _, mail = make_app(pooled.replace("127.0.0.1", store_host))
     async with connect(kind, pooled.replace("127.0.0.1", own_host)) as client, client.transaction():
@@ -219,8 +221,8 @@ async def test_localhost_and_its_ip_address_are_one_server(
 async def test_first_call_works_with_a_schema_name_that_needs_quoting(
     kind, pooled, empty_url, pooler
 ):
-    """A first `send` in a transaction stores its job in a schema whose name
-    contains quotes and `%s`.
+    """An App that has never connected calls `send` in an application's transaction. The job is
+    stored although the name of alkstore's Postgres schema contains quotes and `%s`.
     """
     opts, url = PostgresOpts(schema="a\"%s'b"), through(pooler, empty_url)
     async with PostgresStore(empty_url, opts=opts) as reader:
@@ -233,8 +235,9 @@ async def test_first_call_works_with_a_schema_name_that_needs_quoting(
 
 
 def test_compatible_newer_schema_needs_no_second_connection(pooled, postgres_url, make_app):
-    """If the schema has a newer but compatible revision, as during a deploy, a first enqueue works
-    on the transaction's connection alone.
+    """A newer release has migrated alkstore's tables in a compatible way. An App that has never
+    connected enqueues in a transaction that holds PgBouncer's only server connection. The enqueue
+    succeeds.
     """
     query(postgres_url, f"UPDATE alkstore.{REVISION_TABLE} SET version_num = '0099'")
     with transaction(pooled) as db:
@@ -243,7 +246,8 @@ def test_compatible_newer_schema_needs_no_second_connection(pooled, postgres_url
 
 
 def test_incompatible_newer_schema_is_rejected(postgres_url, make_app):
-    """If the schema needs a newer release, a first enqueue raises `DatabaseError`, and the caller's
+    """A newer release has migrated alkstore's tables in an incompatible way. An App that has never
+    connected enqueues in an application's transaction. The enqueue raises `DatabaseError`, and the
     transaction stays usable.
     """
     for table in (REVISION_TABLE, VERSION_TABLE):
@@ -257,8 +261,9 @@ def test_incompatible_newer_schema_is_rejected(postgres_url, make_app):
 
 @pytest.mark.parametrize(("migrate", "revision"), [(True, "0004"), (False, "0003")])
 def test_older_schema_is_upgraded_or_used_as_it_is(migrate, revision, pooler, empty_url, make_app):
-    """With `migrate=True`, a first enqueue upgrades an older schema. With `migrate=False`, it uses
-    that schema without a second connection.
+    """A database has an older version of alkstore's schema, and an App that has never connected
+    enqueues in an application's transaction. With `migrate=True`, the schema is upgraded, and with
+    `migrate=False` it is left unchanged. The job is stored in both cases.
     """
     asyncio.run(old_postgres(empty_url, to="0003"))
     url = empty_url if migrate else through(pooler, empty_url)
@@ -274,9 +279,10 @@ def test_older_schema_is_upgraded_or_used_as_it_is(migrate, revision, pooler, em
 def test_missing_schema_fails_with_advice_until_it_is_created(
     sharded, pooler, empty_url, pooled, make_app
 ):
-    """The database has no alkstore tables yet, and application transactions occupy PgBouncer's only
-    connection. Enqueues in them fail with advice to run `alkstore-postgres upgrade`. Retries
-    succeed once the store has created the tables.
+    """A database has no alkstore tables yet. The store cannot create them while application
+    transactions occupy PgBouncer's only connection, so enqueues in those transactions fail with
+    advice to run `alkstore-postgres upgrade`. Retries succeed once the store has got the connection
+    and created the tables.
     """
     url = through(pooler, empty_url)
     _, mail = make_app(pooled, shards={"eu": url}) if sharded else make_app(url)
@@ -301,9 +307,9 @@ def test_missing_schema_fails_with_advice_until_it_is_created(
 
 @pytest.mark.usefixtures("short_wait")
 async def test_a_missing_schema_does_not_block_the_event_loop(pooler, empty_url, make_app):
-    """The database has no alkstore tables yet, and the caller's transaction holds the only
-    connection. An async enqueue in it waits without blocking the event loop, and then fails with
-    "tables are missing".
+    """A database has no alkstore tables, and they cannot be created because a transaction holds
+    PgBouncer's only connection. An async enqueue in that transaction waits without blocking the
+    event loop, and then fails with "tables are missing".
     """
     url = through(pooler, empty_url)
     async with connect("connection-asyncpg", url) as client, client.transaction():
@@ -333,8 +339,9 @@ async def test_first_call_works_as_the_first_query_of_repeatable_read(kind, url,
 
 
 def test_blocking_first_call_on_the_background_loop_raises(postgres_url, make_app):
-    """A synchronous first call on alkstore's background event loop raises
-    "would deadlock" instead of hanging.
+    """Synchronous calls do their work on a background event loop. Code on that very loop makes a
+    synchronous enqueue with an App that still has to open its store. The enqueue raises a "would
+    deadlock" error instead of hanging.
     """
     app, mail = make_app(postgres_url)
 
@@ -347,10 +354,10 @@ def test_blocking_first_call_on_the_background_loop_raises(postgres_url, make_ap
         other.call(blocking, lambda store=app.store: store.join(db).enqueue_tx("raw", 1))
 
 
-def test_use_store_with_an_unopened_store(pooled, postgres_url, make_app):
-    """Before an App has ever connected, `use_store(app.store.join(db))` works with a transaction
-    that holds PgBouncer's only connection. A job that is enqueued inside it is visible there, and
-    is not committed separately.
+def test_use_store_joins_a_transaction_before_the_app_has_connected(pooled, postgres_url, make_app):
+    """The transaction `db` holds PgBouncer's only server connection, and an App has never
+    connected. Inside `use_store(app.store.join(db))`, the App can enqueue a job and read its
+    status. Other connections do not see the job while `db` is uncommitted.
     """
     app, mail = make_app(pooled)
     with transaction(pooled) as db, app.use_store(app.store.join(db)):
@@ -360,8 +367,9 @@ def test_use_store_with_an_unopened_store(pooled, postgres_url, make_app):
 
 
 def test_another_database_is_rejected(postgres_url, databases, migrated, make_app):
-    """A first enqueue in a transaction on another database raises and writes nothing, and a later
-    one on the right database works.
+    """An App that has never connected is asked to enqueue in a transaction on a database other than
+    its own. The call raises `InvalidArgument` and writes nothing. A later enqueue in a transaction
+    on the App's database works.
     """
     _, mail = make_app(postgres_url)
     with databases.empty(migrated) as other:
@@ -374,8 +382,9 @@ def test_another_database_is_rejected(postgres_url, databases, migrated, make_ap
 
 
 def test_another_server_is_rejected(own_server, postgres_url, make_app):
-    """A first enqueue raises if its transaction is on another server, even if the database and the
-    user have the same names.
+    """An App that has never connected is asked to enqueue in a transaction on a Postgres server
+    other than its own. The call raises `InvalidArgument`, although the database and user names are
+    the same on both servers.
     """
     name = urlsplit(postgres_url).path
     with psycopg.connect(own_server.url, autocommit=True) as admin:
@@ -386,8 +395,8 @@ def test_another_server_is_rejected(own_server, postgres_url, make_app):
 
 
 def test_transaction_finds_its_shard_across_server_restarts(own_server, make_app):
-    """An enqueue goes to the shard of its transaction while the main database is unreachable, also
-    after the shard's server restarts.
+    """An App's main database is unreachable, and the App enqueues in transactions on one of its
+    shards. Each job is stored in that shard, both before and after restarts of the shard's server.
     """
     with psycopg.connect(own_server.url, autocommit=True) as admin:
         admin.execute("CREATE DATABASE eu")
@@ -412,8 +421,9 @@ def test_transaction_finds_its_shard_across_server_restarts(own_server, make_app
 
 
 def test_promoted_standby_is_recognized_as_the_same_shard(own_server, pooled, make_app):
-    """After a failover, a transaction on the promoted standby enqueues into the same shard, even if
-    the standby started before the primary.
+    """A shard's URL lists a primary Postgres server and its standby. After the App has connected
+    through the primary, the standby is promoted. An enqueue in a transaction on the promoted server
+    is recognized as belonging to that shard.
     """
     make_app(own_server.url)[0].open_sync()
     standby = own_server.standby()
@@ -432,8 +442,9 @@ def test_promoted_standby_is_recognized_as_the_same_shard(own_server, pooled, ma
 
 
 def test_restored_database_is_still_recognized(own_server, make_app):
-    """After alkstore's tables are recreated and the server restarts, an open App still accepts a
-    transaction on that database.
+    """While an App is open, alkstore's tables are dropped, Postgres restarts, and the tables are
+    created again, as in a restore. The App still recognizes a transaction on that database as being
+    on its own database, and enqueues in it.
     """
     make_app(own_server.url)[0].open_sync()
     with PgBouncer(own_server.url, ONE_CONNECTION) as pooler:
@@ -470,8 +481,9 @@ sys.exit(os.wait()[1] != 0)
 
 
 def test_forked_child_needs_no_second_connection(pooled, postgres_url):
-    """A store or App that was open before a fork enqueues in the child's transaction without a
-    second connection.
+    """A process opens a store and several Apps, and then forks. The child starts a transaction that
+    holds PgBouncer's only server connection. The inherited store and Apps can all enqueue in that
+    transaction.
     """
     environment = os.environ | {"PYTHONWARNINGS": "ignore"}
     subprocess.run([sys.executable, "-c", FORKING, pooled], env=environment, check=True, timeout=50)
@@ -526,9 +538,10 @@ with transaction.atomic("audit"):
 """
 
 
-def test_django_with_a_second_alias_of_the_database(pooled):
-    """In Django, a first enqueue in a transaction on a second alias of the store's database opens
-    no connection for the default alias.
+def test_django_enqueues_through_a_second_alias_on_one_connection(pooled):
+    """Django has two aliases for one database, and alkstore uses the default alias. A transaction
+    on the other alias holds PgBouncer's only server connection. The process's first enqueue
+    succeeds in that transaction.
     """
     script = DJANGO.partition("for name in")[0].replace('["eu"]', "[]").replace('"eu"', '"audit"')
     command = [sys.executable, "-c", script + SECOND_ALIAS, pooled, pooled]
@@ -537,8 +550,9 @@ def test_django_with_a_second_alias_of_the_database(pooled):
 
 
 def test_django_first_calls_need_no_second_connection(pooler, pooled, databases, migrated):
-    """In Django, each way to enqueue works as a first call inside `atomic` on either shard, and the
-    engine is imported when the server starts.
+    """A Django project has a main database and a shard, and PgBouncer allows one server connection
+    to each. On either database, each way to enqueue works inside `atomic`, although the block holds
+    that connection and alkstore has not connected before.
     """
     with databases.empty(migrated) as shard:
         command = [sys.executable, "-c", DJANGO, pooled, through(pooler, shard)]
@@ -561,9 +575,9 @@ def inserting_role(postgres_url):
 
 
 def test_send_with_a_role_that_cannot_read_records(inserting_role, postgres_url, make_app):
-    """`send` is called in a transaction whose database role may not read the table with the tasks'
-    saved options. It reads them on the store's own connection, so the job still gets its task's
-    priority.
+    """`send` looks up a task's options, such as its priority, in one of alkstore's tables. It is
+    called in a transaction whose Postgres role may not read that table. The job still gets the
+    task's priority.
     """
     publish_options(make_app, postgres_url)
     sender = App(postgres_url)
@@ -574,8 +588,8 @@ def test_send_with_a_role_that_cannot_read_records(inserting_role, postgres_url,
 
 
 def test_serializable_sends_do_not_conflict(postgres_url, make_app):
-    """Two overlapping SERIALIZABLE transactions that `send` with different unique keys both commit,
-    although `send` reads the task's options.
+    """Two overlapping SERIALIZABLE transactions each enqueue jobs with `send`, using different
+    unique keys. Both transactions commit without a serialization failure.
     """
     app, _ = make_app(postgres_url)
     app.open_sync()
@@ -587,9 +601,9 @@ def test_serializable_sends_do_not_conflict(postgres_url, make_app):
 
 
 def test_signal_counts_as_stored_if_its_job_cannot_be_looked_up(pooled, make_app):
-    """`signal` is called in a REPEATABLE READ transaction that cannot see the job, and no second
-    connection is free to check whether the job exists. It returns true instead of waiting or
-    failing.
+    """A REPEATABLE READ transaction signals a job that it cannot find. The job might only be
+    missing from the transaction's snapshot, and no second connection is free to check that.
+    `signal` returns true instead of waiting or failing.
     """
     app, mail = make_app(pooled)
     (ref := mail.enqueue_sync()).cancel_sync()
@@ -597,9 +611,9 @@ def test_signal_counts_as_stored_if_its_job_cannot_be_looked_up(pooled, make_app
         assert app.ref(ref.id).signal_sync("go", tx=db)
 
 
-def test_the_apps_store_opens_for_any_other_call(empty_url, make_app):
+def test_app_store_opens_itself_on_first_use(empty_url, make_app):
     """On an empty database, `app.store` can be used without opening it first: an enqueue creates
-    the tables and succeeds. After the App is closed, calls on that store raise `Closed`.
+    alkstore's tables and succeeds. After the App is closed, calls on that store raise `Closed`.
     """
     app, _ = make_app(empty_url)
     store = app.store

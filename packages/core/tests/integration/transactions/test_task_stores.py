@@ -29,7 +29,10 @@ def url(request, kind):
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.slow_on("asyncpg|psycopg|postgres")
 async def test_unique_keys_and_once_follow_a_joined_transaction(kind, url, monkeypatch):
-    """Unique enqueues and `once` commit and roll back with the application's transaction."""
+    """An application's transaction enqueues with a unique key and calls `job.once`, which is true
+    only the first time. After a rollback, the next transaction can do both afresh. After a commit,
+    the next enqueue is a duplicate and `job.once` is false.
+    """
     monkeypatch.setenv("DJANGO_ALLOW_ASYNC_UNSAFE", "1")
     app, jobs, seen = App(url, grace=0), asyncio.Queue(), []
 
@@ -78,8 +81,8 @@ async def test_concurrent_first_calls_open_one_store(url, given, first):
 
 
 def test_first_enqueue_under_the_callers_write_lock_advises_open(tmp_path):
-    """If the caller's SQLite write lock keeps the first enqueue from creating the tables, the error
-    advises `app.open()`.
+    """An App's first enqueue has to create alkstore's tables in a SQLite database, but the caller's
+    own transaction holds the write lock. The enqueue fails with advice to call `app.open()`.
     """
     app = App(SqliteStore(tmp_path / "a.db", opts=SqliteOpts(busy_timeout=0.1)))
     task = app.task(lambda: None)
@@ -95,7 +98,9 @@ def test_first_enqueue_under_the_callers_write_lock_advises_open(tmp_path):
 @pytest.mark.parametrize("mode", ["threads", "gevent"])
 @pytest.mark.parametrize("kind", ["sqlite", "postgres"])
 def test_preloaded_app_works_after_a_fork(url, mode):
-    """A preloaded App enqueues in a forked child, also if gevent patches the child afterwards."""
+    """A process creates an App and then forks, as a preloading web server does. Both the child and
+    the parent can enqueue jobs, even if gevent monkey-patches the child after the fork.
+    """
     command = [sys.executable, Path(__file__).parents[1] / "procs/task_forking.py", url, mode]
     assert subprocess.check_output(command, text=True, timeout=90).split() == ["pending"] * 15
 
@@ -103,7 +108,8 @@ def test_preloaded_app_works_after_a_fork(url, mode):
 @pytest.mark.parametrize("joined", [False, True])
 def test_tx_is_advised_only_where_it_can_help(tmp_path, joined):
     """An enqueue fails because another connection has locked the SQLite database. The error
-    suggests passing `tx=`, unless the App's store is already joined to an application connection.
+    suggests passing `tx=`. It omits that advice if the App already writes through an application
+    connection, by way of `store.join`.
     """
     path = tmp_path / "a.db"
     with (

@@ -98,8 +98,8 @@ async def db(route, urls):
 
 @pytest.mark.parametrize("program", PROGRAMS)
 async def test_same_results_as_a_plain_connection(db, program):
-    """Each of several sample sequences of SQLAlchemy calls is run on `tx.connection` and on an
-    ordinary SQLAlchemy connection. Both read and commit the same data.
+    """`tx.connection` is the SQLAlchemy connection of a store's transaction. Sample sequences of
+    SQLAlchemy calls read and commit the same data on it as on an ordinary SQLAlchemy connection.
     """
     actual = await db.observe(program)
     await db.engine.dispose()
@@ -107,8 +107,9 @@ async def test_same_results_as_a_plain_connection(db, program):
 
 
 async def test_an_unfinished_stream_does_not_block_later_transactions(db):
-    """A half-read streaming result ends with its transaction, so that a later transaction sees
-    another connection's changes.
+    """A store's transaction ends while a streaming query result on `tx.connection` is only partly
+    read. The next transaction still works, and sees changes that another connection has made in
+    between.
     """
     async with db.begin() as connection:
         await connection.execute(ADD, MANY)
@@ -163,8 +164,9 @@ async def test_eager_job_runs_after_the_commit(db, joins):
 @pytest.mark.parametrize("route", ["application engine"])
 @pytest.mark.parametrize("end", ["commit", "rollback", "close"])
 async def test_the_application_reuses_the_connection(db, end):
-    """After the store's transaction ends on a shared SQLAlchemy pool, the application commits its
-    own transaction on the same connection.
+    """A store shares the application's SQLAlchemy pool. One of the store's transactions ends by
+    commit, rollback or close. While still inside that transaction's `async with` block, the
+    application can commit a transaction of its own on the pool.
     """
     async with db.store.begin_tx() as tx:
         if end == "close":
@@ -180,8 +182,9 @@ async def test_the_application_reuses_the_connection(db, end):
 @pytest.mark.parametrize("route", ["file", "direct", "application engine"])
 @pytest.mark.parametrize("end", ["commit", "rollback"])
 async def test_closing_the_dbapi_connection_loses_the_transaction(db, end):
-    """If the application closes the DBAPI connection, `commit` raises `DatabaseError`, nothing is
-    committed, and the next transaction works.
+    """During a store's transaction, the application closes the DBAPI connection beneath
+    `tx.connection`. `tx.commit` then raises `DatabaseError`, and nothing is committed. The store's
+    next transaction works.
     """
     async with db.store.begin_tx() as tx:
         await tx.enqueue_tx("q", 1)
@@ -196,9 +199,9 @@ async def test_closing_the_dbapi_connection_loses_the_transaction(db, end):
 @pytest.mark.parametrize("route", POSTGRES_ROUTES)
 @pytest.mark.parametrize("way", ["autocommit", "transaction", "join"])
 async def test_store_statements_survive_a_changed_column_type(db, way):
-    """A migration changes the type of a column in alkstore's jobs table while a store is open. The
-    store then still enqueues and reads jobs correctly, although its first call in a transaction may
-    fail.
+    """While a store is open, a migration changes the type of a column in alkstore's jobs table. The
+    store still enqueues and reads jobs correctly. Only an enqueue or read inside a transaction may
+    fail once, and it works when repeated.
     """
     queue = db.store.queue("q")
 
@@ -254,7 +257,9 @@ async def test_parameters_follow_a_changed_column(db):
 
 @pytest.mark.parametrize("route", ["direct", "application engine"])
 async def test_core_statements_stay_prepared(db):
-    """A statement whose parameters have types is prepared once, not for each execution."""
+    """A SQLAlchemy Core INSERT runs on `tx.connection` in three successive transactions. Postgres
+    prepares the statement once and reuses it for all three.
+    """
     for price in range(3):
         async with db.begin() as connection:
             await connection.execute(ADD, {"price": price})

@@ -52,8 +52,9 @@ CALLS = {
 async def test_blocked_enqueues_do_not_exhaust_the_pool(
     call, url, pool_size, request, sql, make_app
 ):
-    """While more enqueues wait for a transaction's unique keys than the pool has connections, other
-    enqueues succeed.
+    """An open transaction has enqueued jobs with four unique keys, so four other enqueues with
+    those keys must wait for it. Although they outnumber the connections in the store's pool,
+    unrelated enqueues succeed in the meantime.
     """
     app, index = await make_app(request.getfixturevalue(url), pool_size=pool_size)
     async with sql.transaction():
@@ -72,8 +73,9 @@ async def test_blocked_enqueues_do_not_exhaust_the_pool(
 async def test_blocked_enqueues_do_not_hold_the_poolers_only_connection(
     server_url, postgres_url, sql, make_app
 ):
-    """While three enqueues wait for a transaction's unique key behind a pooler with one server
-    connection, another enqueue succeeds.
+    """An open transaction has enqueued a job with a unique key, so three other enqueues with that
+    key must wait for it. They go through PgBouncer, which has one server connection. An unrelated
+    enqueue through PgBouncer succeeds in the meantime.
     """
     with PgBouncer(server_url, {"default_pool_size": "1"}) as pooler:
         url = urlsplit(pooler.url)._replace(path=urlsplit(postgres_url).path).geturl()
@@ -89,10 +91,12 @@ async def test_blocked_enqueues_do_not_hold_the_poolers_only_connection(
 
 
 @pytest.mark.parametrize("url", ["postgres_url", "pgbouncer_url"])
-async def test_a_check_of_the_plan_does_not_end_the_wait(url, request, sql, make_app, monkeypatch):
-    """An enqueue waits for an open transaction that holds its unique key. During the wait, alkstore
-    checks whether a schema change has outdated the prepared statement. The enqueue still returns
-    the duplicate after the commit.
+async def test_check_for_outdated_statements_does_not_end_a_wait(
+    url, request, sql, make_app, monkeypatch
+):
+    """An enqueue waits for an open transaction that has used the same unique key. Meanwhile,
+    alkstore runs its periodic check for outdated prepared statements. The enqueue keeps waiting,
+    and reports a duplicate once the transaction commits.
     """
     monkeypatch.setattr(stale_plans, "CHECK_SECONDS", 0)
     _, index = await make_app(request.getfixturevalue(url))
@@ -119,8 +123,8 @@ async def test_a_rollback_frees_the_key(postgres_url, sql, make_app):
 
 
 async def test_blocked_cancel_and_signal_do_not_exhaust_the_pool(postgres_url, sql, make_app):
-    """While `cancel` and `signal` wait for another transaction, an enqueue succeeds on a pool of
-    one connection.
+    """A `cancel` call and a `signal` call both wait for rows that an open transaction has locked.
+    The store's pool has only one connection, but an enqueue still succeeds in the meantime.
     """
     _, index = await make_app(postgres_url, pool_size=1)
     locked, signalled = await index.enqueue(), await index.enqueue()
@@ -137,8 +141,9 @@ async def test_blocked_cancel_and_signal_do_not_exhaust_the_pool(postgres_url, s
 async def test_wait_ends_at_the_statement_or_lock_timeout(
     statement_timeout, lock_timeout, postgres_url, sql, make_app
 ):
-    """After `statement_timeout` or `lock_timeout`, an enqueue that waits for a transaction's unique
-    key fails with the cause and `not_written`.
+    """An enqueue waits for an open transaction that has used the same unique key. When
+    `statement_timeout` or `lock_timeout` passes, the enqueue raises a `DatabaseError` whose message
+    mentions the other transaction's lock and whose `not_written` is true.
     """
     name = await sql.fetchval("SELECT current_database()")
     await sql.execute(f"ALTER DATABASE {name} SET lock_timeout = '{lock_timeout}'")
@@ -152,8 +157,9 @@ async def test_wait_ends_at_the_statement_or_lock_timeout(
 
 
 async def test_a_joined_call_keeps_its_lock_timeout(postgres_url, sql, make_app):
-    """An enqueue in the application's transaction waits for another transaction's unique key
-    without changing the session's `lock_timeout`.
+    """An enqueue in an application's transaction has to wait for a second transaction that has used
+    the same unique key. After the wait, the `lock_timeout` setting of the application's connection
+    is unchanged.
     """
     _, index = await make_app(postgres_url)
     other = await asyncpg.connect(postgres_url)

@@ -74,8 +74,8 @@ async def test_rerunning_kept_jobs(store, page):
 
 
 async def test_acting_on_no_more_than_was_counted(store, page):
-    """A confirmed bulk action leaves alone the jobs that began to match after the page counted
-    them.
+    """The status page asks to confirm a bulk redrive of the one dead job that matches a filter. A
+    second matching job dies before the user confirms. Only the job that was counted is redriven.
     """
     queue = store.queue("q")
     await fail(queue, ["boom", "other"])
@@ -136,8 +136,9 @@ async def test_a_confirmation_fixes_what_a_short_name_means(store, page):
 
 
 async def test_buttons_pause_run_and_cancel(store, page):
-    """The status page's buttons pause and resume an outbox, run or cancel a delayed job, and run a
-    schedule. Pressing Run now or Cancel a second time gives a message that nothing was changed.
+    """The status page's buttons can pause and resume an outbox, run or cancel a delayed job, and
+    fire a schedule. If a job's "Run now" or "Cancel" button is pressed a second time, the page says
+    that the action no longer applies.
     """
     outbox = store.outbox("hooks")
     job_id = await outbox.enqueue(1, EnqueueOpts(delay=600))
@@ -169,9 +170,8 @@ async def test_buttons_pause_run_and_cancel(store, page):
 
 
 async def test_bulk_run_now_makes_the_delayed_matches_ready(store, page):
-    """The Jobs page is filtered by a short task name and by a time copied from a job's page, and
-    shows one ready and two delayed jobs. Its bulk Run now counts only the two delayed jobs, and
-    makes them ready.
+    """A filter on the status page matches one ready job and two delayed jobs. The bulk action "Run
+    now" asks to confirm only the two delayed jobs, and then makes them ready.
     """
     task = App(store).task(lambda: None, name="shop.send", queue="mail")
     refs = [await task.using(delay=delay).enqueue() for delay in (None, 600, 600)]
@@ -232,9 +232,9 @@ async def test_confirmations_name_their_task(store, page):
 
 
 async def test_a_confirmation_without_a_task_filter_names_the_tasks(store, page):
-    """When a bulk cancel matches the jobs of five tasks and queues, the status page's confirmation
-    names the three with the most jobs and adds "2 more". When it is filtered to one plain queue, it
-    names that queue once.
+    """A bulk cancel on the status page matches the jobs of four tasks and one plain queue. Its
+    confirmation names the three of these that have the most jobs, and adds "and 2 more". With a
+    filter for the plain queue, the confirmation names only that queue.
     """
     app = App(store)
     for name, count in (("a", 1), ("<b>", 4), ("c", 3), ("d", 1)):

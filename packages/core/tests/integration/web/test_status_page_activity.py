@@ -62,9 +62,10 @@ async def test_a_task_from_failure_to_result(store, page, caplog):
     assert "Throughput 0 succeeded" in await page.get("/queue?queue=other")
 
 
-async def test_charts_without_a_worker(store, page):
-    """The last worker reported ten minutes ago, and jobs have been enqueued since. The status
-    page's charts show the current number of ready jobs, and label the mean wait as ten minutes old.
+async def test_charts_show_current_backlog_without_a_worker(store, page):
+    """No worker has saved statistics for ten minutes, and jobs have been enqueued since. The status
+    page's charts still show the current number of ready jobs. They label the mean waiting time as
+    ten minutes old.
     """
     now = await store.now()
     last = history.Totals(started=1, wait_sum=3, depth=0)
@@ -78,9 +79,9 @@ async def test_charts_without_a_worker(store, page):
     assert "Mean wait no data" in await page.get("/queue?queue=other")
 
 
-async def test_schema_of_release_0_1(postgres_url):
-    """On the schema of release 0.1, the pages show dead jobs, omit the charts and say how to
-    upgrade.
+async def test_status_page_works_on_the_schema_of_release_0_1(postgres_url):
+    """A Postgres database still has the schema of release 0.1. The status page shows its dead jobs,
+    omits the activity charts, and says how to upgrade the schema.
     """
     url = await old_postgres(postgres_url)
     async with PostgresStore(url, opts=PostgresOpts(migrate=False)) as old:

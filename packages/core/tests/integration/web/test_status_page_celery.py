@@ -31,8 +31,9 @@ async def test_celery_tasks_have_counts_and_retries(store, page, monkeypatch):
 
 
 async def test_kept_failures_are_dead_jobs(store, page, monkeypatch):
-    """A Celery task that raised and was kept counts as a dead job in the overview, metrics and
-    error groups, and can be redriven or purged.
+    """A Celery task raises an error in a worker that has `keep_finished` set, so the failure is
+    stored. The status page counts it as a dead job in the overview, the metrics and the Errors
+    page. It can be redriven or purged like other dead jobs.
     """
     call = frameworks.TaskCall("pay", "id", {"card": "<b>***"}, is_in_chord=True)
     framework = SimpleNamespace(read=lambda _: call, rewrite=lambda job, _: job.payload)
@@ -131,9 +132,9 @@ async def test_a_redrive_button_covers_one_celery_task(store, page, monkeypatch)
 
 
 async def test_dead_messages_are_grouped_by_task(store, page, monkeypatch):
-    """Messages of two Celery tasks in one queue are dead with the same error. The Errors page has a
-    Redrive button for each task. If there are too many messages to read their task names, it has
-    one button for the whole queue.
+    """Messages of two Celery tasks in one queue are dead with the same error. The status page's
+    Errors page reads the messages, and offers a Redrive button for each task. If there are more
+    messages than it is willing to read, it offers one button for the whole queue.
     """
     framework = SimpleNamespace(
         read=lambda payload: frameworks.TaskCall(json.loads(payload)["body"], "id", {}),
@@ -154,8 +155,8 @@ async def test_dead_messages_are_grouped_by_task(store, page, monkeypatch):
 
 @pytest.mark.parametrize("has_chain", [False, True])
 async def test_a_cancel_says_what_becomes_of_a_chain(store, page, monkeypatch, has_chain):
-    """Before a Celery job is cancelled on the status page, alone or in bulk, the page warns about
-    the rest of its Celery chain. A job that is not part of a chain gets no such warning.
+    """When the status page offers to cancel a Celery job that is part of a Celery chain, it warns
+    that this affects the rest of the chain. A Celery job without a chain gets no such warning.
     """
     call = frameworks.TaskCall("pay", "id", {})
     framework = SimpleNamespace(read=lambda _: call, rewrite=lambda job, _: job.payload)

@@ -99,8 +99,8 @@ async def prepare(store, clock, case):
 
 @pytest.mark.parametrize("case", CASES)
 async def test_state_reads_the_same_everywhere(store, clock, case):
-    """For each job state, the commands and the status page use the same word wherever they show the
-    job: in its details, in its parent's list of children, in searches and in counts.
+    """For each job state, the command line and the status page use the same word. This holds
+    wherever they show a job in that state, such as in its details, in search results and in counts.
     """
     label, released, filters = CASES[case]
     parent, word = await prepare(store, clock, case), label.split()[0]
@@ -130,8 +130,8 @@ async def test_state_reads_the_same_everywhere(store, clock, case):
 
 
 async def test_help_uses_the_current_names_of_states():
-    """The commands' `--help` texts use none of the former words for job states, such as
-    "processing" or "lapsed". `cancel --help` mentions `interrupt=True`.
+    """The `--help` texts of the `alkstore` commands call job states by their current names, and
+    avoid former names such as "processing" and "lapsed".
     """
     for name in ("status", "search", "rerun", "dead", "tasks", "doctor"):
         await cli(f"{name} --help")

@@ -45,8 +45,8 @@ async def test_any_process_accepts_a_form(store):
 @pytest.mark.slow
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
 def test_a_signal_stops_the_status_page_while_the_server_is_unresponsive(number):
-    """While `alkstore web` is still connecting to a silent database server, the first signal makes
-    it exit quietly with 0.
+    """`alkstore web` is connecting to a database server that never answers. One SIGINT or SIGTERM
+    makes the command exit with status 0 and no output.
     """
     with socket.create_server(("127.0.0.1", 0)) as silent:
         silent.settimeout(60)

@@ -36,9 +36,9 @@ async def test_task_schedules_can_be_listed_run_and_deleted(store, page, monkeyp
         assert "No task schedule is named 'a <b>&3'" in await page.post(url)
 
 
-async def test_pausing_schedules(store, page):
-    """The pause and resume buttons affect only their own row, although a periodic task and a
-    schedule share a name.
+async def test_pause_button_affects_only_its_own_schedule(store, page):
+    """The status page lists a periodic task and a task schedule that have the same name. Pausing or
+    resuming one of them leaves the other unchanged.
     """
     app, fleet = App(store), Fleet(store)
     task = app.task(lambda: None, name="a <b>&", cron="@yearly")

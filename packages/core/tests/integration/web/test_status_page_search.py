@@ -14,9 +14,9 @@ from alkstore_core.spi import Session
 
 
 async def test_engine_searches_errors_literally_and_ignores_case(store):
-    """An engine's `search_dead` and `search_retries` match error text in any case, and treat `%`,
-    `_` and backslashes as ordinary characters. So do the fallbacks for engines without these
-    methods.
+    """An engine's `search_dead` and `search_retries` find jobs by their error text. They ignore
+    upper and lower case, and treat `%`, `_` and backslashes as ordinary characters. The default
+    implementations that engines inherit behave in the same way.
     """
     errors = ["100% full", "a_b", "a/b\\c", "x" * 200 + "Größe"]
     await fail(store.queue("other"), errors)
@@ -36,9 +36,9 @@ async def test_engine_searches_errors_literally_and_ignores_case(store):
         assert await kind.dead_errors(session, "q", 9, dead[2]) == [(dead[3], "x" * 160)]
 
 
-async def test_listing_a_sparse_queue(store):
-    """`Queue.jobs` lists jobs in order and by state, even if many jobs of another queue lie between
-    their ids.
+async def test_queue_lists_its_jobs_among_those_of_a_larger_queue(store):
+    """A queue has four jobs, and a hundred jobs of another queue were enqueued after each of them.
+    `Queue.jobs` lists the small queue's jobs in order of id, and can filter them by state.
     """
     queue, ids = store.queue("q"), []
     for opts in (EnqueueOpts(delay=600), EnqueueOpts(), EnqueueOpts(priority=1), EnqueueOpts()):

@@ -155,24 +155,27 @@ def refused(path, monkeypatch):
     ],
 )
 def test_unsafe_or_invalid_options_are_rejected(refused, options, variables, status, said):
-    """`alkstore web` exits with an explanation for a public host or actions without a token, and
-    for an invalid token, port or URL.
+    """`alkstore web` exits with an error message if it has no access token and is asked to listen
+    on a public address or to enable `--actions`. It also does so if its token, port or database URL
+    is invalid.
     """
     ended, told = refused(*options, **variables)
     assert (status, True) == (ended, said in told), told
 
 
 def test_a_large_token_file_is_rejected(refused, tmp_path):
-    """A token file of over a megabyte is a usage error, even if its contents are
-    valid characters.
+    """`alkstore web --token-file` is given a file of more than a megabyte. The command exits with
+    status 2, and says that the file is too large to hold an access token.
     """
     (tmp_path / "dump").write_bytes(b"x" * (2**20 + 1))
     ended, told = refused("--token-file", str(tmp_path / "dump"), "--url", "mem:")
     assert (2, True) == (ended, "too large to be a token file" in told), told
 
 
-def test_port_in_use(refused):
-    """If the port is taken, `alkstore web` exits with 1 and names the address."""
+def test_web_reports_a_port_that_is_in_use(refused):
+    """`alkstore web` is told to listen on a port that is already in use. It exits with status 1,
+    and its message names the host and port.
+    """
     with socket.create_server(("127.0.0.1", 0)) as taken:
         port = str(taken.getsockname()[1])
         status, told = refused("--port", port)
@@ -180,8 +183,8 @@ def test_port_in_use(refused):
 
 
 async def test_serve_rejects_an_invalid_port_or_host(path):
-    """`serve` raises `OSError` for a port above 65535, instead of wrapping around, and for a
-    malformed host name.
+    """`serve`, which runs the status page's HTTP server, raises `OSError` if it is given a port
+    above 65535 or a malformed host name.
     """
     async with SqliteStore(path) as store:
         with pytest.raises(OSError, match="from 0 to 65535"):
@@ -191,8 +194,8 @@ async def test_serve_rejects_an_invalid_port_or_host(path):
 
 
 def test_insecure_needs_no_token_and_accepts_any_host(command):
-    """With `--insecure --actions`, the page offers actions without a token, whatever the request's
-    Host header.
+    """`alkstore web --insecure --actions` is started without an access token. It answers a request
+    whose Host header is not local, and the page is not read-only.
     """
     serving = command("--insecure", "--actions")
     page = httpx.get(serving.address(), headers={"host": "proxied.test"})
@@ -215,8 +218,8 @@ def test_insecure_needs_no_token_and_accepts_any_host(command):
     ],
 )
 async def test_without_a_token_only_local_host_headers_are_accepted(path, host, status):
-    """A page without a token answers 403 unless the Host header is `localhost` or a loopback
-    address.
+    """When the status page is served without an access token, it accepts only requests whose Host
+    header is `localhost` or a loopback address. Other requests get status 403.
     """
     async with SqliteStore(path) as store:
         app = _OwnHost(status_app(store, token=None, insecure_without_token=True))
@@ -229,7 +232,9 @@ async def test_without_a_token_only_local_host_headers_are_accepted(path, host, 
 
 
 def test_web_is_read_only_on_localhost_without_a_token(command):
-    """Without a token, `alkstore web` serves a read-only page and rejects a foreign Host header."""
+    """`alkstore web` is started without an access token. It serves a read-only status page on
+    localhost, and answers 403 to a request whose Host header names another site.
+    """
     serving = command()
     with httpx.Client(base_url=serving.address()) as client:
         page = client.get("/queue?queue=mail&state=dead")

@@ -36,8 +36,9 @@ class TestOutcomeTable:
     @pytest.mark.parametrize("style", ["plain", "coroutine"])
     @pytest.mark.parametrize("ending", ENDINGS)
     async def test_worker_stores_each_outcome(self, store, clock, kind, style, ending):
-        """For each way that an attempt can end, as listed in the `ENDINGS` table, a worker leaves
-        the job in the expected state and frees its slot for the next job.
+        """An attempt can end in many ways, such as by returning, raising or being interrupted by a
+        shutdown. For each case in this module's `ENDINGS` table, a worker leaves the job in the
+        state that the table expects, and frees the job's slot.
         """
         script = Script()
         app, enqueue = declare(kind, store, getattr(script, style))
@@ -54,9 +55,9 @@ class TestOutcomeTable:
             ENDINGS[ending] for ending in endings
         ]
 
-    async def test_drain_with_a_lost_claim(self, store, kind):
-        """When a job is deleted during its attempt, `drain` reports the outcome `lost` and stores
-        nothing for it.
+    async def test_drain_reports_a_job_deleted_during_its_attempt_as_lost(self, store, kind):
+        """A job is deleted while `drain` is running it. `drain` reports the outcome `lost`, and
+        stores no result or status for the job.
         """
 
         async def cancel(job_id: int) -> None:
@@ -72,8 +73,9 @@ class TestTaskOutcomes(OnEveryEngine):
     """Errors, locks, expiry and results of a task's attempt."""
 
     async def test_unformattable_error_keeps_its_frames(self, app):
-        """When Python cannot format a task's exception, the job's status still has the error and
-        the frames of its traceback.
+        """A task raises a malformed `SyntaxError` that Python's traceback formatting cannot handle.
+        The job's status still shows the error's type and message, and the stack frames that led to
+        it.
         """
         task = app.task(Script().plain, max_attempts=1)
         async with running(app):
@@ -82,9 +84,9 @@ class TestTaskOutcomes(OnEveryEngine):
         assert status.errors[0].error.startswith("SyntaxError: bad")
 
     async def test_shutdown_keeps_the_lock_of_a_thread(self, app, store, clock):
-        """A worker stops while the thread of a `def` job with a lock is still running. Another job
-        with that lock starts only after the first job's claim has expired, and the interrupted
-        attempt is not counted.
+        """A `def` job holds a lock, and its thread is still running when its worker shuts down. A
+        second job that needs this lock starts only after the first job's claim has expired. The
+        first job's interrupted attempt is not counted.
         """
         script, steps = Script(), []
         slow = app.task(script.plain, max_attempts=1, name="slow")
@@ -163,9 +165,10 @@ class TestTaskOutcomes(OnEveryEngine):
             assert await started.result() == "done"
         assert (await late.status()).last_error == "expired"
 
-    async def test_deaths_outside_an_attempt_are_logged_once(self, app, store, clock, caplog):
-        """A job that expires, one whose last claim expires, and one that fails in a worker are each
-        logged as dead exactly once.
+    async def test_each_dead_job_is_logged_once(self, app, store, clock, caplog):
+        """Three jobs become dead in different ways. One passes its `expires`, one loses its worker
+        during its last attempt, and one raises an error. A running worker logs exactly one error
+        for each of them.
         """
 
         @app.task(name="t", max_attempts=1)
@@ -214,8 +217,8 @@ class TestTaskOutcomes(OnEveryEngine):
 
 @pytest.mark.parametrize("error", [Snooze(1), Retry("busy", 1)])
 async def test_requested_delay_is_never_shortened(error):
-    """With the real clock, a job that raises `Snooze(1)` or `Retry` with one second is due at least
-    a full second later, despite whole-second timestamps.
+    """A job raises `Snooze` or `Retry` with a delay of one second. Although due times are stored in
+    whole seconds, the job is not due again until at least a full second has passed.
     """
     async with open_store("mem:") as store:
         app, raised = App(store), []

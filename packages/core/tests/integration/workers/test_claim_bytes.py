@@ -23,8 +23,8 @@ async def store(request, tmp_path, postgres_url, monkeypatch):
 
 
 async def test_a_claim_stops_at_the_first_limit(store):
-    """`claim_batch` takes jobs in queue order, and stops as soon as it reaches either the requested
-    count or `CLAIM_BYTES`.
+    """`claim_batch` takes jobs in queue order. It stops as soon as it has the requested number of
+    jobs, or their payloads together reach the size limit `CLAIM_BYTES`.
     """
     rng, queue = random.Random(1), store.queue("q")
     for priority in (0, 2, 1):

@@ -52,8 +52,9 @@ class Crew:
 async def test_each_event_is_written_once_when_consumers_are_killed(
     path, spawn_script, sqlite_sql, scaled
 ):
-    """When the active consumer process is repeatedly killed or terminated, another takes over, and
-    each event's write commits once, in order.
+    """Several processes run the same stream consumer, one at a time, and write a row for each
+    event. The active process is repeatedly killed or terminated, and another takes over. In the end
+    there is exactly one row for each event, in stream order.
     """
     kills, each = scaled(3, 20), 300
     dice = random.Random(3)

@@ -88,8 +88,9 @@ def execute(program, url):
 @pytest.mark.slow
 @pytest.mark.parametrize("engine", ["sqlite", "postgres"])
 def test_only_the_crashing_job_is_dead_lettered(engine, tmp_path, postgres_url):
-    """Eight jobs are running when their process crashes, twice in a row. Each is then run alone, so
-    only the job that kills the process again becomes dead, and the other seven succeed.
+    """A worker process crashes twice, each time while running the same eight jobs. After that, the
+    jobs are run one at a time. The one job that still crashes the process becomes dead, and the
+    other seven succeed.
     """
     url = f"sqlite:///{tmp_path}/app.db" if engine == "sqlite" else postgres_url
     done = execute(SUPERVISOR, url)
@@ -102,8 +103,9 @@ def test_only_the_crashing_job_is_dead_lettered(engine, tmp_path, postgres_url):
 
 @pytest.mark.slow
 def test_forked_children_can_be_terminated(tmp_path):
-    """A handler's forked child can be ended with SIGTERM right after the fork, and the worker
-    itself still shuts down gracefully on SIGTERM.
+    """A handler forks child processes and sends each of them SIGTERM at once. The children die of
+    that signal, instead of inheriting the worker's way of handling it. The worker itself still
+    shuts down gracefully on SIGTERM.
     """
     done = execute(FORKING, f"sqlite:///{tmp_path}/app.db")
     assert done.stdout.split() == [*[str(-signal.SIGTERM)] * 5, "True", "[]"], done.stderr
@@ -119,8 +121,9 @@ def test_forked_children_can_be_terminated(tmp_path):
     indirect=["url"],
 )
 async def test_job_that_dies_with_its_process_is_reported_once(url, name, timeout, error):  # noqa: ASYNC109
-    """When a job crashes its process, or hangs until the process is replaced, one error is logged,
-    `on_dead` runs once, and the timeline has the attempt.
+    """In its only attempt, a job crashes its worker process, or hangs until the process is
+    replaced. The job's death is logged once, and its `on_dead` callback runs once. The job's
+    timeline shows the attempt with its error.
     """
     async with open_store(url) as store:
         task = App(store).task(lambda: None, name=name, max_attempts=1)
@@ -150,8 +153,8 @@ class TestIsolation(OnEveryEngine):
     """Jobs that were running when their process died."""
 
     async def test_snooze_ends_the_isolation_after_a_crash(self, app, store, clock, caplog):
-        """A job whose process crashed runs in isolation once. After it raises `Snooze`, its later
-        runs are not isolated.
+        """A job's worker process has crashed, so the job's next run is isolated: no other job runs
+        beside it. In that run, the job raises `Snooze`. Its later runs are no longer isolated.
         """
         polls = []
 

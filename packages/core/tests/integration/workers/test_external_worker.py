@@ -27,8 +27,9 @@ async def start(store, **options):
 
 
 async def test_a_job_is_running_while_its_worker_reports(store, clock):
-    """A job that an `ExternalWorker` has started is listed as running while the worker keeps
-    reporting, and disappears once the reports stop.
+    """An `ExternalWorker` records the jobs that another framework's worker runs. A started job is
+    listed as running for as long as the `ExternalWorker` keeps writing status reports. Once the
+    reports stop, the job is no longer listed.
     """
     worker, job = await start(store)
     for _ in range(3):
@@ -42,8 +43,9 @@ async def test_a_job_is_running_while_its_worker_reports(store, clock):
 
 
 async def test_an_outcome_outlasts_an_outage(store, clock, monkeypatch):
-    """If the database is down when an `ExternalWorker` tries to store a failed job, its next write
-    stores the job and the error. `prune_expired` deletes the job once `keep_finished` has passed.
+    """An `ExternalWorker`, which records the jobs of another framework, tries to store a failed job
+    while the database is down. Its next write stores the job and the job's error. The stored job is
+    deleted once `keep_finished` has passed.
     """
     (worker, job), records = await start(store, keep_finished="1m"), Records(store)
     await worker._write()
@@ -67,8 +69,9 @@ async def test_an_outcome_outlasts_an_outage(store, clock, monkeypatch):
 
 
 async def test_stopping_saves_the_counts(store, monkeypatch):
-    """An `ExternalWorker` that stops saves its job counts and leaves the list of workers. Without
-    `keep_finished`, it stores no finished job.
+    """An `ExternalWorker`, which records the jobs of another framework, is stopped just after a job
+    has succeeded. It still adds that success to the statistics, and removes itself from the list of
+    workers. The job itself is not stored, since `keep_finished` is not set.
     """
     monkeypatch.setattr("alkstore_core.worker._loop.reporting.reporter.LEAVE_S", 60)
     (worker, job), fleet = await start(store), Fleet(store)

@@ -120,9 +120,10 @@ async def test_quick_jobs_are_prefetched(store):
     ],
     ids=str,
 )
-async def test_no_prefetching(store, options):
-    """A worker prefetches no job if `prefetch=False`, or if the task has one attempt or is close to
-    its rate or concurrency limit.
+async def test_worker_does_not_prefetch_when_disabled_or_unsafe(store, options):
+    """With `prefetch=False`, a worker whose slots are all busy claims no further jobs. The same
+    holds if the jobs' task allows only one attempt, or is close to its rate limit or concurrency
+    limit.
     """
     async with Shop(store, **options).blocked() as shop:
         await shop.until_claimed(NEXT)
@@ -132,8 +133,9 @@ async def test_no_prefetching(store, options):
 
 @pytest.mark.parametrize("option", ["lock", "unique_key"])
 async def test_jobs_with_options_are_prefetched(store, option):
-    """A worker prefetches jobs that have a lock or a unique key, and whose task is far below its
-    rate and concurrency limits.
+    """A backlog includes a job with a lock or a unique key, and its task has rate and concurrency
+    limits that are far from being reached. A worker whose slots are all busy still prefetches
+    (claims in advance) the whole backlog.
     """
     limits = {"rate_limit": "1000/s", "global_concurrency": 1000}
     async with Shop(store, limits).blocked(**{option: "a"}) as shop:
@@ -144,8 +146,9 @@ async def test_jobs_with_options_are_prefetched(store, option):
 @in_memory
 @pytest.mark.parametrize("options", [{"max_attempts": 2}, {"expires": 99}], ids=str)
 async def test_job_with_few_attempts_or_an_expiry_is_not_prefetched(store, options):
-    """A job with `max_attempts=2` or `expires` is claimed only when it can start at once, and later
-    jobs do not delay it.
+    """One job in a backlog has `max_attempts=2` or `expires`. A worker does not prefetch (claim in
+    advance) such a job, but claims it only when it can start at once. The jobs behind it do not
+    push it back in the starting order.
     """
     async with Shop(store).blocked(**options) as shop:
         await asyncio.sleep(0.05)
@@ -162,8 +165,8 @@ async def test_job_with_few_attempts_or_an_expiry_is_not_prefetched(store, optio
     ids=str,
 )
 async def test_one_slot_keeps_the_order(store, options):
-    """A prefetching worker with one slot starts jobs in queue order, even if one of them has few
-    attempts, a lock or a unique key.
+    """A worker with one slot prefetches (claims in advance) a backlog of jobs. It starts them in
+    queue order, even if one of them has `max_attempts=2`, a lock or a unique key.
     """
     async with Shop(store, concurrency=1).blocked(**options) as shop:
         assert await shop.finish() == list(range(JOBS))
@@ -171,8 +174,9 @@ async def test_one_slot_keeps_the_order(store, options):
 
 @in_memory
 async def test_prefetched_job_absorbs_duplicates_until_it_starts(store):
-    """A job with `unique_until="started"` still deduplicates enqueues while it is prefetched, and
-    after the worker has released it.
+    """A job has a unique key with `unique_until="started"`, and a worker prefetches it (claims it
+    in advance) without starting it. An enqueue with the same key is a duplicate, both then and
+    after the worker has stopped and released the job.
     """
     options = {"unique_key": "a", "unique_until": "started"}
     async with Shop(store).blocked(**options) as shop:
@@ -184,8 +188,9 @@ async def test_prefetched_job_absorbs_duplicates_until_it_starts(store):
 @in_memory
 @pytest.mark.parametrize("when", ["admitted", "being admitted"])
 async def test_returned_jobs_free_their_locks_and_limits(store, monkeypatch, when):
-    """When a stopping worker releases prefetched jobs, they use no attempt, do not count against
-    the rate limit, and free their locks.
+    """A worker stops while it holds jobs that it has claimed in advance and not started. It
+    releases those jobs without using an attempt. They no longer count against their task's rate
+    limit, and their locks are free for other jobs.
     """
     acquire, reached, go = checks.acquire, asyncio.Event(), asyncio.Event()
 
@@ -221,8 +226,9 @@ async def test_returned_jobs_free_their_locks_and_limits(store, monkeypatch, whe
 @pytest.mark.parametrize("limit", [(Rate(10, 60), None), (None, 10)], ids=["rate", "concurrency"])
 @pytest.mark.parametrize(("without_slot", "admitted"), [(12, 5), (5, 7), (0, 10)])
 async def test_prefetched_jobs_leave_half_of_a_limit(store, limit, without_slot, admitted):
-    """Under a rate or concurrency limit of ten, prefetched jobs may take only five of the ten
-    places. Jobs that have a free slot, and so can start at once, may take all ten.
+    """A task's rate limit or concurrency limit allows ten jobs. Prefetched jobs, which are claimed
+    but still wait for a slot, may use only five of the ten places. Jobs that can start at once may
+    use all ten.
     """
     limiter = Limiter(Records(store), Limits("work", "limit/work", *limit))
     assert await limiter.admit([new_id() for _ in range(12)], without_slot) == admitted
@@ -230,8 +236,9 @@ async def test_prefetched_jobs_leave_half_of_a_limit(store, limit, without_slot,
 
 @pytest.mark.parametrize("queues", ["a", "ab"])
 async def test_claim_ahead_stops_at_the_first_ineligible_job(store, queues):
-    """Five jobs wait in one or two queues, and the fourth has too few attempts to be prefetched.
-    The engine's `claim_ahead` claims the first three, and does not skip ahead to the fifth.
+    """An engine's `claim_ahead` claims jobs before a slot is free, but only those that are allowed
+    at least three attempts. Of five waiting jobs, the fourth has `max_attempts=2`. `claim_ahead`
+    claims the first three, and does not skip to the fifth.
     """
     ids = [
         await store.queue(queues[n % len(queues)]).enqueue(n, EnqueueOpts(max_attempts=attempts))
@@ -293,7 +300,9 @@ async def test_cancelled_job_does_not_start(store, through):
 
 @in_memory
 async def test_cancellation_needs_no_slot(store):
-    """A prefetched job becomes `cancelled` while all slots are still busy."""
+    """A worker has prefetched a job (claimed it in advance), and all of the worker's slots are
+    busy. When the job is cancelled, its state becomes `cancelled` without waiting for a free slot.
+    """
 
     async def is_cancelled():
         return (await shop.refs[NEXT].status()).state == "cancelled"
@@ -320,9 +329,9 @@ async def test_prefetched_payloads_count_towards_the_byte_limit(store, monkeypat
 
 @in_memory
 async def test_shard_prefetches_among_jobs_that_need_a_slot(store, monkeypatch):
-    """A shard's backlog mixes ordinary jobs with `max_attempts=1` jobs, which must not be
-    prefetched. The worker claims the latter together with a slot, and starts every job exactly
-    once.
+    """A shard's backlog mixes ordinary jobs, which a worker may claim in advance, with
+    `max_attempts=1` jobs, which it may not. The worker claims the second kind only with a free
+    slot, and starts every job exactly once.
     """
     add, with_slots = prefetched.PrefetchedJobs.add, []
 
@@ -349,7 +358,9 @@ async def test_shard_prefetches_among_jobs_that_need_a_slot(store, monkeypatch):
 
 @in_memory
 async def test_shards_share_the_slots(store):
-    """Each shard prefetches, and together they run no more jobs than the worker has slots."""
+    """A worker prefetches (claims in advance) jobs from its main database and from a shard. It
+    never runs more jobs at once than it has slots, and it starts every job exactly once.
+    """
     async with MemStore() as other:
         shop = Shop(store, shards={"other": other})
         await shop.app.enqueue_many(shop.task.using(shard="other").bind(n) for n in range(JOBS))
@@ -386,9 +397,9 @@ async def test_prefetch_option_must_be_a_bool(store):
     ("ranks", "expected"), [((0, 0), {"long": 10, "short": 100}), ((0, 1), {"long": 110})]
 )
 async def test_prefetch_gives_queues_equal_slot_time(store, monkeypatch, ranks, expected):
-    """One queue's jobs are ten times shorter than another's, so a worker plans to prefetch ten
-    times as many of them. If the other queue has priority, as with `--in-order`, the worker
-    prefetches only from that queue.
+    """A worker plans how many jobs to prefetch (claim in advance) from two queues. The jobs of one
+    queue take a tenth as long as those of the other, so it plans ten times as many of the short
+    ones. If the queue with the long jobs has priority, it plans to prefetch only from that queue.
     """
     monkeypatch.undo()
     groups = [QueueGroup(rank=rank) for rank in ranks]
@@ -419,8 +430,9 @@ async def claimed_run(route):
 @in_memory
 @pytest.mark.parametrize(("seconds", "prefetches"), [(0.01, False), (9999, True)])
 async def test_later_queue_is_prefetched_only_behind_slow_urgent_jobs(store, seconds, prefetches):
-    """An urgent queue is at its concurrency limit, and a less urgent one has jobs. A worker
-    prefetches from the less urgent queue only if the running urgent job is expected to take long.
+    """An urgent queue may run one job at a time, and one is running. A worker prefetches (claims in
+    advance) jobs of a less urgent queue only if that running job is expected to take long.
+    Otherwise, they could delay the next urgent job.
     """
     urgent = quick_route(store, "urgent", QueueGroup(limit=1))
     bulk = quick_route(store, "bulk", QueueGroup(rank=1))
@@ -434,8 +446,9 @@ async def test_later_queue_is_prefetched_only_behind_slow_urgent_jobs(store, sec
 @in_memory
 @pytest.mark.parametrize("limit", [1, None])
 async def test_limited_queue_is_refilled_at_once(store, monkeypatch, limit):
-    """A worker with enough prefetched jobs normally postpones its next claim. When a job ends in a
-    queue that has a concurrency limit, the worker asks for that queue's next job at once.
+    """A worker that has claimed enough jobs in advance normally postpones its next claim. If a job
+    ends in a queue that has a concurrency limit, the worker claims again at once, since that queue
+    has room for another job.
     """
     ten = slots.Slots(10)
     jobs, bulk = (
@@ -454,9 +467,9 @@ async def test_limited_queue_is_refilled_at_once(store, monkeypatch, limit):
 @in_memory
 @pytest.mark.parametrize(("behind", "place"), [("other", 0), ("own", 1), ("urgent", 1)])
 async def test_next_job_of_a_group_or_lock_overtakes_other_queues(store, behind, place):
-    """A prefetched job that is next in its group, or next for a lock, moves ahead of jobs
-    prefetched earlier from other queues of equal priority. It stays behind those of its own queue
-    and of more urgent queues.
+    """A worker keeps the jobs that it has claimed in advance in a waiting line. A job whose turn
+    has come in its group, or for its lock, moves ahead of jobs from other queues of equal priority.
+    It stays behind jobs from its own queue and from more urgent queues.
     """
     ranks = {"urgent": 0, "own": 1, "other": 1}
     routes = {name: quick_route(store, name, QueueGroup(rank=n)) for name, n in ranks.items()}
@@ -474,9 +487,9 @@ async def test_next_job_of_a_group_or_lock_overtakes_other_queues(store, behind,
 
 @in_memory
 async def test_shard_with_slow_jobs_leaves_a_slot_to_a_prefetching_one(store, monkeypatch):
-    """The main store has 200 quick jobs, and a shard has jobs that never end. While the worker
-    waits for a prefetch from the main store, the shard's jobs do not take every slot, so the quick
-    jobs all run.
+    """A worker's main database has 200 quick jobs, and its shard has enough endless jobs to fill
+    every slot. Claims from the main database are slow, so slots are briefly free between them. The
+    endless jobs do not take all of those slots, and the quick jobs all run.
     """
     session = store._runtime.session()
     claim_ahead = session.claim_ahead
@@ -515,8 +528,9 @@ async def test_shard_with_slow_jobs_leaves_a_slot_to_a_prefetching_one(store, mo
 @in_memory
 @pytest.mark.parametrize("task", [{"concurrency": 1}, {"global_concurrency": 1}], ids=str)
 async def test_shard_that_gets_room_under_a_limit_claims_at_once(store, monkeypatch, task):
-    """A worker with a shard runs a task that is limited to one job at a time. It claims most of the
-    task's jobs as soon as the limit has room again, instead of postponing the claim.
+    """A worker with a shard runs many jobs of a task that is limited to one job at a time. When one
+    job ends, the worker treats the claim of the next as due at once, instead of postponing it to
+    collect a larger batch. This holds for most of the jobs.
     """
     fetch, release, refills = intake.Intake._fetch, slots.Slots.release, []
 
@@ -539,8 +553,9 @@ async def test_shard_that_gets_room_under_a_limit_claims_at_once(store, monkeypa
 
 @in_memory
 async def test_refill_does_not_wait_for_the_jobs_of_other_shards(store, monkeypatch):
-    """While a worker has jobs prefetched from other shards, it postpones a shard's next claim to
-    get a larger batch. It claims at once if a concurrency limit has just got room for another job.
+    """A worker has claimed enough jobs in advance from two shards, so it postpones its next claim
+    in order to get a larger batch. When a concurrency limit gets room for another job, the worker
+    stops postponing and wants to claim at once.
     """
     ten, bulk = slots.Slots(10), quick_route(store, "bulk", QueueGroup())
     own, others = (prefetched.PrefetchedJobs(ten, None, None) for _ in range(2))

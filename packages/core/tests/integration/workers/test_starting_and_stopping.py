@@ -102,8 +102,8 @@ def down():
 
 
 def test_signals_within_a_second_are_one_request(monkeypatch):
-    """A stop signal that arrives within a second of a stop request counts as a duplicate of it.
-    That interval is measured from the request, not from the latest duplicate.
+    """A worker receives a series of stop signals. One that arrives less than a second after the
+    last counted signal is ignored as a duplicate. An ignored signal does not restart that second.
     """
     requests, now = os_signals.StopRequests(), iter((5, 5.02, 5.99, 6, 6.5, 7.1))
     with monkeypatch.context() as patch:
@@ -136,8 +136,8 @@ async def test_two_simultaneous_signals_do_not_force_a_shutdown(site, mode):
 @pytest.mark.slow
 @pytest.mark.parametrize("mode", MODES)
 async def test_sigterm_cancels_a_lifespan_that_is_starting(site, mode):
-    """SIGTERM during the lifespan's start-up runs its `finally` block, starts no job, and exits
-    with status 0.
+    """A worker gets SIGTERM while its App's lifespan is still starting up. The lifespan's `finally`
+    block runs, no job starts, and the worker exits with status 0.
     """
     await site.enqueue("job")
     await site.start(MODES[mode], "entering")
@@ -174,8 +174,9 @@ async def test_only_a_second_sigterm_interrupts_the_clean_up(site):
 @pytest.mark.parametrize("stage", ["importing", "running"])
 @pytest.mark.skipif(sys.platform != "linux", reason="PID namespaces exist only on Linux")
 async def test_worker_as_pid_1_stops_and_reaps_orphans(site, stage):
-    """As process 1 of a container, `alkstore worker` reaps orphaned processes and exits cleanly on
-    SIGTERM, during import or during a job.
+    """`alkstore worker` runs as process 1 of a container, and reaps the orphaned processes that it
+    inherits. On SIGTERM it exits with status 0, whether it is still importing the App or is running
+    a job.
     """
     real = shutil.which("unshare") and not subprocess.call([*NAMESPACE, "true"])  # noqa: ASYNC221
     await site.enqueue("job")
@@ -208,8 +209,9 @@ async def test_a_jobs_forked_child_enqueues(site, url):
 
 @pytest.mark.slow
 async def test_the_command_stops_while_it_waits_for_the_database(site, down):
-    """`alkstore worker --wait-for-database 600` waits for an unreachable database, although the
-    environment sets that wait to 0. On SIGTERM during the wait, it exits with status 0.
+    """`alkstore worker --wait-for-database 600` starts while its database is unreachable. It waits,
+    because the option overrides `ALKSTORE_WAIT_FOR_DATABASE=0`. On SIGTERM during the wait, it
+    exits with status 0.
     """
     command = [*MODES["supervised"], "--wait-for-database", "600"]
     await site.start(command, "waiting up to", ALKSTORE_URL=down, **{VARIABLE: "0"})
@@ -247,9 +249,9 @@ async def test_a_worker_waits_for_its_database(postgres_url, proxy_to, caplog):
 
 
 async def test_the_wait_ends_at_its_limit_or_at_a_stop(down, caplog, monkeypatch):
-    """If the database is down and the environment says not to wait for it, `App.run` raises
-    `DatabaseError` at once. With `wait_for_database=600`, it waits instead, and returns when it is
-    asked to stop.
+    """`App.run` is called while the database is down. With `ALKSTORE_WAIT_FOR_DATABASE=0`, it
+    raises `DatabaseError` at once. With the argument `wait_for_database=600`, it waits for the
+    database instead, and returns when it is asked to stop.
     """
     monkeypatch.setenv(VARIABLE, "0")
     with pytest.raises(DatabaseError, match="cannot use"):
@@ -300,8 +302,8 @@ def test_which_errors_are_waited_out(cause, waits):
 
 @pytest.mark.parametrize("value", ["soon", "-1", "nan", "inf"])
 async def test_invalid_database_wait_in_the_environment_is_rejected(monkeypatch, value):
-    """If the environment's database wait is negative or not a finite number, `App.run` raises a
-    `ValueError` that names the variable and its value.
+    """If `ALKSTORE_WAIT_FOR_DATABASE` is anything but a finite, non-negative number, `App.run`
+    raises a `ValueError` that names the variable and its value.
     """
     monkeypatch.setenv(VARIABLE, value)
     with pytest.raises(ValueError, match=f"{VARIABLE} must be .* not '{value}'"):

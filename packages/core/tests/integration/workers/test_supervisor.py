@@ -225,8 +225,9 @@ async def test_metrics_are_totals_of_all_processes(site):
 @on("sqlite")
 @pytest.mark.parametrize(("processes", "neighbours"), [(1, 2), (2, 60)] if FULL else [(1, 2)])
 async def test_a_poison_job_is_dead_lettered_without_its_neighbours(site, processes, neighbours):
-    """A job that keeps killing its process is dead after three attempts, the jobs that ran beside
-    it succeed, and the supervisor's restart delay grows.
+    """A job kills its worker process every time that it runs, and is dead after three attempts. The
+    other jobs that were running in those processes still succeed. The supervisor waits longer
+    before the second restart than before the first.
     """
     await site.store.queue("plain").enqueue_many(["short", "crash"] + ["short"] * neighbours)
     await site.task("task", max_attempts=3).enqueue("short")
@@ -240,8 +241,9 @@ async def test_a_poison_job_is_dead_lettered_without_its_neighbours(site, proces
 
 @on("sqlite")
 async def test_a_hung_thread_ends_with_its_process_after_the_other_jobs(site):
-    """When a `def` job hangs past its timeout, the worker process finishes its other jobs, even
-    beyond the grace period, and is then replaced. Subprocesses of the hung job end too.
+    """A `def` job hangs past its timeout, and its thread cannot be stopped. The worker process
+    first lets its other running job finish, even beyond the shutdown grace period, and is then
+    replaced. Subprocesses of the hung job end too.
     """
     await site.store.queue("plain").enqueue("wait")
     site.start("--processes", "1", GRACE="0")
@@ -263,8 +265,9 @@ async def test_a_hung_thread_ends_with_its_process_after_the_other_jobs(site):
 
 @on("sqlite")
 async def test_a_process_with_a_blocked_event_loop_is_replaced_once_its_claims_expire(site):
-    """The supervisor kills a process whose event loop is blocked only after its claims expire, and
-    logs where it was blocked. The replacement runs the next job.
+    """A job blocks the event loop of a worker process. The supervisor kills the process only after
+    the job's claim has expired, and logs the line of code that was blocking. A replacement process
+    runs the next job.
     """
     shorten = "import alkstore_core._supervisor.parent as p\np.SILENCE_S = p.DATABASE_S = 1\n"
     site.source.write_text(site.source.read_text() + shorten)
@@ -286,8 +289,9 @@ async def test_a_process_with_a_blocked_event_loop_is_replaced_once_its_claims_e
 @on("postgres")
 @pytest.mark.realtime
 async def test_no_process_outlives_a_killed_supervisor(site):
-    """When the supervisor is killed, a responsive worker process releases its jobs and exits, and a
-    frozen one is killed. No subprocess remains.
+    """A supervisor is killed while it has two worker processes, of which one is running a job and
+    the other is frozen by SIGSTOP. Both processes and all their subprocesses end. The running async
+    job becomes pending without using an attempt.
     """
     await site.store.queue("plain").enqueue("hang")
     site.start("--processes", "2")

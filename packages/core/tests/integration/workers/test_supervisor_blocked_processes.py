@@ -48,8 +48,9 @@ async def is_killed(store, answers, **report):
 
 @pytest.mark.parametrize("answers", [[[False] * 3], [[True, False, False], [True] * 3]])
 async def test_blocked_process_with_a_claim_survives_an_outage(store, answers):
-    """A worker process that has claimed a job stops responding. The supervisor does not kill it
-    while the database or shard that holds the claim is down.
+    """A worker process that has claimed a job stops responding. The supervisor does not kill the
+    process while the database that holds the job is down, because it cannot check whether the claim
+    has expired.
     """
     await store.queue("pay").enqueue(1)
     await store.queue("pay").claim_one("worker")
@@ -57,17 +58,19 @@ async def test_blocked_process_with_a_claim_survives_an_outage(store, answers):
 
 
 async def test_a_shard_that_is_down_does_not_protect_a_process(store):
-    """When a worker process stops responding and is not known to have claimed any job, the
-    supervisor kills it, even if one of the App's databases is down.
+    """A worker process stops responding while one of its App's two databases is down. The reachable
+    database shows no job claimed by that process. The supervisor kills the process, although it
+    cannot check the other database.
     """
     assert await is_killed(store, [[False] * 3, [True] * 3], worker_ids=["worker"])
 
 
 @pytest.mark.parametrize(("lease", "killed"), [(30, True), (3600, False)])
 async def test_a_consumer_may_block_for_its_lease(store, lease, killed):
-    """A worker process that runs a stream consumer has not responded for 100 seconds. The
-    supervisor begins the checks for killing it if the consumer's lock has a lease of 30 seconds,
-    but not if the lease is an hour.
+    """A worker process that runs a stream consumer has not responded for 100 seconds. If the
+    consumer's lock has a lease of 30 seconds, the supervisor starts checking whether to kill the
+    process. If the lease is an hour, and so is still valid, the supervisor leaves the process
+    alone.
     """
     checked = []
 

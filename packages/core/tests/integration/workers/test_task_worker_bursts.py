@@ -74,9 +74,9 @@ async def test_burst_waits_for_a_job_that_is_not_claimed_yet(state, tmp_path):
 
 
 async def test_burst_finishes_workflows_and_groups(tmp_path, monkeypatch):
-    """Before it exits, a burst worker resumes a workflow whose child has ended, and runs the second
-    job of a group. This works even with the background task that normally makes such jobs ready
-    turned off.
+    """A burst worker exits once no work is due. Before that, it resumes a workflow whose child job
+    has ended, and runs both jobs of a group in turn. It does so even without the periodic
+    background check that normally makes such waiting jobs ready.
     """
     done, stop = [], StopToken()
     monkeypatch.setattr(TaskAdmission, "watch", lambda _: asyncio.Event().wait())
@@ -101,8 +101,8 @@ async def test_burst_finishes_workflows_and_groups(tmp_path, monkeypatch):
 
 
 async def test_burst_finishes_a_workflow_at_a_removed_wait(tmp_path, monkeypatch):
-    """If a deploy removes the `wait_for` at which a workflow waits, a burst worker runs the
-    workflow before it exits.
+    """A workflow is suspended at a `wait_for`, and a deploy removes that wait from its code. A
+    burst worker, which exits once no work is due, runs the workflow to its end before exiting.
     """
     done, stop = [], StopToken()
     monkeypatch.setattr(worker.Deploys, "run", lambda _: asyncio.sleep(0))

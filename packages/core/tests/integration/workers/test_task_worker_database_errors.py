@@ -22,8 +22,9 @@ class TestDatabaseErrors(WithProbes):
     @pytest.mark.pooler
     @pytest.mark.interpreter
     async def test_worker_refuses_an_engine_without_records(self, app, store, monkeypatch):
-        """If the engine lacks the record methods, `App.run` raises a `NotSupported` that names one,
-        and claims no job.
+        """A database engine lacks the methods for key-value records, such as `get_records`, which
+        tasks need. `App.run` raises `NotSupported` with the name of a missing method, and claims no
+        job.
         """
         ref = await app.task(lambda: None, name="a").enqueue()
         app.task(lambda: None, name="b")
@@ -50,8 +51,9 @@ class TestDatabaseErrors(WithProbes):
     async def test_failed_record_read_costs_no_attempt(
         self, app, session, monkeypatch, method, prefix, options, using
     ):
-        """If one read of cancellations, schedules, locks or limits fails, the worker repeats it,
-        and every job succeeds at its first attempt.
+        """A worker reads its own bookkeeping from the database, such as cancellations or rate
+        limits, and one such read fails. The jobs are not affected: each succeeds in its first
+        attempt.
         """
         gate = asyncio.Event()
 
@@ -90,8 +92,9 @@ class TestDatabaseErrors(WithProbes):
     @pytest.mark.pooler
     @pytest.mark.interpreter
     async def test_shutdown_does_not_wait_for_a_hung_lock_handover(self, app, monkeypatch):
-        """A worker stops even if its query for the waiters of a released lock never returns, and
-        the job's result is kept.
+        """After a job with a lock has finished, its worker asks the database whether other jobs
+        wait for that lock. This query never returns. The worker can still shut down, and the
+        finished job's result is saved.
         """
         stuck = asyncio.Event()
 
@@ -108,8 +111,8 @@ class TestDatabaseErrors(WithProbes):
 
 
 async def test_wakes_do_not_multiply_failed_claims(monkeypatch):
-    """While claims fail, newly enqueued jobs do not shorten the worker's pause
-    before its next claim.
+    """A worker's attempt to claim jobs fails with a database error, so it pauses before trying
+    again. Jobs that are enqueued during the pause do not make it try any sooner.
     """
     async with open_store("mem:") as store:
         app, failures = App(store), []

@@ -40,8 +40,8 @@ class TestFairness(WithProbes):
     @pytest.mark.interpreter
     @pytest.mark.parametrize("limit", ["slots", "bytes"])
     async def test_tasks_share_the_workers_slots_and_payload_budget(self, app, monkeypatch, limit):
-        """While one task's job uses all of a worker's slots or payload bytes, another task's job
-        does not start.
+        """One task's running job takes a worker's only slot, or its whole allowance of payload
+        bytes. A job of a second task starts only after the first job has finished.
         """
         if limit == "bytes":
             monkeypatch.setattr("alkstore_core.worker._loop.jobs.slots.CLAIMED_BYTES", 1)

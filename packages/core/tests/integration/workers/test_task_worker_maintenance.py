@@ -16,8 +16,9 @@ class TestMaintenance(WithProbes):
     """What the maintenance covers, and how often it runs."""
 
     async def test_worker_deletes_old_records_and_dead_jobs(self, app, store, clock):
-        """As time passes, a running worker deletes dead jobs and the records of results, `once`,
-        unique keys and locks.
+        """Jobs leave data behind, such as results, unique keys and locks, and some jobs become
+        dead. A running worker deletes that data and the dead jobs once their retention periods have
+        passed.
         """
 
         @app.task(name="t", keep_result=60, keep_dead=60)
@@ -42,8 +43,8 @@ class TestMaintenance(WithProbes):
             await counts(store.queue("t"), dead=0)
 
     async def test_maintenance_waits_for_its_interval(self, app, probe, session, monkeypatch):
-        """While the clock does not advance, a worker checks only once whether clean-up is due,
-        however many jobs it runs.
+        """A worker periodically asks the database whether it is time to delete old data. While the
+        clock stands still, it asks only once, however many jobs it runs.
         """
         get, asked = session.get_records, []
 
@@ -60,7 +61,9 @@ class TestMaintenance(WithProbes):
         assert len(asked) == 1
 
     async def test_maintenance_leaves_other_queues_alone(self, app, store, clock):
-        """A worker dead-letters the expired jobs of its tasks, and of no other queue."""
+        """Two jobs have passed their `expires`: one belongs to a worker's task, and one is in a
+        queue that the worker does not serve. The worker marks only the first as dead.
+        """
         await store.queue("other").enqueue(None, EnqueueOpts(expires=5))
         await app.task(lambda: None, name="t").using(expires=5).enqueue()
         await clock.advance(5)

@@ -89,8 +89,9 @@ async def empty(queue, within):
 @pytest.mark.slow
 @pytest.mark.timeout(400)
 async def test_killed_and_terminated_workers_lose_nothing(postgres_url, postgres_store, spawn):
-    """When busy worker processes get SIGKILL or SIGTERM, every job is handled, by one handler at a
-    time, and a killed worker's jobs restart after the visibility timeout.
+    """Busy worker processes are repeatedly sent SIGKILL or SIGTERM, and replaced. Every job is
+    still handled, and never by two workers at once. The jobs of a killed worker start again once
+    their claims have expired.
     """
     dice = random.Random(5)
     options = QueueOpts(visibility_timeout_s=VISIBILITY_S, max_attempts=1_000)
@@ -127,8 +128,9 @@ async def test_killed_and_terminated_workers_lose_nothing(postgres_url, postgres
 async def test_a_disconnected_worker_stops_before_its_claims_expire(
     postgres_url, postgres_store, proxy_to
 ):
-    """A worker that is cut off from Postgres cancels its handler before another worker gets the
-    job, and keeps running.
+    """A worker loses its connection to Postgres while it handles a job, so it cannot renew its
+    claim. It cancels the handler before a second worker gets the job. The first worker itself keeps
+    running.
     """
     proxy = await proxy_to(postgres_url)
     options = QueueOpts(visibility_timeout_s=4, max_attempts=1_000)
@@ -169,8 +171,8 @@ async def test_a_disconnected_worker_stops_before_its_claims_expire(
 
 
 async def test_two_active_consumers_write_each_event_once(postgres_store, postgres_url, sql):
-    """When a consumer loses its lock in mid-transaction and a second consumer starts, each event's
-    write is still committed only once.
+    """A stream consumer loses its lock while it is writing a row for an event, and a second
+    instance of the consumer starts on the same event. Only one row is committed for each event.
     """
     await sql.execute("CREATE TABLE effects (who text)")
     await postgres_store.stream("s").publish(None)

@@ -107,8 +107,9 @@ async def emptied(store, within):
 @pytest.mark.slow
 @pytest.mark.timeout(300)
 async def test_killed_workers_lose_nothing_and_overlap_nowhere(path, crew, integrity, scaled):
-    """When busy worker processes get SIGKILL, every job is completed, by one handler at a time, and
-    a killed worker's jobs restart after the visibility timeout.
+    """Busy worker processes are repeatedly sent SIGKILL, and replaced. Every job is still
+    completed, and is never handled by two workers at once. The jobs of a killed worker start again
+    once their claims have expired.
     """
     jobs, kills = scaled(400, 6_000), scaled(4, 40)
     dice = random.Random(11)
@@ -144,8 +145,8 @@ async def test_killed_workers_lose_nothing_and_overlap_nowhere(path, crew, integ
 @pytest.mark.slow
 @pytest.mark.timeout(300)
 async def test_terminated_workers_release_their_jobs_at_once(path, crew, scaled):
-    """When busy worker processes get SIGTERM, they exit cleanly, leave no job claimed, and use no
-    attempt of the jobs that they release.
+    """Busy worker processes get SIGTERM. They exit cleanly and release all their unfinished jobs.
+    The interrupted runs do not count as attempts.
     """
     rounds = scaled(2, 20)
     async with SqliteStore(path) as store:
@@ -179,8 +180,9 @@ async def test_terminated_workers_release_their_jobs_at_once(path, crew, scaled)
 @pytest.mark.timeout(120)
 @pytest.mark.realtime
 async def test_a_disconnected_worker_stops_before_its_claims_expire(path):
-    """While another connection locks the SQLite file, workers cannot renew claims and cancel their
-    handlers. Afterwards, each job runs again without overlap.
+    """Another connection holds SQLite's write lock, so workers cannot renew the claims of their
+    running jobs. The workers therefore cancel those jobs' handlers. Once the lock is free, each job
+    runs again, after its first run has ended.
     """
     visibility, jobs = 3, 5
     began, gone = collections.defaultdict(list), {}

@@ -43,8 +43,9 @@ def to(*handlers):
     ids=["named", "elsewhere", "root"],
 )
 def test_each_line_is_printed_once(config, flags, tmp_path):
-    """Whichever handlers the application sets with `dictConfig`, `alkstore worker` prints a task's
-    log line and its failure exactly once each.
+    """An application configures logging with `dictConfig` in one of several ways, and a task logs a
+    message and then fails. `alkstore worker` prints the task's message exactly once, and the
+    failure exactly once.
     """
     (tmp_path / "shop.py").write_text(APP % {"version": 1, "handlers": HANDLERS, **config})
     command = [

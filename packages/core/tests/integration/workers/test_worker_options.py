@@ -55,8 +55,9 @@ def test_max_memory_uses_binary_units(parse, text, mib):
 
 
 def test_only_the_url_option_overrides_the_apps_store(parse):
-    """`--url`, before or after `worker`, replaces the App's own store, but
-    `ALKSTORE_URL` does not.
+    """The option `--url` tells `alkstore worker` to use that database instead of the App's own, and
+    is accepted before or after the word `worker`. The environment variable `ALKSTORE_URL` does not
+    have this effect.
     """
     assert parse("worker", "a:b").url is None
     assert parse("--url", "x:", "worker", "a:b").url == "x:"

@@ -78,8 +78,8 @@ def _pid() -> int:
 
 @pytest.mark.parametrize("hangup", ["SIG_DFL", "SIG_IGN"], ids=["terminal", "nohup"])
 async def test_sighup_stops_the_worker_and_sigusr2_does_not(start, tmp_path, log, hangup):
-    """A supervised worker keeps its process after SIGUSR2. SIGHUP shuts it down like SIGTERM,
-    except under `nohup`, where it is ignored.
+    """`alkstore worker --processes=1` keeps running, with the same worker process, after SIGUSR2.
+    SIGHUP shuts it down gracefully, unless it was started with SIGHUP ignored, as under `nohup`.
     """
     url = f"sqlite:///{tmp_path}/app.db"
     async with open_store(url) as store:
@@ -97,8 +97,9 @@ async def test_sighup_stops_the_worker_and_sigusr2_does_not(start, tmp_path, log
 
 
 async def test_burst_fires_no_schedule_and_logs_a_crash(start, tmp_path):
-    """`alkstore worker --burst` enqueues no job for an overdue periodic task or queue schedule.
-    When a job crashes the worker process, the supervisor logs `process.failed` and `job.recovered`.
+    """`alkstore worker --burst` starts while a periodic task and a queue schedule are overdue, and
+    enqueues no job for either. The only pending job crashes its worker process, and the supervisor
+    logs the events `process.failed` and `job.recovered`.
     """
     url = f"sqlite:///{tmp_path}/app.db"
     async with open_store(url, clock=ManualClock(int(time.time()) - 600)) as store:

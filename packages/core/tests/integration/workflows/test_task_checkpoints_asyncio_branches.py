@@ -62,8 +62,9 @@ class TestCancelledBranches(OnEveryEngine):
 
     @on_memory
     async def test_step_that_release_0_3_cancelled_does_not_run(self, app, store, shop):
-        """A job has two steps in a `TaskGroup`, and release 0.3 has saved only that one of them
-        failed. The replay does not run the other step, which that failure had cancelled.
+        """A task runs two steps in a `TaskGroup`. Under release 0.3, one step failed and thereby
+        cancelled the other, but only the failure was saved. When current code replays the job, it
+        does not run the cancelled step.
         """
 
         @app.task(keep_result=60)
@@ -83,8 +84,9 @@ class TestCancelledBranches(OnEveryEngine):
     @on_memory
     @pytest.mark.parametrize("added", ["step", "child"])
     async def test_deploy_does_not_revive_a_branch(self, app, shop, added):
-        """A `TaskGroup` has cancelled a branch during a sleep, and a deploy then removes that
-        sleep. The replay still does not start the step or child that came after it.
+        """One branch of a `TaskGroup` fails, which cancels a second branch during its `job.sleep`.
+        A deploy then removes that sleep from the code. The replay still does not start the step or
+        child job that followed the sleep.
         """
         shop.broken, has_wait = {"reserve": Fail()}, [True]
         child = app.task(lambda: shop.effects.append("ship"), name="child")
@@ -108,9 +110,9 @@ class TestCancelledBranches(OnEveryEngine):
 
     @on_memory
     async def test_cancelled_step_is_finished_after_a_restart(self, app, shop):
-        """One step of a `TaskGroup` has failed and the other is still running when the worker
-        stops. The next run repeats the interrupted step before it goes on to the code after the
-        group.
+        """One step in a `TaskGroup` has failed, and a second step is still running when the worker
+        shuts down. The job's next run repeats the interrupted step before it goes on to the code
+        after the `TaskGroup`.
         """
         shop.broken, failed = {"reserve": Fail()}, []
 
@@ -138,10 +140,10 @@ class TestCancelledBranches(OnEveryEngine):
         assert shop.effects == ["charge", "reserve", "charge", "refund"]
 
     @on_memory
-    async def test_failed_task_group_waits_for_a_clean_up(self, app, shop):
-        """A step fails in a `TaskGroup`, which cancels another branch that calls `job.sleep` in
-        `finally`. In every run, the task catches the group's error without waiting for a longer
-        sleep outside the group.
+    async def test_failed_task_group_does_not_wait_for_an_unrelated_sleep(self, app, shop):
+        """A step fails in a `TaskGroup`, which cancels a branch that has a short `job.sleep` in its
+        `finally` block. A much longer `job.sleep` is pending outside the group. In every run, the
+        job continues after the group without waiting for the longer sleep.
         """
         shop.broken, seen = {"reserve": Fail()}, []
 
@@ -171,8 +173,9 @@ class TestCancelledBranches(OnEveryEngine):
 
     @on_memory
     async def test_shutdown_starts_no_compensation(self, app, shop):
-        """When a worker's shutdown cancels a step, a refund step in `except CancelledError` does
-        not run, and the next run repeats the cancelled step.
+        """A task has a charge step, and runs a refund step if it catches `CancelledError`. A
+        worker's shutdown cancels the charge step. The refund step does not run, and the job's next
+        run repeats the charge step.
         """
 
         async def charge():
@@ -196,8 +199,8 @@ class TestCancelledBranches(OnEveryEngine):
 
     @engine_independent
     async def test_cancellation_reaches_a_step_beside_a_failure(self, app):
-        """If the function has failed while a step in another branch still runs, cancelling the job
-        cancels that step.
+        """A task's function has raised an error, but a step that it started in a parallel asyncio
+        branch is still running. Cancelling the job cancels that step.
         """
         began, ended, stopped = asyncio.Event(), asyncio.Event(), []
 
@@ -237,8 +240,9 @@ class TestReplayedOutcomes(OnEveryEngine):
     """Which branch decides the outcome of a run."""
 
     async def test_every_run_gets_the_failure_that_came_first(self, app, shop):
-        """When two gathered steps fail, every run gets the `TaskFailed` of the one that failed
-        first, with its `error_type` and without a cause.
+        """Two steps in `asyncio.gather` both fail. In the first run and in each replay, the task
+        catches a `TaskFailed` for the step that failed first. That exception has the original
+        error's type in `error_type`, and no chained exception.
         """
         shop.broken, seen = {"slow": Fail(), "quick": DeclinedError()}, []
 
@@ -256,8 +260,9 @@ class TestReplayedOutcomes(OnEveryEngine):
 
     @pytest.mark.parametrize("winner", ["sleep", "signal"])
     async def test_same_branch_wins_a_race(self, app, winner):
-        """When `asyncio.wait` races a sleep against a signal, every replay has the first run's
-        winner, although both have ended by then.
+        """A task uses `asyncio.wait` to see which comes first, the end of a `job.sleep` or a
+        signal. Every later replay gets the same answer, although by then the sleep has ended and
+        the signal has arrived.
         """
         seen = []
 
@@ -278,8 +283,9 @@ class TestReplayedOutcomes(OnEveryEngine):
 
     @pytest.mark.parametrize("cause", ["timeout", "shutdown"])
     async def test_result_is_kept_if_a_leftover_step_is_interrupted(self, app, clock, cause):
-        """If the function has returned while a step in another branch still runs, a timeout or a
-        shutdown does not discard the result or repeat the job.
+        """A task's function returns a value while a step in a parallel asyncio branch is still
+        running. The job's timeout or a worker's shutdown then interrupts that step. The job still
+        succeeds with the returned value, and does not run again.
         """
         returned = []
 
@@ -310,8 +316,9 @@ class TestWaitsInBranches(OnEveryEngine):
 
     @on_memory
     async def test_wait_lets_a_busy_branch_reach_its_step(self, app, shop):
-        """One asyncio branch waits for a signal, while another awaits a thread and other asyncio
-        tasks before its two steps. Both steps run before the job is suspended.
+        """One asyncio branch of a task waits for a signal, which will suspend the job. A second
+        branch does other asynchronous work, and then runs two steps. Both steps run before the job
+        is suspended.
         """
 
         async def ask():
@@ -335,7 +342,8 @@ class TestWaitsInBranches(OnEveryEngine):
     @on_memory
     async def test_return_ends_the_job(self, app, shop):
         """A task's function returns while one of its asyncio branches still waits for a signal. The
-        job succeeds, and a step that an `around` hook runs after the function is not skipped.
+        job succeeds instead of waiting. An `around` hook that wraps the function can still run a
+        step after the return.
         """
         shop.broken = {"reserve": Fail()}
 
@@ -358,8 +366,9 @@ class TestWaitsInBranches(OnEveryEngine):
     async def test_function_that_indirectly_awaits_a_sleep_is_suspended(
         self, app, monkeypatch, how
     ):
-        """When the function waits for a sleeping branch through `asyncio.shield` or an event, the
-        job is suspended after a grace period and later finishes.
+        """A task starts a `job.sleep` in an asyncio branch, and waits for that branch indirectly,
+        through `asyncio.shield` or an `asyncio.Event`. The job is still suspended for the sleep,
+        and finishes afterwards.
         """
         monkeypatch.setattr("alkstore_core.worker._tasks.workflows.lenient.branches.GRACE_S", 0.01)
 
@@ -376,9 +385,9 @@ class TestWaitsInBranches(OnEveryEngine):
     @on_memory
     @pytest.mark.parametrize("blocker", ["own branch", "other job"])
     async def test_blocked_branch_is_tried_again(self, app, shop, monkeypatch, blocker):
-        """One asyncio branch is blocked on a future or a semaphore, and another waits for a signal
-        that never comes. The job still runs again later, so the first branch reaches its step once
-        it is unblocked.
+        """A job is suspended while one asyncio branch waits for a signal that never comes, and a
+        second is blocked on a future or a semaphore. The job still runs again later. The second
+        branch is no longer blocked by then, and runs its next step.
         """
         monkeypatch.setattr("alkstore_core.worker._tasks.workflows.lenient.branches.GRACE_S", 0.01)
         limit = asyncio.Semaphore(0)
@@ -407,9 +416,9 @@ class TestWaitsInBranches(OnEveryEngine):
 
     @on_memory
     async def test_grace_ends_before_the_timeout(self, app, clock, monkeypatch):
-        """A task starts a background asyncio task that never ends, and then waits for a signal. The
-        worker stops waiting for the background task and suspends the job before the job's `timeout`
-        expires.
+        """Before a worker suspends a job that waits for a signal, it gives the job's other asyncio
+        tasks time to finish. One such task never ends. The worker stops waiting for it and suspends
+        the job before the job's `timeout` expires.
         """
         for name in ("GRACE_S", "MAX_GRACE_S"):
             monkeypatch.setattr(
@@ -482,8 +491,9 @@ class TestWaitsInBranches(OnEveryEngine):
     @engine_independent
     @pytest.mark.parametrize("event", ["signal", "sleep", "run now"])
     async def test_only_run_now_shortens_the_delay_of_a_step(self, app, store, clock, event):
-        """A signal or a timeout in another branch does not retry a failed step before its delay
-        ends, but `Fleet.run_now` does.
+        """A step fails and is to be retried in 100 seconds, while a parallel branch waits for a
+        signal. If that signal arrives or its wait times out, the step is still retried only after
+        the 100 seconds. `Fleet.run_now` retries it at once.
         """
         times = []
 
@@ -514,8 +524,8 @@ class TestWaitsInBranches(OnEveryEngine):
 
     @engine_independent
     async def test_a_branch_that_outlives_the_run_starts_no_step(self, app, monkeypatch):
-        """An asyncio task that reaches a step after its job has been suspended does not run that
-        step.
+        """A job starts a background asyncio task, and is then suspended to wait for a signal. The
+        background task later tries to run one of the job's steps. That step does not run.
         """
         monkeypatch.setattr("alkstore_core.worker._tasks.workflows.lenient.branches.GRACE_S", 0.01)
         proceed, calls, branches = asyncio.Event(), [], []
@@ -541,8 +551,8 @@ class TestEventLoopsAndTimeouts(OnEveryEngine):
     """Checkpoints in a task's own event loop, and inside asyncio timeouts."""
 
     async def test_plain_task_can_run_steps_in_successive_loops(self, app):
-        """A `def` task that runs each async step in a new event loop, and closes that loop at once,
-        succeeds.
+        """A `def` task runs two async steps. It creates a new event loop for each step, and closes
+        the loop as soon as the step returns. The job succeeds.
         """
 
         @app.task(keep_result=60)
@@ -556,8 +566,9 @@ class TestEventLoopsAndTimeouts(OnEveryEngine):
         assert await ref.result() is None
 
     async def test_step_keeps_its_task_and_its_own_timeout(self, app):
-        """A step in an asyncio branch runs in its caller's asyncio task, and an `asyncio.timeout`
-        inside the step still works.
+        """An async step is called from a branch of `asyncio.gather`. The step's function runs in
+        the same `asyncio.Task` as that branch, and an `asyncio.timeout` inside the function works
+        as usual.
         """
 
         async def work(task) -> bool:
@@ -578,8 +589,9 @@ class TestEventLoopsAndTimeouts(OnEveryEngine):
         assert await ref.result() == [True]
 
     async def test_plain_task_can_run_branches_in_its_own_loop(self, app, shop):
-        """In a `def` task that calls `asyncio.run`, two steps beside a sleep run before the job is
-        suspended, and are not repeated.
+        """A `def` task uses `asyncio.run` to run two steps concurrently with a `job.sleep`. Both
+        steps run before the job is suspended for the sleep, and neither runs again when the job
+        resumes.
         """
 
         async def main():
@@ -593,9 +605,10 @@ class TestEventLoopsAndTimeouts(OnEveryEngine):
 
     @pytest.mark.parametrize("how", ["timeout", "wait_for", "wait", "child", "expired", "retry"])
     async def test_asyncio_timeout_around_a_wait_makes_the_job_dead(self, app, shop, how):
-        """An asyncio timeout around `job.sleep`, `job.wait_for` or `job.call` makes the job dead,
-        as does one that expires during a step. A timeout around a step that merely fails and is
-        retried is allowed.
+        """A task puts an asyncio timeout around a wait that would suspend the job, such as
+        `job.sleep`. The job becomes dead with an error about the timeout. The same error follows if
+        the timeout expires during a step, but not if a step inside the timeout merely fails and is
+        retried.
         """
         shop.broken = {"charge": Retry("", 5)}
         child = app.task(lambda: shop.effects.append("child"), name="child")

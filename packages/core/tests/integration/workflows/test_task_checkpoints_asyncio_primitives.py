@@ -35,9 +35,9 @@ class TestReplayOrder(OnEveryEngine):
 
     @pytest.mark.parametrize("names", ["numbered", "by item"])
     async def test_reordered_items_fail_only_numbered_steps(self, app, store, names):
-        """A replay processes a list of items in another order than the first run, with one step per
-        item. The job succeeds if each step is named after its item, and is dead if the steps are
-        named by position.
+        """A task runs one step for each item of a list, and a replay gets the items in a different
+        order. If each step is named after its item, the job succeeds. If the steps are named by
+        position, the job becomes dead.
         """
         items = [1, 2, 3]
 
@@ -63,9 +63,10 @@ class TestReplayOrder(OnEveryEngine):
             assert await ref.result(0) is None
 
     async def test_changed_argument_after_a_redrive_makes_the_job_dead(self, app, store):
-        """Two steps take turns at a semaphore, and the second is passed the first one's result, if
-        any. The first fails, and succeeds after a redrive. The second step's argument has then
-        changed, so the job is dead.
+        """Two steps take turns at a semaphore, and the second is passed a list of the results so
+        far. The first step fails, so the second runs with an empty list. After a redrive, the first
+        step succeeds, so the second is passed a different list. The job becomes dead with
+        "arguments differ".
         """
         texts = ["x"]
 
@@ -89,9 +90,9 @@ class TestReplayOrder(OnEveryEngine):
         assert "arguments differ" in await error_of(store, ref)
 
     async def test_new_argument_after_a_retry_is_tolerated(self, app):
-        """Two branches take turns at a semaphore, and the first raises outside a step, so the job
-        is retried. The retry reaches the second branch's step later and with a different argument,
-        and the job still succeeds.
+        """Two asyncio branches share a semaphore, and the first raises an error between its two
+        steps, so the job is retried. In the retry, the second branch reaches its step later than
+        before, and passes it a different argument. The job still succeeds.
         """
         errors, numbers = [ConnectionError()], itertools.count()
 
@@ -114,9 +115,9 @@ class TestReplayOrder(OnEveryEngine):
         assert await (await start(app, flow)).result(0) is None
 
     async def test_saved_step_with_a_new_argument_after_a_redrive_fails(self, app, store):
-        """Three steps share a semaphore, and each is passed the list of steps that have finished.
-        One fails. After a redrive, an already saved step is passed a different list, so the job is
-        dead with "arguments differ".
+        """Three concurrent steps are each passed a list of the steps that have finished so far. One
+        step fails, and the job is redriven. A step that was already saved is now passed a different
+        list, so the job becomes dead with "arguments differ".
         """
         errors, done, began = [Fail()], [], asyncio.Event()
 
@@ -169,8 +170,9 @@ class TestReplayOrder(OnEveryEngine):
         assert "job.map" in await error_of(store, await start(app, flow))
 
     async def test_a_saved_step_does_not_overtake_a_sleep(self, app):
-        """An `asyncio.sleep` that beat a step in the first run also wins in the replay, although
-        the saved step then takes no time.
+        """In a job's first run, an `asyncio.sleep` ends before a concurrent step does. In the
+        replay, the step's value is saved and could be returned at once. The sleep still ends first,
+        so the job takes the same path.
         """
 
         async def flow(job):
@@ -186,8 +188,9 @@ class TestReplayOrder(OnEveryEngine):
         assert await (await start(app, flow)).result(0) == "late"
 
     async def test_a_replay_does_not_end_a_sleep_that_lost(self, app):
-        """While a step runs, a task races an `asyncio.sleep` against I/O, and the I/O finishes
-        first. The I/O also wins in the replay, where the step is already saved.
+        """While a step is running, a task waits for either some I/O or an `asyncio.sleep`, and the
+        I/O finishes first. In the replay, the step is already saved. The sleep is not cut short, so
+        the I/O finishes first again.
         """
 
         async def flow(job):
@@ -206,8 +209,9 @@ class TestReplayOrder(OnEveryEngine):
         assert await (await start(app, flow)).result(0) is True
 
     async def test_a_cancelled_sleep_stays_cancelled(self, app, monkeypatch):
-        """A `job.sleep` that lost to an `asyncio.sleep` and was cancelled also loses in the replay,
-        although its time has passed by then.
+        """In a job's first run, a short `asyncio.sleep` ends before a concurrent `job.sleep`, which
+        the task then cancels. By the time of the replay, the `job.sleep` would be over. The
+        `asyncio.sleep` still ends first.
         """
         monkeypatch.setattr(branches, "GRACE_S", 30)
 
@@ -221,9 +225,9 @@ class TestReplayOrder(OnEveryEngine):
 
         assert await (await start(app, flow)).result(0) is True
 
-    async def test_steps_may_swap_servers(self, app):
-        """Four concurrent steps are each passed one of two server names, and the replay passes each
-        step the other name. The job still succeeds.
+    async def test_concurrent_steps_may_get_other_arguments_in_a_replay(self, app):
+        """Four concurrent steps each take one of two server names as an argument. The replay passes
+        each step the name that it did not get in the first run. The job still succeeds.
         """
         servers = ["a", "b"]
 
@@ -239,8 +243,8 @@ class TestReplayOrder(OnEveryEngine):
         assert await (await start(app, flow)).result(0) is None
 
     async def test_arguments_may_differ_in_the_same_order(self, app):
-        """When a replay reaches its steps in the original order, their arguments may differ: the
-        job succeeds and no step is repeated.
+        """A replay reaches a task's steps in the same order as before, but passes them different
+        arguments. The job succeeds, and no step runs twice.
         """
         numbers, log = itertools.count(), []
 
@@ -269,8 +273,9 @@ class TestUuidArguments(OnEveryEngine):
 
     @pytest.mark.parametrize("form", [lambda key: key, str, lambda key: key.hex])
     async def test_step_with_a_new_random_uuid_is_not_repeated(self, app, caplog, form):
-        """Each step is passed a new random UUID in every run, and the replay reaches the steps in
-        reverse order. The job succeeds without repeating a step, and one warning is logged.
+        """A task passes each step a newly generated random UUID, and its replay reaches the steps
+        in reverse order. Although the arguments have changed, the job succeeds and no step runs
+        twice. One warning about the changed UUIDs is logged.
         """
         items, sent = [1, 2, 3, 4], []
 
@@ -293,9 +298,9 @@ class TestUuidArguments(OnEveryEngine):
 
     @pytest.mark.parametrize("source", ["job's arguments", "step's argument", "step's value"])
     async def test_saved_step_with_another_known_uuid_makes_the_job_dead(self, app, store, source):
-        """A replay runs its branches in another order, and so passes a saved step a different UUID.
-        If that UUID is not random, but comes from the job's arguments or from another step, the job
-        is dead.
+        """A replay finishes its branches in a different order, and so passes a saved step a
+        different UUID. The UUID is not newly generated, but comes from the job's arguments or from
+        another step. The job becomes dead with "arguments differ".
         """
         ids, order = [str(uuid.uuid4()) for _ in range(2)], [0, 1]
 
@@ -340,8 +345,9 @@ class TestUuidArguments(OnEveryEngine):
         assert len(saved) == 1
 
     async def test_uuid_that_moves_to_an_earlier_step_makes_the_job_dead(self, app, store):
-        """A replay runs its branches in another order. It passes a new step the UUID that a saved
-        step had in the first run, and then passes the saved step another UUID. The job is dead.
+        """In the first run, a step is saved with a UUID as its argument. A replay finishes its
+        branches in a different order. It passes that UUID to a new step, and a different UUID to
+        the saved step. The job becomes dead with "arguments differ".
         """
         ids, order = {n: uuid.uuid4() for n in range(2)}, [0, 1]
 
@@ -362,8 +368,9 @@ class TestWaitsAndTimeouts(OnEveryEngine):
     @pytest.mark.parametrize("beside", ["step", "busy branch"])
     @pytest.mark.parametrize("event", ["sleep", "signal"])
     async def test_wait_ends_on_time(self, app, clock, monkeypatch, beside, event):
-        """A sleep or a signal ends its wait while another asyncio branch is still busy, and the job
-        finishes in a single run.
+        """One asyncio branch of a job waits in `job.sleep` or for a signal, while a second branch
+        keeps the job running. When the time passes or the signal arrives, the first branch
+        continues at once. The job finishes without being suspended.
         """
         monkeypatch.setattr(branches, "GRACE_S", 3600)
         ended, runs = asyncio.Event(), []
@@ -388,8 +395,9 @@ class TestWaitsAndTimeouts(OnEveryEngine):
         assert len(runs) == 1
 
     async def test_late_signal_is_rejected_before_a_worker_notices(self, app, store, clock):
-        """After the deadline of `wait_for`, `signal` returns false although no worker has run
-        since, and the job dies of the timeout.
+        """A job waits for a signal with a timeout, and the timeout passes while no worker is
+        running. Sending the signal now returns false. When the job next runs, it becomes dead
+        because the signal did not arrive in time.
         """
         ref = await start(app, lambda job: job.wait_for("go", timeout=2), advance=False)
         await clock.advance(8)
@@ -398,8 +406,8 @@ class TestWaitsAndTimeouts(OnEveryEngine):
         assert "did not arrive" in await error_of(store, ref)
 
     async def test_timeout_ends_a_step_that_hangs(self, app):
-        """`asyncio.wait_for` interrupts a step that hangs, and the function can catch the timeout
-        and return a fallback.
+        """A task wraps a step that hangs in `asyncio.wait_for`. When the timeout expires, the task
+        can catch the `TimeoutError` and return a fallback value.
         """
 
         async def flow(job):
@@ -410,8 +418,9 @@ class TestWaitsAndTimeouts(OnEveryEngine):
         assert await (await start(app, flow)).result(0) == "fallback"
 
     async def test_sleep_beside_a_timed_out_step_makes_the_job_dead(self, app, store):
-        """`asyncio.wait_for` interrupts a step, and the task then awaits a `job.sleep`. The job is
-        dead instead of suspended, with an error that recommends `job.using`.
+        """A timeout from `asyncio.wait_for` interrupts a step, and the task then awaits a
+        `job.sleep`. The job becomes dead instead of being suspended. Its error recommends
+        `job.using`, which can give a step its own timeout.
         """
 
         async def flow(job):
@@ -426,8 +435,9 @@ class TestWaitsAndTimeouts(OnEveryEngine):
     async def test_retry_after_an_asyncio_timeout_gets_the_saved_value(
         self, app, store, has_failed
     ):
-        """When `asyncio.wait` times out on a step and the attempt fails, the retry or redrive gets
-        the value that the step has saved since, and succeeds.
+        """A task waits for a step with `asyncio.wait`, and raises an error when that wait times
+        out. The step still finishes and is saved. In the following retry or redrive, the wait finds
+        the step done, and the job succeeds.
         """
         late = asyncio.Event()
 
@@ -446,8 +456,9 @@ class TestWaitsAndTimeouts(OnEveryEngine):
 
     @pytest.mark.parametrize("slow_run", [0, 1])
     async def test_unrelated_asyncio_timeout_is_not_replayed(self, app, slow_run):
-        """An `asyncio.timeout` around a request beside a step expires only in the run where the
-        request is slow, and the job succeeds.
+        """While a step is running, a task makes a request under an `asyncio.timeout`, outside any
+        step. The request is slow in only one of the job's two runs. The timeout expires only in
+        that run, and the job succeeds.
         """
         seen, called = [], asyncio.Event()
 
@@ -473,9 +484,10 @@ class TestOtherAwaits(OnEveryEngine):
     """Branches that await something other than a checkpoint."""
 
     @pytest.mark.parametrize("how", ["retry", "plain task", "redrive"])
-    async def test_pipeline_resumes(self, app, store, how):
-        """When a producer's step fails while a consumer waits on an `asyncio.Queue`, a retry or a
-        redrive finishes the job and saves each item once.
+    async def test_producer_and_consumer_branches_resume_after_a_failed_step(self, app, store, how):
+        """One asyncio branch fetches items in steps and puts them on an `asyncio.Queue`, and a
+        second branch saves them in steps. One fetch fails. A retry or a redrive finishes the job,
+        and each item is saved exactly once.
         """
         errors, saved = [Fail() if how == "redrive" else Retry("", 1)], []
 
@@ -508,9 +520,9 @@ class TestOtherAwaits(OnEveryEngine):
         assert (await ref.result(0), saved) == (None, [0, 1, 2])
 
     async def test_branch_that_gathers_futures_is_tried_again(self, app):
-        """A job is suspended while one branch waits for a signal and another awaits a future
-        through `asyncio.gather`. Once the future is done, a later run executes the second branch's
-        step, although no signal was sent.
+        """A job is suspended while one asyncio branch waits for a signal, and a second awaits a
+        future through `asyncio.gather`. The future then completes. Although no signal is sent, the
+        job runs again, and the second branch runs its next step.
         """
         read, asked = asyncio.get_running_loop().create_future(), []
 
@@ -524,9 +536,9 @@ class TestOtherAwaits(OnEveryEngine):
         assert asked == [1]
 
     async def test_background_tasks_and_the_event_loop_are_left_intact(self, app):
-        """Background asyncio tasks that a job starts are not cancelled when the job is suspended.
-        The worker wraps the event loop's `create_task` while it runs, and restores it when it
-        stops.
+        """Background asyncio tasks that a job has started are not cancelled when the job is
+        suspended. A worker replaces the event loop's `create_task` method while it is running, and
+        restores the original when it stops.
         """
         loop, tasks, closed = asyncio.get_running_loop(), [], asyncio.Event()
         stop, before = loop.create_future(), set(vars(loop))
@@ -547,8 +559,8 @@ class TestOtherAwaits(OnEveryEngine):
         await asyncio.gather(*tasks)
 
     async def test_signals_arrive_in_successive_event_loops(self, app):
-        """In a `def` task that calls `asyncio.run` twice, each loop's `wait_for` gets its signal
-        while a step is running.
+        """A `def` task calls `asyncio.run` twice. In each event loop, one branch waits for a signal
+        while a step is running in another branch. Both signals are received, and the job succeeds.
         """
 
         async def part(job, name):
@@ -581,8 +593,9 @@ class TestBesideMap(OnEveryEngine):
 
     @pytest.mark.parametrize("where", ["waits", "between steps", "starts during", "starts after"])
     async def test_asyncio_branch_beside_a_map_makes_the_job_dead(self, app, store, where):
-        """An asyncio task with checkpoints that overlaps `job.map` makes the job dead, whether that
-        task is waiting, between steps or not yet started.
+        """A task calls `job.map` while a separate `asyncio.Task` that also uses steps or sleeps of
+        the job is unfinished. The two kinds of concurrency may not be mixed, so the job becomes
+        dead with an error that says so.
         """
 
         async def flow(job):
@@ -610,8 +623,9 @@ class TestBesideMap(OnEveryEngine):
     async def test_asyncio_task_or_timeout_with_a_map_makes_the_job_dead(
         self, app, store, what, is_inside
     ):
-        """An asyncio task or timeout around `job.map`, or around a step inside it, makes the job
-        dead before any step runs.
+        """A task wraps `job.map`, or a step inside the map, in `asyncio.create_task` or
+        `asyncio.timeout`. The job becomes dead before any step runs, with an error that recommends
+        `job.race`.
         """
         calls = []
 
@@ -631,8 +645,9 @@ class TestBesideMap(OnEveryEngine):
         assert not calls
 
     async def test_asyncio_branches_before_and_after_a_map_are_allowed(self, app):
-        """A job succeeds with asyncio branches before and after `job.map`, including one that was
-        just cancelled, and a background task without checkpoints.
+        """A task runs steps with `asyncio.gather` before and after a `job.map`, but not during it.
+        The job succeeds. An asyncio task that was cancelled just before the map does no harm, and
+        neither does a background task without checkpoints.
         """
 
         async def flow(job):

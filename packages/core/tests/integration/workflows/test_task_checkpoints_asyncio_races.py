@@ -102,9 +102,9 @@ class TestSavedSteps(OnEveryEngine):
         sorted({*((race, "step") for race in RACES), *(("polls", path) for path in PATHS)}),
     )
     async def test_replay_takes_the_path_of_the_first_run(self, app, race, path):
-        """A task refunds instead of charging if a step is slower than a polling loop or some I/O,
-        as it is in the first run. In the replay the step is saved and could return at once, but the
-        task still takes the refund path, and refunds once.
+        """A task issues a refund if a step turns out to be slow, and a charge otherwise. The step
+        is slow in the first run. In the replay, the step's value is saved and could be returned at
+        once, but the task still takes the refund path. The refund happens once.
         """
         effects = []
 
@@ -119,8 +119,9 @@ class TestSavedSteps(OnEveryEngine):
         assert (await ref.result(0), effects) == ("refund", ["refund"])
 
     async def test_sleep_that_lost_to_io_also_loses_in_the_replay(self, app, monkeypatch):
-        """A `job.sleep` that lost to I/O before the job was suspended also loses in the replay,
-        although it has ended by then.
+        """In a job's first run, some I/O finishes while a concurrent `job.sleep` is still pending.
+        The job is replayed after the sleep is over. In the replay, the task again sees the I/O
+        finish before the sleep.
         """
         monkeypatch.setattr(branches, "GRACE_S", 30)
 
@@ -153,8 +154,9 @@ class TestSavedSteps(OnEveryEngine):
         assert await (await start(app, flow)).result(0) is True
 
     async def test_plain_task_that_polls_a_step_replays_its_path(self, app):
-        """A `def` task polls a step under `asyncio.run`, and refunds instead of charging because
-        the step is slow. The replay takes the refund path too, although the step is saved by then.
+        """A `def` task uses `asyncio.run` to start a step and poll until it is done. The step is
+        slow, so the task issues a refund instead of a charge. The replay takes the refund path too,
+        although the step's value is saved by then.
         """
         effects = []
 
@@ -170,8 +172,9 @@ class TestSavedSteps(OnEveryEngine):
 
     @pytest.mark.parametrize("other", ["return", "raise", "wait"])
     async def test_replay_does_not_end_on_the_path_not_taken(self, app, other):
-        """A task polls a slow step, and would return early, raise or wait forever if the step were
-        quick. In the replay the step is saved, but the job still gets the result of the slow path.
+        """A task polls a step until it is done, and finds it slow. Had the step been quick, the
+        task would have returned early, raised or waited forever. In the replay, the step's value is
+        saved, but the job still ends with the result for a slow step.
         """
 
         async def flow(job):
@@ -184,9 +187,10 @@ class TestSavedSteps(OnEveryEngine):
 
         assert await (await start(app, flow)).result(0) == "late"
 
-    async def test_polling_loop_that_decides_nothing_needs_no_extra_run(self, app):
-        """A task polls a step in a loop, ignores how long that took, and then sleeps. The function
-        runs only twice: once before the sleep, and once after it.
+    async def test_task_that_polls_a_step_and_sleeps_runs_only_twice(self, app):
+        """A task polls a step until it is done, and then calls `job.sleep`. A replay polls fewer
+        times, since the step is saved, but the task's later actions do not depend on that. The
+        task's function runs only twice: once before the sleep, and once after it.
         """
         runs = []
 
@@ -198,9 +202,10 @@ class TestSavedSteps(OnEveryEngine):
         assert (await (await start(app, flow)).result(0), len(runs)) == (None, 2)
 
     async def test_retry_may_take_another_path_after_a_polling_loop(self, app):
-        """A task polls a step, pays for one of two rows, fails, and runs a clean-up step in
-        `finally`. The retry skips the paid row and pays for the other before it reaches the
-        clean-up step, and the job succeeds.
+        """A task polls a step until it is done, and then runs a payment step for each unpaid row.
+        It fails after the first payment, and runs a clean-up step in `finally`. The retry takes a
+        different path, with a payment step for the second row before the clean-up. The job
+        succeeds.
         """
         unpaid, errors = [1, 2], [Retry("", 1)]
 
@@ -217,9 +222,9 @@ class TestSavedSteps(OnEveryEngine):
         assert (await (await start(app, flow)).result(0), unpaid) == (None, [])
 
     async def test_step_that_lost_to_io_also_loses_in_the_retry(self, app, monkeypatch):
-        """A task races a step against I/O, refunds because the I/O wins, and then fails just as the
-        step finishes. In the retry the step is saved, but it still loses, so the task does not
-        charge.
+        """A task issues a charge if a step finishes before some I/O, and a refund otherwise. The
+        I/O finishes first, and the attempt fails after the refund. In the retry, the step's value
+        is saved, but the I/O still finishes first, so there is no charge.
         """
         monkeypatch.setattr(branches, "MAX_GRACE_S", 0)
         effects, errors, decided = [], [Retry("", 1)], asyncio.Event()
@@ -236,8 +241,9 @@ class TestSavedSteps(OnEveryEngine):
         assert (await (await start(app, flow)).result(0), effects) == (None, ["refund"])
 
     async def test_winner_is_replayed_after_a_blocked_event_loop(self, app):
-        """I/O that beat a step while other code was blocking the event loop also wins in the
-        replay.
+        """In a job's first run, some I/O finishes before a concurrent step, while other code
+        briefly blocks the event loop. In the replay, nothing blocks the loop and the step's value
+        is saved. The I/O still finishes before the step.
         """
         stalls, decided = [0, 0.06], asyncio.Event()
 
@@ -254,9 +260,9 @@ class TestSavedSteps(OnEveryEngine):
         assert await (await start(app, flow)).result(0) is True
 
     async def test_new_asyncio_sleep_in_a_replay_is_not_shortened(self, app):
-        """In the first run, some I/O finishes before a concurrent step. The replay adds an
-        `asyncio.sleep` before that I/O, as a rate limiter might, and this sleep lasts its full
-        time.
+        """In a job's first run, some I/O finishes before a concurrent step. In the replay, the code
+        calls `asyncio.sleep` before that I/O, as a rate limiter might. This new sleep lasts its
+        full time.
         """
         pauses, were_whole = [0.1, 0], []
 
@@ -275,8 +281,9 @@ class TestSavedSteps(OnEveryEngine):
         assert were_whole == [True]
 
     async def test_race_is_stored_once(self, app, monkeypatch):
-        """A task polls a step in a loop, and then starts three steps at once. The record that lets
-        a replay reproduce the polling is written once, not once for each of the three steps.
+        """A task polls a step until it is done, and then starts three more steps at once. alkstore
+        saves a record of the polled step's timing, so that replays take the same path. It writes
+        this record once, not once for each of the three steps.
         """
         keys, put = [], Checkpoint.put
 
@@ -308,8 +315,9 @@ class TestAsyncioSleeps(OnEveryEngine):
 
     @pytest.mark.parametrize("sent_after", [3000, 4000, None])
     async def test_earlier_of_a_signal_and_an_asyncio_sleep_wins(self, app, clock, sent_after):
-        """When `wait_for` races an `asyncio.sleep`, the one that ended first wins in every run,
-        even if no worker ran at that time.
+        """A task waits for a signal or for an `asyncio.sleep` to end, whichever comes first, and
+        the job is suspended. The task gets whichever really happened first, even if no worker runs
+        the job until both have happened.
         """
 
         async def flow(job):
@@ -326,9 +334,9 @@ class TestAsyncioSleeps(OnEveryEngine):
         assert await ref.result(0) is (sent_after == 3000)
 
     async def test_remaining_sleep_keeps_its_own_deadline(self, app, monkeypatch):
-        """A task starts an `asyncio.sleep` of ten minutes and one of two hours. After the first has
-        ended, replays start only the second, which is not mistaken for the first and does not end
-        early.
+        """A task sends one reminder after an `asyncio.sleep` of ten minutes, and another after one
+        of two hours. Once the first reminder is sent, replays start only the longer sleep. That
+        sleep is not mistaken for the one that has ended, so the second reminder is not sent early.
         """
         monkeypatch.setattr(branches, "MAX_GRACE_S", 0.01)
         unsent = [600, 7200]
@@ -377,8 +385,9 @@ class TestAsyncioSleeps(OnEveryEngine):
         assert ended == [0]
 
     async def test_asyncio_sleep_of_varying_length_lets_the_job_finish(self, app):
-        """When an `asyncio.sleep` of about ten minutes has another length in every run and races a
-        day's `job.sleep`, the job finishes within 30 runs.
+        """A task waits for a one-day `job.sleep` or an `asyncio.sleep` of about ten minutes,
+        whichever ends first. The length of the `asyncio.sleep` differs in every run. The job still
+        finishes within 30 runs, instead of starting the sleep afresh forever.
         """
         lengths = [600.5 + n for n in range(30)]
 
@@ -389,8 +398,9 @@ class TestAsyncioSleeps(OnEveryEngine):
         assert await (await start(app, flow)).result(0) is None
 
     async def test_ended_sleep_still_wins_after_a_deploy_lengthens_it(self, app):
-        """An `asyncio.sleep` that has beaten a signal still wins after a deploy doubles its length
-        and the signal arrives.
+        """A task waits for a signal or a one-hour `asyncio.sleep`, and the sleep ends first. A
+        deploy then changes the sleep to two hours, and the signal arrives. In the replay, the sleep
+        still ends first.
         """
         lengths = [3600]
 
@@ -407,8 +417,9 @@ class TestAsyncioSleeps(OnEveryEngine):
         assert await ref.result(0) is False
 
     async def test_asyncio_sleep_ends_on_time_during_a_later_step(self, app, clock):
-        """An hour's `asyncio.sleep` that began before a suspension ends at its original time, while
-        a later run is executing a step.
+        """A task starts a one-hour `asyncio.sleep`, and the job is suspended. The job resumes a
+        second before the hour is over, and starts a step. The sleep ends at its original time,
+        while that step is running.
         """
 
         async def flow(job):
@@ -449,8 +460,9 @@ class TestAsyncioSleeps(OnEveryEngine):
         assert await ref.result(0) is None
 
     async def test_sleep_of_a_background_task_is_not_shortened(self, app):
-        """An `asyncio.sleep` in a background task that the workflow never awaits is not ended early
-        when the job resumes a day later.
+        """A job starts a one-hour `asyncio.sleep` in a background asyncio task that it never
+        awaits, and is then suspended for a day. The replay starts the background sleep again, and
+        alkstore does not end it early.
         """
         tasks = []
 

@@ -28,8 +28,9 @@ class TestWithoutCheckpoints(OnEveryEngine):
 
     @pytest.mark.parametrize("is_async", [True, False])
     async def test_values_and_errors_are_saved(self, app, is_async):
-        """A `map` function without checkpoints runs once per item, and a replay gets the same
-        values and exceptions.
+        """`job.map` calls a function that has no steps of its own. The function returns a value for
+        one item and raises for another. A replay gets the same value and an equal exception,
+        without calling the function again.
         """
         sent, seen = [], []
 
@@ -72,9 +73,10 @@ class TestWithoutCheckpoints(OnEveryEngine):
         assert await ref.result(timeout=0) == [None] * 3
         assert sent == ["a", "b", "c", "b"]
 
-    async def test_skipped_items_are_replayed(self, app):
-        """When a `map` function reaches a checkpoint for only some items, replays call it for the
-        other items too.
+    async def test_map_replay_revisits_items_that_reached_no_checkpoint(self, app):
+        """The function given to `job.map` calls `job.sleep` for odd numbers. For even numbers, it
+        only appends the number to a local list. Each replay calls the function for the even numbers
+        again, so the list is complete when the job ends.
         """
 
         async def flow(job):
@@ -89,8 +91,9 @@ class TestWithoutCheckpoints(OnEveryEngine):
         assert await (await start(app, flow)).result(timeout=0) == [0, 2]
 
     async def test_work_with_an_unsavable_value_is_not_repeated(self, app, store):
-        """When a branch without checkpoints returns a value that cannot be saved, the replay makes
-        the job dead instead of calling the branch again.
+        """A branch of `job.parallel` has no steps of its own, and returns a value that cannot be
+        saved. A replay could get that value only by repeating the branch's work. The job becomes
+        dead instead, and the branch has run only once.
         """
         sent = []
 
@@ -135,15 +138,15 @@ class TestUnsafeReplays(OnEveryEngine):
         "flow", [_timeout_around, _timeout_inside, _gather_around, _gather_inside]
     )
     async def test_asyncio_around_or_inside_a_map_is_rejected(self, app, store, flow):
-        """`asyncio.timeout` or `asyncio.gather` around a `map`, or around checkpoints inside it,
-        makes the job dead with an error that recommends `job.race`.
+        """A task uses `asyncio.timeout` or `asyncio.gather` around a `job.map`, or around the
+        checkpoints inside one. The job becomes dead with an error that recommends `job.race`.
         """
         assert "job.race" in await error_of(store, await start(app, flow))
 
     async def test_shared_list_in_another_order_makes_the_job_dead(self, app, store):
-        """`map` branches append items to a shared list, and a loop then runs a numbered step for
-        each item. When a replay fills the list in another order, the job is dead instead of
-        skipping or repeating an item.
+        """The branches of a `job.map` append items to a shared list, and a loop then runs steps
+        `save-0` and `save-1` for the list's items. A replay fills the list in a different order.
+        The job becomes dead instead of skipping or repeating an item.
         """
         runs, saved = itertools.count(), []
 
@@ -166,8 +169,8 @@ class TestUnsafeReplays(OnEveryEngine):
 
     @pytest.mark.parametrize("wrap", [partial, lambda function: lambda: function()])  # noqa: PLW0108
     async def test_swapped_functions_of_parallel_make_the_job_dead(self, app, store, wrap):
-        """When a replay passes the functions of `parallel` in another order, the job is dead and
-        their steps do not run again.
+        """A task passes two functions to `job.parallel`, and each runs a step. A replay passes the
+        functions in the opposite order. The job becomes dead, and neither step runs again.
         """
         order, paid = [1, 2], []
 
@@ -181,8 +184,9 @@ class TestUnsafeReplays(OnEveryEngine):
         assert sorted(paid) == [1, 2]
 
     async def test_branch_that_skips_its_saved_steps_makes_the_job_dead(self, app, store):
-        """When a replayed branch returns early because it sees the effect of its own step, the job
-        is dead instead of silently skipping the remaining steps.
+        """A branch of `job.map` pays for an item, sleeps and sends a notice, but only if the item
+        is unpaid. The replay after the sleep finds the item paid, so the branch returns early. The
+        job becomes dead instead of silently skipping the notice.
         """
         paid = []
 
@@ -201,9 +205,10 @@ class TestUnsafeReplays(OnEveryEngine):
     async def test_early_return_after_a_deploy_is_not_a_removed_sleep(
         self, app, store, monkeypatch, keeps_name
     ):
-        """A `map` branch pays and sleeps only if an awaited lookup says that its item is unpaid.
-        After a deploy, the replay finds the item paid and skips the saved sleep, so the job is
-        dead. It succeeds if the branch runs an empty step under the sleep's name instead.
+        """A branch of `job.map` pays and then sleeps, but only if its item is unpaid. After a
+        deploy, the replay finds the item paid and returns early. This is not taken for a deploy
+        that removed the sleep, so the job becomes dead. The job succeeds if the branch instead runs
+        a step with the sleep's name.
         """
         monkeypatch.setattr(strands, "version_of", lambda _: "new")
         paid = []
@@ -226,8 +231,9 @@ class TestUnsafeReplays(OnEveryEngine):
             assert "returned before 'all/0/pause'" in await error_of(store, ref)
 
     async def test_waiting_for_a_failed_sibling_makes_the_job_dead(self, app, store, monkeypatch):
-        """When a branch of `parallel` waits on a queue that its failed sibling should fill, the job
-        is dead instead of hanging, and a redrive finishes it.
+        """One branch of `job.parallel` waits on an `asyncio.Queue` that a second branch should
+        fill, but the second branch fails. The job becomes dead instead of hanging. Once the cause
+        of the failure is gone, a redrive finishes the job.
         """
         monkeypatch.setattr(scheduler, "LOCK_STALL_S", 0.01)
         texts = ["x"]

@@ -29,9 +29,9 @@ class StatusError(Exception):
 
 @pytest.mark.parametrize("then", ["task", "workflow"])
 async def test_unsavable_error_of_a_branch_is_replayed(site, then):
-    """A `map` with `return_exceptions=True` has returned an exception whose attributes cannot be
-    saved. Replays get an exception of the same class and message, even if the branch would now
-    succeed.
+    """A branch of `job.map(..., return_exceptions=True)` raises an exception whose attributes
+    cannot be saved. Replays get an exception of the same class and message from the map, even if
+    the branch would now succeed.
     """
 
     async def deliver(_name):
@@ -75,8 +75,9 @@ async def test_renaming_the_class_of_map_items_repeats_nothing(site, monkeypatch
 
 
 async def test_snooze_in_a_race_cancels_a_rival_without_checkpoints(site):
-    """When one branch of `job.race` raises `Snooze`, a rival that hangs outside any checkpoint is
-    cancelled, and the next run finishes the race.
+    """One branch of `job.race` raises `Snooze`, while the other branch hangs outside any
+    checkpoint. The hanging branch is cancelled, so the job can be postponed. In the next run, the
+    first branch wins the race.
     """
 
     async def until_set():
@@ -99,9 +100,9 @@ async def test_snooze_in_a_race_cancels_a_rival_without_checkpoints(site):
 
 
 def test_time_from_a_coarse_clock_counts_as_the_current_time(url):
-    """A replay may pass a step a different timestamp if that is the current time. To allow for
-    coarse clocks, a timestamp from 16 ms before the run began counts as current, but one from a
-    minute before does not.
+    """When a replay compares a step's arguments with the saved ones, it ignores timestamps of the
+    current time. To allow for coarse clocks, a timestamp from 16 ms before the run began counts as
+    current. One from a minute before does not.
     """
     run = types.SimpleNamespace(began_at=0)
     host = types.SimpleNamespace(has_real_clock=True)
@@ -151,9 +152,9 @@ async def _clean_up(site, job):
     ],
 )
 async def test_possibly_wrong_result_warns_once(site, caplog, body, event):
-    """An `@app.task` does something that may replay wrongly, such as changing the items of a `map`
-    between runs. The job succeeds, and its several runs log only one warning, which recommends
-    `@app.workflow`.
+    """An `@app.task` does something that may give a wrong result in a replay, such as changing the
+    items of a `job.map` between runs. The job succeeds. Although it runs several times, only one
+    warning is logged, which recommends `@app.workflow`.
     """
 
     async def replayed(job):
@@ -168,8 +169,9 @@ async def test_possibly_wrong_result_warns_once(site, caplog, body, event):
 
 
 async def test_missing_asyncio_internals_delay_only_asyncio_branches(site, monkeypatch):
-    """If Python lacks private asyncio names that alkstore uses, a job with checkpoints in asyncio
-    tasks stays pending with the reason, and other jobs run.
+    """To run checkpoints in concurrent asyncio tasks, alkstore needs some private attributes of
+    asyncio. If Python lacks one of them, a job with such checkpoints stays pending, and its error
+    names the missing attribute. Other jobs still run.
     """
     assert asyncio_internals.missing() == []
     monkeypatch.setattr(asyncio_internals, "missing", lambda: ["Task._fut_waiter"])
