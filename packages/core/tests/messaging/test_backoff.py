@@ -53,7 +53,9 @@ def test_a_base_of_zero_or_less_gives_no_delay(base, attempt):
 
 
 def test_every_delay_of_the_range_occurs():
-    """With a base of 5 s, the first retry's delay takes every value from 2 to 5 over many draws."""
+    """With a backoff base of 5 seconds, the delay before a first retry is a random whole number
+    from 2 to 5. In 300 calls, `backoff_delay` returns each of those four values and no other.
+    """
     source = random.Random(1)
     assert {backoff_delay(5, 1, source) for _ in range(300)} == {2, 3, 4, 5}
 

@@ -89,8 +89,9 @@ async def test_a_consumer_resumes_after_its_saved_offset(engine, store, consume,
 
 
 async def test_a_handler_gets_its_arguments_by_annotation(store, consume):
-    """A consumer passes the `StreamEvent` and the decoded payload to the parameters annotated with
-    those types.
+    """A stream consumer's handler has one parameter annotated `StreamEvent`, and one annotated with
+    the class `Order`. The first receives the event, and the second receives the event's payload
+    decoded as an `Order`.
     """
     await store.stream("s").publish_with_key("k", Order(7))
     seen = []
@@ -123,8 +124,8 @@ async def test_a_synchronous_handler_runs_in_a_thread(engine, store, consume):
 
 
 async def test_middlewares_wrap_the_handler(store, consume, seen):
-    """A consumer's middleware receives the event, and the handler runs when it awaits
-    `call_next`.
+    """A stream consumer has a middleware that awaits `call_next`. When an event is published, the
+    middleware receives it, and the handler runs.
     """
     await store.stream("s").publish("x")
     around = []

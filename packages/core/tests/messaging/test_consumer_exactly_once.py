@@ -11,8 +11,9 @@ from alkstore_core.worker import PoisonedEvent
 
 
 async def test_handler_writes_and_offset_commit_together(engine, store, consume):
-    """A handler with a `TxHandle` parameter writes in the same transaction that saves the event's
-    offset.
+    """A stream consumer's handler takes a `TxHandle`, and enqueues a job in that transaction for
+    each of two events. The consumer's offset is committed with each job, so the first event's
+    offset is already saved when the second event is handled.
     """
     await store.stream("s").publish_many([1, 2])
     offsets = []
@@ -45,8 +46,9 @@ async def test_an_optional_tx_parameter_gets_the_transaction(engine, store, cons
 
 
 async def test_writes_of_a_failed_attempt_are_rolled_back(engine, store, consume, clock):
-    """When a transactional handler raises, neither its writes nor the offset are committed, and the
-    retry writes once.
+    """A stream consumer's handler enqueues a job through its `TxHandle`, and then raises on its
+    first call. Neither the job nor the consumer's offset is committed. After the retry succeeds,
+    exactly one job exists.
     """
     await store.stream("s").publish(1)
     failures = [ValueError("bad")]
@@ -114,8 +116,9 @@ async def test_an_event_is_retried_if_its_handler_rolls_back_and_returns(
 
 
 async def test_a_rollback_on_the_last_attempt_stops_the_consumer(store, consume):
-    """When an event's handler calls `tx.rollback()` and returns on its last attempt, the consumer
-    raises `PoisonedEvent`. Its cause advises raising `Retry` or `Fail` instead.
+    """A stream consumer has `max_attempts=1`, and its handler calls `tx.rollback()` and then
+    returns. This counts as a failure, so the consumer raises `PoisonedEvent`. That exception's
+    `__cause__` advises raising `Retry` or `Fail` instead of rolling back.
     """
     await store.stream("s").publish(1)
 

@@ -47,8 +47,8 @@ async def test_a_standby_consumer_takes_over_when_the_live_one_stops(
 async def test_a_consumer_waits_for_the_lease_of_a_crashed_one_to_expire(
     engine, store, consume, seen, clock
 ):
-    """When a crashed consumer still holds the lease, its successor handles no event until that
-    lease has expired.
+    """A stream consumer has crashed while holding its lock, which has a 30-second lease. A new
+    consumer with the same name handles no event until that lease has expired, and then takes over.
     """
     await store.stream("s").publish(1)
     await store.try_lock("consumer/s/c", "dead", 30)
@@ -79,8 +79,8 @@ async def test_the_lease_is_renewed_after_a_third_of_its_duration(
 
 
 async def test_a_failed_lease_renewal_is_retried(engine, store, consume, seen, clock, caplog):
-    """When one renewal raises a database error, the consumer logs it, renews again and
-    stays live.
+    """A running stream consumer renews the lease on its lock, and the renewal raises a database
+    error once. The consumer logs the error, renews the lease on the next try and keeps running.
     """
     running = consume(seen)
     await until(lambda: running.worker.live)
@@ -95,9 +95,9 @@ async def test_a_failed_lease_renewal_is_retried(engine, store, consume, seen, c
 
 @pytest.mark.parametrize("trouble", ["refused", "hangs"])
 async def test_a_lost_lease_cancels_the_handler(engine, store, consume, clock, caplog, trouble):
-    """A consumer holds a lock while it handles events. If that lock disappears, or renewing it
-    hangs until a second before it expires, the consumer cancels the running handler and saves no
-    offset.
+    """A stream consumer holds a lock while its handler runs. Then either the lock disappears from
+    the database, or a renewal hangs until the lease is about to expire. In both cases, the consumer
+    cancels the handler and does not save the event's offset.
     """
     await store.stream("s").publish(1)
     reasons = []
@@ -178,8 +178,9 @@ async def test_an_event_whose_handler_the_consumer_cancelled_is_not_skipped(
 
 
 async def test_no_event_starts_after_the_lease_is_lost(engine, store, consume, clock):
-    """After losing its lease a consumer does not start the next event, even if the running handler
-    swallowed its cancellation.
+    """A stream consumer loses its lock while handling the first of two events, and cancels the
+    handler. The handler catches the cancellation and returns normally. The consumer still does not
+    start the second event.
     """
     await store.stream("s").publish_many([1, 2])
     begun, go = [], asyncio.Event()

@@ -55,8 +55,8 @@ KINDS = {
 @pytest.mark.parametrize("value", [b"5", True, object(), 5j, [5], {"a": 1}])
 @pytest.mark.parametrize("option", KINDS)
 def test_options_of_the_wrong_type_are_rejected(store, option, value):
-    """`Consumer(...)` raises a `TypeError` that names the option, the expected type and the given
-    value.
+    """When an option has the wrong type, `Consumer(...)` raises a `TypeError` that names the
+    option, the expected type and the given value.
     """
     arguments = {"stream": "s", "name": "c", "handler": in_thread, option: value}
 

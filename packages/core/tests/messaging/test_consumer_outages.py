@@ -18,8 +18,9 @@ from alkstore_core.worker import Outcome, PoisonedEvent, Retry, ending
 
 
 async def test_a_database_outage_does_not_use_up_attempts(engine, store, consume, caplog):
-    """When beginning the transaction fails three times, an event with `max_attempts=1` is still
-    handled, and the outage is logged once.
+    """A stream consumer opens a transaction for each event, because its handler takes a `TxHandle`.
+    Opening it fails three times with a database error. These failures use no attempt, so the event
+    is handled despite `max_attempts=1`, and the outage is logged once.
     """
     await store.stream("s").publish(1)
     engine.faults["begin"] += [DatabaseError("away")] * 3
@@ -70,9 +71,9 @@ async def test_a_repeated_database_error_from_the_handler_counts_as_an_attempt(
 
 
 async def test_a_commit_that_keeps_failing_counts_as_an_attempt(engine, store, consume, soon):
-    """On every call, a handler catches a database error in its transaction, so the consumer's
-    commit fails. The first failure uses no attempt but the second does, so with `max_attempts=1`
-    the consumer raises `PoisonedEvent` after two calls.
+    """A stream consumer's handler always catches a database error inside its transaction, which
+    then cannot commit. The consumer takes the first failed commit for an outage, but counts the
+    second as a failed attempt. With `max_attempts=1`, it raises `PoisonedEvent` after two calls.
     """
     await store.stream("s").publish(1)
     calls = []
@@ -134,8 +135,8 @@ async def test_non_consecutive_database_errors_do_not_count_as_attempts(
 async def test_a_failed_subscription_to_notifications_is_retried(
     engine, store, consume, seen, monkeypatch, caplog
 ):
-    """When subscribing to notifications fails, the consumer logs the error, stays live and
-    subscribes again.
+    """A stream consumer subscribes to notifications about new events, and its first try raises a
+    database error. The consumer logs the error, keeps running and subscribes again.
     """
     subscribe, tries = engine.signals.subscribe, []
 

@@ -24,9 +24,9 @@ from alkstore_core.worker import Fail, PoisonedEvent, Retry
 async def test_a_failing_event_is_retried_before_later_events(
     engine, store, consume, clock, caplog, error, pauses
 ):
-    """When an event's handler keeps raising, the consumer retries it after pauses that double up to
-    60 seconds, or after the delay given to `Retry`. The next event is handled only once it
-    succeeds.
+    """A stream consumer's handler keeps raising for the second of three events. The consumer
+    retries that event after pauses that double up to 60 seconds, or after the delay given to
+    `Retry`. The third event is handled only after the second has succeeded.
     """
     await store.stream("s").publish_many([1, 2, 3])
     handler = Failing(error, times=len(pauses))
@@ -51,8 +51,9 @@ async def test_a_failing_event_is_retried_before_later_events(
     ids=["Fail", "attempts", "GeneratorExit"],
 )
 async def test_a_poison_event_stops_the_consumer(engine, store, consume, clock, error):
-    """When an event's handler fails `max_attempts` times, or raises `Fail` once, the consumer stops
-    with `PoisonedEvent`. It saves the offset of the previous event and releases its lock.
+    """A stream consumer's handler fails `max_attempts` times for one event, or raises `Fail` once.
+    The consumer stops by raising `PoisonedEvent`, and releases its lock. Its saved offset is that
+    of the event before the failing one.
     """
     await store.stream("s").publish_many([1, 2, 3])
     handler = Failing(error)
@@ -90,7 +91,10 @@ async def test_on_poison_skip_skips_an_undecodable_event(engine, store, consume,
 
 
 async def test_the_offset_of_a_skipped_last_event_is_saved(engine, store, consume, clock, caplog):
-    """When the last event of a stream is skipped as poison, the consumer still saves its offset."""
+    """A stream's only event has a payload that the handler's type cannot decode, so a consumer with
+    `on_poison="skip"` skips it. The consumer saves the skipped event's offset, although no later
+    event follows.
+    """
     await store.stream("s").publish("odd")
 
     async def handler(order: Order, tx: TxHandle):

@@ -14,8 +14,9 @@ from alkstore_core import (
 
 
 async def test_stop_waits_for_the_running_handler(engine, store, consume):
-    """A stopped consumer finishes the current event, saves its offset and releases the lock,
-    without starting the next event.
+    """A stream consumer is told to stop while it handles the first of two events. It lets the
+    handler finish and saves that event's offset. It does not start the second event, and releases
+    the lock that keeps other consumers of its name out.
     """
     await store.stream("s").publish_many([1, 2])
     begun, go, seen = asyncio.Event(), asyncio.Event(), []
@@ -38,8 +39,9 @@ async def test_stop_waits_for_the_running_handler(engine, store, consume):
 
 
 async def test_after_the_grace_period_the_handler_is_cancelled(engine, store, consume, clock):
-    """When a handler outlasts the grace period, the consumer cancels it, saves no offset for its
-    event and releases the lock.
+    """A stream consumer is told to stop, and its handler is still running when the grace period
+    ends. The consumer cancels the handler, and does not save that event's offset. It releases the
+    lock that keeps other consumers of its name out.
     """
     await store.stream("s").publish(1)
     begun = asyncio.Event()

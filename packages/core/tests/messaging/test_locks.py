@@ -26,8 +26,9 @@ async def test_lock_excludes_others(store):
 
 
 async def test_locking_again_does_not_extend_the_lease(clock, store):
-    """A second `try_lock` by the same owner returns the same token and leaves the
-    expiry unchanged.
+    """A caller takes a lock for 10 seconds, and calls `try_lock` again under the same owner name
+    after 8 seconds. The second call returns the same fencing token, but does not extend the lease.
+    Three seconds later, another caller can take the lock.
     """
     first = await store.try_lock("l", "a", 10)
     await clock.advance(8)
@@ -79,8 +80,8 @@ async def test_failed_release_does_not_hide_the_error(engine, store):
 
 
 async def test_a_lock_is_released_even_if_its_task_is_cancelled(engine, store):
-    """A task that is cancelled while its `async with` block releases a lock still frees
-    the lock.
+    """An asyncio task is cancelled just as it releases a lock at the end of an `async with` block.
+    The release still completes, and the task ends as cancelled.
     """
     gate = engine.hold("before", "release_lock")
 

@@ -41,7 +41,9 @@ async def test_messages_get_the_outbox_defaults(store, outbox):
 
 
 async def test_run_once_returns_false_on_an_empty_outbox(outbox):
-    """Without a message, `run_once` returns `False` and does not call the delivery function."""
+    """When an outbox has no message, `Outbox.run_once` returns `False`, and does not call the
+    delivery function that it was given.
+    """
 
     async def forbidden(_):
         raise AssertionError
@@ -50,8 +52,8 @@ async def test_run_once_returns_false_on_an_empty_outbox(outbox):
 
 
 async def test_a_delivered_message_is_deleted(outbox):
-    """`run_once` passes the message's `JobHandle` to the delivery function, and acks the message
-    when that returns.
+    """`Outbox.run_once` calls the given delivery function with the `JobHandle` of a waiting
+    message. When the function returns, the message is deleted and `run_once` returns `True`.
     """
     await outbox.enqueue("hello")
     seen = []
@@ -67,8 +69,9 @@ async def test_a_delivered_message_is_deleted(outbox):
 
 
 async def test_failed_delivery_is_retried_with_backoff(outbox):
-    """When the delivery function raises, `run_once` returns `True` and the message is rescheduled
-    with the error stored.
+    """The delivery function given to `Outbox.run_once` raises for a message. The message stores
+    that error, and is scheduled for a retry after a backoff delay. `run_once` returns `True`
+    instead of raising.
     """
     await outbox.enqueue(1)
 
@@ -179,7 +182,9 @@ async def test_run_once_raises_database_errors(engine, outbox):
 
 
 def test_backing_queue_cannot_enqueue(store):
-    """`Outbox.backing` is a `JobSource`, which has no `enqueue` method."""
+    """`Outbox.backing` gives access to the queue that stores an outbox's messages. It is a
+    `JobSource`, which has no `enqueue` method, so messages cannot be added through it.
+    """
     outbox = store.outbox("o")
 
     assert isinstance(outbox, Outbox)

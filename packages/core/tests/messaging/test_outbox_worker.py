@@ -52,8 +52,9 @@ async def test_the_log_names_the_outbox(engine, store, deliver, caplog):
 
 
 async def test_a_queue_and_an_outbox_with_one_name_are_separate(engine, store, deliver, runs):
-    """With a queue and an outbox both called `mail`, each worker gets only the items of its own
-    kind.
+    """A queue and an outbox are both named `mail`, and each has one item and its own worker. The
+    queue's worker gets only the queue's job, and the outbox's worker gets only the outbox's
+    message.
     """
     await store.outbox("mail").enqueue("message")
     await store.queue("mail").enqueue("job")

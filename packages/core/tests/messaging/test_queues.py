@@ -90,7 +90,9 @@ async def test_enqueue_many_is_one_round_trip_in_order(engine, queue):
 
 
 async def test_enqueue_many_names_the_payload_that_failed(engine, queue):
-    """One payload that is not JSON fails the batch, and the error says which."""
+    """`enqueue_many` is given two payloads, and the second cannot be encoded as JSON. It raises a
+    `CodecError` that gives that payload's index, and enqueues neither.
+    """
     with pytest.raises(CodecError, match="payload 1: "):
         await queue.enqueue_many([1, float("inf")])
     with pytest.raises(DatabaseError, match="not one str"):
@@ -124,8 +126,9 @@ async def test_a_huge_claim_is_capped_at_100000_jobs(engine, queue, monkeypatch)
 
 
 async def test_claim_batch_returns_handles_in_order(queue):
-    """`claim_batch` returns `JobHandle`s in claim order, whose jobs show the worker, the attempt
-    and the claim's expiry.
+    """Two jobs are enqueued, and `claim_batch` asks for up to five. It returns two `JobHandle`s in
+    the order of enqueuing. A handle's `job` shows which worker claimed it, the attempt number and
+    when the claim expires.
     """
     await queue.enqueue_many(["a", "b"])
 
@@ -196,7 +199,10 @@ async def test_calls_on_an_expired_claim_return_false(clock, queue):
 
 
 async def test_retry_waits_with_backoff(queue):
-    """A retry with attempts left waits between half and all of base * 2**(attempt-1)."""
+    """`JobHandle.retry` is called without a delay on a job's first attempt. The job becomes pending
+    with the given error. It is due after a random delay between half of the queue's backoff base
+    and the whole of it.
+    """
     handle = await claimed(queue)
 
     assert await handle.retry("broken pipe")
@@ -268,8 +274,8 @@ async def test_an_exception_is_stored_as_its_type_and_message(queue):
 
 
 async def test_heartbeat_sets_the_claim_expiry_from_now(queue):
-    """Each `heartbeat` sets the claim to expire that many seconds from now, even if that is earlier
-    than before.
+    """`JobHandle.heartbeat(100)` is followed by `heartbeat(20)`. The claim then expires in 20
+    seconds: a heartbeat replaces the expiry, even if that shortens the claim.
     """
     handle = await claimed(queue)
 
@@ -281,8 +287,8 @@ async def test_heartbeat_sets_the_claim_expiry_from_now(queue):
 
 
 async def test_release_restores_the_attempt(queue):
-    """`release` makes a claimed job pending again with its attempt count and run time as before the
-    claim.
+    """`JobHandle.release` gives a claimed job back to its queue. The job is pending again, the
+    claim does not count as an attempt, and the job's `run_at` is unchanged.
     """
     handle = await claimed(queue)
 
@@ -304,8 +310,9 @@ async def test_an_expired_claim_cannot_be_released(clock, queue):
 
 
 async def test_ack_batch_counts_what_it_deleted(clock, store, queue):
-    """Given a mix of job handles and ids, `ack_batch` deletes only the jobs that this worker has
-    claimed in this queue, and returns their number. A job that is listed twice counts once.
+    """`ack_batch` is given a worker's name and a mix of job handles and ids. It deletes only the
+    listed jobs that this worker currently claims in this queue, and returns how many it deleted. A
+    job that is listed twice is counted once.
     """
     await queue.enqueue_many(range(6))
     other = store.queue("other")
@@ -366,9 +373,9 @@ async def test_ack_batch_that_failed_can_be_repeated(engine, queue):
 
 
 async def test_release_batch_releases_and_counts_live_claims(store, queue):
-    """`release_batch` releases the jobs that are still claimed in its queue, and returns their
-    number. It ignores a duplicate handle, an acked job and another queue's job, and raises if given
-    an id instead of a handle.
+    """`Queue.release_batch` is given the handles of two claimed jobs, one of them twice. It is also
+    given the handles of an acked job and of another queue's job. It releases only the two claimed
+    jobs, and returns 2.
     """
     await queue.enqueue_many([1, 2, 3])
     a, b, c = await queue.claim_batch("w", 3)
@@ -383,8 +390,9 @@ async def test_release_batch_releases_and_counts_live_claims(store, queue):
 
 
 async def test_heartbeat_batch_extends_only_live_claims(engine, store, queue, clock):
-    """`heartbeat_batch` extends this queue's live claims in one engine call, and returns their
-    handles in id order.
+    """`Queue.heartbeat_batch` is given the handles of two claimed jobs, and of others that are
+    acked, cancelled or in another queue. It extends only the two claims, in one engine call, and
+    returns their handles ordered by job id.
     """
     await queue.enqueue_many([1, 2, 3, 4])
     a, b, c, d = await queue.claim_batch("w", 4)
@@ -423,8 +431,9 @@ async def test_heartbeat_batch_checks_its_arguments(queue, extend):
 
 
 async def test_sweep_expired_works_in_batches(engine, clock, store):
-    """`sweep_expired` dead-letters all expired jobs, 1,000 per engine call, and deletes dead jobs
-    that are past their retention.
+    """2,500 jobs have passed their `expires`. `sweep_expired` makes them all dead, in three engine
+    calls of at most 1,000 jobs each. Once the queue's retention time for dead jobs has passed,
+    another sweep deletes them.
     """
     queue = store.queue("q", QueueOpts(dead_letter_retention_s=50))
     await queue.enqueue_many(range(2_500), EnqueueOpts(expires=10))
@@ -502,8 +511,9 @@ async def test_cancel_deletes_a_live_job_of_this_queue(store, queue):
 
 @pytest.mark.parametrize("value", [2**63, -(2**63) - 1, True, 1.0, "1", None])
 async def test_every_integer_argument_must_fit_64_bits(engine, store, queue, value):
-    """Each method that takes an integer raises `DatabaseError` for another type or an overflow,
-    before calling the engine.
+    """The methods of queues, streams, locks and transactions take integers such as ids, limits and
+    durations. Given a value that is not an integer or does not fit in 64 bits, each raises
+    `DatabaseError` without calling the engine.
     """
     handle = await claimed(queue)
     lock = await store.try_lock("l", "o", 5)
@@ -552,8 +562,8 @@ async def test_every_integer_argument_must_fit_64_bits(engine, store, queue, val
 
 @pytest.mark.parametrize("value", [0, -1, -(2**63)])
 async def test_durations_must_be_positive(engine, store, queue, value):
-    """A heartbeat, lock or visibility timeout of 0 seconds or less raises `DatabaseError` before
-    the engine is called.
+    """A duration of 0 seconds or less is given for a heartbeat, a lock's lease or a queue's
+    visibility timeout. Each call raises `DatabaseError` without calling the engine.
     """
     handle = await claimed(queue)
     lock = await store.try_lock("l", "o", 5)
@@ -573,8 +583,8 @@ async def test_durations_must_be_positive(engine, store, queue, value):
 
 
 async def test_heartbeat_batch_ignores_an_expired_claim_of_a_reclaimed_job(clock, queue):
-    """Given an expired and a live claim of the same job, `heartbeat_batch` returns only the live
-    one.
+    """A job's claim expires, and the same worker claims the job again. Given the handles of both
+    claims, `heartbeat_batch` extends and returns only the new one.
     """
     await queue.enqueue(1)
     lapsed = await queue.claim_one("w")

@@ -19,8 +19,9 @@ class TestCancellingParents(OnEveryEngine):
 
     @pytest.mark.parametrize("how", ["cancel", "delete"])
     async def test_cancelling_a_parent_leaves_no_child(self, app, store, clock, how):
-        """Cancelling a parent, or deleting its job from the queue, cancels its running and waiting
-        descendants.
+        """A parent job waits for two children, each of which waits for two children of its own.
+        When the parent is cancelled, or its job is deleted from the queue, all of these descendants
+        are cancelled, including one that is running.
         """
         started = []
 
@@ -51,8 +52,9 @@ class TestCancellingParents(OnEveryEngine):
         assert (await leaf.ref(started[0]).status()).state == "cancelled"
 
     async def test_children_are_cancelled_in_batches(self, app, store, monkeypatch):
-        """A parent with five waiting children is deleted, and the batch size is two. One call of
-        `cancel_children` cancels two children, and `drain` then cancels the rest.
+        """A parent job is deleted while its five children are pending. With a batch size of two,
+        one call of the internal `cancel_children` cancels only two of them. Running `drain` then
+        cancels the other three.
         """
         monkeypatch.setattr(cancelling, "BATCH", 2)
         child = app.task(lambda: None, name="child").using(group="g")
@@ -93,8 +95,9 @@ class TestCancellingParents(OnEveryEngine):
 
     @on_memory
     async def test_cancelling_reaches_every_descendant(self, app, store, child, calls):
-        """Cancelling a parent cancels all 240 waiting descendants, which were started in two
-        branches and up to thirteen levels down.
+        """A parent job has 240 delayed descendants. Half of them are two levels below it, and half
+        are thirteen levels below it. Cancelling the parent cancels them all before any of them
+        runs.
         """
 
         @app.task(name="node")
@@ -122,8 +125,9 @@ class TestCancellingParents(OnEveryEngine):
     @on_memory
     @pytest.mark.interpreter
     async def test_redrive_restarts_a_cancelled_child_and_grandchild(self, app, store):
-        """Cancelling a child also cancels its running grandchild and fails the parent. Redriving
-        the parent runs both again.
+        """A parent job waits for a child, which waits for a running grandchild. Cancelling the
+        child also cancels the grandchild, and makes the parent dead. When the parent is redriven,
+        the child and the grandchild run again.
         """
         starts = []
 

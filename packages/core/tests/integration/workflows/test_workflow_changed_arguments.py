@@ -16,9 +16,9 @@ class TestChangedArguments:
 
     @pytest.mark.parametrize("kind", ["map", "parallel", "gather"])
     async def test_different_items_in_a_replay_hold_the_job(self, site, kind):
-        """When a replay gives `map`, `parallel` or `gather` other items than the first run, the job
-        is held. After a deploy that declares the change with `job.changed`, the job gets the saved
-        results of the original items.
+        """A workflow passes a list of unpaid items to `map`, `parallel` or `gather`. In the replay
+        that list has other items, so the job is held. Once a deploy declares the difference with
+        `job.changed`, the job finishes with the saved results of the original items.
         """
 
         async def body(job, *changed):
@@ -42,9 +42,9 @@ class TestChangedArguments:
         assert await site.result() == sorted(site.effects) == ["a", "b"]
 
     async def test_rollback_of_a_declared_gather(self, site):
-        """A deploy changes the calls in a running `job.gather` and declares that with
-        `job.changed`. The children finish, and the deploy is rolled back. The job is not held, and
-        returns the results of the original calls.
+        """A job waits in `job.gather` for a child. A deploy changes the child's argument and
+        declares that with `job.changed`. The child finishes, and the deploy is rolled back. The job
+        is not held, and returns the result for the original argument.
         """
 
         def flow(effect, *changed):
@@ -66,8 +66,9 @@ class TestChangedArguments:
 
     @pytest.mark.parametrize("difference", ["class", "masked text"])
     async def test_swapped_calls_that_look_alike_hold_the_job(self, site, difference):
-        """Swapping two steps of `parallel` holds the job, even if their methods have the same name
-        or their arguments print alike.
+        """A workflow has saved two steps in `job.parallel`. Their calls look alike: the methods
+        have the same name on different classes, or the arguments both print as `***`. When a replay
+        swaps the two calls, the swap is still noticed and the job is held.
         """
         secret = type("Secret", (str,), {"__str__": lambda _: "***"})
         carriers = [type(name, (), {"quote": classmethod(lambda _: 1)}) for name in "AB"]
@@ -100,9 +101,9 @@ class TestChangedArguments:
 
     @pytest.mark.parametrize("kind", ["map", "parallel"])
     async def test_item_class_can_gain_an_optional_field(self, site, kind):
-        """A deploy adds an optional field to a dataclass. A job that passed an instance as an item
-        of `map` continues. A job that passed one to a step in `parallel` is held until
-        `job.changed` names that step.
+        """A suspended workflow has used a dataclass instance, and a deploy adds an optional field
+        to that class. If the instance was an item of `map`, the job continues. If it was the
+        argument of a step in `parallel`, the job is held until `job.changed` names that step.
         """
 
         def flow(*fields, changed=()):
@@ -130,8 +131,9 @@ class TestChangedArguments:
         assert (await site.result(), site.effects) == (None, [7])
 
     async def test_equal_sets_in_a_childs_arguments_do_not_hold(self, site):
-        """A replay that passes an equal set to a child in `gather` is not held, although the set's
-        JSON has another order.
+        """A workflow passes a set as the argument of a child in `job.gather`. The replay passes an
+        equal set whose elements iterate in another order. This does not count as a changed
+        argument, so the job finishes instead of being held.
         """
         numbers = [0, 8]  # They collide in a small set, which then keeps the order of insertion.
 

@@ -26,9 +26,10 @@ class TestFailedChildren(OnEveryEngine):
     @pytest.mark.parametrize(
         "how", ["raised", "crashed", slow("expired"), slow("deleted"), slow("cancelled")]
     )
-    async def test_every_death_reaches_the_parent(self, app, store, clock, how):
-        """Whether a child raises, crashes, expires, is deleted or is cancelled,
-        `gather(return_exceptions=True)` returns its error beside the other child's result.
+    async def test_gather_returns_every_kind_of_child_failure(self, app, store, clock, how):
+        """A parent waits for two children with `gather(return_exceptions=True)`. One child
+        succeeds. The other raises, loses its worker, expires, is deleted or is cancelled. In each
+        case, `gather` returns an error that gives the cause, beside the successful child's result.
         """
 
         @app.task(name="child", max_attempts=1, visibility_timeout=5 if how == "crashed" else 10**6)
@@ -70,8 +71,9 @@ class TestFailedChildren(OnEveryEngine):
         assert (failure.startswith(kind), word in failure, result) == (True, True, "1")
 
     async def test_redrive_runs_only_the_failed_children_again(self, app, store):
-        """Redriving a parent redrives its dead child and enqueues its deleted child again, but does
-        not repeat the child that succeeded.
+        """A parent job gathers three children: one succeeds, one fails and one is deleted from its
+        queue. The parent dies and is redriven. The failed child and the deleted child then run, but
+        the successful one is not repeated.
         """
         calls = []
 
@@ -129,8 +131,9 @@ class TestFailedChildren(OnEveryEngine):
 
     @pytest.mark.parametrize("url", ["mem", "sqlite", "postgres"], indirect=True)
     async def test_each_redrive_runs_the_failed_children(self, app, store, child, calls, broken):
-        """A parent's error names its first failed child, and each redrive of the parent repeats
-        only the children that failed.
+        """A parent job gathers twelve children, several of which fail. It is redriven three times,
+        and fewer children fail each time. Every redrive runs only the children that failed in the
+        round before it.
         """
 
         @app.task(keep_result=600)
@@ -193,8 +196,9 @@ class TestFailedChildren(OnEveryEngine):
 
     @on_memory
     async def test_caught_failure_is_not_redriven(self, app, store, child, calls, broken):
-        """Redriving a parent repeats the child whose failure it did not catch, but not the child
-        whose failure it caught.
+        """A parent job catches the failure of one child and calls a fallback child, which fails too
+        and makes the parent dead. Redriving the parent repeats the fallback child, but not the
+        first one.
         """
         broken.update({0, 1})
 
@@ -238,8 +242,9 @@ class TestFailedChildren(OnEveryEngine):
     @pytest.mark.interpreter
     @engine_independent
     async def test_redrive_replaces_an_expired_child(self, app, store, clock):
-        """A child that expires fails its parent, even before a worker marks the child as dead, and
-        redriving the parent runs the child.
+        """A parent job waits for a child that passes its `expires` without starting. The parent
+        fails with an error that says "expired", although no worker has marked the child as dead
+        yet. After the parent is redriven, the child runs and the parent gets its result.
         """
         child = app.task(lambda: 1, name="child")
 

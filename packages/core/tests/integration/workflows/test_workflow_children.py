@@ -17,8 +17,9 @@ class TestGatherAndCall(OnEveryEngine):
     """Children that succeed."""
 
     async def test_gather_returns_results_in_the_order_of_the_calls(self, app, store):
-        """`gather` returns its children's results in call order, with one worker slot and without
-        `keep_result` on the children. No records remain afterwards.
+        """A parent job gathers 40 children, whose priorities make them run in reverse order.
+        `gather` still returns their results in the order of the calls. This works on a worker that
+        runs one job at a time, and although the children have no `keep_result`.
         """
         runs = []
 
@@ -66,8 +67,9 @@ class TestGatherAndCall(OnEveryEngine):
 
     @on_memory
     async def test_successive_calls_each_run_their_child_once(self, app, child, calls):
-        """When a parent makes twelve `job.call`s in a row, a worker with one slot runs each child
-        once, without the clock advancing.
+        """A parent job runs twelve children one after another with `job.call`, on a worker that
+        runs one job at a time. Each child runs once, and the parent finishes. The test's clock
+        stands still, which shows that resuming the parent does not depend on a timer.
         """
 
         @app.task(keep_result=600, max_attempts=1)

@@ -84,9 +84,9 @@ async def state(store, ref):
 
 
 async def test_failed_check_is_only_logged_and_a_rollback_works(store, clock, caplog):
-    """After a deploy of broken code, a worker replays a suspended job once to check it. The error
-    is only logged: the job keeps waiting, and its lock stays free. After a rollback, the job
-    finishes.
+    """After a deploy, a worker replays each suspended job once to see whether the new code can
+    continue it. Here the new code raises `NameError` in that replay. The error is only logged, and
+    the job keeps waiting for its signal. After a rollback, the job finishes.
     """
     ref = await suspended(store, lock="ann")
     before = await state(store, ref)
@@ -103,9 +103,9 @@ async def test_failed_check_is_only_logged_and_a_rollback_works(store, clock, ca
 @in_memory
 @pytest.mark.parametrize("function", [wrong_kind, other_arguments, exits, "middleware"])
 async def test_any_failure_of_a_check_leaves_the_job_waiting(store, function):
-    """After a deploy, a worker replays a suspended job to check it. The job keeps waiting unchanged
-    if that replay finds a checkpoint of the wrong kind, rejects the job's arguments, calls
-    `sys.exit` or fails in a middleware.
+    """After a deploy, a worker replays a suspended job to see whether the new code can continue it.
+    That replay fails: a checkpoint has changed its kind, the task's parameters have changed, the
+    code calls `sys.exit`, or a middleware raises. In each case, the job keeps waiting unchanged.
     """
 
     async def middleware(*_):
@@ -125,8 +125,9 @@ async def test_any_failure_of_a_check_leaves_the_job_waiting(store, function):
 @in_memory
 @pytest.mark.parametrize("is_async", [False, True])
 async def test_check_that_times_out_uses_no_attempt(store, clock, is_async):
-    """After a deploy, the replay that checks a suspended job hangs until the task's timeout. The
-    job keeps waiting and uses no attempt, whether the task is `def` or `async def`.
+    """After a deploy, a worker replays a suspended job to see whether the new code can continue it.
+    The new code hangs until the task's timeout. The job keeps waiting and uses no attempt, whether
+    the task is `def` or `async def`.
     """
     users, ended = [], threading.Event()
 
@@ -154,9 +155,9 @@ async def test_check_that_times_out_uses_no_attempt(store, clock, is_async):
 @pytest.mark.parametrize("event", ["signal", "deadline"])
 @pytest.mark.parametrize("when", ["during", "after"])
 async def test_wait_ends_despite_a_failed_deploy_check(store, clock, event, when):
-    """After a deploy of broken code, the replay that checks a suspended job fails. If the job's
-    signal arrives or its wait times out during or after that check, a normal run follows, in which
-    the same error makes the job dead.
+    """A job waits for a signal, and code that always raises is deployed. A worker tries the new
+    code in a trial replay, whose failure is only logged. If the signal arrives or the wait times
+    out during or after that trial, the job still gets a real run, which makes it dead.
     """
     ref, runs = await suspended(store), []
     await clock.advance(999)
@@ -179,8 +180,9 @@ async def test_wait_ends_despite_a_failed_deploy_check(store, clock, event, when
 
 @in_memory
 async def test_child_still_resumes_its_parent_after_a_failed_check(store):
-    """A parent waits for its child, and the replay that checks the parent after a deploy fails. The
-    parent stays suspended, and still runs again when the child ends.
+    """A parent job is suspended until its child ends. Broken code is deployed, and fails in the
+    trial replay that a worker gives each suspended job after a deploy. The parent stays suspended,
+    and still runs again when the child ends.
     """
     other = App(store)
     child = other.task(lambda: None, name="child")
@@ -196,9 +198,10 @@ async def test_child_still_resumes_its_parent_after_a_failed_check(store):
 
 @in_memory
 @pytest.mark.parametrize("snoozes", [False, True])
-async def test_error_after_a_new_step_counts(store, snoozes):
-    """After a deploy, the replay that checks a suspended job runs a newly added step. From then on
-    errors are no longer just logged: one in that run or the next makes the job dead.
+async def test_error_after_a_new_step_in_a_check_makes_the_job_dead(store, snoozes):
+    """After a deploy, a worker gives a suspended job a trial replay, in which errors are normally
+    only logged. Here the new code runs a newly added step and then raises. Because the job has made
+    progress, the error is a real failure and makes the job dead.
     """
     errors = [NameError(), Snooze(0)][: 1 + snoozes]
 
@@ -214,8 +217,9 @@ async def test_error_after_a_new_step_counts(store, snoozes):
 @in_memory
 @pytest.mark.parametrize("kind", ["map", "parallel", "race"])
 async def test_error_in_a_branch_during_a_check_is_not_saved(store, kind):
-    """When a bad deploy raises inside a branch of `map`, `parallel` or `race`, the job stays
-    unchanged, and finishes after a rollback.
+    """A job is suspended inside a branch of `map`, `parallel` or `race`. After a deploy, a worker
+    replays the job to try the new code, which raises in that branch. The error is not saved as the
+    branch's outcome, so the job can finish after a rollback.
     """
 
     async def fork(function, user):
@@ -266,8 +270,9 @@ async def test_rollback_of_a_wait_in_a_branch(store):
 
 @in_memory
 async def test_job_suspended_by_0_3_is_checked_once(store):
-    """Release 0.3 suspended a job without storing a code version. After a deploy of broken code, a
-    worker replays the job only once to check it, and the job keeps waiting unchanged.
+    """Release 0.3 suspended a job without storing which version of the code did so. Broken code is
+    deployed, and a worker replays the job to see whether that code can continue it. The job keeps
+    waiting unchanged, and a second worker with the same code does not replay it again.
     """
     ref, records = await suspended(store), Records(store)
     before, wait = await state(store, ref), await records.get(f"step/{ref.id}/wait")
@@ -281,8 +286,9 @@ async def test_job_suspended_by_0_3_is_checked_once(store):
 
 @engine_independent
 async def test_second_worker_does_not_repeat_a_check(store):
-    """After a deploy, two workers find the same suspended job to check. Once one of them has
-    replayed the job, the other does not start a second replay from its outdated listing.
+    """After a deploy, each suspended job is replayed once to try the new code. Two workers both
+    read that the same job still needs this replay. Once the first worker has done it, the second
+    does not start another one.
     """
     ref, records = await suspended(store), Records(store)
     job, wait = await stored_job(store, ref), (await state(store, ref))[-1]
@@ -293,10 +299,10 @@ async def test_second_worker_does_not_repeat_a_check(store):
 
 @in_memory
 @pytest.mark.parametrize("event", ["signal", "child"])
-async def test_failure_after_an_ended_wait_counts(store, caplog, event):
-    """A job's wait ends just before the replay that checks it after a deploy, and the new code
-    raises after that wait. This is an ordinary failure, which makes the job dead, and is not logged
-    as a failed check.
+async def test_error_after_an_ended_wait_makes_the_job_dead(store, caplog, event):
+    """After a deploy, a suspended job is queued for a trial replay, in which errors are normally
+    only logged. The job's wait ends before that replay starts, and the new code raises after the
+    wait. This counts as a real failure, and makes the job dead.
     """
     other = App(store)
     child = other.task(lambda: None, name="child")
@@ -318,8 +324,9 @@ async def test_failure_after_an_ended_wait_counts(store, caplog, event):
 
 @in_memory
 async def test_middleware_retry_decides_the_outcome_of_a_check(store):
-    """The replay that checks a suspended job after a deploy raises an error. A middleware catches
-    it and calls the function again, which returns, so the job succeeds.
+    """After a deploy, a worker replays a suspended job to try the new code, and the task's function
+    raises once. A middleware catches the error and calls the function again. The second call
+    returns, so the job succeeds.
     """
     errors = [OSError()]
 
@@ -340,10 +347,11 @@ async def test_middleware_retry_decides_the_outcome_of_a_check(store):
 
 
 @in_memory
-async def test_failed_check_after_a_polling_loop_is_not_a_new_path(store, caplog):
-    """A suspended job has polled a step in a loop, and a deploy adds a bug after the loop. The
-    replay that checks the job fails once. The worker does not blame the loop's timing and replay it
-    again at its original speed.
+async def test_failed_check_after_a_polling_loop_is_not_replayed_again(store, caplog):
+    """A task polls a running step in a loop. Saved steps return at once in a replay, which can
+    change what such a loop does, so a worker may repeat a failed replay at the original speed. Here
+    the replay that tries a new deploy fails because of a bug after the loop, and the worker does
+    not repeat it.
     """
 
     async def progress():
@@ -371,8 +379,9 @@ async def test_failed_check_after_a_polling_loop_is_not_a_new_path(store, caplog
 @pytest.mark.parametrize("dies", [False, True])
 @pytest.mark.parametrize("nested", [False, True])
 async def test_step_moved_into_a_branch_does_not_run_twice(store, caplog, nested, dies):
-    """When a deploy moves a saved step into `parallel`, the replay fails before any branch's step
-    runs, and the old code can still finish the job.
+    """A job has saved a "charge" step and is suspended. A deploy moves that step into a branch of
+    `job.parallel`, where it would run again. The replay fails before any branch runs a step. After
+    a rollback, the job finishes and has charged only once.
     """
     effects = []
 
@@ -415,9 +424,10 @@ async def test_step_moved_into_a_branch_does_not_run_twice(store, caplog, nested
 
 @in_memory
 async def test_unchanged_code_may_reuse_a_name_around_branches(store):
-    """A job uses the same step names outside and inside nested `job.race` branches, and its code
-    never changes. It finishes after a wait and a redrive, without a false error that a step has
-    moved into a branch.
+    """A task uses the same step names both outside and inside nested `job.race` branches. This
+    resembles a deploy that has moved a step into a branch, which is an error, but here the code
+    never changes. The job is replayed after a signal and after a redrive, and finishes without that
+    error.
     """
     divisors = [1, 0]
 
@@ -445,9 +455,9 @@ async def test_unchanged_code_may_reuse_a_name_around_branches(store):
 
 @in_memory
 async def test_moved_step_after_a_lost_claim_keeps_the_map_items(store):
-    """A deploy moves a saved step into a `map`, so the replay fails. If the run's claim may have
-    expired by then, it does not delete the `map`'s saved items, because another worker may be using
-    them.
+    """A deploy moves a job's saved step into a `job.map`, which makes the replay fail. Such a
+    replay normally deletes the list of items that the `map` has just saved. Here the worker's claim
+    may have expired, so it keeps the list, which another worker may be using.
     """
 
     async def welcome(user):
@@ -466,9 +476,10 @@ async def test_moved_step_after_a_lost_claim_keeps_the_map_items(store):
 
 @in_memory
 async def test_recovery_from_a_name_shared_with_an_error_handler(store):
-    """A task has a step named "notify" both in its `map` branches and in an `except` block around
-    the `map`. After that block has run, a redrive dies of the name clash. A deploy that calls the
-    outer step before the `map` lets the job finish without repeating an effect.
+    """A task has a step named "notify" in its `map` branches, and another of that name in an
+    `except` block around the `map`. That block runs, and after a redrive the job dies because the
+    two names clash. A deploy that calls the outer step before the `map` lets the job finish, and no
+    notification is sent twice.
     """
     effects, divisors = [], {"a": 1, "b": 0}
 

@@ -129,8 +129,9 @@ async def listed(store):
 
 
 async def test_job_resumes_after_the_last_old_worker_stops(store):
-    """When a deploy removes a job's wait, the job stays suspended while a worker with the old code
-    runs, and finishes once that worker stops.
+    """A job is suspended at a wait, and a rolling deploy removes that wait from the code. The job
+    stays suspended as long as a worker with the old code is running. Once that worker stops, a
+    worker with the new code finishes the job.
     """
     old, order = release(store, waits)
     ref = await order.enqueue()
@@ -145,9 +146,9 @@ async def test_job_resumes_after_the_last_old_worker_stops(store):
 
 @engine_independent
 async def test_job_resumes_after_an_old_worker_is_killed(store, clock, monkeypatch):
-    """During a deploy that removes a wait, a worker with the old code suspends a job at that wait
-    and is killed. Once the old worker has expired from the list of workers, the new worker makes
-    the job ready.
+    """A rolling deploy removes a wait from a task. A worker with the old code still suspends a job
+    at that wait, and is then killed. Once the killed worker's registration in the database expires,
+    a worker with the new code makes the job ready to run.
     """
     monkeypatch.setattr(deploys, "ROLLING_RECHECK_S", 0.01)
     old, order = release(store, waits)
@@ -182,8 +183,9 @@ async def test_worker_of_another_queue_does_not_prevent_resuming(store):
 
 @engine_independent
 async def test_deploy_resumes_jobs_one_batch_at_a_time(store, monkeypatch):
-    """After a deploy, suspended jobs are made ready one batch at a time, even with two workers, and
-    each job is replayed once. If the code has not changed, none is made ready.
+    """Five jobs are suspended, and a deploy changes their code, so each needs a replay. With a
+    batch size of two, only two jobs are made ready at first, even though two workers look for them.
+    In the end, every job has been replayed exactly once.
     """
     monkeypatch.setattr(deploys, "BATCH", 2)
     monkeypatch.setattr(deploys, "GRACE_S", 0)
@@ -212,8 +214,9 @@ async def test_deploy_resumes_jobs_one_batch_at_a_time(store, monkeypatch):
 
 @engine_independent
 async def test_jobs_suspended_by_0_3_resume_after_its_last_worker(store):
-    """A job that release 0.3 suspended has no stored code version. New code resumes it only once no
-    0.3 worker serves its task.
+    """Release 0.3 suspended a job without storing which version of the code did so. A worker with
+    newer code leaves the job suspended while a 0.3 worker is still registered for its queue. It
+    resumes the job once that registration is gone.
     """
     old, order = release(store, waits)
     ref = await order.enqueue()
@@ -232,8 +235,9 @@ async def test_jobs_suspended_by_0_3_resume_after_its_last_worker(store):
 
 
 async def test_signal_name_may_change_without_a_deploy(store):
-    """When a setting changes the name that a suspended job waits for, a signal under the new name
-    resumes it. A signal under an unrelated name leaves it pending.
+    """A job waits for a signal whose name comes from a setting. While the job is suspended, the
+    setting changes from "approval" to "consent", without a deploy. Sending "consent" lets the job
+    finish, whereas a signal with an unrelated name leaves such a job pending.
     """
     names = ["approval"]
 
@@ -254,9 +258,10 @@ async def test_signal_name_may_change_without_a_deploy(store):
     assert (await other.status()).state == "pending"
 
 
-def test_version_follows_the_package(tmp_path, monkeypatch):
-    """A workflow's code version changes with any Python file in its package, including a zipped
-    one, but not with other files or modules.
+def test_code_version_changes_with_the_python_files_of_the_package(tmp_path, monkeypatch):
+    """Workers detect a deploy by a version that is computed from a workflow's source code. That
+    version changes with any Python file in the workflow's package, even one in a zip archive. Text
+    files in the package, and modules outside it, do not affect the version.
     """
     monkeypatch.syspath_prepend(tmp_path)
     for name in ("shop/__init__.py", "shop/rules/names.py", "other.py"):

@@ -23,8 +23,9 @@ class TestDrainReplay:
         ],
     )
     async def test_replay_finds_a_random_argument(self, site, decorator, replay, is_held):
-        """`drain` replays a job that never waits, and holds it if a step's argument changes. Replay
-        is on by default for workflows, and off for tasks.
+        """A job passes a random UUID to a step, and never waits. With its `replay` option on,
+        `drain` replays the job anyway, notices the changed argument and holds the job. That option
+        is on by default for `@app.workflow`, and off for `@app.task`.
         """
 
         def body(job):
@@ -36,8 +37,9 @@ class TestDrainReplay:
         assert (status.state == "succeeded", len(site.effects)) == (not is_held, 1)
 
     async def test_step_that_mutates_its_argument_is_held(self, site):
-        """`drain` holds a workflow whose step mutates its argument, because a replay would not
-        repeat that change.
+        """A workflow passes a list to a step, which appends to it. A replay would skip the step,
+        and so would not repeat that change. `drain` therefore holds the job, and says that the
+        argument changed during the call.
         """
 
         def body(job):
@@ -46,8 +48,9 @@ class TestDrainReplay:
         assert_held(await site.start(body, replay=None), "changed during the call")
 
     async def test_replays_are_few_and_hidden(self, site):
-        """`drain` replays a workflow between steps to check it. For 100 steps, it replays only a
-        few times, runs each step once, and reports a single attempt.
+        """`drain` adds replays between a workflow's steps, to reveal code that cannot be replayed.
+        For a workflow of 100 steps, it adds only a few replays instead of one per step. Each step
+        still runs once, and `drain` reports a single attempt.
         """
         passes = itertools.count()
 

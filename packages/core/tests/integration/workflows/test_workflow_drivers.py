@@ -106,8 +106,9 @@ async def _check_level(site, client, level):
     [k if k in {"raw-asyncpg", "raw-sqlite3", "django-psycopg"} else slow(k) for k in KINDS],
 )
 async def test_groups_signals_and_transactions_at_each_isolation_level(sites, kind):
-    """With each driver and isolation level, group enqueues, signals and `job.transaction` values
-    commit and roll back with the caller's transaction.
+    """Jobs are enqueued into a group and sent signals inside a caller's transaction. These writes
+    take effect if the transaction commits, and vanish if it rolls back. The test repeats this with
+    each database driver, and with each isolation level on Postgres.
     """
     site = _site(sites, kind)
     async with connect(kind, site.address) as client:
@@ -168,8 +169,9 @@ async def test_group_enqueue_and_signal_work_in_autocommit_mode(sites, driver):
     "kind", ["sqlite3", "psycopg connect", "psycopg block", "psycopg async", "asyncpg"]
 )
 async def test_transaction_accepts_a_drivers_own_context_manager(sites, kind):
-    """When the factory of `job.transaction` is a driver's `connect` or `transaction`, the function
-    gets the connection, and its write commits once.
+    """`job.transaction` takes a factory that opens a transaction, and a function to run in it. Here
+    the factory is a database driver's own `connect` or `connection.transaction`. The function
+    receives the driver's connection, and the row that it inserts is committed exactly once.
     """
     site, name, opened = _site(sites, kind), secrets.token_hex(6), []
     app, address = App(site.store), site.address
@@ -235,8 +237,9 @@ class TestOpenTransactions:
 
     @pytest.mark.parametrize("commits", [True, False])
     async def test_uncommitted_signal_postpones_the_timeout(self, sites, commits):
-        """When a signal is accepted in a transaction that stays open past the wait's timeout, the
-        job gets the signal on commit, and times out only on rollback.
+        """A job waits for a signal with a timeout. The signal is sent in time, but in a transaction
+        that stays open past that timeout, and the job keeps waiting. If the transaction commits,
+        the job gets the signal. If it rolls back, the wait times out.
         """
         site = sites["postgres"]
         app = App(site.store)

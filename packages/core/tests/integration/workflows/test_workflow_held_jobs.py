@@ -36,8 +36,9 @@ class TestHeldJobs:
         assert [each.event_name for each in errors] == ["alkstore.workflow.held"]
 
     async def test_ended_hold_leaves_no_record(self, site, store):
-        """When corrected code continues a held job, its hold record is deleted and its last error
-        says that it is no longer held.
+        """A job is held, and a deploy replaces the code that broke the rule. When the job runs
+        again, the database record that marks it as held is deleted. Its `last_error` then starts
+        with "no longer held".
         """
 
         def snoozes(_job):
@@ -51,8 +52,9 @@ class TestHeldJobs:
         assert [each async for each in Records(store).scan("held/")] == []
 
     async def test_finished_job_is_not_shown_as_held(self, site, store):
-        """When a job finishes in the run that ends its hold, `Fleet.search` shows it as succeeded
-        and no longer held.
+        """A job is held, and a deploy replaces its code with a function that returns at once.
+        `Fleet.search` then shows the job as succeeded, with an error text that starts with "no
+        longer held".
         """
         await site.start(functools.partial(_sleeps, site))
         await site.redeploy(lambda _: None, keep_finished="1d")
@@ -73,8 +75,9 @@ class TestHeldJobs:
         assert site.effects == ["on_dead"]
 
     async def test_store_stays_usable_after_a_hold(self, site, store):
-        """When a workflow is held for awaiting the store outside a step, other callers can still
-        enqueue on that store.
+        """A workflow awaits an enqueue outside a step, which is forbidden, so the job is
+        interrupted there and held. The interrupted call does not block the store: a later enqueue
+        from other code succeeds.
         """
 
         async def body(job):

@@ -87,8 +87,9 @@ class TestUndeclaredChanges:
         ],
     )
     async def test_bad_deploy_holds_the_job_until_a_rollback(self, site, bad):
-        """A deploy that contradicts a job's saved checkpoints holds the job. After a rollback it
-        finishes, with no step repeated and no failure reported to its parent or `on_dead`.
+        """A child workflow has saved a payment step and is suspended. A deploy contradicts its
+        saved checkpoints, for example by renaming that step, so the job is held. After a rollback,
+        the child and its parent finish, and the payment is not repeated.
         """
         ids = []
 
@@ -107,8 +108,9 @@ class TestUndeclaredChanges:
 
     @pytest.mark.parametrize("text", ["charge go ship", "go ship", "check pay go ship", ""])
     async def test_bad_deploy_in_a_branch_holds_until_a_rollback(self, site, text):
-        """A deploy that renames, removes or inserts a step inside `map` branches holds the job, and
-        a rollback finishes it without repeating a step.
+        """A workflow is suspended inside its `map` branches, each of which has saved a step. A
+        deploy renames or removes that step, or inserts another before it, so the job is held. After
+        a rollback, the job finishes without repeating a step.
         """
         await site.start(good := in_branches(steps(site, "pay go ship")))
         assert_held(await site.redeploy(in_branches(steps(site, text))), "'m/0/pay'")
@@ -117,8 +119,9 @@ class TestUndeclaredChanges:
         assert (await site.result(), site.effects) == (None, ["pay", "pay", "ship", "ship"])
 
     async def test_hold_outlasts_an_unrelated_deploy(self, site):
-        """A job that is held because changed data makes it skip saved steps stays held after a
-        deploy. `run_now` finishes it once the data is corrected.
+        """A workflow runs its steps only if an order is unpaid, and its first step pays. The replay
+        therefore skips the saved steps, and the job is held. A deploy that keeps this logic leaves
+        the job held. Once the order reads as unpaid again, `run_now` finishes the job.
         """
 
         async def body(job):
@@ -149,8 +152,9 @@ class TestUndeclaredChanges:
         assert (await site.result(), site.effects) == (None, ["a"])
 
     async def test_transient_error_after_a_hold_is_retried(self, site):
-        """When the corrected code of a held job raises a retryable error once, the job is retried
-        and finishes without another deploy.
+        """A job is held after a bad deploy, and a second deploy corrects its code. The corrected
+        code raises `ConnectionError` the first time that it runs. The job is retried as usual, and
+        finishes without a third deploy.
         """
         errors = [ConnectionError()]
 
@@ -167,9 +171,9 @@ class TestUndeclaredChanges:
 
     @pytest.mark.parametrize("wrap", [lambda body: body, in_branches], ids=["top", "branch"])
     async def test_persistent_error_in_a_replay_holds_the_job(self, site, wrap):
-        """After a deploy, a workflow always raises before it reaches its saved step. The job uses
-        its retries, and is then held instead of dead. A second bad deploy uses no attempt, and a
-        rollback finishes the job.
+        """After a deploy, a suspended workflow always raises before it reaches its saved step. When
+        its attempts run out, the job is held instead of dead. Deploying the same bug again uses no
+        further attempt, and a rollback lets the job finish.
         """
 
         async def typo(_job):
@@ -208,9 +212,10 @@ class TestUndeclaredChanges:
 
     @pytest.mark.parametrize("decorator", ["workflow", "task"])
     async def test_old_failure_does_not_become_the_result(self, site, decorator):
-        """A branch of `parallel(return_exceptions=True)` has caught a step's failure and gone on to
-        further steps. When a deploy re-raises that failure, the job does not succeed with it as a
-        result: a workflow stays pending, and an `@app.task` is dead.
+        """A branch of `parallel(return_exceptions=True)` has caught a step's failure, run further
+        steps and been suspended. A deploy makes the branch re-raise that old failure. The job must
+        not succeed with the failure as the branch's result: it stays pending under `@app.workflow`,
+        and is dead under `@app.task`.
         """
 
         def decline():
@@ -237,8 +242,9 @@ class TestUndeclaredChanges:
         assert (await site.go()).state == ("pending" if decorator == "workflow" else "failed")
 
     async def test_rollback_of_an_added_step_needs_job_changed(self, site):
-        """Rolling back to code that lacks a saved step holds the job at once. The reason gives the
-        `job.changed` call, and adding that call lets the job finish.
+        """A suspended job has saved a "mail" step, and a rollback brings back code without that
+        step. The job is held, with a reason that advises calling `job.changed('mail')`. Deploying
+        that call lets the job finish.
         """
         await site.start(steps(site, "pay mail go"))
         assert_held(await site.redeploy(steps(site, "pay go")), "call job.changed('mail') at")
@@ -368,8 +374,10 @@ class TestDeclaredChanges:
         assert (await site.result(), site.effects) == ("TaskFailed", ["hold", "undo"])
 
     async def test_only_the_asterisk_is_a_wildcard(self, site):
-        """In the names given to `job.changed`, `*` matches the key of any branch, while `?` and
-        brackets are ordinary characters.
+        """A deploy inserts a step named `check[1]` into every branch of the `map` named `m`.
+        Declaring it with `job.changed('m/*/check[1]')` works, because `*` matches any branch and
+        the brackets are taken literally. A pattern with `?` for the branch matches nothing, so the
+        job is held.
         """
         await site.start(in_branches(steps(site, "pay go")))
         new = steps(site, "check[1] pay go")
@@ -380,8 +388,9 @@ class TestDeclaredChanges:
         assert set(await excused(site)) == {"m/0/check[1]", "m/1/check[1]"}
 
     async def test_declared_branch_can_be_appended_to_parallel(self, site):
-        """With `job.changed`, a deploy can append a function to a finished `parallel`. Inserting
-        the function before the others holds the job.
+        """A suspended job has finished a `job.parallel` of two functions. A deploy adds a third
+        function, and declares that with `job.changed`. If the new function comes last, it runs and
+        the job finishes. If it comes first, the job is held.
         """
 
         def flow(names, *changed):
@@ -402,9 +411,10 @@ class TestDeclaredChanges:
         assert await site.result() == site.effects == list("abc")
 
     async def test_declared_sleep_in_a_branch_can_become_a_step(self, site):
-        """A deploy replaces a `parallel` branch's sleep with a step of the same name, and declares
-        that with `job.changed`. The new step runs before the other branch continues, and the job
-        finishes.
+        """A job is suspended in two `parallel` branches: the first sleeps, and the second waits for
+        a signal. A deploy replaces the sleep with a step of the same name, and declares that with
+        `job.changed`. When the signal arrives, the new step runs, then the second branch continues,
+        and the job finishes.
         """
 
         def flow(first, *changed):

@@ -40,8 +40,9 @@ class TestInvalidCheckpoints(OnMemory):
         ],
     )
     async def test_invalid_checkpoint_makes_the_job_dead(self, app, body, message):
-        """A checkpoint with a bad name, value or argument makes the job dead in its first attempt
-        with a clear error, even if the function catches the exception.
+        """A task misuses a checkpoint, for example by repeating a step's name or returning a value
+        that cannot be saved. The job is dead after one attempt, with an error that explains the
+        mistake. Catching the exception in the task does not prevent this.
         """
 
         @app.task
@@ -64,8 +65,8 @@ class TestLimits(OnEveryEngine):
     """The names, number, size and retention of checkpoints."""
 
     async def test_repeated_checkpoint_name_makes_the_job_dead(self, app):
-        """A loop that reuses the name of a sleep that ended in an earlier run makes
-        the job dead.
+        """A task calls `job.sleep("pause", 1)` twice in a loop. When the job resumes after the
+        first sleep and reaches the second, it dies with an error that says the name is repeated.
         """
 
         @app.task
@@ -79,8 +80,9 @@ class TestLimits(OnEveryEngine):
         assert (status.state, "repeats the name" in status.last_error) == ("failed", True)
 
     async def test_checkpoints_last_as_long_as_the_job(self, app, store, clock):
-        """Saved steps survive waits of 400 days, and are deleted within an hour after the job's
-        result has expired.
+        """A job waits 400 days for each of two signals. Its saved steps are kept all that time, so
+        none runs again. After the job has finished and its result has expired, a worker deletes the
+        steps within an hour.
         """
         calls, fleet = [], Fleet(store)
         other = app.task(lambda: None, name="other", keep_result=60)

@@ -24,8 +24,9 @@ class TestMap(OnEveryEngine):
 
     @engine_independent
     async def test_items_are_saved_with_their_types(self, app):
-        """`job.map` saves its items, so replays get the original items with their types although
-        the query that produced them has shrunk.
+        """`job.map` iterates over a query's rows, and each branch deletes its row and then sleeps.
+        The query returns fewer rows in each replay, but `map` uses the rows that it saved at the
+        start. They keep their types, such as tuple and `Decimal`.
         """
         rows, seen = [(1, Decimal(2)), (3, Decimal(4))], []
 
@@ -59,8 +60,9 @@ class TestMap(OnEveryEngine):
 
     @engine_independent
     async def test_failed_nested_map_keeps_its_order_in_a_retry(self, app):
-        """When a step fails in a `map` nested in `parallel`, the job's next attempt sees the
-        branches end in the same order as the first.
+        """`job.parallel` has two branches: one runs a `map` whose step fails, and the other runs a
+        slow step. The job then raises a temporary error and is retried. In the retry, the two
+        branches end in the same order as in the first attempt.
         """
         orders = []
 
@@ -89,8 +91,9 @@ class TestMap(OnEveryEngine):
 
     @engine_independent
     async def test_one_redrive_resumes_every_failure(self, app, store):
-        """When several items of a `map` fail, the others finish and the first failure by position
-        is raised. One redrive runs only the failed items.
+        """Three of the six items of a `job.map` fail. The other three still finish, and the job
+        dies with the error of the failed item that comes first in the list. A single redrive runs
+        all three failed items again, and no others.
         """
         broken, done = {1, 2, 4}, []
 
@@ -117,8 +120,8 @@ class TestMap(OnEveryEngine):
 
     @engine_independent
     async def test_a_redrive_after_a_timeout_resumes_a_failed_sibling(self, app, store, clock):
-        """When one branch of `parallel` fails and the job then dies of a timeout in the other, a
-        redrive retries both steps.
+        """In `job.parallel`, one branch's step fails while the other branch's step hangs, so the
+        job dies of its timeout. A single redrive runs both steps again, and the job succeeds.
         """
         texts, failed = ["x"], asyncio.Event()
 
@@ -152,9 +155,9 @@ class TestMap(OnEveryEngine):
     async def test_stopping_worker_leaves_remaining_items_to_the_next(
         self, app, clock, monkeypatch
     ):
-        """A stopping worker is late in its grace period when the step for the first item of a `map`
-        ends. It saves that step and starts no other item. A later run finishes the remaining items
-        in the same attempt.
+        """A worker is told to stop while it runs the step for the first item of a `job.map`. By the
+        time that step ends, most of the shutdown's grace period has passed, so the worker starts no
+        further item. A later run handles the remaining items, without using another attempt.
         """
         monkeypatch.setattr(app, "_grace", 30)
         paid, stop = [], StopToken()
@@ -180,8 +183,9 @@ class TestMap(OnEveryEngine):
 
     @engine_independent
     async def test_a_shared_list_is_replayed_in_its_order(self, app):
-        """When `map` branches append to a shared list, every replay builds the list in the same
-        order, so steps numbered from it get each item once.
+        """The branches of a `job.map` finish in reverse order, and each appends its item to a
+        shared list. The workflow then runs one step per list entry, named by its index. Every
+        replay rebuilds the list in the same order, so each item is processed exactly once.
         """
         saved = []
 
@@ -203,8 +207,9 @@ class TestMap(OnEveryEngine):
 
     @on_memory
     async def test_threads_are_limited(self, app, monkeypatch):
-        """With `concurrency=None`, the `def` steps of a `map` use at most `MAX_THREADS` threads,
-        and the other steps wait for one.
+        """A `job.map` with `concurrency=None` runs twelve `def` steps, each of which needs a
+        thread. With the internal limit `MAX_THREADS` set to three, they share three threads, and
+        the job succeeds.
         """
         monkeypatch.setattr(thread_limit, "MAX_THREADS", 3)
         threads, go = set(), threading.Event()
@@ -238,9 +243,9 @@ class TestMap(OnEveryEngine):
     @on_memory
     @pytest.mark.parametrize("size", [1, 10_000])
     async def test_order_of_a_step_is_not_stored_before_its_value(self, app, monkeypatch, size):
-        """For each step in a `map`, the worker stores the step's value and its position in the
-        replay order. The value is always stored first, even if it is too large to be written in a
-        batch.
+        """For each step in a `map`, a worker stores the step's value, and a second record that
+        tells replays in which order the steps ended. The order record refers to the value, so the
+        value must be stored first. This holds for both small and large values.
         """
         monkeypatch.setattr(batching, "PAGE", 1)
         stored, remember = [], RunState.remember
@@ -264,9 +269,10 @@ class TestChangedReplay(OnEveryEngine):
     """Branches keep their saved order after a deploy or a redrive."""
 
     async def test_step_inserted_in_finished_branches_keeps_their_order(self, app):
-        """The three branches of a `map` have competed for one payment and finished. A deploy then
-        inserts a step at the start of each branch. Each branch runs the new step once, and the same
-        branch wins the payment in the replay.
+        """Each of three `map` branches sleeps and then tries to spend a budget, which only the
+        first to wake gets. After they have finished, a deploy inserts a step at the start of each
+        branch. In the replay, each branch runs the new step once, and the same branch gets the
+        budget.
         """
         paid, audited, deployed = [], [], []
 
@@ -317,8 +323,9 @@ class TestChangedReplay(OnEveryEngine):
         )
 
     async def test_redriven_branches_follow_the_finished_ones(self, app, store):
-        """After a redrive, the failed branches of a `map` finish after those that had succeeded,
-        and stay within `concurrency`.
+        """The first three of five items in a `job.map` fail, and the job is redriven. In the
+        replay, the two branches that had succeeded finish first, followed by the three retried
+        ones. The retried steps run one at a time, as `concurrency=1` requires.
         """
         broken, running, most = {0, 1, 2}, set(), []
 
@@ -349,8 +356,9 @@ class TestChangedReplay(OnEveryEngine):
 
     @pytest.mark.parametrize("seconds", [0, 0.001])
     async def test_moving_work_into_a_step_repeats_no_item(self, app, store, seconds):
-        """When a deploy wraps a `map`'s function in a step, a redrive does not repeat the items
-        that had succeeded without the step.
+        """A task's `job.map` calls a payment function directly, without `job.step`, and one of
+        three payments fails. A deploy wraps that function in a step, and the job is redriven. Only
+        the failed payment runs again.
         """
         paid, deployed = [], []
 

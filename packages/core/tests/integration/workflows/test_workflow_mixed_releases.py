@@ -22,8 +22,9 @@ class TestMixedReleases(OnEveryEngine):
     """Each test stores the record that a 0.4 worker would."""
 
     async def test_late_signal_for_a_wait_that_0_4_began(self, app, store, clock):
-        """If a worker of release 0.4 began a `wait_for`, a signal that is sent just as the wait
-        times out is still delivered, because that release may already have acted on it.
+        """A worker of release 0.4 began a job's `wait_for`, and a signal is sent just as the
+        timeout is reached. The current release would normally reject so late a signal. Here it is
+        accepted and delivered, because a 0.4 worker may already have acted on it.
         """
         ref = await start(app, lambda job: job.wait_for("answer", timeout=10), advance=False)
         key = layout.step(ref.id, "answer", "until")
@@ -36,9 +37,9 @@ class TestMixedReleases(OnEveryEngine):
         assert await ref.result(timeout=0) == "late"
 
     async def test_duplicate_cancellation_record_of_0_4_is_ignored(self, app, store):
-        """A worker of release 0.4 has recorded the cancellation of one asyncio branch twice. The
-        replay ignores the duplicate instead of taking it for a change of order, so a saved step's
-        changed argument is tolerated and the job succeeds.
+        """A task cancels an asyncio task that waits for a signal, and a worker of release 0.4 has
+        stored that cancellation twice. When the current release replays the job, it ignores the
+        duplicate record. The job succeeds with the value that its step had saved.
         """
         runs = itertools.count()
 
@@ -60,8 +61,9 @@ class TestMixedReleases(OnEveryEngine):
     async def test_late_stored_signal_counts_only_if_0_4_accepted_it(
         self, app, store, clock, accepted
     ):
-        """A signal was stored after its `wait_for` had reached the timeout. It is delivered only if
-        a worker of release 0.4 has already recorded it as received. Otherwise, the wait times out.
+        """The database holds a signal that was sent only when the job's `wait_for` had reached its
+        timeout. If a worker of release 0.4 has already recorded that signal as received, the
+        current release delivers it too. Otherwise, the wait times out.
         """
         ref = await start(app, lambda job: job.wait_for("answer", timeout=10), advance=False)
         await clock.advance(10)

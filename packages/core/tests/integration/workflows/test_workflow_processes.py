@@ -64,9 +64,9 @@ async def test_workflows_finish_when_workers_are_killed_or_frozen(fleet, monkeyp
 
 @pooled_at_full_size
 async def test_signals_and_children_resume_a_job_that_is_suspending(fleet):  # noqa: F811
-    """With several worker processes, jobs wait for signals and children that may arrive or end just
-    as the job is being suspended. Every job resumes, as does a parent whose child crashes its
-    process.
+    """Several worker processes run jobs that each wait for a signal and a child. The signal may
+    arrive, or the child may end, just as the job is being suspended, yet every job resumes. A
+    parent whose child crashes its worker process resumes too.
     """
     jobs, together = (1000, 10) if FULL else (30, 15)
     race = fleet.task("race")

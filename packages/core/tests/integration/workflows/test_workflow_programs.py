@@ -63,16 +63,19 @@ async def check_faults(name, decorator, store, clock, count):
 @on_memory
 @under_both(PROGRAMS)
 async def test_program_has_its_expected_result_and_effects(name, decorator, store, clock):
-    """Without faults, each sample workflow has its expected result and effects under `drain`."""
+    """Each sample workflow in `workflow_programs.py` declares the result and side effects that it
+    should have. When it is run by `drain` with no fault injected, it has exactly those.
+    """
     await World(PROGRAMS[name], store, clock, decorator).run()
 
 
 @pytest.mark.slow
 @on_memory
 @under_both(PROGRAMS)
-async def test_faults_on_memory(name, decorator, store, clock):
-    """A crash, shutdown, suspension or outage does not change a sample workflow's result or
-    effects, except that an interrupted step may repeat.
+async def test_injected_faults_do_not_change_the_outcome_on_memory(name, decorator, store, clock):
+    """Each sample workflow in `workflow_programs.py` runs on the memory engine with one injected
+    fault, such as a worker crash or a database outage. Its result and side effects are the same as
+    without the fault, except that an interrupted step may repeat.
     """
     await check_faults(name, decorator, store, clock, 6)
 
@@ -80,17 +83,21 @@ async def test_faults_on_memory(name, decorator, store, clock):
 @pytest.mark.slow
 @on_databases
 @under_one(SAMPLE)
-async def test_faults_on_databases(name, decorator, store, clock):
-    """On SQLite and Postgres, an injected fault does not change a sample workflow's result or
-    effects, except that an interrupted step may repeat.
+async def test_injected_faults_do_not_change_the_outcome_on_databases(
+    name, decorator, store, clock
+):
+    """Sample workflows from `workflow_programs.py` run on SQLite and Postgres with one injected
+    fault, such as a worker crash or a database outage. Their results and side effects are the same
+    as without the fault, except that an interrupted step may repeat.
     """
     await check_faults(name, decorator, store, clock, 3)
 
 
 @on_memory
 async def test_a_shutdown_keeps_a_saved_error(store, clock):
-    """When a worker shuts down during a `map` without steps, a branch whose exception was already
-    saved does not run again.
+    """A sample task sends mail in `job.map` branches that have no steps, and one branch raises. The
+    worker is shut down at each possible point in turn. If the branch's exception was saved before
+    the shutdown, that branch does not run again when the job resumes.
     """
     program = PROGRAMS["mail_without_steps"]
     await (world := FaultyWorld(program, store, clock)).run()
@@ -102,8 +109,10 @@ async def test_a_shutdown_keeps_a_saved_error(store, clock):
 
 @on_memory
 @under_both(SAMPLE)
-def test_blocking_drain(name, decorator, url, clock):
-    """Each sample workflow has its expected result and effects under `drain` on a `SyncStore`."""
+def test_program_has_the_same_result_on_a_sync_store(name, decorator, url, clock):
+    """Sample workflows from `workflow_programs.py` are drained through a `SyncStore`, the blocking
+    API. Each has the result and side effects that the sample declares.
+    """
     with SyncStore(open_store(url, clock=clock)) as store:
         World(PROGRAMS[name], store, clock, decorator).run_sync()
 
@@ -111,8 +120,9 @@ def test_blocking_drain(name, decorator, url, clock):
 @on_memory
 @under_both(name for name in SAMPLE if not PROGRAMS[name].retries)
 async def test_program_has_the_same_result_in_eager_mode(name, decorator, store, clock):
-    """Each sample workflow that needs no retry has its expected result and effects
-    in eager mode.
+    """Sample workflows from `workflow_programs.py` run in eager mode, where enqueuing a job runs it
+    at once. Each has the result and side effects that the sample declares. Samples that need a
+    retry are left out.
     """
     world = World(PROGRAMS[name], store, clock, decorator)
     async with eager(world.app):
@@ -121,9 +131,10 @@ async def test_program_has_the_same_result_in_eager_mode(name, decorator, store,
 
 @on_databases
 @under_one(SAMPLE)
-async def test_joined_async_connection(name, decorator, url, store, clock):
-    """Each sample workflow has its expected result and effects when all its branches share the
-    async connection of a test's transaction.
+async def test_program_runs_on_a_joined_async_connection(name, decorator, url, store, clock):
+    """`store.join` makes a store use one async SQLAlchemy connection, as an application's tests do.
+    Sample workflows from `workflow_programs.py` run on that store, so their branches share the
+    connection. Each has the result and side effects that the sample declares.
     """
     driver = "+aiosqlite:" if url.startswith("sqlite") else "+asyncpg:"
     engine = create_async_engine(url.replace(":", driver, 1))
@@ -138,9 +149,10 @@ async def test_joined_async_connection(name, decorator, url, store, clock):
 
 @on_databases
 @under_one(SAMPLE)
-def test_joined_blocking_connection(name, decorator, url, clock, request):
-    """Each sample workflow has its expected result and effects when all its branches share the
-    blocking connection of a test's transaction.
+def test_program_runs_on_a_joined_blocking_connection(name, decorator, url, clock, request):
+    """`store.join` makes a store use one blocking SQLAlchemy connection, as an application's tests
+    do. Sample workflows from `workflow_programs.py` run on that store, so their branches share the
+    connection. Each has the result and side effects that the sample declares.
     """
     if url.startswith("sqlite"):
         engine = prepare_engine(create_engine(url))

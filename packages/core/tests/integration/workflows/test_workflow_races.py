@@ -37,8 +37,9 @@ class TestRace(OnEveryEngine):
         ],
     )
     async def test_earliest_branch_wins_although_no_worker_ran(self, app, clock, signals, winner):
-        """When signals and a deadline all pass while no worker runs, `job.race` is won by the
-        branch that would have finished first with a worker running.
+        """A `job.race` has three branches, which wait for an approval, a rejection and a deadline.
+        While no worker is running, one or both signals are sent and the deadline passes. When the
+        job finally runs, the branch whose event happened first wins.
         """
         ref = await start(app, _approval, advance=False)
         for name, seconds in signals.items():
@@ -50,9 +51,9 @@ class TestRace(OnEveryEngine):
 
     @pytest.mark.parametrize("wait", ["sleep", "signal", "child"])
     async def test_wait_that_ends_during_a_rivals_step_wins(self, app, clock, wait):
-        """One branch of `job.race` is running a step when the other branch's sleep, signal wait or
-        child ends, so the waiting branch wins. The loser still gets the value of its running step,
-        but starts no further step, in replays too.
+        """One branch of `job.race` is in the middle of a step when the other branch's wait for a
+        sleep, signal or child ends. The branch that waited wins. The loser still gets its step's
+        value but starts no further step, and a replay does the same.
         """
         began, won, calls = asyncio.Event(), asyncio.Event(), []
 
@@ -98,8 +99,9 @@ class TestRace(OnEveryEngine):
         assert calls == []
 
     async def test_a_loser_drops_the_steps_that_wait_for_a_thread(self, app, monkeypatch):
-        """When a branch loses while its `def` steps queue for a thread, only the running step
-        finishes, and a replay does not start the others.
+        """A branch of `job.race` has four `def` steps but only one thread, so three steps are
+        queued when the branch loses. The running step finishes. The queued steps never run, not
+        even in a later replay.
         """
         monkeypatch.setattr(thread_limit, "MAX_THREADS", 1)
         paid, lost = [], threading.Event()
@@ -124,8 +126,9 @@ class TestRace(OnEveryEngine):
         assert paid == [0]
 
     async def test_loser_with_a_nested_race_is_replayed_completely(self, app):
-        """A branch of `job.race` runs an inner race and then a step, before it loses the outer
-        race. A replay takes that branch just as far, so it gets the step's value again.
+        """A branch of `job.race` completes an inner race and a step, and then loses the outer race.
+        When the job is replayed later, the losing branch again runs up to the point where it lost,
+        and gets the step's saved value.
         """
 
         async def flow(job):
@@ -143,8 +146,9 @@ class TestRace(OnEveryEngine):
         assert await (await start(app, flow)).result(timeout=0) == [7]
 
     async def test_signal_stops_a_map_at_the_same_item_in_every_run(self, app):
-        """When one branch of a race sets a variable on a signal, a `job.map` in the other branch
-        that checks the variable stops at the same item in every run.
+        """One branch of `job.race` sets a flag when a "stop" signal arrives. The other runs a
+        `job.map` that skips each item once the flag is set. The signal arrives during the second of
+        four items. That item is completed and the last two are skipped, in replays as well.
         """
         calls = []
 
@@ -173,9 +177,9 @@ class TestRace(OnEveryEngine):
         assert calls == ["send 0", "book 0", "send 1", "book 1"]
 
     async def test_an_error_in_a_replay_does_not_win(self, app):
-        """During a replay, a branch of `job.race` raises a temporary error in code that the first
-        run had passed. The error does not decide the race: the job is retried, and that branch
-        wins.
+        """Two branches of `job.race` sleep, one for 10 seconds and one for 1,000. In the replay,
+        the shorter branch raises `ConnectionError` once, before it reaches its saved sleep. The
+        error does not become the race's outcome: the job is retried, and the shorter branch wins.
         """
         runs = []
 
@@ -194,8 +198,9 @@ class TestRace(OnEveryEngine):
         assert await (await start(app, flow)).result(timeout=0) == "work"
 
     async def test_a_signal_for_a_dead_job_wins(self, app, store, clock):
-        """In a `job.race` between a signal and a sleep, the sleep ends first and its branch raises
-        `Fail`. If the signal is sent while the job is dead, it wins the race after a redrive.
+        """A `job.race` has one branch that waits for a signal, and one that sleeps and then raises
+        `Fail`. The sleep ends first, so the job dies. The signal is then sent to the dead job.
+        After a redrive, the branch that waits for the signal wins.
         """
 
         async def flow(job):

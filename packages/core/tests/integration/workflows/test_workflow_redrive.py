@@ -55,8 +55,8 @@ class TestFailedSteps(OnEveryEngine):
 
     @engine_independent
     async def test_redrive_does_not_retry_a_compensated_step(self, app, store):
-        """If the workflow has caught a step's failure and run a refund step before raising again, a
-        redrive repeats neither step.
+        """A shipping step fails. The task catches the failure, runs a refund step and re-raises, so
+        the job dies. A redrive repeats neither the shipping nor the refund, and the job dies again.
         """
         calls = []
 
@@ -81,8 +81,9 @@ class TestFailedSteps(OnEveryEngine):
 
     @on_memory
     async def test_redrive_repeats_only_the_uncaught_failure(self, app, store):
-        """Every replay raises a step's caught failure again without calling the step, and a redrive
-        repeats only the step whose failure was not caught.
+        """Eleven steps fail, and the task catches each failure. A twelfth step's failure is not
+        caught, so the job dies. After a redrive, only the twelfth step is called again. The first
+        eleven raise their saved errors without being called.
         """
         calls = []
 
@@ -150,8 +151,9 @@ class TestFailedSteps(OnEveryEngine):
     @on_memory
     @pytest.mark.interpreter
     async def test_dead_job_shows_its_failed_step(self, app, store, shop):
-        """`Fleet.workflow` shows a dead job's step as failed, with its error, although the step is
-        already reset for a redrive.
+        """A step fails and makes its job dead. The step's saved failure is cleared at once, so that
+        a redrive would run it again. `Fleet.workflow` still shows the step as failed, with its
+        error message.
         """
         shop.broken, types = {"a": Fail("no stock")}, []
 
@@ -180,9 +182,10 @@ class TestAsyncioBranches(OnEveryEngine):
     """Redrives of a job with failures in several asyncio branches."""
 
     @pytest.mark.parametrize("how", ["gather", "group", "collect", "later", "wrapped"])
-    async def test_every_branch_resumes(self, app, store, shop, how):
-        """When two steps and a child fail in concurrent branches, one redrive retries all three,
-        however the function raised the failure.
+    async def test_one_redrive_retries_every_failed_branch(self, app, store, shop, how):
+        """Two steps and a child job fail in three concurrent asyncio branches, and the job dies. A
+        single redrive retries all three. This holds whether the task let the first failure
+        propagate, re-raised it later or wrapped it in another exception.
         """
         shop.broken = dict.fromkeys(("a", "b", "child"), Fail())
 
@@ -218,9 +221,12 @@ class TestAsyncioBranches(OnEveryEngine):
         assert [shop.effects.count(name) for name in ("a", "b", "child")] == [2, 2, 2]
 
     @pytest.mark.parametrize("how", ["gather", "group", "sibling", "race"])
-    async def test_compensated_branches_do_not_resume(self, app, store, shop, how):
-        """A charge step fails in an asyncio branch. The task carries on without it, and then dies
-        at a notification step. A redrive retries the notification, but not the charge.
+    async def test_redrive_does_not_retry_a_branch_failure_that_was_handled(
+        self, app, store, shop, how
+    ):
+        """A charge step fails in an asyncio branch. The task carries on without the charge, and
+        then dies because a notification step fails. A redrive retries the notification, but not the
+        charge.
         """
         shop.broken = dict.fromkeys(("charge", "notify", "reserve"), Fail())
 

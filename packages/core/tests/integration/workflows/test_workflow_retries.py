@@ -16,8 +16,9 @@ class TestStepRetries(OnEveryEngine):
     """The attempts and delays of a step that raises."""
 
     async def test_each_step_has_its_own_attempts(self, app, clock):
-        """Each failing step gets its own `max_attempts` with the task's backoff. The workflow
-        function does not see the retried errors, but the status lists them.
+        """A task with `max_attempts=3` has two steps, each of which fails twice and then succeeds.
+        The job succeeds, because attempts are counted per step. The four errors are never raised in
+        the task's function, but `ref.status()` lists them.
         """
         times, caught = {"a": [], "b": []}, []
 
@@ -65,8 +66,9 @@ class TestStepRetries(OnEveryEngine):
 
     @on_memory
     async def test_retry_uses_an_attempt_and_snooze_does_not(self, app, clock):
-        """When a step raises `Retry` and `Snooze` in turn, each sets the next delay, and only
-        `Retry` uses one of the step's attempts.
+        """On successive calls, a step alternates between raising `Retry` and `Snooze`, each with a
+        delay. Every next call comes after the requested delay. Only `Retry` uses an attempt, so
+        with `max_attempts=3` the job dies on the fifth call.
         """
         start, times = clock.now(), []
         errors = [Retry("a", 1), Snooze(20), Retry("b", 300), Snooze(4000), Retry("c", 5)]
@@ -106,8 +108,8 @@ class TestStepRetries(OnEveryEngine):
 
     @on_memory
     async def test_run_now_skips_each_retry_delay(self, app, store):
-        """Each `Fleet.run_now` retries a step at once, instead of after the delay of
-        its `Retry`.
+        """A step always raises `Retry` with a delay of 100 seconds. Each time that `Fleet.run_now`
+        is called on the job, the step is tried again without that delay.
         """
         calls = []
 
@@ -151,9 +153,10 @@ class TestUsing(OnEveryEngine):
 
     @pytest.mark.parametrize("kind", ["step", "transaction"])
     async def test_options_replace_those_of_the_task(self, app, clock, kind):
-        """The `timeout`, `backoff` and `max_attempts` given to `job.using` override the task's
-        options for one step or transaction. If that times out, it is retried, although the task's
-        `retry_on` does not include timeouts.
+        """A step or transaction is run through `job.using` with its own `timeout`, `backoff` and
+        `max_attempts`, and always hangs. It times out and is retried according to those options
+        instead of the task's. The retry happens although the task's `retry_on` does not include
+        timeouts.
         """
         times = []
 

@@ -17,8 +17,9 @@ ORDERS = 100
 
 
 async def test_renamed_step_holds_every_job_until_the_rollback(request, spawn, monkeypatch):
-    """A deploy that renames a payment step holds all 100 jobs, which the held-jobs gauge counts.
-    After a rollback, each order is charged and shipped once.
+    """100 order workflows have charged their customers and wait for approval. A deploy renames the
+    charge step, so all 100 are held, as the metric `alkstore_queue_held_jobs` shows. After a
+    rollback they finish, and each order has been charged once and shipped once.
     """
     monkeypatch.setenv("ALKSTORE_URL", url := url_for("postgres", request))
     workers = []

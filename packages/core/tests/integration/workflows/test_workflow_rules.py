@@ -108,9 +108,9 @@ class TestAwaits:
         ],
     )
     async def test_violation_names_its_line(self, site, body):
-        """A workflow breaks a rule, for example by enqueuing a job or awaiting `asyncio.sleep`
-        outside a step. The job is held before any effect, and the reason names the file and line. A
-        deploy of corrected code finishes the job.
+        """A workflow does something that is forbidden outside a step, such as enqueuing a job or
+        awaiting `asyncio.sleep`. The job is held before that has any effect, with a reason that
+        names the offending file and line. A deploy of corrected code lets the job finish.
         """
         status = await site.start(functools.partial(body, site))
         assert_held(status, f"{Path(__file__).name}:{body.__code__.co_firstlineno + 1}: ")
@@ -157,8 +157,9 @@ class TestAwaits:
     @pytest.mark.usefixtures("dropped_coroutines")
     @pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
     async def test_checkpoints_may_be_awaited_later(self, site):
-        """A workflow may create checkpoints and await them later. Those that a suspension, an
-        exception or a lost race leaves unawaited do not hold the job.
+        """A workflow builds a list of checkpoints, and then awaits them one by one. It is
+        interrupted partway by a suspension, a timeout or losing a `job.race`. The checkpoints that
+        remain unawaited do not count as a forgotten `await`, so the job is not held.
         """
 
         async def in_turn(job, limit):
@@ -176,8 +177,8 @@ class TestAwaits:
         assert (await site.result(), site.effects) == (None, ["b"])
 
     async def test_thread_that_outlives_its_worker_cannot_enqueue(self, store):
-        """A `def` workflow that keeps running after its worker has stopped still cannot enqueue
-        outside a step.
+        """A `def` workflow is still running in its thread after its worker has shut down. It then
+        calls `enqueue_sync` outside a step, which workflows may not do. The call is still rejected.
         """
         app, stop = App(store, grace=0), StopToken()
         has_exited, has_ended, refs = threading.Event(), threading.Event(), []
@@ -198,8 +199,8 @@ class TestAwaits:
         assert refs == []
 
     async def test_catching_a_violation_still_holds_the_job(self, site):
-        """A workflow that catches the exception raised for an `asyncio.sleep` is still held, and
-        its next step does not run.
+        """A workflow awaits `asyncio.sleep` outside a step, which is forbidden, and catches the
+        exception that this raises. The job is held all the same, and its next step does not run.
         """
 
         async def body(job):
@@ -248,14 +249,16 @@ class TestAwaits:
         assert await site.closing == "closed"
 
     async def test_await_behind_a_plain_wrapper_holds_the_job(self, site):
-        """A forbidden `await` holds the job even if the workflow is a `def` wrapper that returns
-        the coroutine.
+        """A workflow is a `def` function that returns a coroutine, as a decorator's wrapper might.
+        The coroutine awaits `asyncio.sleep` outside a step. The job is held, just as if the
+        workflow were `async def`.
         """
         assert_held(await site.start(lambda job: _sleeps(site, job)), "job.step")
 
     async def test_hooks_steps_and_progress_may_await(self, site):
-        """Awaits inside hooks and steps, and `await job.progress`, do not hold a workflow, and
-        `progress` lets other asyncio tasks run.
+        """A workflow is normally held if it awaits anything but a checkpoint. Here it awaits
+        `job.progress`, and its `around` hook and its step await ordinary asyncio calls. All of
+        these are allowed, so the job finishes.
         """
         turns = []
 
@@ -287,7 +290,10 @@ class TestAwaits:
         assert turns[:2] == ["other", "own"]
 
     async def test_await_after_progress_is_rejected(self, site):
-        """An `asyncio.sleep` directly after `await job.progress` still holds the job."""
+        """A workflow awaits `job.progress`, which is allowed outside a step, and then
+        `asyncio.sleep`, which is not. The permission does not carry over to the second await, so
+        the job is held.
+        """
 
         async def body(job):
             await job.step("a", job.progress, 0.1)
@@ -311,8 +317,9 @@ class TestBranches:
 
     @pytest.mark.parametrize("method", ["do", "do_async"])
     async def test_map_function_without_a_step_holds_the_job(self, site, method):
-        """A `map` whose function has no step holds the job before its effect, and a deploy that
-        adds the step finishes the job.
+        """A workflow passes a function that sends mail straight to `job.map`, without wrapping it
+        in `job.step`. The job is held before any mail is sent. After a deploy that adds the step,
+        each mail is sent once.
         """
         send = getattr(site, method)
 
@@ -328,8 +335,9 @@ class TestBranches:
         assert await site.result() == sorted(site.effects) == ["a", "b"]
 
     async def test_blocking_effect_is_not_repeated_by_deploys(self, site):
-        """When an async `map` function has a blocking effect and no checkpoint, the job is held
-        after the first item, and a deploy does not run it again.
+        """A workflow's `job.map` calls an `async def` function that sends mail with a blocking call
+        and uses no checkpoint. This is only noticed after the first mail, when the job is held. A
+        later deploy leaves the job held, so that mail is not sent again.
         """
 
         async def blocking(user):
@@ -344,8 +352,9 @@ class TestBranches:
 
     @pytest.mark.parametrize("decorator", ["workflow", "task"])
     async def test_skipped_items_are_replayed(self, site, decorator):
-        """A branch that calls `job.skip` is called again in every run, so its changes to shared
-        variables survive a suspension.
+        """Each branch of a `job.map` calls `job.skip()` to declare that it needs no checkpoint, and
+        appends its item to a local list. The job then sleeps. The replay calls those branches
+        again, so the list is complete when the job returns it.
         """
 
         async def body(job):
@@ -379,8 +388,9 @@ class TestBranches:
         assert (await site.result(), site.effects) == (2, [2])
 
     async def test_branch_may_raise_before_a_checkpoint(self, site):
-        """A branch that raises before any checkpoint does not hold the job, and `map` returns its
-        exception.
+        """A branch of `map(return_exceptions=True)` raises before it reaches any checkpoint.
+        Returning without a checkpoint would hold the job, but raising does not. `map` returns the
+        exception as that branch's result.
         """
 
         async def reject(item):
@@ -458,8 +468,9 @@ async def test_job_can_be_mocked():
 
 
 async def test_skip_and_changed_work_in_a_direct_call():
-    """When a workflow is called as an ordinary function, `job.skip` and `job.changed` work, and
-    `changed` raises `TypeError` for a list.
+    """A workflow is called as an ordinary function, without a job. Its calls of `job.skip()` and
+    `job.changed("a")` raise no error. `job.changed` still checks its arguments, and raises
+    `TypeError` if given a list instead of separate names.
     """
 
     @App().workflow

@@ -71,8 +71,9 @@ class TestDelivery(OnEveryEngine):
 
     @pytest.mark.parametrize("early", [True, False])
     async def test_first_signal_wins(self, app, order, early):
-        """A signal is delivered whether it is sent before or during the wait. `signal` returns
-        false for a repeated name, a finished job or an unknown job.
+        """Two signals with the same name are sent to a job, either before or during its `wait_for`.
+        The job gets the first value, and `signal` returns false for the second. `signal` also
+        returns false for a finished or unknown job.
         """
         ref = await order.enqueue()
         if not early:
@@ -110,8 +111,9 @@ class TestDelivery(OnEveryEngine):
             assert await ref.result() == "Charge(amount=Decimal('2'))"
 
     async def test_signal_sent_while_the_job_suspends_is_not_lost(self, app, store):
-        """A signal that arrives after `wait_for` has ended the run, but before the job is stored as
-        suspended, still resumes the job.
+        """A job calls `wait_for`, finds no signal and starts to suspend. The signal arrives before
+        the worker has stored the job as suspended. The job still resumes, and gets the signal's
+        value.
         """
         parking, proceed = asyncio.Event(), asyncio.Event()
 
@@ -138,8 +140,9 @@ class TestDelivery(OnEveryEngine):
     async def test_worker_that_backs_off_still_delivers_signals(
         self, app, store, order, monkeypatch
     ):
-        """A worker that keeps losing signalled jobs to other workers starts to react to signals
-        with a delay. If it is then the only worker, it still resumes each signalled job.
+        """When other workers keep resuming signalled jobs first, a worker starts to react to
+        signals with a delay. Here the only worker is forced into that mode. It still resumes each
+        job that gets a signal.
         """
         monkeypatch.setattr(watcher, "DELAYS_S", (0.01, 0.02))
         monkeypatch.setattr(watcher.Watcher, "_score", lambda own, **_: setattr(own, "_losses", 1))
@@ -149,8 +152,9 @@ class TestDelivery(OnEveryEngine):
 
     @pytest.mark.parametrize("url", ["mem", "sqlite", "postgres"], indirect=True)
     async def test_every_signal_resumes_the_job(self, app, collect, received):
-        """A running worker resumes a job after each of twelve signals, without the
-        clock advancing.
+        """A job waits for twelve signals in turn, and each is sent while the job is suspended. A
+        running worker resumes the job every time. The test's clock stands still, which shows that
+        resuming does not depend on a timer.
         """
         ref = await collect.enqueue(12)
         await drain(app)
@@ -163,8 +167,9 @@ class TestDelivery(OnEveryEngine):
 
     @pytest.mark.parametrize("url", ["mem", "sqlite", "postgres"], indirect=True)
     async def test_signals_sent_before_their_waits_are_kept(self, app, collect):
-        """Signals that are sent in reverse order before the job starts are all delivered, each with
-        the first value sent under its name.
+        """A job will wait for twelve signals in turn. Before it starts, they are sent in reverse
+        order, and each is then sent again with another value. The job receives all twelve, each
+        with its first value.
         """
         ref = await collect.enqueue(12)
         for n in reversed(range(12)):
@@ -272,8 +277,9 @@ class TestTimeoutsAndFailures(OnEveryEngine):
 
     @on_memory
     async def test_each_wait_has_its_own_timeout(self, app, clock):
-        """The timeout of each `wait_for` counts from the start of that wait, and a wait that has
-        timed out does so again in every replay.
+        """A job calls `wait_for` twelve times in a row, each with a timeout of 10 seconds, and only
+        every second signal is sent in time. Each timeout counts from the start of its own wait. In
+        replays, the waits that timed out raise `TimeoutError` again.
         """
         start = clock.now()
 
@@ -342,10 +348,12 @@ class TestTimeoutsAndFailures(OnEveryEngine):
         assert await ref.result() == [0, 1, 2]
 
     @on_memory
-    async def test_each_invalid_value_is_dropped(self, app, store, clock):
-        """A signal's value has the wrong type, so the job dies with `CodecError`. After a redrive,
-        the signal can be sent again, however often this happens. A valid signal that the job
-        received earlier cannot be sent again.
+    async def test_signal_with_an_invalid_value_can_be_sent_again_after_a_redrive(
+        self, app, store, clock
+    ):
+        """A job waits for an integer, receives a signal with a string, and dies with `CodecError`.
+        After a redrive, that signal can be sent again. This works twice in a row, and the job
+        finishes once an integer is sent.
         """
 
         @app.task(keep_result=600)
@@ -366,8 +374,9 @@ class TestTimeoutsAndFailures(OnEveryEngine):
 
     @on_memory
     async def test_caught_invalid_value_cannot_be_replaced(self, app):
-        """If the workflow catches the `CodecError` of a signal's value, replays raise the error
-        again, and sending that name again returns false.
+        """A job waits for an integer, receives a signal with a string, and catches the resulting
+        `CodecError`. Sending that signal again with an integer returns false. The replay raises
+        `CodecError` again, so the job stays in its `except` block.
         """
 
         @app.task(keep_result=600)
@@ -414,8 +423,9 @@ class TestTimeoutsAndFailures(OnEveryEngine):
     @on_memory
     @pytest.mark.interpreter
     async def test_circular_or_unread_signals_do_not_fail_the_job(self, app):
-        """`signal` raises `CodecError` for a value that contains itself, and 17 MB of unread
-        signals do not count towards the job's size limit.
+        """Sending a signal whose value is a list that contains itself raises `CodecError` for the
+        sender. The same job is then sent 17 MB of signals that it never waits for. They do not
+        count towards its 16 MiB limit on saved values, so it succeeds.
         """
         task = app.task(lambda: current_job().step_sync("a", int), name="a", keep_result=60)
         ref, cycle = await task.enqueue(), []
@@ -429,8 +439,9 @@ class TestTimeoutsAndFailures(OnEveryEngine):
 
     @engine_independent
     async def test_late_signal_is_rejected_until_the_job_is_dead(self, app, store, clock):
-        """After the deadline of `wait_for`, `signal` returns false even before a worker notices.
-        Once the timeout has made the job dead, a signal is kept for the redrive.
+        """The timeout of a job's `wait_for` has passed, but no worker has run the job yet. A signal
+        sent now is rejected: `signal` returns false. Once the timeout has made the job dead, the
+        same signal is accepted, and is delivered after a redrive.
         """
         ref = await start(app, lambda job: job.wait_for("answer", timeout=10), advance=False)
         await clock.advance(10)

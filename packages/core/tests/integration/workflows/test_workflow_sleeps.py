@@ -18,8 +18,9 @@ class TestSleeps(OnEveryEngine):
     """The time at which a sleep ends."""
 
     async def test_sleep_lengths_are_rounded_up_to_seconds(self, app, clock):
-        """A sleep for a number, a timedelta or until a datetime ends on time, rounded up to a whole
-        second. A sleep until a past time ends at once.
+        """`job.sleep` is given numbers of seconds, a timedelta and datetimes. Each sleep ends at
+        the requested time, rounded up to a whole second. A sleep of zero, or until a past time,
+        ends at once.
         """
         start = clock.now()
         past, future = (datetime.fromtimestamp(start + s, UTC) for s in (-5, 20.2))
@@ -58,8 +59,8 @@ class TestSleeps(OnEveryEngine):
 
 
 async def test_sleep_on_the_system_clock_is_never_shortened():
-    """With the real clock, the stored end of a sleep is never early, and at most two
-    seconds late.
+    """A job calls `sleep_sync` for 1,000 seconds on the system clock, which has fractions of a
+    second. The stored wake-up time is at least 1,000 seconds away, and at most 1,002.
     """
     async with open_store("mem:") as store:
         app = App(store)

@@ -35,8 +35,9 @@ class TestSavedValues(OnEveryEngine):
     """The values that steps save, and that replays get."""
 
     async def test_a_finished_step_is_not_repeated(self, app, store, clock):
-        """After a sleep, the replay gets a step's saved value, decoded by its return annotation,
-        without calling the step. No records remain once the result has expired.
+        """A job runs a step that returns a `Charge` object, and then sleeps for an hour. The replay
+        after the sleep does not call the step again. It gets an equal `Charge`, rebuilt from the
+        saved value by the step's return annotation.
         """
         calls, seen = [], []
 
@@ -63,8 +64,9 @@ class TestSavedValues(OnEveryEngine):
 
     @engine_independent
     async def test_plain_function_uses_the_sync_checkpoints(self, app, clock):
-        """A `def` task can use `step_sync`, `wait_for_sync` and `sleep_sync` with a datetime, and
-        its finished step is not repeated.
+        """A `def` task calls `step_sync`, sleeps until a datetime with `sleep_sync`, and waits for
+        a signal with `wait_for_sync`. It wakes at that time and receives the signal. Its first step
+        runs only once, despite the replays.
         """
         calls, wake = [], datetime.fromtimestamp(clock.now() + 90, UTC)
 
@@ -116,8 +118,9 @@ class TestSavedValues(OnEveryEngine):
     @on_memory
     @pytest.mark.parametrize("plain", [False, True])
     async def test_every_run_gets_a_decoded_copy_of_the_value(self, app, plain):
-        """A step is called with its arguments, and both the first run and the replay get a decoded
-        copy of the object that it returned.
+        """A step returns a dictionary, and the job then sleeps and is replayed. Both the first run
+        and the replay get a copy that is decoded from the saved value. Clearing the original
+        dictionary afterwards changes neither copy.
         """
         returned, seen = [], []
 
@@ -175,8 +178,9 @@ class TestSavedValues(OnEveryEngine):
     @on_memory
     @pytest.mark.interpreter
     async def test_values_without_annotations_keep_their_types(self, app):
-        """When steps have no return annotation, every run still gets their UUIDs, dataclasses and
-        containers with the original types, and usable refs.
+        """Steps without a return annotation return values such as UUIDs, dataclasses and nested
+        containers. The first run and every replay get those values with their original types. A job
+        ref that such a step returns can still be used to get that job's result.
         """
 
         @dataclasses.dataclass
@@ -266,8 +270,9 @@ class TestInterruptedSteps(OnEveryEngine):
     @engine_independent
     @pytest.mark.parametrize("option", ["group", "lock"])
     async def test_cancelled_job_keeps_its_lock_until_its_step_ends(self, app, option):
-        """When an async job is cancelled while a `def` step runs in a thread, the next job of its
-        lock or group starts only after that step returns.
+        """Two jobs share a lock or a group. The first is cancelled while its `def` step runs in a
+        thread, which cannot be interrupted. The second job starts only after that step has
+        returned.
         """
         events, proceed = [], threading.Event()
 

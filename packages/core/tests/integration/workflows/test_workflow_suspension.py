@@ -17,8 +17,9 @@ class TestTaskOptions(OnEveryEngine):
     """Locks, unique keys, limits, timeouts and expiry of a job that waits."""
 
     async def test_suspended_job_frees_its_lock_and_keeps_its_unique_key(self, app):
-        """While a job waits for a signal, another job can take its lock and its
-        `global_concurrency` share, but its unique key still deduplicates enqueues.
+        """A job has a lock and a unique key, and its task has `global_concurrency=1`. While the job
+        waits for a signal, another job of that task with the same lock can run. Enqueuing with the
+        same unique key still returns the waiting job.
         """
 
         @app.task(global_concurrency=1, keep_result=60)
@@ -36,10 +37,10 @@ class TestTaskOptions(OnEveryEngine):
 
     @on_memory
     @pytest.mark.parametrize("limit", ["lock", "global_concurrency"])
-    async def test_every_wait_frees_the_limit(self, app, limit):
-        """A job with a lock or `global_concurrency=1` waits for three signals in turn. During each
-        wait, another job with the same limit can run, while an enqueue with the waiting job's
-        unique key is still deduplicated.
+    async def test_lock_or_concurrency_limit_is_freed_at_every_wait(self, app, limit):
+        """A job holds a lock, or the only place under `global_concurrency=1`, and waits for three
+        signals in turn. During each of the three waits, another job that needs the same lock or
+        place can run.
         """
         reached = set()
 
@@ -109,7 +110,9 @@ class TestTaskOptions(OnEveryEngine):
 
     @on_memory
     async def test_expiry_applies_to_the_whole_workflow(self, app, clock):
-        """`expires` is not extended by sleeps, so no run of the job starts after that time."""
+        """A job with `expires=25` would sleep five times for 10 seconds. Sleeping does not extend
+        the expiry, so the job runs at 0, 10 and 20 seconds, and never again.
+        """
         start, times = clock.now(), []
 
         @app.task
@@ -172,8 +175,9 @@ class TestRuns(OnEveryEngine):
     """How waits divide a job into runs."""
 
     async def test_every_wait_ends_the_run(self, app):
-        """Each sleep ends the run, which executes `finally` but not `except Exception`, and the
-        next run starts at the top of the function.
+        """A task sleeps twelve times. Each sleep leaves the function with an exception that
+        `except Exception` does not catch, but that does run `finally` blocks. After each sleep, the
+        function starts again from the top.
         """
         events = []
 

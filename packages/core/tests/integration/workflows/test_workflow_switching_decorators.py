@@ -25,8 +25,10 @@ class TestSwitchingDecorators:
         ],
     )
     async def test_switching_the_decorator_repeats_no_work(self, site, client, first, second):
-        """When a deploy switches between `@app.task` and `@app.workflow`, a suspended job repeats
-        no branch or child, including branches saved without steps.
+        """A job has finished a `map`, a `parallel` and a child job, and is suspended. A deploy
+        changes its decorator from `@app.task` to `@app.workflow`, or the reverse. The job finishes
+        without repeating any of that work, even if the `@app.task` version ran its branches without
+        steps.
         """
 
         async def blocking(effect):

@@ -71,9 +71,9 @@ def _booked(engine):
 
 @pytest.mark.parametrize("kind", ["engine", "session", "store", "objects", "returned"])
 async def test_plain_function_in_an_async_transaction(store, engine, async_engine, kind):
-    """A `def` function is passed to `job.transaction` with an async connection or session. If it
-    calls `execute` and drops the coroutine, the job fails. If it returns a coroutine or only adds
-    ORM objects, its write commits.
+    """A `def` function is passed to `job.transaction` with an async connection or session. If the
+    function calls `execute`, which it cannot await, the job fails with the advice to use
+    `async def`. If it returns a coroutine or only adds ORM objects, its write commits.
     """
     app, session = App(store), async_sessionmaker(async_engine).begin
 
@@ -110,9 +110,9 @@ async def _book_later(connection):
     "kind", ["engine", slow("session"), slow("async engine"), "async session", slow("store")]
 )
 async def test_effect_commits_once(store, engine, async_engine, kind):
-    """The function in a `job.transaction` writes a row, and raises the first time that it is
-    called. After a retry and a replay, exactly one row exists, whether the transaction comes from
-    an engine, a session or the store.
+    """The function passed to `job.transaction` inserts a row, and then raises on its first call
+    only. After the retry and a later replay, exactly one row exists. This holds for transactions
+    from a SQLAlchemy engine, a session and the store.
     """
     app, calls = App(store), []
     factory = {
@@ -153,8 +153,9 @@ async def test_effect_commits_once(store, engine, async_engine, kind):
 async def test_run_with_an_expired_claim_commits_nothing(
     store, clock, engine, async_engine, finished
 ):
-    """A run that reaches `job.transaction` after another worker has taken over the job commits
-    nothing, even if the job's records have been pruned since.
+    """A worker stalls just before `job.transaction` until its claim expires, and a second worker
+    runs the job and commits a row. When the first worker continues, it does not commit a second
+    row. This holds even if the finished job's checkpoints have been deleted by then.
     """
     app, began, proceed = App(store), asyncio.Event(), asyncio.Event()
 
@@ -194,11 +195,12 @@ async def test_run_with_an_expired_claim_commits_nothing(
         slow("commits", "remove the commit", 1),
     ],
 )
-async def test_factory_or_function_that_breaks_the_commit_fails(
+async def test_misused_transaction_fails_the_job_with_the_reason(
     store, engine, mistake, message, rows
 ):
-    """If the factory of `job.transaction` never commits or uses autocommit, or the function commits
-    itself, the job fails with the reason and no write is repeated.
+    """`job.transaction` is misused in one of three ways: its connection is never committed, the
+    connection is in autocommit mode, or the user's function calls `commit` itself. The job fails
+    with an error that names the mistake, and no row is written twice.
     """
     app = App(store)
     autocommit = engine.execution_options(isolation_level="AUTOCOMMIT")
@@ -269,8 +271,9 @@ async def test_step_that_leaves_a_write_uncommitted_fails_the_job(
 
 
 async def test_step_without_uncommitted_writes_succeeds(store, engine):
-    """A step succeeds if it only reads, writes in autocommit mode, or commits a session inside a
-    test's outer transaction.
+    """A step that leaves a write uncommitted fails its job, but three similar cases do not. One
+    step only reads, and one writes in autocommit mode. The third commits a session whose connection
+    stays in an outer transaction, as in an application's tests.
     """
     app, other = App(store), create_engine("sqlite://")
 
@@ -323,9 +326,10 @@ async def test_only_a_write_on_psycopg_fails_the_step(store, url, connect):
 
 
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
-async def test_plain_workflow_with_connections_that_stay_in_a_transaction(store, url):
-    """A `step_sync` succeeds although its connection is still in a transaction, after a read on
-    psycopg or on sqlite3 with `autocommit=False`.
+async def test_sync_step_may_leave_a_transaction_without_writes_open(store, url):
+    """A `step_sync` leaves a transaction open without having written anything. It has either run a
+    SELECT on psycopg, or used sqlite3 with `autocommit=False`, which always has a transaction open.
+    Neither counts as an uncommitted write, so the job succeeds.
     """
     app = App(store)
 
@@ -344,9 +348,10 @@ async def test_plain_workflow_with_connections_that_stay_in_a_transaction(store,
     assert (await ref.status()).state == "succeeded"
 
 
-def test_checkpoint_inside_django_atomic(tmp_path):
-    """A step inside Django's `atomic()` fails the job, because a wait would roll back its writes.
-    The atomic block of a `TestCase` is allowed.
+def test_step_inside_django_atomic_fails_the_job(tmp_path):
+    """A task runs a step inside Django's `atomic()`. The job fails, because a later suspension
+    would roll back the step's writes while the step stayed saved. The atomic block that Django's
+    `TestCase` puts around a test does not cause this error.
     """
     script = Path(__file__).parents[1] / "procs" / "workflow_in_atomic.py"
     command = [sys.executable, script, tmp_path / "a.db"]
@@ -382,8 +387,9 @@ async def test_step_that_leaves_an_unflushed_change_fails_the_job(store, engine,
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
 @pytest.mark.parametrize("commits", [False, True])
 async def test_lost_commit_uses_no_attempt(store, commits):
-    """When the connection is lost during the commit of `job.transaction`, the function is repeated
-    only if it had not committed, and no attempt is used.
+    """The database connection is lost while `job.transaction` commits. If the commit did not take
+    effect, the transaction's function is called again, and otherwise it is not. Either way, the job
+    succeeds despite `max_attempts=1`.
     """
     app, calls = App(store), []
 
@@ -406,8 +412,9 @@ async def test_lost_commit_uses_no_attempt(store, commits):
 
 
 def test_step_runs_in_the_context_of_its_task(tmp_path):
-    """In a worker that gevent has patched, `def` steps run, and see the Django language and time
-    zone that their task has set.
+    """In a worker process that gevent has patched, an async task overrides Django's language and
+    time zone, and then runs a `def` step. The step sees that language and time zone. A `def` task
+    can run a step in that worker too.
     """
     script = Path(__file__).parents[1] / "procs" / "step_in_context.py"
     output = subprocess.check_output([sys.executable, script, tmp_path / "a.db"], text=True)
