@@ -22,17 +22,20 @@ LAST = 9_223_372_036_854_775_807
         (-15, 10, 0, (-15, -5), 5),
     ],
 )
-def test_past_run_times_are_due_and_the_next_is_one_interval_later(
+def test_past_run_times_are_due_and_a_future_one_comes_next(
     next_fire_at, interval, now, fires, then
 ):
-    """For a schedule with a fixed interval, `due_boundaries` returns every run time up to and
-    including now, and also the first run time after now.
+    """`due_boundaries` works out which runs of a fixed-interval schedule are due. It returns every
+    run time up to and including now. It also returns the first run time after now, as the
+    schedule's next run.
     """
     assert due_boundaries(next_fire_at, interval, now) == (fires, then)
 
 
 def test_64_missed_runs_are_all_due():
-    """When a schedule has missed exactly 64 runs, which is the cap, none is skipped."""
+    """A schedule catches up on at most 64 missed runs. When it has missed exactly 64,
+    `due_boundaries` returns all of them as due.
+    """
     due = due_boundaries(1000, 10, 1630)
     assert len(due.fires) == 64
     assert due.fires[-1] == 1630
@@ -40,8 +43,8 @@ def test_64_missed_runs_are_all_due():
 
 
 def test_missed_runs_beyond_64_are_skipped():
-    """When a schedule has missed more than 64 runs, `due_boundaries` returns only the earliest 64.
-    It skips the rest, and gives the first run time after now as the next.
+    """When a schedule has missed more than 64 runs, `due_boundaries` returns only the earliest 64
+    as due and skips the rest. The schedule's next run is its first run time after now.
     """
     due = due_boundaries(1000, 10, 101_005)
     assert len(due.fires) == 64
@@ -51,15 +54,15 @@ def test_missed_runs_beyond_64_are_skipped():
 
 
 def test_a_custom_cap_limits_the_missed_runs():
-    """When a schedule has missed ten runs, `due_boundaries` with `cap=2` returns only the first
-    two, and a next run time that is after now.
+    """A schedule has missed ten runs. With `cap=2`, `due_boundaries` returns only the first two as
+    due, and moves the schedule's next run into the future.
     """
     assert due_boundaries(0, 1, 9, cap=2) == ((0, 1), 10)
 
 
 def test_the_next_run_time_is_clamped_to_64_bits():
-    """A next run time that would overflow a signed 64-bit integer becomes the largest
-    such integer.
+    """A schedule's interval is so long that its next run time would overflow a signed 64-bit
+    integer. `due_boundaries` gives 2**63-1 as the next run time instead.
     """
     assert due_boundaries(100, LAST, 200) == ((100,), LAST)
 
@@ -71,8 +74,9 @@ def test_the_largest_run_time_is_never_due():
 
 @given(st.integers(-(2**62), 2**62), st.integers(1, 2**40), st.integers(-(2**62), 2**62))
 def test_no_run_time_is_due_twice(next_fire_at, interval, now):
-    """For any schedule, `due_boundaries` returns distinct run times, none in the future. Called
-    again at the same moment with the next run time that it gave, it returns none.
+    """For any schedule, the run times that `due_boundaries` reports as due are distinct and not in
+    the future. Once the schedule has moved on to its next run time, a second call at the same
+    moment reports nothing as due.
     """
     fires, then = due_boundaries(next_fire_at, interval, now)
     assert due_boundaries(then, interval, now) == ((), then)

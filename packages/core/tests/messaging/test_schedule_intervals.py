@@ -27,7 +27,9 @@ from alkstore_core.errors import InvalidSpec
     ],
 )
 def test_a_valid_spec_is_parsed_into_seconds(spec, seconds):
-    """`parse_every` returns the interval of an `@every` spec in seconds, up to 2**63-1."""
+    """Given a schedule spec such as `@every 15m`, `parse_every` returns the interval in seconds.
+    Intervals of up to 2**63-1 seconds are accepted.
+    """
     assert parse_every(spec) == seconds
 
 
@@ -76,15 +78,17 @@ def test_a_valid_spec_is_parsed_into_seconds(spec, seconds):
     ],
 )
 def test_a_malformed_spec_raises_invalid_spec(spec):
-    """`parse_every` rejects non-ASCII digits, stray whitespace, unknown units, signs, cron
-    expressions and overflowing intervals.
+    """`parse_every` raises `InvalidSpec` for anything that is not a valid `@every <n><unit>`
+    schedule spec. Examples are an unknown unit, a trailing space and a cron expression.
     """
     with pytest.raises(InvalidSpec):
         parse_every(spec)
 
 
 def test_the_error_explains_the_spec_format():
-    """The message of `InvalidSpec` quotes the rejected spec and describes the accepted format."""
+    """When `parse_every` is given a cron expression, it raises `InvalidSpec`. The error message
+    quotes that expression and describes the accepted format, `@every <n><unit>`.
+    """
     with pytest.raises(InvalidSpec) as caught:
         parse_every("*/5 * * * *")
     assert str(caught.value) == (

@@ -80,8 +80,9 @@ async def test_schedule_is_stored_and_returned(store):
 
 
 async def test_updating_a_schedule_keeps_its_next_run_unless_the_spec_changes(clock, store):
-    """Calling `Store.schedule` again for an existing name updates the queue and payload. The next
-    run time is kept if the `@every` text is unchanged, and otherwise becomes one interval from now.
+    """Calling `Store.schedule` with the name of an existing schedule updates that schedule's queue
+    and payload. If the spec, such as `@every 60s`, is the same text as before, the next run time is
+    kept. Otherwise the next run is one interval from now.
     """
     await store.schedule("s", "@every 60s", "q", 1)
     await clock.advance(30)
@@ -168,7 +169,9 @@ async def test_at_most_64_missed_runs_are_enqueued(clock, engine, store, run):
 
 
 async def test_fired_jobs_wake_workers(clock, engine, store, run):
-    """When the scheduler enqueues a job, a receiver of the queue's `wakes()` is woken."""
+    """A caller is listening for changes to a queue with `wakes()`. When a schedule comes due and
+    `run_schedules` enqueues its job on that queue, the caller receives a wake.
+    """
     await store.schedule("s", "@every 10s", "q", 1)
     async with store.queue("q").wakes() as wakes:
         run()
@@ -205,9 +208,9 @@ async def test_stopping_the_scheduler_releases_its_lock(engine, store, run):
     assert [] == await store.locks()
 
 
-async def test_stopped_token_ends_at_once(engine, store):
-    """Given a token that is already stopped, `run_schedules` returns without taking the scheduler
-    lock.
+async def test_an_already_stopped_scheduler_returns_at_once(engine, store):
+    """`run_schedules` is called with a `StopToken` that is already stopped. It returns without
+    trying to take the lock that makes it the active scheduler.
     """
     stop = StopToken()
     stop.stop()
@@ -217,8 +220,10 @@ async def test_stopped_token_ends_at_once(engine, store):
     assert "acquire" not in engine.calls
 
 
-async def test_cancelled_runner_releases_the_leadership(engine, store, run):
-    """Cancelling `run_schedules` releases the scheduler lock before `CancelledError` is raised."""
+async def test_cancelling_the_scheduler_releases_its_lock(engine, store, run):
+    """`run_schedules` holds a lock so that only one scheduler is active. When its asyncio task is
+    cancelled, it releases that lock and raises `CancelledError`.
+    """
     runner = run()
     await leading(engine)
     runner.task.cancel()
@@ -228,8 +233,9 @@ async def test_cancelled_runner_releases_the_leadership(engine, store, run):
     assert {} == engine.data.leases
 
 
-async def test_second_runner_stands_by_and_takes_over(clock, engine, store, run):
-    """A second scheduler waits while the first is the leader, and takes the lock when the first
+async def test_a_second_scheduler_waits_and_then_takes_over(clock, engine, store, run):
+    """Two `run_schedules` calls share a store, and only the one that holds the scheduler lock is
+    active. The second waits while the first holds that lock, and takes the lock when the first
     stops.
     """
     first = run()
@@ -246,8 +252,9 @@ async def test_second_runner_stands_by_and_takes_over(clock, engine, store, run)
 
 
 async def test_standby_takes_over_when_the_lease_expires(clock, engine, store, run):
-    """A crashed scheduler still holds the scheduler lock. A new scheduler enqueues nothing until
-    that lock has expired, and then enqueues the runs that were missed.
+    """A scheduler must hold a lock to enqueue jobs, and a crashed scheduler still holds that lock.
+    A new scheduler enqueues nothing until that lock has expired. It then enqueues the runs that
+    were missed in the meantime.
     """
     await engine.auto.acquire("__alkstore_scheduler", "dead", 60)
     await store.schedule("s", "@every 10s", "q", 1)
@@ -261,8 +268,10 @@ async def test_standby_takes_over_when_the_lease_expires(clock, engine, store, r
     await until(lambda: fired(engine) == 6)
 
 
-async def test_the_leader_renews_its_lease_every_20_seconds(clock, engine, store, run):
-    """An idle scheduler renews its 60-second lease every 20 seconds, and so stays the leader."""
+async def test_an_idle_scheduler_renews_its_lock_every_20_seconds(clock, engine, store, run):
+    """`run_schedules` holds a lock with a 60-second lease, so that only one scheduler is active.
+    Even with no schedules to run, it renews that lock every 20 seconds.
+    """
     run()
     for due in range(1_020, 1_200, 20):
         await asleep(clock, due)
@@ -273,8 +282,9 @@ async def test_the_leader_renews_its_lease_every_20_seconds(clock, engine, store
 
 
 async def test_lost_lease_raises_and_fires_nothing(clock, engine, store, run):
-    """A scheduler oversleeps until the lease on its lock has expired. `run_schedules` then raises
-    `LeadershipLost`, and enqueues no job for the schedule that came due.
+    """`run_schedules` holds a lock so that only one scheduler is active. While it sleeps, the clock
+    jumps past both a schedule's run time and the lock's expiry. `run_schedules` then raises
+    `LeadershipLost` and enqueues no job.
     """
     await store.schedule("s", "@every 10s", "q", 1)
     runner = run()
@@ -287,8 +297,9 @@ async def test_lost_lease_raises_and_fires_nothing(clock, engine, store, run):
 
 
 async def test_lease_lost_between_renewal_and_firing_fires_nothing(clock, engine, store, run):
-    """A scheduler is about to enqueue a due job, but beginning the transaction takes so long that
-    the scheduler's lock expires. It raises `LeadershipLost` and enqueues nothing.
+    """`run_schedules` holds a lock so that only one scheduler is active. It is about to enqueue a
+    due job, but beginning a transaction takes so long that the lock expires. `run_schedules` raises
+    `LeadershipLost` and enqueues nothing.
     """
     await store.schedule("s", "@every 10s", "q", 1)
     runner = run()
@@ -323,9 +334,9 @@ async def test_a_run_fired_by_another_scheduler_is_not_fired_again(clock, engine
     assert 0 == fired(engine)
 
 
-async def test_schedule_changed_before_its_tick_fires_as_changed(clock, engine, store, run):
-    """If a schedule's payload changes just before the scheduler's transaction begins, the job gets
-    the new payload.
+async def test_a_payload_changed_just_before_a_run_is_used_for_that_run(clock, engine, store, run):
+    """`run_schedules` has found that a schedule is due. The schedule's payload changes just before
+    the transaction that enqueues the job begins. The job gets the new payload.
     """
     await store.schedule("s", "@every 10s", "q", "old")
     run()
@@ -344,8 +355,9 @@ async def test_schedule_changed_before_its_tick_fires_as_changed(clock, engine, 
 async def test_an_invalid_stored_schedule_does_not_stop_the_others(
     clock, engine, store, run, caplog
 ):
-    """A stored schedule with an invalid spec or queue name is logged once, and the valid schedule
-    keeps firing.
+    """A store has three schedules: one is valid, one has an invalid spec, and one has an invalid
+    queue name. `run_schedules` logs each invalid schedule only once, and keeps enqueuing jobs for
+    the valid one.
     """
     good = await store.schedule("good", "@every 10s", "q", 1)
     engine.data.schedules["cron"] = attrs.evolve(good, name="cron", spec="* * * * *")
@@ -387,8 +399,9 @@ async def test_a_failing_schedule_does_not_stop_the_others(
 
 
 async def test_a_short_outage_does_not_stop_the_scheduler(clock, engine, store, run, monkeypatch):
-    """When renewing the scheduler's lock fails three times with a database error, `run_schedules`
-    keeps running and still enqueues the job that is due.
+    """`run_schedules` holds a lock so that only one scheduler is active. A schedule comes due, and
+    renewing that lock fails three times with a database error. `run_schedules` keeps running and
+    still enqueues the schedule's job.
     """
     monkeypatch.setattr(scheduler_module, "RETRY_S", 0.001)
     await store.schedule("s", "@every 10s", "q", 1)
@@ -428,8 +441,10 @@ async def test_a_standby_raises_the_error_of_a_long_outage(engine, store, run, m
         await run().task
 
 
-async def test_close_ends_runners_and_frees_the_leadership(clock):
-    """Closing the store makes `run_schedules` raise `Closed`, and releases the scheduler lock."""
+async def test_closing_the_store_ends_the_scheduler_and_releases_its_lock(clock):
+    """`run_schedules` holds a lock so that only one scheduler is active. Closing the store while it
+    runs releases that lock, and makes `run_schedules` raise `Closed`.
+    """
     engine = DictEngine(clock)
     async with Store(engine) as store:
         runner = Running(store)
@@ -453,8 +468,8 @@ async def test_runner_leaves_no_task(engine, store):
 
 
 async def test_runner_waits_for_the_write_lock(clock, engine, store, run):
-    """A schedule that comes due while a transaction holds the write lock fires after that
-    transaction ends.
+    """A schedule comes due while an open transaction holds the store's write lock. `run_schedules`
+    waits, and enqueues the schedule's job after that transaction ends.
     """
     await store.schedule("s", "@every 10s", "q", 1)
     run()
@@ -468,8 +483,8 @@ async def test_runner_waits_for_the_write_lock(clock, engine, store, run):
 
 
 async def test_runner_inside_a_transaction_is_rejected(store):
-    """`run_schedules` raises in a task that has an open transaction, since it would wait for its
-    own write lock.
+    """An asyncio task opens a transaction and then calls `run_schedules`. The call raises
+    `DatabaseError`, because it would wait forever for the write lock that the transaction holds.
     """
     async with store.begin_tx():
         with pytest.raises(DatabaseError, match="run it in another task"):

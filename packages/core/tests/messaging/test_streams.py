@@ -62,8 +62,8 @@ async def test_reading_zero_events_does_not_call_the_engine(engine, stream):
 
 
 async def test_saved_offsets_only_advance(stream):
-    """Saving a lower offset than the stored one changes nothing, and saving a negative one leaves
-    the consumer at 0.
+    """A stream consumer has saved offset 5. Saving offset 3 afterwards leaves it at 5. A new
+    consumer that saves a negative offset stays at 0.
     """
     await stream.save_offset("c", 5)
     await stream.save_offset("c", 3)
@@ -102,8 +102,8 @@ async def test_a_subscription_starts_after_the_saved_offset(stream):
 
 
 async def test_new_events_wake_the_receiver(store, stream):
-    """A `recv` that waits at the end of a stream returns a new event once that event's transaction
-    commits.
+    """A stream subscription has no unread events, so its `recv` is waiting. When an event is
+    published in a transaction, `recv` returns the event after the transaction commits.
     """
     async with stream.subscribe("c") as events:
         task = asyncio.ensure_future(events.recv())
@@ -116,8 +116,8 @@ async def test_new_events_wake_the_receiver(store, stream):
 
 
 async def test_an_event_published_during_subscribe_is_delivered(engine, stream):
-    """An event that is published while `subscribe` is reading the saved offset is still
-    delivered.
+    """A stream's `subscribe` starts by reading the consumer's saved offset. An event that is
+    published during that read is still delivered to the new subscription.
     """
     gate = engine.hold("after", "get_offset")
 
@@ -133,8 +133,8 @@ async def test_an_event_published_during_subscribe_is_delivered(engine, stream):
 
 
 async def test_event_published_while_reading_is_not_lost(engine, stream):
-    """An event that is published just after `recv` has read an empty page is still returned by that
-    `recv`.
+    """A stream subscription's `recv` queries the database and finds no event. An event is published
+    just afterwards, before `recv` starts to wait. That same `recv` call still returns the event.
     """
     async with stream.subscribe("c") as events:
         gate = engine.hold("after", "read")
@@ -146,8 +146,10 @@ async def test_event_published_while_reading_is_not_lost(engine, stream):
         assert 1 == (await task).offset
 
 
-async def test_receiver_reads_in_pages(engine, stream):
-    """A backlog is read 100 events at a time, each once, in order."""
+async def test_a_subscription_fetches_events_in_pages(engine, stream):
+    """A stream has 250 unread events. A subscription fetches them in three reads, rather than all
+    at once or one by one, and returns each event once and in order.
+    """
     await stream.publish_many(range(250))
     engine.calls.clear()
     async with stream.subscribe("c") as events:
@@ -157,8 +159,8 @@ async def test_receiver_reads_in_pages(engine, stream):
 
 
 async def test_a_subscription_saves_its_offset_only_on_request(stream):
-    """A receiver's `save_offset` saves the offset of the last event received. Receiving events and
-    closing save nothing.
+    """Calling `save_offset` on a stream subscription saves the offset of the last event that it
+    returned. Receiving a further event and closing the subscription do not change the saved offset.
     """
     await stream.publish_many(range(5))
     async with stream.subscribe("c") as events:
@@ -172,8 +174,8 @@ async def test_a_subscription_saves_its_offset_only_on_request(stream):
 
 
 async def test_cancelled_recv_loses_no_event(engine, stream):
-    """After `recv` is cancelled while reading or waiting, the next `recv` still returns
-    the event.
+    """Two `recv` calls on a stream subscription are cancelled: one during a database read, and one
+    just as an event is published. A third `recv` still returns that event.
     """
     async with stream.subscribe("c") as events:
         gate = engine.hold("after", "read")
@@ -192,8 +194,8 @@ async def test_cancelled_recv_loses_no_event(engine, stream):
 
 
 async def test_failed_read_loses_no_event(engine, stream):
-    """When a read fails, `recv` raises, and later calls return the events from the same
-    position.
+    """A stream has two events, and a subscription's first `recv` raises because the database read
+    fails. Later `recv` calls return both events in order.
     """
     await stream.publish_many([1, 2])
     async with stream.subscribe("c") as events:
@@ -205,8 +207,9 @@ async def test_failed_read_loses_no_event(engine, stream):
 
 
 async def test_a_receiver_ends_when_notifications_have_ended_and_reads_fail(engine, stream):
-    """When reading a stream fails, a subscription's `recv` raises `DatabaseError`. If reading fails
-    again after the engine has shut down its notifications, `recv` returns `None` from then on.
+    """When a database read fails, a stream subscription's `recv` normally raises `DatabaseError`.
+    If the engine has already stopped sending notifications, as it does on closing, a failed read
+    ends the subscription instead: `recv` returns `None` from then on.
     """
     async with stream.subscribe("c") as events:
         engine.faults["read"] += [DatabaseError("lost"), DatabaseError("lost")]
@@ -217,8 +220,10 @@ async def test_a_receiver_ends_when_notifications_have_ended_and_reads_fail(engi
         assert [None, None] == [await events.recv(), await events.recv()]
 
 
-async def test_two_tasks_on_one_receiver_share_the_events(stream):
-    """Each event goes to one of the tasks that wait on a receiver."""
+async def test_concurrent_recv_calls_each_get_a_different_event(stream):
+    """Four asyncio tasks are waiting in `recv` on one stream subscription. When four events are
+    published, each task receives a different one.
+    """
     async with stream.subscribe("c") as events:
         tasks = [asyncio.ensure_future(events.recv()) for _ in range(4)]
         await asyncio.sleep(0)
@@ -257,8 +262,8 @@ async def test_a_closed_receiver_returns_no_buffered_events(stream):
 
 
 async def test_a_failed_subscribe_leaves_no_subscription(engine, stream):
-    """When reading the saved offset fails, `subscribe` raises and stops listening for
-    notifications.
+    """A stream's `subscribe` starts listening for new events, and then reads the consumer's saved
+    offset. If that read fails, `subscribe` raises the error and stops listening.
     """
     engine.faults["get_offset"].append(DatabaseError("connection lost"))
     with pytest.raises(DatabaseError):
@@ -268,8 +273,9 @@ async def test_a_failed_subscribe_leaves_no_subscription(engine, stream):
 
 
 async def test_a_receiver_reads_again_after_a_reconnect(engine, stream):
-    """When the engine reports a reconnect, a waiting receiver reads again and finds an event whose
-    notification was lost.
+    """A stream subscription is waiting in `recv`. An event is stored, but its notification is lost.
+    When the engine reports that it has reconnected, `recv` reads the stream again and returns the
+    event.
     """
     async with stream.subscribe("c") as events:
         task = asyncio.ensure_future(events.recv())

@@ -156,8 +156,9 @@ async def test_an_outbox_message_continues_the_trace(traced, telemetry, tracing,
 
 
 async def test_a_stream_event_continues_the_trace(traced, telemetry, runs):
-    """Each attempt to handle an event has a span under the publish span, with the consumer's name,
-    the attempt and the outcome.
+    """A traced consumer handles a stream event on its second attempt. Each attempt has its own
+    span, which is a child of the span that published the event. The spans record the consumer's
+    name, the attempt number and the outcome.
     """
     async with traced.transaction() as tx:
         await tx.publish_tx("orders", 1)
@@ -209,8 +210,8 @@ async def test_consumers_that_share_a_middleware_are_traced_by_name(traced, tele
 
 
 async def test_an_event_traced_outside_a_consumer_has_no_consumer_name(traced, telemetry):
-    """Called directly, the `trace_events` middleware returns the handler's result and records a
-    span without a consumer name.
+    """The `trace_events` middleware is called directly with an event and a handler, not by a stream
+    consumer. It returns the handler's result, and records a span that has no consumer name.
     """
     await traced.stream("orders").publish(1)
     (event,) = await traced.stream("orders").read_since(0, 1)
@@ -239,8 +240,9 @@ async def test_an_enqueue_in_a_handler_is_a_child_span(traced, telemetry, tracin
 async def test_spans_and_metrics_record_the_outcome_of_a_job(
     engine, store, runs, clock, telemetry, tracing, scene
 ):
-    """For each way a job can end, its span and metrics record the outcome and error type. Retried,
-    dead and lost jobs mark the span as an error.
+    """A traced job ends in each possible way, such as succeeding, being retried or losing its
+    claim. Its span and the OpenTelemetry metrics record that outcome and the type of any error. The
+    span's status is an error only if the job was retried, died or lost its claim.
     """
     await Scenes(engine, store, runs, clock).play(scene, [tracing])
     await until(lambda: telemetry.spans)
@@ -288,7 +290,9 @@ async def test_a_handler_exception_is_recorded_on_the_span(
 
 
 async def test_link_only_starts_a_new_trace(traced, telemetry, runs):
-    """With `link_only=True`, the handler's span has no parent and links to the enqueue span."""
+    """A worker uses the middleware `trace_jobs(link_only=True)`. A handler's span then starts a new
+    trace, and has a link to the span that enqueued the job instead of being its child.
+    """
     tracing = otel.trace_jobs(link_only=True, **telemetry.providers)
     await traced.queue("work").enqueue(1)
     runs(Worker(traced, "work", asynchronous([]), middlewares=[tracing]))
@@ -304,9 +308,9 @@ async def test_link_only_starts_a_new_trace(traced, telemetry, runs):
 async def test_a_span_around_the_worker_becomes_a_link_or_the_parent(
     traced, telemetry, runs, link_only
 ):
-    """A worker is started inside an application's span. By default, a handler's span links to that
-    span and is a child of the enqueue span. With `link_only=True`, it is a child of the
-    application's span.
+    """A traced worker is started inside a span of the application. By default, a handler's span is
+    a child of the span that enqueued the job, and links to the application's span. With
+    `link_only=True`, it is a child of the application's span instead.
     """
     tracing = otel.trace_jobs(link_only=link_only, **telemetry.providers)
     await traced.queue("work").enqueue(1)
@@ -372,8 +376,9 @@ async def test_baggage_reaches_the_handler(traced, tracing, runs):
 
 
 async def test_the_middleware_can_be_called_from_run_once(traced, telemetry, tracing):
-    """A delivery function passed to `Outbox.run_once` calls the tracing middleware itself, and
-    fails. The resulting span is a child of the enqueue span, and is marked as an error.
+    """A function passed to `Outbox.run_once` calls the `trace_jobs` middleware directly, with a
+    handler that raises. The handler's span is a child of the span that enqueued the message, and is
+    marked as an error.
     """
     outbox = traced.outbox("mail")
     await outbox.enqueue(1)
@@ -392,8 +397,8 @@ async def test_the_middleware_can_be_called_from_run_once(traced, telemetry, tra
 
 
 async def test_a_job_span_does_not_leak_into_the_next_job(traced, tracing, runs):
-    """Consecutive jobs of one worker each run in their own span, and no span stays current outside
-    the worker.
+    """A traced worker with one slot handles two jobs in a row. Each handler sees a different
+    current span, and no span becomes current in the code that started the worker.
     """
     await traced.queue("work").enqueue_many([1, 2])
     seen = []

@@ -97,8 +97,9 @@ def stored_headers(engine):
 
 @each_way
 async def test_every_way_of_sending_stores_its_span_in_the_headers(engine, traced, telemetry, way):
-    """Each enqueue or publish method records a producer span under the current one, and adds its
-    `traceparent` to the stored headers.
+    """On a traced store, each method that enqueues a job or publishes an event records a producer
+    span, as a child of the caller's current span. The job or event is stored with a `traceparent`
+    header that identifies the producer span.
     """
     with telemetry.tracer.start_as_current_span("request") as request:
         await getattr(Sending(traced), way)({"tenant": "17"})
@@ -121,8 +122,8 @@ async def test_every_way_of_sending_stores_its_span_in_the_headers(engine, trace
 
 @each_way
 async def test_a_traceparent_from_the_caller_is_kept(engine, traced, telemetry, way):
-    """If the caller passes a `traceparent` header, it is stored unchanged and the send span links
-    to it.
+    """A caller sends a job or event with its own `traceparent` header on a traced store. The header
+    is stored unchanged. The span recorded for sending has a link to the span that the header names.
     """
     await getattr(Sending(traced), way)({"traceparent": CUSTOM})
     span = telemetry.one(sent_by(way)[0])
@@ -134,8 +135,9 @@ async def test_a_traceparent_from_the_caller_is_kept(engine, traced, telemetry, 
 
 @each_way
 async def test_a_capitalised_traceparent_from_the_caller_is_kept(engine, traced, telemetry, way):
-    """If the caller passes a `Traceparent` header, no second one is added and the send span links
-    to it.
+    """A caller sends a job or event on a traced store, with a header spelled `Traceparent`. No
+    lower-case `traceparent` is added beside it. The span recorded for sending has a link to the
+    span that the header names.
     """
     await getattr(Sending(traced), way)({"Traceparent": CUSTOM})
     span = telemetry.one(sent_by(way)[0])
@@ -154,8 +156,9 @@ def traceparent_of(link):
 async def test_headers_at_the_size_limit_are_sent_without_a_trace_context(
     engine, traced, telemetry, caplog, way, room
 ):
-    """If a trace context would exceed the size limit of the headers, the message is sent without it
-    and a DEBUG line says so.
+    """A job or event is sent on a traced store with headers so large that adding `traceparent`
+    would exceed the size limit. It is stored with only the caller's headers, and a DEBUG line says
+    that there was no room for the trace context.
     """
     caplog.set_level(logging.DEBUG, "alkstore_core.otel")
     filler = MAX_HEADERS_BYTES - room - len(encode_headers({"filler": ""}))
@@ -168,8 +171,9 @@ async def test_headers_at_the_size_limit_are_sent_without_a_trace_context(
 
 
 async def test_oversized_baggage_is_dropped_but_the_trace_context_is_sent(engine, traced, caplog):
-    """If the baggage does not fit in the headers, the job is stored with only `traceparent` and a
-    DEBUG line says so.
+    """A job is enqueued on a traced store while the current OpenTelemetry baggage is too large for
+    a job's headers. The job is stored with a `traceparent` header but no baggage, and a DEBUG line
+    says that there was no room for the baggage.
     """
     caplog.set_level(logging.DEBUG, "alkstore_core.otel")
     long = baggage.set_baggage("one", "x" * 3_000, baggage.set_baggage("other", "x" * 3_000))
@@ -207,8 +211,9 @@ async def test_tracing_replaces_no_header_of_the_caller(engine, traced, own, add
 
 
 async def test_an_enqueue_in_a_forked_child_raises_without_a_span(clock, telemetry):
-    """In a forked child, an enqueue on a traced store raises the usual `DatabaseError` and records
-    no span.
+    """A store that was opened before a fork cannot be used in the child process. With tracing on,
+    an enqueue after a simulated fork still raises the `DatabaseError` that says so, and records no
+    span.
     """
     store = Store(DictEngine(clock))
     await store.open()
@@ -221,8 +226,9 @@ async def test_an_enqueue_in_a_forked_child_raises_without_a_span(clock, telemet
 
 
 async def test_a_batch_is_one_span(engine, traced, telemetry):
-    """`enqueue_many` and `publish_many` each record one span with the batch size, and every message
-    carries that span's context.
+    """On a traced store, one call of `enqueue_many` or `publish_many` records a single span, with
+    the batch size as an attribute. Every job or event in the batch gets a `traceparent` header that
+    identifies that span.
     """
     await traced.queue("work").enqueue_many([1, 2, 3])
     await traced.stream("facts").publish_many([1, 2])
@@ -268,8 +274,8 @@ async def test_sent_messages_and_call_durations_are_measured(traced, telemetry):
 
 
 async def test_a_store_can_be_instrumented_before_or_after_open(clock, telemetry):
-    """`instrument` works before the store is opened, and calling it again afterwards does not
-    duplicate spans.
+    """`otel.instrument` is called on a store before the store is opened, and a second time
+    afterwards. Each enqueue records exactly one span, both before and after the second call.
     """
     store = Store(DictEngine(clock))
     otel.instrument(store, **telemetry.providers)
@@ -338,7 +344,9 @@ print(sorted(m for m in sys.modules if m.startswith(("opentelemetry", "prometheu
 
 
 def test_core_does_not_import_telemetry_libraries():
-    """Importing core and its workers loads neither `opentelemetry` nor `prometheus_client`."""
+    """Importing `alkstore_core` and its `worker` and `overview` modules loads neither
+    `opentelemetry` nor `prometheus_client`.
+    """
     done = subprocess.run([sys.executable, "-c", OFF], capture_output=True, check=True, text=True)
     assert "[]" == done.stdout.strip()
 
@@ -355,8 +363,9 @@ for name in ("otel", "prometheus"):
 
 
 def test_a_missing_telemetry_library_names_the_extra_to_install():
-    """Without its library, importing `alkstore_core.otel` or `alkstore_core.prometheus` raises an
-    error with the pip command.
+    """Importing `alkstore_core.otel` without OpenTelemetry installed raises an error that gives the
+    pip command for the missing extra. So does importing `alkstore_core.prometheus` without
+    `prometheus_client`.
     """
     command = [sys.executable, "-c", MISSING]
     done = subprocess.run(command, capture_output=True, check=True, text=True)

@@ -120,8 +120,9 @@ async def handled(store, runs, telemetry, end):
 async def test_a_broken_tracer_does_not_change_the_outcome_of_a_job(
     store, runs, telemetry, breaking, points, end
 ):
-    """Whichever OpenTelemetry call raises, a job is acked, retried or dead-lettered just as it
-    would be without tracing.
+    """The OpenTelemetry functions that tracing uses are made to raise, one at a time and then all
+    together. In every case, a job succeeds, is retried or becomes dead just as it would without
+    tracing.
     """
     breaking(points)
 
@@ -129,9 +130,10 @@ async def test_a_broken_tracer_does_not_change_the_outcome_of_a_job(
 
 
 @each_end
-async def test_an_unprintable_error_is_still_traced(store, runs, telemetry, end):
-    """Whether a handler returns or raises, its span gets the matching status and the metrics count
-    the job. This holds even for an exception whose `__str__` raises.
+async def test_a_job_is_traced_even_if_its_error_cannot_be_printed(store, runs, telemetry, end):
+    """A traced handler returns or raises, in some cases an exception whose `__str__` itself raises.
+    The job is always counted in the metrics. If the job failed, its span's status has the same
+    error text that is stored with the job.
     """
     await handled(store, runs, telemetry, end)
     span = telemetry.one("process work")
@@ -146,8 +148,8 @@ async def test_an_unprintable_error_is_still_traced(store, runs, telemetry, end)
 async def test_a_failing_span_call_does_not_prevent_the_span_or_metrics(
     store, runs, telemetry, breaking, point
 ):
-    """When setting a span's attributes, status or exception raises, the span still ends and the
-    job's outcome is still counted.
+    """A traced job fails and becomes dead, and OpenTelemetry raises when asked to record details on
+    the job's span. The span is still ended, and the metrics still count one dead job.
     """
     breaking([point])
     await handled(store, runs, telemetry, "fails")
@@ -171,8 +173,9 @@ async def test_a_message_whose_context_cannot_be_read_begins_a_trace(
 
 @each_point
 async def test_a_broken_tracer_does_not_prevent_sending(engine, store, telemetry, breaking, points):
-    """Whichever OpenTelemetry call raises, enqueueing and publishing succeed and keep the caller's
-    headers.
+    """The OpenTelemetry functions that tracing uses are made to raise, one at a time and then all
+    together. In every case, jobs and events are still stored, with the headers that the caller
+    gave.
     """
     otel.instrument(store, **telemetry.providers)
     breaking(points)
@@ -221,8 +224,9 @@ async def test_an_unprintable_enqueue_error_is_raised_and_traced(engine, store, 
 async def test_a_repeated_tracer_failure_is_logged_as_a_warning_once(
     store, telemetry, breaking, caplog
 ):
-    """Each kind of tracing failure is logged once as a warning with a traceback, and at DEBUG level
-    after that.
+    """On each of three enqueues, OpenTelemetry raises both when ending a span and when recording a
+    metric. Each of these two problems is logged as a warning with a traceback the first time, and
+    at DEBUG level after that.
     """
     caplog.set_level(logging.DEBUG, "alkstore_core.otel")
     otel.instrument(store, **telemetry.providers)

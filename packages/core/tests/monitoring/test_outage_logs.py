@@ -72,8 +72,9 @@ def rig(caplog, monkeypatch):
 
 
 def test_an_outage_logs_one_start_one_reminder_and_one_end(rig):
-    """Two background loops cannot reach the database for 70 s. Only three lines are logged above
-    DEBUG: the start of the outage, a reminder after 60 s, and the recovery.
+    """Two of a worker's background loops, which claim jobs and send heartbeats, cannot reach the
+    database for 70 s. Only three lines are logged above DEBUG: the start of the outage, a reminder
+    after 60 s, and the recovery.
     """
     claim, beat = rig.loop("claim"), rig.loop("heartbeat")
     rig.run(1, failing=[(claim, DOWN)])
@@ -94,8 +95,9 @@ def test_an_outage_logs_one_start_one_reminder_and_one_end(rig):
 
 
 def test_an_outage_is_not_logged_as_over_while_writes_still_fail(rig):
-    """During a database outage, one background loop's writes fail each time, another's succeed now
-    and then, and reads work. The log reports the start of the outage and no recovery.
+    """During a database outage, one of a worker's background loops fails every time that it tries
+    to save. Meanwhile other loops sometimes succeed. The log reports the start of the outage, but
+    no recovery, since saving has not worked again.
     """
     read, chore, save = rig.loop("read"), rig.loop("chore"), rig.loop("save")
     for _ in range(5):
@@ -106,9 +108,10 @@ def test_an_outage_is_not_logged_as_over_while_writes_still_fail(rig):
     assert rig.lines == ["the database is unavailable: cannot chore: refused"]
 
 
-def test_a_call_that_waits_for_the_lock_keeps_an_outage_open(rig):
-    """With a `busy_timeout` of 20 s, a blocked write fails only about that often. The time between
-    two such failures is not logged as the end of the outage. The end is logged once writes succeed.
+def test_a_pause_between_slow_failures_does_not_end_an_outage(rig):
+    """With a `busy_timeout` of 20 s, a write to a locked database waits that long before it fails.
+    A background write fails twice, 25 s apart, and the quiet time in between is not logged as a
+    recovery. A recovery is logged only after the write succeeds.
     """
     store = Runtime(SimpleNamespace(busy_timeout=20)).outages
     chore, save = rig.loop("chore", store), rig.loop("save", store)
@@ -121,8 +124,9 @@ def test_a_call_that_waits_for_the_lock_keeps_an_outage_open(rig):
 
 
 def test_another_error_and_an_outage_do_not_hide_each_other(rig):
-    """While the database is unavailable, one background loop also has a permission error and
-    another raises `KeyError`. Each of the three problems gets its own log line.
+    """A worker's background loops meet three overlapping problems: a database permission error, an
+    unreachable database, and a `KeyError`. Each problem gets its own log line, instead of being
+    treated as a repeat of another.
     """
     prune, claim, report = rig.loop("prune"), rig.loop("claim"), rig.loop("report")
     rig.run(5, failing=[(prune, DENIED)], working=[claim])
@@ -139,8 +143,9 @@ def test_another_error_and_an_outage_do_not_hide_each_other(rig):
 
 
 def test_failures_a_minute_apart_are_logged_as_one_incident(rig):
-    """A background loop fails twice, a minute apart, and succeeds in between. The log has one first
-    failure, one reminder and one recovery, instead of a recovery after each failure.
+    """A worker's background loop fails twice with the same error, a minute apart, and succeeds in
+    between. This is logged as one incident: the first failure, a reminder at the second, and a
+    single recovery at the end.
     """
     prune = rig.loop("prune")
     for _ in range(2):
@@ -155,8 +160,9 @@ def test_failures_a_minute_apart_are_logged_as_one_incident(rig):
 
 
 def test_a_listener_that_cannot_connect_is_not_an_outage(rig):
-    """When only the notification listener cannot connect, its error is logged, but no database
-    outage is. An outage is logged when claims fail too, and ends when claims work again.
+    """A worker cannot open its connection for notifications, but can still claim jobs. That error
+    is logged, but not as a database outage. An outage is logged when claiming fails too, and is
+    logged as over when claiming works again.
     """
     listen, claim = rig.loop("listen", optional=True), rig.loop("claim")
     rig.run(5, failing=[(listen, DOWN)], working=[claim])
@@ -170,8 +176,9 @@ def test_a_listener_that_cannot_connect_is_not_an_outage(rig):
 
 
 async def test_a_cancelled_loop_keeps_no_outage_open(rig):
-    """A background loop logs a database outage, and is cancelled while it retries. No recovery is
-    logged, and a later failure is logged as a new outage.
+    """A worker's background loop cannot reach the database, logs an outage, and is cancelled while
+    it retries. No recovery is logged. When another loop fails 20 s later, that is logged as the
+    start of a new outage.
     """
 
     async def work():
@@ -187,8 +194,8 @@ async def test_a_cancelled_loop_keeps_no_outage_open(rig):
 
 
 def test_each_shard_has_its_own_outage(rig):
-    """When two shards fail and one recovers, each log line names its shard, and only the recovered
-    one logs an end.
+    """The databases of two shards become unreachable, and then one of them recovers. The log
+    reports an outage for each shard by name, and a recovery only for the shard that recovered.
     """
     other = outages.Outages()
     rig.outages.shard, other.shard = "main", "eu"

@@ -48,8 +48,9 @@ async def test_lag_counts_the_stored_events_after_the_offset(store, saved, trimm
 
 
 async def test_stream_overview_reads_only_one_stream(store, engine):
-    """`stream_overview` returns the same data for a stream as `overview` does, without querying job
-    counts. For an unknown stream, it reports no events and no consumers.
+    """`stream_overview` returns the same data for one stream as the whole store's `overview` does,
+    but without querying the job counts of queues. For a stream that does not exist, it reports no
+    events and no consumers.
     """
     await store.queue("q").enqueue(1)
     await store.stream("s").publish_many(range(5))
@@ -66,8 +67,8 @@ async def test_stream_overview_reads_only_one_stream(store, engine):
 
 
 async def test_the_overview_lists_locks_and_schedules(store, clock):
-    """The overview has the held locks with their expiry, the schedules, and the store's current
-    time.
+    """A store has one held lock and one schedule. Its `overview` lists both, gives the lock's
+    expiry time, and records when the overview was taken.
     """
     await store.try_lock("l", "me", 5)
     await store.schedule("nightly", "@every 1d", "q", None)

@@ -109,8 +109,9 @@ async def test_a_limit_below_1_is_rejected(store, limit):
 
 
 async def test_limit_caps_the_number_of_series(store):
-    """With `limit=2`, the metrics show two queues and two consumers, and `alkstore_omitted` counts
-    the rest.
+    """A store has five queues and five stream consumers. With `limit=2`, its Prometheus metrics
+    show only two of each, and the metric `alkstore_omitted` reports that three of each were left
+    out.
     """
     for number in range(5):
         await store.queue(f"q{number}").enqueue(1)
@@ -127,8 +128,8 @@ async def test_limit_caps_the_number_of_series(store):
 
 
 async def test_metrics_text_includes_the_registry(store):
-    """`metrics_text` includes the metrics of the given registry, and declares each metric family
-    once.
+    """`metrics_text` is given a Prometheus registry that holds an application's own counter. The
+    returned text includes that counter, and has no duplicate `# TYPE` line.
     """
     registry = CollectorRegistry()
     Counter("my_things", "Mine.", registry=registry).inc(3)
@@ -197,8 +198,9 @@ async def test_a_store_that_is_not_open_fails_the_scrape(clock):
 
 
 async def test_concurrent_scrapes_share_one_set_of_queries(engine, store):
-    """Twenty concurrent scrapes query the database once, even if the first is cancelled. A later
-    scrape queries it again.
+    """Twenty concurrent requests to `metrics_app` share one set of database queries. When the first
+    request is cancelled, the other 19 still succeed. A later request queries the database again and
+    gets fresh data.
     """
     app = metrics_app(store, registry=None)
     gate = engine.hold("before", "names")
@@ -219,8 +221,8 @@ async def test_concurrent_scrapes_share_one_set_of_queries(engine, store):
 
 
 async def test_an_unresponsive_database_fails_the_scrape(engine, monkeypatch, store):
-    """When a query hangs, each scrape times out with 503, and repeated scrapes start no further
-    query.
+    """A database query of `metrics_app` hangs. Three requests in a row each time out with 503. The
+    second and third do not start another query while the first query is still hanging.
     """
     monkeypatch.setattr("alkstore_core.prometheus._scrape.DATABASE_TIMEOUT_S", 0.01)
     engine.hold("before", "names")
@@ -232,8 +234,9 @@ async def test_an_unresponsive_database_fails_the_scrape(engine, monkeypatch, st
 
 
 async def test_a_shard_that_is_down_does_not_hide_the_others(store):
-    """With one shard down, the metrics page returns 200 and `alkstore_database_up` 0 for that
-    shard. With all down it returns 503.
+    """Prometheus scrapes the metrics of several shards, one of which is unreachable. The response
+    is 200, and `alkstore_database_up` is 0 for that shard and 1 for the others. If no shard is
+    reachable, the response is 503.
     """
 
     async def opened():
@@ -251,7 +254,9 @@ async def test_a_shard_that_is_down_does_not_hide_the_others(store):
 
 
 async def test_the_metrics_page_names_the_missing_extra(monkeypatch):
-    """Without `prometheus_client`, the metrics page returns 501 with the pip command."""
+    """When `prometheus_client` is not installed, a request for Prometheus metrics gets a 501
+    response. Its body gives the pip command that installs `alkstore-core[prometheus]`.
+    """
     for name in [name for name in sys.modules if name.startswith("alkstore_core.prometheus")]:
         monkeypatch.delitem(sys.modules, name)
     monkeypatch.setitem(sys.modules, "prometheus_client", None)

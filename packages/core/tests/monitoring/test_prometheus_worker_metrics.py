@@ -23,8 +23,9 @@ def metrics(registry):
 
 @pytest.mark.parametrize("scene", ENDINGS)
 async def test_jobs_are_counted_by_outcome(engine, store, runs, clock, registry, metrics, scene):
-    """A handled job adds 1 to the counter of its outcome and one duration sample. The counters of
-    the other outcomes are present at 0.
+    """A worker with the `WorkerMetrics` middleware handles one job. `alkstore_jobs_handled_total`
+    is then 1 for that job's outcome, such as retried, and 0 for every other outcome. One job
+    duration is recorded.
     """
     await Scenes(engine, store, runs, clock).play(scene, [metrics.jobs])
     outcome, timed_out, _ = ENDINGS[scene]
@@ -56,8 +57,9 @@ async def test_outbox_messages_are_counted_as_their_own_kind(store, runs, regist
 
 
 async def test_events_are_counted_by_outcome(store, runs, registry, metrics):
-    """An event that is retried and then acked is counted once per outcome, labelled with its stream
-    and consumer.
+    """A stream consumer with the `WorkerMetrics` middleware fails on an event once, and then
+    succeeds. The metrics count one `retried` and one `acked` outcome, labelled with the names of
+    the stream and the consumer.
     """
     await store.stream("orders").publish(1)
     tries = []
@@ -109,8 +111,9 @@ async def test_consumers_that_share_a_middleware_are_counted_by_name(
 async def test_metrics_text_has_store_and_worker_metrics(
     engine, store, runs, clock, registry, metrics
 ):
-    """One `metrics_text` call returns both the queue's job counts and the counters of the handlers
-    in this process.
+    """A worker with the `WorkerMetrics` middleware has handled a job. Given that middleware's
+    registry, `metrics_text` returns both the worker's count of handled jobs and the queue's job
+    counts from the database.
     """
     await Scenes(engine, store, runs, clock).play("retried", [metrics.jobs])
     text = await metrics_text(store, registry=registry)

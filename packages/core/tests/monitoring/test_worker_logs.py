@@ -31,8 +31,9 @@ def scenes(engine, store, runs, clock, caplog):
 
 
 async def test_a_failed_job_is_logged_with_its_retry_delay(engine, scenes, caplog):
-    """When a handler raises, `job.failed` is logged with the traceback, the attempt and the delay
-    that the job actually gets.
+    """A handler raises, and its job will be retried. The worker logs `job.failed` with the
+    traceback and the attempt number. The retry delay in that record equals the delay that was
+    stored for the job.
     """
     await scenes.play("retried", [])
     record = told(caplog, "job.failed")
@@ -126,8 +127,8 @@ async def test_a_successful_job_is_logged_at_debug_level(scenes, caplog):
 
 
 async def test_jobs_released_at_shutdown_are_logged(scenes, caplog):
-    """Jobs that a stopping worker releases are logged in one INFO record, `jobs.released`, with
-    their count and ids.
+    """A worker stops before a job has finished, and gives the job back to its queue. It logs one
+    INFO record, `jobs.released`, with the number and ids of the jobs that it gave back.
     """
     await scenes.play("released", [])
     record = told(caplog, "jobs.released")
@@ -152,8 +153,9 @@ async def test_a_lost_claim_is_logged_without_a_failure(scenes, caplog):
 
 
 async def test_a_thread_still_running_at_shutdown_is_not_logged_as_a_failure(scenes, caplog):
-    """When a worker stops while a synchronous handler is still running in its thread, the worker
-    logs `job.left_running` and `jobs.unsettled`, but not `job.failed`.
+    """A worker stops while a synchronous handler is still running in its thread. The worker logs
+    `job.left_running` for that job, and counts it in `jobs.unsettled` as a job with no stored
+    outcome. It does not log `job.failed`.
     """
     await scenes.play("released_to_its_lapse", [])
 
@@ -178,8 +180,9 @@ async def test_outbox_records_have_an_outbox_field(engine, store, runs, caplog):
 
 
 async def test_a_failing_event_is_logged_as_failed_then_skipped(store, runs, caplog):
-    """An event that fails on both attempts logs `event.failed` and then `event.skipped`, each with
-    the stream, consumer and offset.
+    """A stream consumer allows two attempts per event, and is set to skip an event that fails both.
+    When its handler always raises, the consumer logs `event.failed` and then `event.skipped`, each
+    with the stream, the consumer and the event's offset.
     """
     await store.stream("s").publish(1)
     tries = []
@@ -203,8 +206,8 @@ async def test_a_failing_event_is_logged_as_failed_then_skipped(store, runs, cap
 
 
 def test_every_log_call_passes_an_event_name():
-    """Every logging call in the source of workers and tasks passes `extra`, which holds the event
-    name.
+    """Log records get their `event_name` field through the `extra` argument of a logging call. A
+    scan of the source code for workers and tasks finds no logging call without `extra`.
     """
     calls = {
         f"{path.relative_to(PACKAGE)}:{node.lineno}": {keyword.arg for keyword in node.keywords}

@@ -209,8 +209,8 @@ def test_a_subclass_that_does_not_equal_its_plain_value_is_rejected():
 
 
 def test_typed_objects_round_trip():
-    """Nested attrs and dataclass instances are equal to the original after encoding and
-    `structure`.
+    """A payload of nested attrs and dataclass instances is encoded as JSON. Decoding that JSON into
+    the payload's class with `structure` gives an object equal to the original.
     """
     assert structure(encode_payload(ORDER), Order) == ORDER
 
@@ -255,7 +255,9 @@ def test_deeply_nested_typed_objects_are_rejected():
 
 
 def test_cycles_are_refused():
-    """Lists, dicts and instances that contain themselves are a `CodecError`."""
+    """Encoding a payload raises `CodecError` if a list, dict or object in the payload contains
+    itself.
+    """
     array = [1]
     array += [array, array]
     table = {"a": {"b": []}}
@@ -354,8 +356,8 @@ def test_invalid_json_does_not_decode(data):
     ],
 )
 def test_a_payload_of_the_wrong_type_is_rejected(data, target):
-    """`structure` raises `CodecError` for JSON that does not match the target type, instead of
-    coercing it.
+    """`structure` decodes JSON into a given Python type. If the JSON does not match that type, such
+    as the string "1" for `int`, it raises `CodecError` instead of converting the value.
     """
     with pytest.raises(CodecError):
         structure(data, target)
@@ -377,8 +379,9 @@ def test_a_payload_of_the_wrong_type_is_rejected(data, target):
     ],
 )
 def test_a_matching_payload_is_built_as_the_target_type(data, target, value):
-    """`structure` builds the target type from matching JSON, and ignores fields that the class does
-    not declare.
+    """`structure` decodes JSON into a given Python type. If the JSON matches, the result is a value
+    of exactly that type. When the type is a class, JSON keys that the class does not declare are
+    ignored.
     """
     built = structure(data, target)
     assert built == value
@@ -386,8 +389,8 @@ def test_a_matching_payload_is_built_as_the_target_type(data, target, value):
 
 
 def test_a_type_error_gives_the_path_of_each_mismatch():
-    """When nested fields are missing or mistyped, the `CodecError` gives the path and expected type
-    of each.
+    """A JSON list is decoded into typed objects, and one item lacks a required field and has a
+    string in an `int` field. A single `CodecError` gives the path and expected type of both fields.
     """
     with pytest.raises(CodecError) as caught:
         structure(b'[{"sku":"a"},{"count":"7"}]', list[Line])
@@ -409,8 +412,8 @@ def test_a_type_error_gives_the_path_of_each_mismatch():
     ],
 )
 def test_a_type_error_names_the_actual_and_expected_type(data, target, told):
-    """When a whole payload has the wrong type, the `CodecError` names both its type and the
-    expected one.
+    """When a payload is decoded as a type that it does not have, the `CodecError` names both types.
+    An example is "the payload is a str, not an int".
     """
     with pytest.raises(CodecError) as caught:
         structure(data, target)
@@ -442,8 +445,9 @@ def test_no_error_quotes_the_payload(attempt):
 
 
 def test_threads_that_first_use_a_type_together_all_validate_it():
-    """When several threads decode into a new class at the same time, every one of them rejects a
-    mismatched payload.
+    """Four threads at once decode a payload into classes that have never been used for decoding
+    before. The payload has a string where each class expects a list. Every call raises
+    `CodecError`, so no thread skips the type check.
     """
     targets = [attrs.make_class(f"New{n}", {"a": attrs.field(type=list[str])}) for n in range(50)]
     silent = []

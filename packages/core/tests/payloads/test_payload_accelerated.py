@@ -64,15 +64,19 @@ def test_unusual_json_is_decoded_like_the_json_module(data):
 
 
 @pytest.mark.parametrize("number", [math.nan, math.inf, -math.inf])
-def test_non_finite_numbers_do_not_become_null(number):
-    """Encoding NaN or an infinity raises `CodecError`, at the top level or nested."""
+def test_non_finite_numbers_are_rejected(number):
+    """Encoding a payload that is or contains NaN or an infinity raises `CodecError`. The number is
+    not silently stored as `null`, which is how the msgspec library would encode it.
+    """
     for value in (number, [number], {"a": [1.5, {"b": number}]}):
         with pytest.raises(CodecError, match="not finite"):
             encode_payload(value)
 
 
 def test_payloads_round_trip_without_msgspec():
-    """When msgspec cannot be imported, a payload still decodes and encodes to the same bytes."""
+    """The optional library msgspec speeds up JSON handling. In a process that cannot import
+    msgspec, decoding a stored payload and encoding the result gives back the original bytes.
+    """
     program = (
         "import sys; sys.modules['msgspec'] = None\n"
         "from alkstore_core.payload import decode_payload, encode_payload\n"

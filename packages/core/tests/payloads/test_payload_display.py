@@ -40,8 +40,8 @@ def test_payloads_are_indented_like_the_json_module(value):
     ],
 )
 def test_numbers_are_shown_exactly_as_stored(number):
-    """`laid_out` keeps the spelling of each number, even one that Python cannot represent or would
-    format differently.
+    """`laid_out` formats a stored JSON payload for display. It shows each number exactly as stored,
+    even one such as `1e999` or `1.50` that would change if parsed as a Python float.
     """
     assert (number, False) == laid_out(number.encode())
     assert f'{{\n  "n": [\n    {number}\n  ]\n}}' == laid_out(f'{{"n":[{number}]}}'.encode())[0]
@@ -57,8 +57,8 @@ def test_numbers_are_shown_exactly_as_stored(number):
     ],
 )
 def test_only_whitespace_between_tokens_changes(text):
-    """`laid_out` keeps escapes, duplicate keys and the contents of strings exactly as they are
-    stored.
+    """`laid_out` formats a stored JSON payload for display. It changes only the whitespace between
+    tokens, so escapes, duplicate keys and spaces inside strings appear exactly as stored.
     """
 
     def parts(given):

@@ -138,8 +138,9 @@ def model(annotation, default=..., **config):
     ],
 )
 def test_typed_values_round_trip(annotation, value):
-    """A value of each supported type round-trips with its type, both as a dataclass field and
-    through `to_json` and `from_json`.
+    """A value of each supported type, such as `UUID`, `Decimal` or a union, is encoded as JSON and
+    decoded with its annotation. It comes back with the same value and type, both as a dataclass
+    field and on its own through `to_json` and `from_json`.
     """
     check_decodable(annotation)
     kind = holder(annotation)
@@ -168,9 +169,9 @@ def test_typed_values_round_trip(annotation, value):
     ],
 )
 def test_the_stored_format_is_stable(annotation, value, stored):
-    """Values such as a UUID, `Decimal` or `timedelta` in a payload's typed field are encoded as
-    exactly the JSON listed here. Other releases and languages read that format, so it must not
-    change.
+    """Values such as a UUID, `Decimal` or `timedelta` in a payload each have a fixed JSON form,
+    such as "19.90" for a `Decimal`. Encoding produces exactly that form, which other releases and
+    other languages rely on.
     """
     assert encode_payload(holder(annotation)(value)) == encode_payload({"x": stored})
 
@@ -215,8 +216,9 @@ def test_a_lossy_value_is_rejected(annotation, value, message):
 
 
 def test_a_changed_field_without_init_is_rejected():
-    """Encoding a dataclass raises `CodecError` if an `init=False` field differs from what the
-    constructor would compute.
+    """A dataclass has an `init=False` field, which is not stored but is computed again on decoding.
+    If that field was changed after construction, encoding the instance raises `CodecError`, since
+    the change would be lost.
     """
     total = _Total(2)
     total.gross = 5
@@ -273,7 +275,10 @@ LOSSY = st.sampled_from([(Refund, LEAVES[Partial]), (Item, LEAVES[Gift]), (Any, 
 @settings(max_examples=100, deadline=None)
 @given(st.recursive(TYPED, _containers, max_leaves=4), st.data())
 def test_every_well_typed_value_round_trips(typed, data):
-    """Nested containers of supported types are never rejected or changed."""
+    """Payloads are generated with a field of a random supported type, including nested containers,
+    and a value that matches that type. Each payload is encoded without an error and decodes to an
+    equal value.
+    """
     value = holder(typed[0])(data.draw(typed[1]))
     assert structure(encode_payload(value), type(value)) == value
 
@@ -325,9 +330,9 @@ def test_an_invalid_union_member_is_not_decoded_as_another():
 
 
 def test_sqlmodel_rows_round_trip():
-    """A SQLModel row can be encoded as a payload and decoded with the same values, even if its
-    session must first reload it. If the row needs reloading and its session is closed, encoding
-    raises `CodecError`.
+    """A SQLModel row is encoded as a payload after a commit has made its loaded attributes stale.
+    While its session is open, the row is reloaded and decodes to the same values. Once the session
+    is closed, encoding a stale row raises `CodecError`.
     """
     fields = {"id": ID, "total": PRICE, "due": DAY}
     engine = sqlmodel.create_engine("sqlite://")
@@ -346,9 +351,9 @@ def test_sqlmodel_rows_round_trip():
 
 
 def test_attrs_converters_get_a_value_they_accept():
-    """A payload is decoded into an attrs class whose fields have converters. Decoding works both
-    for a converter that needs the raw JSON value, such as `UUID`, and for one that needs the
-    field's declared type, such as `abs` on a `Decimal`.
+    """A payload is decoded into an attrs class whose fields have converters. The converter `UUID`
+    accepts only the raw JSON string, whereas `abs` needs its string turned into the field's type,
+    `Decimal`, first. Each converter gets the form that it accepts.
     """
 
     @attrs.define

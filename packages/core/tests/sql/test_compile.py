@@ -27,8 +27,9 @@ def gives_rows(compiler, statement):
     "change", [insert(table).values(v=1), update(table).values(v=1), delete(table)]
 )
 def test_a_write_returns_rows_only_with_returning(dialect, change):
-    """A compiled INSERT, UPDATE or DELETE is marked as returning rows only if it has RETURNING.
-    This holds even if the same statement was compiled without RETURNING before.
+    """The SQL compiler tells the driver whether to fetch rows after a statement. For an INSERT,
+    UPDATE or DELETE, rows are fetched only if it has RETURNING, even when one compiler sees the
+    same statement both with and without RETURNING.
     """
     compiler = Compiler(dialect)
     assert not gives_rows(compiler, change)
@@ -38,5 +39,7 @@ def test_a_write_returns_rows_only_with_returning(dialect, change):
 
 
 def test_a_select_returns_rows():
-    """A compiled SELECT is marked as returning rows."""
+    """The SQL compiler tells the driver whether to fetch rows after a statement. For a SELECT, it
+    tells the driver to fetch them.
+    """
     assert gives_rows(Compiler(sqlite.dialect()), select(table.c.id))

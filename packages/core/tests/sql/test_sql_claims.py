@@ -73,8 +73,8 @@ def test_a_claim_takes_from_its_queue_only(db, put, take):
 
 
 def test_a_delayed_job_is_claimable_from_its_run_time(db, put, take):
-    """A delayed job cannot be claimed a second before its run time. From then on it is claimed in
-    priority order.
+    """A job with a delay of 10 seconds cannot be claimed after 9 seconds. After 10 seconds it can,
+    and is claimed ahead of a ready job that has a lower priority.
     """
     delayed = put(delay=10, priority=1)
     plain = put()
@@ -86,8 +86,8 @@ def test_a_delayed_job_is_claimable_from_its_run_time(db, put, take):
 
 
 def test_a_claim_expires_after_its_last_second(db, put, take):
-    """In the second of a claim's expiry no other worker can claim the job. One second later another
-    can, as attempt 2.
+    """A worker's claim on a job expires at second T. At T, a second worker still cannot claim the
+    job. At T+1 it can, and that counts as attempt 2.
     """
     put()
     take(worker="first")
@@ -113,8 +113,9 @@ def test_a_job_whose_claim_expired_keeps_its_place_in_the_order(db, put, take):
 
 
 def test_an_expired_claim_without_attempts_left_is_dead_lettered(db, put, take):
-    """A worker's claim expires during a job's last attempt. The next claim on the queue marks that
-    job as dead, even though it asks for one job and finds another of higher priority.
+    """A worker's claim expires during a job's last attempt. The next request to claim from the
+    queue marks that job as dead. This happens even though the request asks for only one job, and
+    gets a different one with a higher priority.
     """
     exhausted = put(max_attempts=1, priority=-1)
     take()
@@ -132,8 +133,9 @@ def test_an_expired_claim_without_attempts_left_is_dead_lettered(db, put, take):
 
 
 def test_expired_jobs_are_never_claimed(db, put, take):
-    """A claim marks jobs past their expiry time as expired and skips them, whether they were ready,
-    delayed or had an expired claim.
+    """Three jobs are past their `expires` time: one was ready, one was delayed, and one was running
+    until its claim expired. A request to claim jobs returns none of them, and marks all three as
+    expired.
     """
     put(expires=10)
     put(delay=5, expires=10)
@@ -147,7 +149,7 @@ def test_expired_jobs_are_never_claimed(db, put, take):
 
 
 def test_a_job_expires_in_the_second_of_its_expiry(db, put, take):
-    """A job cannot be claimed in the second of its `expires_at`, but can one second before."""
+    """A job's `expires_at` is second T. The job can be claimed at T-1, but not at T."""
     put(expires=10)
     db.now = 1_010
     assert [] == take()
@@ -155,9 +157,10 @@ def test_a_job_expires_in_the_second_of_its_expiry(db, put, take):
     assert 1 == len(take())
 
 
-def test_an_exhausted_expired_job_waits_for_the_sweep(db, put, take):
-    """A job has used its last attempt and is also past its `expires` time. A claim on its queue
-    does not return it, and marks it as expired instead of dead.
+def test_an_expired_job_without_attempts_left_is_marked_expired_not_dead(db, put, take):
+    """A worker's claim expires during a job's last attempt, and the job is also past its `expires`
+    time. The next request to claim jobs does not return that job, and marks it as expired instead
+    of dead.
     """
     put(max_attempts=1, expires=10)
     take()
@@ -167,8 +170,8 @@ def test_an_exhausted_expired_job_waits_for_the_sweep(db, put, take):
 
 
 def test_a_pending_job_without_attempts_left_is_dead_lettered_by_a_claim(db, put, take):
-    """Pending jobs that have no attempts left are loaded from a dump. The next claim marks them as
-    dead, and returns other jobs instead.
+    """Two jobs are imported as pending although they have used all their attempts. The next request
+    to claim jobs marks both as dead, and returns two other jobs instead.
     """
     put(b"1", b"2", max_attempts=1)
     take()
@@ -187,8 +190,9 @@ def test_a_pending_job_without_attempts_left_is_dead_lettered_by_a_claim(db, put
 
 
 def test_priority_order_holds_when_more_jobs_come_due_than_fit_a_chunk(db, put, take, small_chunks):
-    """A claim makes due jobs ready in chunks, here of three rows. When ten delayed jobs come due at
-    once, they are still claimed in priority order.
+    """Before claiming, delayed jobs that have come due are marked as ready in chunks, here of three
+    rows. When ten jobs come due at once, they are still claimed in priority order across all
+    chunks.
     """
     for priority in (1, 5, 2, 9, 3, 7, 4, 8, 6, 0):
         put(delay=10 - priority, priority=priority)
@@ -212,8 +216,9 @@ def test_priority_order_holds_when_more_claims_expire_than_fit_a_chunk(db, put, 
 
 
 def test_a_claim_finds_work_behind_any_number_of_expired_jobs(db, put, take, small_chunks):
-    """Twenty expired jobs have a higher priority than two valid jobs. A single claim returns both
-    valid jobs, although it clears expired jobs only three rows at a time.
+    """Twenty jobs that are past their `expires` time have a higher priority than two jobs that can
+    still run. Claiming sets expired jobs aside in chunks, here of three rows. A single request to
+    claim jobs still returns both runnable jobs.
     """
     put(*[b"1"] * 10, priority=9, expires=1)
     put(*[b"1"] * 10, priority=9, delay=1, expires=2)
@@ -247,8 +252,9 @@ def test_a_batch_larger_than_a_chunk_is_filled(db, put, take, small_chunks):
 
 
 def test_delayed_jobs_add_no_statements_to_a_claim(db, put, take):
-    """With 50 delayed jobs that are not yet due, claiming a ready job takes just three statements:
-    probe, select and update.
+    """A queue has one ready job and 50 delayed jobs that are not yet due. Claiming the ready job
+    takes only three SQL statements: one checks whether any job has come due or expired, one selects
+    the job, and one marks it as claimed.
     """
     put(*[b"1"] * 50, delay=500, priority=9)
     put()
@@ -295,8 +301,8 @@ def test_an_expired_claim_cannot_ack_a_reclaimed_job(db, put, take):
 def test_a_row_with_a_non_integer_column_does_not_block_the_queue(
     db, put, take, column, stored, read
 ):
-    """When outside SQL has stored text, a blob or a float in a job's integer column, a claim still
-    succeeds and returns the other job.
+    """A queue has two jobs, and a manual UPDATE puts text, a blob or a float into an integer column
+    of the first. Claiming from the queue does not fail, and still returns the second job.
     """
     odd, good = put(b"1", b"2")
     db.rows(f"UPDATE __alkstore_jobs SET {column} = {stored} WHERE id = {odd} RETURNING id")

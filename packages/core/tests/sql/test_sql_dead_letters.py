@@ -45,7 +45,9 @@ def test_bury_moves_a_claimed_job_to_the_dead_jobs(db, kill):
 
 
 def test_bury_requires_a_live_claim(db, put, take):
-    """`bury` does nothing if the claim has the wrong attempt or queue, or has expired."""
+    """`bury` marks a claimed job as dead. It returns false and marks nothing if it is given the
+    wrong attempt number or queue name, or if the claim has expired.
+    """
     put()
     (job,) = take()
     assert not db(dead_letters.bury, "q", Claim(job.id, 2), "boom")
@@ -56,8 +58,8 @@ def test_bury_requires_a_live_claim(db, put, take):
 
 
 def test_sweep_moves_every_expired_job_in_any_state(db, put, take):
-    """`sweep` dead-letters a queue's jobs that are past their expiry, whether ready, delayed or
-    claimed, and leaves the rest.
+    """`sweep` marks a queue's jobs as dead once they are past their `expires` time, whether they
+    were ready, delayed or claimed. Jobs that have not expired stay in the queue.
     """
     put(expires=100)
     take()
@@ -87,8 +89,9 @@ def test_sweep_respects_its_limit(db, put):
 
 
 def test_dead_jobs_are_deleted_after_their_retention(db, kill):
-    """`purge_retired` deletes a dead job only once it is older than its retention, and never if it
-    has none.
+    """A job's `dead_letter_retention_s` says how long to keep it after it dies. `purge_retired`
+    deletes a dead job only after that time has passed. It never deletes a job that has no such
+    setting.
     """
     kill(dead_letter_retention_s=60)
     kill(dead_letter_retention_s=0)
@@ -107,8 +110,8 @@ def test_dead_jobs_are_deleted_after_their_retention(db, kill):
 
 
 def test_purge_dead_deletes_by_time_of_death_up_to_a_limit(db, kill):
-    """`purge_dead` deletes at most `limit` of a queue's jobs that died before the given time, or at
-    any time if none is given.
+    """`purge_dead` deletes a queue's jobs that died before a given time, and at most `limit` of
+    them per call. Given no time, it deletes the queue's dead jobs regardless of when they died.
     """
     for now in (1_000, 1_010, 1_020, 1_030):
         db.now = now
@@ -131,8 +134,9 @@ def test_list_dead_pages_by_id(db, kill):
 
 
 def test_redrive_makes_a_fresh_job(db, kill, take):
-    """`redrive` replaces a dead job with a new one that keeps its payload, headers and options, and
-    resets its attempts, times and expiry.
+    """`redrive` replaces a dead job with a new pending job that has the same payload, headers,
+    priority and retry settings. The new job is due now, has used no attempts, and has no expiry
+    time.
     """
     job_id = kill(
         priority=4,
@@ -174,7 +178,9 @@ def test_redrive_makes_a_fresh_job(db, kill, take):
 
 
 def test_redrive_needs_a_dead_job_of_the_queue(db, kill, put):
-    """`redrive` returns `None` for a live job, an unknown id or another queue's dead job."""
+    """`redrive` gives a dead job new attempts. It returns `None` instead if the id is unknown, if
+    the job is not dead, or if the job belongs to a different queue from the one named.
+    """
     job_id = kill()
     (alive,) = put()
     assert None is db(dead_letters.redrive, "other", job_id)

@@ -41,8 +41,9 @@ def test_continuous_writing_pauses_regularly():
     ("gap", "pausing"), [(0.9, True), (1.1, False)], ids=["a little less", "a little more"]
 )
 def test_a_writer_with_enough_idle_time_does_not_pause(gap, pausing):
-    """`LockFairness` makes a busy writer pause if it leaves the write lock free for slightly less
-    than the fraction `FREE_SHARE` of the time, but not if it leaves it free for slightly more.
+    """`LockFairness` makes a busy writer pause so that other processes can take the database's
+    write lock. A writer that leaves the lock free for just over a quarter of the time
+    (`FREE_SHARE`) never has to pause. At just under a quarter, it does.
     """
     cycle = 0.002
     free = FREE_SHARE * gap * cycle
@@ -50,16 +51,17 @@ def test_a_writer_with_enough_idle_time_does_not_pause(gap, pausing):
 
 
 def test_a_long_gap_resets_the_time_held():
-    """A writer repeatedly holds the write lock for just under `MAX_HOLD_SECONDS`, and then leaves
-    it free for 4 ms. `LockFairness` never makes it pause.
+    """`LockFairness` makes a writer pause after it has held the database's write lock for 50 ms
+    almost without a break. A writer that repeatedly holds the lock for 45 ms, with gaps of 4 ms,
+    never has to pause, because each gap restarts the count.
     """
     assert [] == pauses(MAX_HOLD_SECONDS * 0.9, 0.004, 50)
 
 
 def test_waiting_for_the_lock_resets_the_time_held():
-    """A writer holds the write lock twice for 40 ms, with a wait of 10 ms in between.
-    `LockFairness` does not add the two up, so its limit of 50 ms is not reached and no pause is
-    due.
+    """`LockFairness` makes a writer pause after it has held the database's write lock for 50 ms
+    almost without a break. A writer holds the lock for 40 ms, waits 10 ms to get it back, and holds
+    it for another 40 ms. It does not have to pause.
     """
     fairness = LockFairness()
     fairness.acquired(10.0)
@@ -70,8 +72,9 @@ def test_waiting_for_the_lock_resets_the_time_held():
 
 
 def test_writers_that_share_an_instance_pause_together():
-    """When a `LockFairness` has started a 3 ms pause, a writer that asks partway through is told to
-    wait only for the rest of it. All writers therefore resume at the same time.
+    """A writer has held the database's write lock for so long that `LockFairness` starts a 3 ms
+    pause. A writer that asks the same `LockFairness` 2 ms later is told to wait only 1 ms, so both
+    resume together.
     """
     fairness = LockFairness()
     fairness.acquired(10.0)
@@ -84,9 +87,9 @@ def test_writers_that_share_an_instance_pause_together():
 
 @pytest.mark.parametrize(("waits", "pause"), [([0.01] * 50, 0.15), ([0.01] * 9, 0), ([2], 0)])
 def test_competing_writers_pause_at_the_end_of_the_period(waits, pause):
-    """`SharedPause` divides time into fixed periods. A writer that often waited for the write lock
-    in a period pauses at the end of that period only. A few waits, or one long wait, cause no
-    pause.
+    """`SharedPause` makes writers that compete for the database's write lock all pause at the end
+    of a fixed period of clock time. A writer that had 50 short waits for the lock in one period
+    pauses at the end of that period only. Nine short waits, or a single long one, cause no pause.
     """
     shared = SharedPause()
     shared.pause(24.1)

@@ -94,8 +94,8 @@ def test_the_schema_matches_its_golden_file():
 
 @pytest.mark.parametrize("noun", NOUNS)
 def test_no_statement_binds_a_constant(noun):
-    """No statement in `sql.ops` has a bind parameter with a built-in value. The drivers pass only a
-    call's arguments and the current time, so they would not send such a value.
+    """No SQL statement in `sql.ops` holds a constant as a bind parameter. The drivers bind only the
+    arguments of a call and the current time, so such a constant would never reach the database.
     """
     dialect = sqlite.dialect()
     for name, statement in statements(noun).items():
@@ -105,5 +105,7 @@ def test_no_statement_binds_a_constant(noun):
 
 
 def test_no_golden_file_is_left_over():
-    """Every golden file belongs to a listed `sql.ops` module or to the schema."""
+    """Golden files hold the expected SQL for the schema and for each tested module of `sql.ops`.
+    Their folder contains exactly those files, and none left over from a removed module.
+    """
     assert {*NOUNS, "tables"} == {path.stem for path in GOLDEN.iterdir()}

@@ -11,9 +11,9 @@ FOREVER = 2**63 - 1
 
 @pytest.mark.parametrize("claimed_before", [False, True], ids=["before a claim", "after one"])
 def test_stats_count_each_job_in_exactly_one_state(db, put, take, claimed_before):
-    """Given ready, delayed, running, expired and dead jobs, `stats` counts each job in exactly one
-    state. This holds both before and after a claim updates the stored states of due and expired
-    jobs.
+    """A queue has jobs in every state, and `stats` counts each job under exactly one. Claiming
+    updates the stored state of jobs that have come due or expired, and the counts are correct
+    whether or not that has happened yet.
     """
     put(visibility_timeout_s=5_000, priority=9)
     put(visibility_timeout_s=5_000, priority=9, expires=10)
@@ -46,8 +46,10 @@ def test_stats_count_each_job_in_exactly_one_state(db, put, take, claimed_before
     assert expected == db(inspection.stats, "q")
 
 
-def test_stats_of_an_empty_queue(db):
-    """For an empty queue, `stats` returns zero counts and `None` as the oldest ready age."""
+def test_stats_of_an_empty_queue_are_zero(db):
+    """For an empty queue, `stats` counts zero jobs in every state, and gives `None` as the age of
+    the oldest ready job.
+    """
     expected = QueueStats(
         ready=0, delayed=0, processing=0, lapsed=0, expired=0, dead=0, oldest_ready_age_s=None
     )
@@ -55,8 +57,9 @@ def test_stats_of_an_empty_queue(db):
 
 
 def test_a_delayed_job_ages_from_its_run_time(db, put):
-    """`stats` measures the age of a delayed job from the time it came due, even before any claim
-    has run.
+    """A job is enqueued with a delay of 10 seconds, and no worker tries to claim it. After 30
+    seconds, `stats` gives 20 seconds as the age of the oldest ready job, counting from when the job
+    came due.
     """
     put(delay=10)
     db.now = 1_009
@@ -66,8 +69,8 @@ def test_a_delayed_job_ages_from_its_run_time(db, put):
 
 
 def test_list_jobs_pages_by_id_and_state(db, put, take):
-    """`list_jobs` returns a page of a queue's live jobs in id order, optionally
-    filtered by state.
+    """`list_jobs` returns a queue's pending and running jobs in id order. It can filter them by
+    state, and returns at most `limit` jobs with ids above a given id.
     """
     put(priority=1)
     put(delay=50)
@@ -113,7 +116,9 @@ def test_next_due_is_the_earliest_run_time_or_claim_expiry(db, put, take):
 
 
 def test_next_due_ignores_expired_jobs(db, put, take):
-    """`next_due` ignores delayed and claimed jobs that are past their expiry time."""
+    """`next_due` returns the seconds until a queue will next have a job to claim. It ignores
+    delayed and running jobs that are past their `expires` time, since those can never be claimed.
+    """
     put(delay=50, expires=10)
     put(delay=60)
     put(expires=10, visibility_timeout_s=20)
@@ -135,8 +140,8 @@ def test_next_due_does_not_overflow(db, put, take):
 
 
 def test_names_lists_queues_and_streams_that_have_rows(db, put, take):
-    """`names` lists the queues that have live or dead jobs, and the streams that have events or
-    saved offsets.
+    """Asked for queues, `names` lists every queue that has a job in any state, including dead.
+    Asked for streams, it lists every stream that has an event or a consumer's saved offset.
     """
     put(queue="ready")
     put(queue="ready")

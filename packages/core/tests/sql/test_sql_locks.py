@@ -6,16 +6,17 @@ from alkstore_core.sql.ops import locks
 FOREVER = 2**63 - 1
 
 
-def test_one_owner_at_a_time(db):
-    """While one owner holds a lock, `acquire` returns `None` to a second owner. The second owner
-    can take a different lock, and gets a higher fencing token than the first owner did.
+def test_a_lock_has_one_holder_at_a_time(db):
+    """While one caller holds a lock, `acquire` on that lock returns `None` to a second caller. The
+    second caller can take a different lock, and gets a higher fencing token than the first caller
+    did.
     """
     token = db(locks.acquire, "l", "a", 60)
     assert None is db(locks.acquire, "l", "b", 60)
     assert db(locks.acquire, "m", "b", 60) > token
 
 
-def test_the_owner_gets_its_token_again_without_refresh(db):
+def test_acquiring_a_held_lock_again_keeps_its_token_and_expiry(db):
     """When the holder of a lock calls `acquire` on it again, the call returns the same fencing
     token, and the lock still expires at its original time.
     """
@@ -27,8 +28,8 @@ def test_the_owner_gets_its_token_again_without_refresh(db):
 
 
 def test_a_lease_lasts_through_its_last_second(db):
-    """In the second of a lease's expiry the lock is still held. One second later another owner can
-    take it.
+    """A lock's lease expires at second T. At T, the lock is still held and a second caller cannot
+    acquire it. At T+1, the second caller can.
     """
     token = db(locks.acquire, "l", "a", 60)
     db.now = 1_060
@@ -40,8 +41,9 @@ def test_a_lease_lasts_through_its_last_second(db):
 
 
 def test_tokens_only_grow(db):
-    """Each acquisition gets a higher token than all before it, even after a release, an expiry or
-    the deletion of every lock.
+    """Each time a lock is acquired, its fencing token is higher than every token issued before.
+    This holds after a release, after an expiry, and even after all rows of the locks table are
+    deleted.
     """
     tokens = [db(locks.acquire, "l", "a", 60)]
     assert db(locks.release_lock, "l", tokens[-1])
@@ -55,8 +57,8 @@ def test_tokens_only_grow(db):
 
 
 def test_an_old_token_stays_invalid_when_its_owner_locks_again(db):
-    """After a lease expires and the same owner locks again, the old token can neither renew nor
-    release the lock.
+    """A caller's lock expires, and the same caller acquires it again and gets a new fencing token.
+    The token from the first acquisition can neither renew nor release the lock.
     """
     old = db(locks.acquire, "l", "a", 60)
     db.now = 1_061
@@ -68,7 +70,9 @@ def test_an_old_token_stays_invalid_when_its_owner_locks_again(db):
 
 
 def test_renew_counts_from_now(db):
-    """`renew` sets a live lease to expire `ttl` seconds from now, and fails on an expired lease."""
+    """`renew` sets a held lock to expire `ttl` seconds from the time of the call. Once the lock has
+    expired, `renew` returns false.
+    """
     token = db(locks.acquire, "l", "a", 60)
     db.now = 1_060
     assert db(locks.renew, "l", token, 5)
@@ -80,8 +84,8 @@ def test_renew_counts_from_now(db):
 
 
 def test_release_frees_a_live_lease_only(db):
-    """`release_lock` succeeds once for a live lease, and returns `False` for a released or expired
-    one.
+    """`release_lock` returns true for a lock that is still held. It returns false if the lock was
+    already released or has expired.
     """
     token = db(locks.acquire, "l", "a", 60)
     assert db(locks.release_lock, "l", token)

@@ -206,8 +206,9 @@ def skewed(db, put, take):
 @pytest.mark.parametrize("analyze", [False, True], ids=["no statistics", "analyzed"])
 @pytest.mark.parametrize("fill", [one_queue, skewed])
 def test_frequent_statements_use_their_indexes(db, put, take, fill, analyze):
-    """With large uniform or skewed tables, analyzed or not, SQLite's plan for each frequent
-    statement has exactly the expected steps.
+    """SQLite's query plan for each frequently run SQL statement matches a recorded plan that uses
+    the intended indexes. This holds for tens of thousands of jobs, in one state or in many, and
+    with or without statistics from `ANALYZE`.
     """
     fill(db, put, take)
     if analyze:
@@ -218,8 +219,9 @@ def test_frequent_statements_use_their_indexes(db, put, take, fill, analyze):
 
 
 def test_stale_statistics_do_not_change_the_plans(db, put, take):
-    """The query plans stay as expected when `ANALYZE` ran while all jobs were ready and all have
-    since been claimed.
+    """SQLite's `ANALYZE` runs while 50,000 jobs are ready. All of them are then claimed, so its
+    statistics are out of date. The query plan of each frequently run SQL statement still matches
+    the recorded plan that uses the intended indexes.
     """
     one_queue(db, put, take)
     db.connection.exec_driver_sql("ANALYZE")

@@ -62,8 +62,9 @@ def test_a_new_job_is_pending_with_its_fields(db, put):
 def test_run_time_and_expiry_are_computed_and_clamped(
     db, put, payloads, options, run_at, expires_at, stored
 ):
-    """Inserting computes `run_at`, `expires_at` and the ready or delayed state from the options,
-    and clamps the times to 64 bits.
+    """A job is inserted with a `delay`, `run_at` or `expires` option. Its run time and expiry are
+    stored as absolute times, capped at 2**63-1. It is stored as delayed if its run time is in the
+    future, and otherwise as ready.
     """
     put(*payloads, **options)
     expected = (run_at, "integer", expires_at, stored)
@@ -74,8 +75,8 @@ def test_run_time_and_expiry_are_computed_and_clamped(
 
 
 def test_ids_come_in_input_order_and_are_never_given_twice(db, put):
-    """The ids of a batch match its payloads in order, and no id is reused after the jobs table is
-    emptied.
+    """Inserting a batch of jobs returns their ids in the same order as their payloads. After every
+    row of the jobs table is deleted, new jobs still get higher ids than the deleted ones had.
     """
     payloads = [b"%d" % number for number in range(1_000)]
     ids = put(*payloads)
@@ -111,8 +112,9 @@ def test_the_exact_bytes_come_back(db, put, payload):
 
 @pytest.mark.parametrize("others", [0, 2], ids=["one", "many"])
 def test_ack_requires_a_live_claim(db, put, take, others):
-    """`ack` succeeds once, and only with the right queue and attempt, up to and including the last
-    second of the claim.
+    """`ack` completes a claimed job by deleting it. It works up to and including the second in
+    which the claim expires, but not later. It does nothing if given the wrong queue or attempt
+    number, or if the job was already acked.
     """
     put(*[b"1"] * (1 + others))
     claims = [claim_of(job) for job in take()]
@@ -127,8 +129,9 @@ def test_ack_requires_a_live_claim(db, put, take, others):
 
 
 def test_ack_counts_each_job_once(db, put, take):
-    """A batch `ack` ignores duplicate claims, unknown ids and wrong attempts, and returns how many
-    jobs it deleted.
+    """One `ack` call is given two valid claims, a duplicate of one of them, an unknown job id, and
+    a claim with the wrong attempt number. It deletes only the two validly claimed jobs, and returns
+    2.
     """
     put(b"1", b"2", b"3")
     first, second, third = [claim_of(job) for job in take()]
@@ -159,8 +162,8 @@ def test_40000_claims_can_be_acked_in_one_call(db, put, take):
 
 
 def test_ack_ids_requires_a_live_claim_of_that_worker(db, put, take):
-    """`ack_ids` deletes only the jobs of that queue on which the given worker holds an unexpired
-    claim.
+    """`ack_ids` is given a queue, a list of job ids and a worker id. It deletes a listed job only
+    if the job is in that queue and that worker holds an unexpired claim on it.
     """
     put(b"1", b"2", b"3")
     (mine,) = take(1, "me")
@@ -176,8 +179,8 @@ def test_ack_ids_requires_a_live_claim_of_that_worker(db, put, take):
 
 @pytest.mark.parametrize("others", [0, 2], ids=["one", "many"])
 def test_extend_counts_from_now(db, put, take, others):
-    """`extend` sets live claims to expire the given seconds from now, and leaves expired claims
-    unchanged.
+    """`extend` sets a claim on a job to expire a given number of seconds after the call. A claim
+    that has already expired is left unchanged.
     """
     ids = put(*[b"1"] * (1 + others))
     claims = [claim_of(job) for job in take()]
@@ -193,8 +196,9 @@ def test_extend_counts_from_now(db, put, take, others):
 
 
 def test_requeue_makes_a_job_pending_after_a_delay(db, put, take):
-    """`requeue` clears the claim, stores the error and delays the job, and keeps its attempt count
-    and expiry.
+    """`requeue` is called on a claimed job with an error text and a delay of 30 seconds. The job
+    becomes pending with that error, and can be claimed again after 30 seconds. Its attempt count
+    and its `expires` time are unchanged.
     """
     put(expires=9_000)
     (job,) = take()
@@ -228,7 +232,9 @@ def test_requeue_without_delay_is_claimable_at_once(db, put, take, delay):
 
 
 def test_requeue_requires_a_live_claim(db, put, take):
-    """`requeue` leaves the job unchanged if the claim has the wrong attempt or has expired."""
+    """`requeue` puts a claimed job back for a retry. It returns false and leaves the job unchanged
+    if it is given the wrong attempt number, or if the claim has expired.
+    """
     put()
     (job,) = take()
     assert not db(queues.requeue, "q", Claim(job.id, 2), 0, "boom")
@@ -238,8 +244,8 @@ def test_requeue_requires_a_live_claim(db, put, take):
 
 
 def test_release_undoes_the_claim(db, put, take):
-    """`release` makes a job pending, clears its claim and refunds the attempt, and keeps the error
-    of an earlier attempt.
+    """A job fails once and is claimed for a second attempt. `release` then makes it pending and
+    unclaimed, and sets its attempt count back to 1. The error from the first attempt is kept.
     """
     put(b"1", b"2")
     jobs = take()
@@ -258,8 +264,8 @@ def test_release_undoes_the_claim(db, put, take):
 
 
 def test_release_requires_a_live_claim(db, put, take):
-    """`release` does nothing for an expired claim or the wrong queue, and succeeds in the claim's
-    last second.
+    """`release` gives a claimed job back to its queue. It works in the last second of the claim,
+    but does nothing after the claim has expired or when given the wrong queue.
     """
     put()
     (job,) = take()
@@ -271,8 +277,9 @@ def test_release_requires_a_live_claim(db, put, take):
 
 
 def test_release_unseen_releases_an_expired_claim_unless_the_job_was_reclaimed(db, put, take):
-    """`release_unseen` gives back jobs whose claims never reached a worker. It releases a job even
-    if the claim has expired, but not if the job has since been claimed again.
+    """`release_unseen` gives back jobs that were claimed for a caller who never received them,
+    because the caller was cancelled. It releases such a job even if the claim has expired, but not
+    if the job has since been claimed again.
     """
     put(b"1", b"2")
     first, second = take()
@@ -295,9 +302,10 @@ def test_release_before_the_ready_time_waits_for_it(db, put, take):
     assert [("delayed", 0)] == db.rows("SELECT state, attempts FROM __alkstore_jobs")
 
 
-def test_delete_and_get_see_one_queue(db, put, take):
-    """`get_job` and `delete_job` find a pending or claimed job only under the name of its own
-    queue.
+def test_get_job_and_delete_job_ignore_other_queues(db, put, take):
+    """`get_job` and `delete_job` take a queue name and a job id. With the name of a different
+    queue, they neither find nor delete the job. With the job's own queue name, they find it and
+    delete it.
     """
     first, second = put(b"1", b"2")
     take(1)
