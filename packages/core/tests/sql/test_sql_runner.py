@@ -180,8 +180,8 @@ def puts(runner, *given):
 
 
 async def test_concurrent_calls_share_a_commit(database, start):
-    """Writes submitted in the same event loop iteration run in order in one transaction, and each
-    caller gets its own result.
+    """Three inserts are submitted to a SQL `Runner` in the same event loop iteration. It runs them
+    in order in one transaction, and each caller gets the result of its own insert.
     """
     runner = await start()
 
@@ -203,9 +203,9 @@ async def test_calls_return_after_the_commit_only(database, start):
     assert [10, 20] == await outcomes(*futures)
 
 
-async def test_a_failing_call_does_not_fail_the_rest_of_its_group(database, start):
-    """Three calls share a transaction, and one of them fails. The runner rolls back and reruns each
-    call in its own transaction, so the other two succeed.
+async def test_a_failing_call_does_not_fail_the_others_in_its_transaction(database, start):
+    """A `Runner` runs three calls in one transaction, and one of them fails. It rolls back and
+    reruns each call in a separate transaction, so the other two succeed.
     """
     runner = await start()
     database.faults["INSERT 2"] = [ValueError("no"), ValueError("no")]
@@ -225,8 +225,8 @@ async def test_a_failing_call_does_not_fail_the_rest_of_its_group(database, star
 
 
 async def test_system_exit_in_a_statement_leaves_no_open_transaction(database, start):
-    """When a statement raises `SystemExit`, its caller gets a `DatabaseError` and the next write
-    succeeds.
+    """A SQL statement raises `SystemExit` while a `Runner` executes it. The caller gets a
+    `DatabaseError`, and the next write through that runner succeeds.
     """
     runner = await start()
     database.faults["INSERT 1"] = [SystemExit(3)]
@@ -264,8 +264,8 @@ async def test_calls_of_a_failed_merged_operation_run_one_by_one(database, start
 
 
 async def test_urgent_calls_go_first(database, start):
-    """An urgent call runs before ordinary writes that were submitted earlier and are
-    still waiting.
+    """Two ordinary writes are waiting for a busy `Runner`. A third write is then submitted with
+    `Mode.URGENT`, as a heartbeat would be. It runs before the two that came earlier.
     """
     runner = await start()
     gate = database.gate("INSERT 1")
@@ -285,8 +285,8 @@ async def test_urgent_calls_go_first(database, start):
 
 
 async def test_begin_is_retried_while_the_database_is_locked(database, start):
-    """While BEGIN fails because the database is locked, the runner retries it, and then runs each
-    call once.
+    """A `Runner` has two inserts to run, and its BEGIN fails twice because the database is locked.
+    It retries BEGIN until that succeeds, and then runs each insert once.
     """
     runner = await start()
     database.faults["BEGIN"] = [BusyError(), BusyError()]
@@ -296,8 +296,9 @@ async def test_begin_is_retried_while_the_database_is_locked(database, start):
 
 
 async def test_a_database_locked_beyond_busy_timeout_raises(database, start):
-    """A call that waits for the lock longer than `busy_timeout` raises `DatabaseError` and writes
-    nothing. Later calls succeed.
+    """A write is submitted to a `Runner`, and the database stays locked for longer than
+    `busy_timeout`. The write raises `DatabaseError` and stores nothing. Once the database is
+    unlocked, a new write succeeds.
     """
     runner = await start(busy_timeout=0.01)
     database.faults["BEGIN"] = [BusyError("held") for _ in range(100_000)]
@@ -312,8 +313,9 @@ async def test_a_database_locked_beyond_busy_timeout_raises(database, start):
 
 
 async def test_each_call_has_its_own_busy_timeout(database, start):
-    """Two calls with different busy timeouts wait for a locked database. The call whose timeout
-    runs out raises `DatabaseError`, and the other keeps waiting and succeeds.
+    """Two writes wait in one `Runner` while the database is locked. One was submitted with a
+    `busy_timeout` of 0, and raises `DatabaseError`. The other was submitted with 30 seconds, so it
+    keeps waiting and succeeds.
     """
     runner = await start()
     gate = database.gate("INSERT 1")
@@ -335,8 +337,8 @@ async def test_each_call_has_its_own_busy_timeout(database, start):
 
 
 async def test_a_call_cancelled_while_it_waits_for_the_lock_never_runs(database, start):
-    """A call that is cancelled before its transaction has begun writes nothing, and the rest of its
-    group commits.
+    """Two inserts wait in a `Runner` because the database is locked, and one of them is cancelled.
+    Once the database is unlocked, the other insert commits. The cancelled one never runs.
     """
     runner = await start()
     database.faults["BEGIN"] = [BusyError()]
@@ -366,9 +368,9 @@ async def test_a_call_that_has_begun_runs_to_its_end(database, start):
 
 
 async def test_a_failed_commit_fails_every_call_and_is_not_retried(database, start):
-    """When the COMMIT of a transaction that three calls share fails, each call raises a
-    `DatabaseError` that says its outcome is unknown. Nothing is retried, and the next call uses a
-    new connection.
+    """A `Runner` runs three inserts in one transaction, and the COMMIT fails. Each caller gets a
+    `DatabaseError` that says the outcome is unknown, and no insert is retried. The runner uses a
+    new connection for its next write.
     """
     runner = await start()
     database.faults["COMMIT"] = [OSError("disk I/O error")]
@@ -384,8 +386,8 @@ async def test_a_failed_commit_fails_every_call_and_is_not_retried(database, sta
 
 
 async def test_a_broken_connection_is_replaced(database, start):
-    """When a statement fails with a connection error, the runner closes the connection and reruns
-    the calls on a new one.
+    """A `Runner` runs two inserts in one transaction, and the second fails with a connection error.
+    The runner replaces its connection and reruns both inserts, which succeed.
     """
     runner = await start()
     database.faults["INSERT 2"] = [BrokenError("gone")]
@@ -395,8 +397,8 @@ async def test_a_broken_connection_is_replaced(database, start):
 
 
 async def test_a_connection_whose_rollback_fails_is_replaced(database, start):
-    """When ROLLBACK fails, the runner closes the connection and uses a new one for the
-    next call.
+    """An insert fails in a `Runner`, and so does the ROLLBACK that follows. The runner closes its
+    connection, and the next insert succeeds on a new one.
     """
     runner = await start()
     database.faults["INSERT 1"] = [ValueError("no")]
@@ -411,8 +413,8 @@ async def test_a_connection_whose_rollback_fails_is_replaced(database, start):
 
 
 async def test_calls_fail_while_reconnecting_fails(database, start, monkeypatch):
-    """While the runner cannot replace a broken connection, calls raise `DatabaseError`. They
-    succeed once it can connect again.
+    """A `Runner`'s connection breaks, and opening a new one fails. A write then raises
+    `DatabaseError`. Once connecting works again, the next write succeeds.
     """
     runner = await start()
     database.faults["COMMIT"] = [BrokenError("gone")]
@@ -431,8 +433,9 @@ async def test_calls_fail_while_reconnecting_fails(database, start, monkeypatch)
 
 
 async def test_a_failed_database_check_runs_no_statement(database, start):
-    """If the `check` function given to a `Runner` raises before a transaction, no SQL runs. Each
-    waiting call gets that error, with "Nothing was written" added.
+    """Before a transaction, a `Runner` calls its `check` function, which raises if the database
+    file was replaced. When `check` raises, no SQL runs. Each waiting caller gets the error's
+    message, followed by "Nothing was written".
     """
 
     def check():
@@ -446,8 +449,9 @@ async def test_a_failed_database_check_runs_no_statement(database, start):
 
 
 async def test_a_transaction_that_exceeds_its_time_limit_is_split(database, start, monkeypatch):
-    """When a transaction that several calls share has run longer than `GROUP_SECONDS`, the runner
-    commits it, and runs the remaining calls in a new transaction.
+    """A `Runner` starts to run two inserts in one transaction. After the first, the transaction has
+    exceeded its time limit, `GROUP_SECONDS`. The runner commits it, and runs the second insert in a
+    new transaction.
     """
     monkeypatch.setattr(runner_module, "GROUP_SECONDS", -1)
     runner = await start()
@@ -471,8 +475,8 @@ def time_by_statements(database, monkeypatch):
 async def test_continuous_writing_pauses_only_if_the_runner_yields_the_lock(
     database, start, monkeypatch, gives_way, pauses
 ):
-    """During continuous writes, a runner with `gives_way=True` pauses for 3 ms so that others can
-    take the lock. Without it, it never pauses.
+    """A `Runner` is given 40 writes in a row. With `gives_way=True`, it takes pauses of 3 ms so
+    that other processes can get the database's write lock. With `gives_way=False`, it never pauses.
     """
     slept = time_by_statements(database, monkeypatch)
     runner = await start(gives_way=gives_way)
@@ -483,9 +487,9 @@ async def test_continuous_writing_pauses_only_if_the_runner_yields_the_lock(
 
 
 async def test_the_lock_is_yielded_while_calls_are_rerun_one_by_one(database, start, monkeypatch):
-    """After a shared transaction fails, a runner reruns its 60 calls one by one. With
-    `gives_way=True`, it pauses regularly during those reruns so that other writers can take the
-    lock.
+    """A `Runner` has 60 inserts to run in one transaction. One fails, so it reruns them one by one.
+    With `gives_way=True`, it pauses regularly during those reruns so that other processes can get
+    the database's write lock.
     """
     slept = time_by_statements(database, monkeypatch)
     runner = await start(gives_way=True)
@@ -496,8 +500,8 @@ async def test_the_lock_is_yielded_while_calls_are_rerun_one_by_one(database, st
 
 
 async def test_calls_that_run_one_by_one_are_answered_one_by_one(database, start):
-    """After a shared transaction fails, the runner reruns its calls one by one. Each caller gets
-    its result as soon as its own call ends, without waiting for the later calls.
+    """A `Runner` has three inserts to run in one transaction. One fails, so it reruns them one by
+    one. The first two callers get their outcomes while the third insert is still running.
     """
     runner = await start()
     database.faults["INSERT 2"] = [ValueError("no"), ValueError("no")]
@@ -538,8 +542,8 @@ async def test_close_finishes_the_calls_already_submitted(database, start):
 
 
 async def test_a_thread_that_does_not_start_is_an_error(make, monkeypatch):
-    """If the runner's thread cannot be started, `start` raises, `close` returns, and a second
-    `start` can succeed.
+    """`Runner.start` raises `DatabaseError` if Python cannot start a thread for the runner. After
+    that failure, the runner can still be closed without hanging, and can be started again.
     """
     runner = make()
     with monkeypatch.context() as patch:

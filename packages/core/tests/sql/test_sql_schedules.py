@@ -46,9 +46,10 @@ def test_a_new_schedule_fires_one_interval_from_now(db):
     assert [expected] == db(schedules.list_schedules)
 
 
-def test_an_update_with_the_same_spec_keeps_the_next_run_time(db):
-    """Storing a schedule again with the same spec replaces its queue, payload and options, but
-    keeps `next_fire_at`.
+def test_an_update_with_the_same_interval_keeps_the_next_run_time(db):
+    """A schedule is stored again under the same name, with the same interval but another queue,
+    payload and options. The new values replace the old ones, and the time of its next run does not
+    change.
     """
     db(schedules.put_schedule, entry(priority=3, max_attempts=4, expires=5))
     db.now = 1_030
@@ -65,9 +66,9 @@ def test_an_update_with_the_same_spec_keeps_the_next_run_time(db):
     assert 1 == len(db(schedules.list_schedules))
 
 
-def test_an_update_with_a_new_spec_counts_from_now(db):
-    """Storing a schedule again with a different spec sets its next run to one new interval from
-    now.
+def test_an_update_with_a_new_interval_counts_from_now(db):
+    """An existing schedule is stored again with its interval changed to 5 seconds. Its next run
+    moves to 5 seconds after that update.
     """
     db(schedules.put_schedule, entry())
     db.now = 1_030
@@ -76,15 +77,16 @@ def test_an_update_with_a_new_spec_counts_from_now(db):
 
 
 def test_the_next_run_time_is_clamped_to_64_bits(db):
-    """With an interval of 2**63-1 seconds, `next_fire_at` is stored as that integer instead of
-    overflowing.
+    """A schedule is stored with an interval of 2**63-1 seconds. Adding that to the current time
+    would overflow 64 bits, so the time of its next run is stored as 2**63-1.
     """
     assert FOREVER == db(schedules.put_schedule, entry(every=FOREVER)).next_fire_at
 
 
 def test_a_run_time_is_advanced_only_once(db):
-    """`advance` moves a schedule's next run from an expected time to a new one. A second call that
-    expects the same old time returns false, and so does a call for an unknown schedule.
+    """`advance` moves a schedule's next run to a new time, but only if the stored time is the one
+    that the caller expects. When the same call is made twice, the first returns true. The second
+    returns false and changes nothing.
     """
     db(schedules.put_schedule, entry())
     assert db(schedules.advance, "n", 1_060, 1_120)

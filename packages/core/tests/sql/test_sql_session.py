@@ -40,8 +40,9 @@ async def test_sql_session_implements_the_whole_session_interface(session):
 
 
 async def test_a_write_wakes_its_queue_stream_or_channel(session, spec, woken):
-    """After a successful write, `SqlSession` sends a wake for the queue, stream or channel that the
-    call names. A stream's wake carries its last offset, and a channel's a rising sequence number.
+    """A `SqlSession` write can name a queue, stream or channel whose listeners should be woken.
+    Each successful write sends the wakes that it names. A stream's wake includes the offset of the
+    last event written.
     """
     await session.insert_jobs("q", [b"1"], spec(), wake=(QUEUE,))
     offsets = await session.append("s", [Entry(b"1"), Entry(b"2")], wake=(STREAM,))
@@ -57,8 +58,8 @@ async def test_a_write_wakes_its_queue_stream_or_channel(session, spec, woken):
 
 
 async def test_a_write_can_wake_a_queue_and_a_channel(session, spec, woken):
-    """When `insert_jobs` is asked to wake both a queue and a notification channel, it sends both
-    wakes. The channel's wake carries a sequence number.
+    """One `SqlSession.insert_jobs` call is asked to wake the listeners of both a queue and a
+    notification channel. It sends one wake for each of the two.
     """
     await session.insert_jobs("q", [b"1"], spec(), wake=(QUEUE, CHANNEL))
     assert [(QUEUE, None), (CHANNEL, 1)] == woken
@@ -129,8 +130,8 @@ async def test_a_rolled_back_transaction_sends_no_wake(db, woken):
 
 
 async def test_a_driver_error_is_wrapped_in_database_error(db, session):
-    """When a statement fails, the session raises `DatabaseError` with the driver's error as its
-    cause.
+    """`SqlSession.get_job` is called after the jobs table has been dropped. It raises
+    `DatabaseError`, with the database driver's `OperationalError` as the cause.
     """
     db.connection.exec_driver_sql("DROP TABLE __alkstore_jobs")
     with pytest.raises(DatabaseError, match="no such table") as caught:
@@ -139,7 +140,9 @@ async def test_a_driver_error_is_wrapped_in_database_error(db, session):
 
 
 async def test_an_operation_reads_the_clock_once(db, session):
-    """Each session call reads the clock once, however many statements it runs."""
+    """A `SqlSession` is given a clock that counts how often it is read. Acquiring a lock and then
+    listing all locks reads that clock exactly twice, once for each call.
+    """
     ticks = iter(range(1_000, 2_000))
     session = SqlSession(ConnectionDriver(db.connection, lambda: next(ticks)), Woken())
     token = await session.acquire("l", "a", 10)

@@ -17,8 +17,9 @@ def look(statement, given=None):
 
 
 def test_each_notify_has_a_higher_number(db):
-    """Each `notify` gives its channel a higher sequence number than any given before. The
-    `CHANNELS_SINCE` query returns the channels that were notified after a given number, each once.
+    """Each `notify` stores a sequence number for its channel, higher than all earlier numbers.
+    Given such a number, the `CHANNELS_SINCE` query returns the channels that have been notified
+    since. A channel that was notified twice is returned only once.
     """
     first = db(signals.notify, [channel("a"), channel("b")])
     second = db(signals.notify, [channel("a")])
@@ -30,8 +31,8 @@ def test_each_notify_has_a_higher_number(db):
 
 
 def test_notify_numbers_keep_rising_after_all_channels_are_deleted(db):
-    """After every channel row is deleted, the next `notify` still gets a higher sequence number
-    than before.
+    """`notify` stores a rising sequence number in a table with one row for each channel. Even after
+    that table has been emptied, the next `notify` gets a higher number than the previous one.
     """
     before = db(signals.notify, [channel("a")])[channel("a")]
     db.connection.exec_driver_sql("DELETE FROM __alkstore_channels")
@@ -39,7 +40,9 @@ def test_notify_numbers_keep_rising_after_all_channels_are_deleted(db):
 
 
 def test_idle_channels_are_deleted(db):
-    """A `notify` deletes the rows of channels that have been idle for more than an hour."""
+    """The database keeps one row for each channel that has been notified. A `notify` on one channel
+    deletes the rows of other channels that have not been notified for more than an hour.
+    """
     for name in "abc":
         db(signals.notify, [channel(name)])
     db.now = 4_600
@@ -75,8 +78,9 @@ def test_ready_queues_returns_only_queues_with_a_ready_job(db, put, take):
 
 
 def test_an_operation_that_changed_nothing_notifies_no_channel(db):
-    """`announced` runs an operation and returns its result. It notifies the given channels if that
-    result is truthy, and not if it is `False`.
+    """`announced` takes a database operation and a list of channels, and runs the operation. If the
+    operation returns `False`, which means that it changed nothing, no channel is notified. If it
+    returns a truthy value, the channels are notified.
     """
 
     def nothing():

@@ -46,8 +46,8 @@ def test_an_event_is_read_back_unchanged(db, others):
 
 
 def test_offsets_ascend_in_input_order_and_are_never_given_twice(db, publish):
-    """A batch's offsets ascend in input order, and no offset is reused after the stream is trimmed
-    to empty.
+    """A batch of 500 events is appended to a stream, and they get ascending offsets in input order.
+    After all of them have been deleted, a new event still gets a higher offset than any of the 500.
     """
     payloads = [b"%d" % number for number in range(500)]
     given = publish(*payloads)
@@ -84,8 +84,8 @@ def test_read_from_starts_after_the_saved_offset(db, publish):
 
 
 def test_saved_offsets_never_go_back(db):
-    """Saving a lower offset changes nothing, and each pair of stream and consumer has its own
-    offset.
+    """A stream's consumer saves offset 5 and then offset 3, and its saved offset stays 5. Offsets
+    that are saved for another consumer or another stream do not affect it.
     """
     assert 0 == db(streams.get_offset, "s", "c")
     db(streams.save_offset, "s", "c", 5)
@@ -101,8 +101,8 @@ def test_saved_offsets_never_go_back(db):
 
 
 def test_a_save_that_is_not_ahead_changes_no_row(db):
-    """Saving an offset that is equal to or lower than the stored one modifies no row in the
-    database.
+    """A stream's consumer has saved offset 5. When it then saves 5 again, or 4, no row in the
+    database is modified.
     """
     db(streams.save_offset, "s", "c", 5)
     db.connection.commit()
@@ -119,8 +119,9 @@ def test_a_negative_offset_is_saved_as_zero(db):
 
 
 def test_trim_deletes_the_oldest_events_up_to_an_offset(db, publish):
-    """`trim` deletes at most `limit` of one stream's events up to and including an offset, oldest
-    first. The rest keep their offsets.
+    """`trim` deletes a stream's events up to and including a given offset. If more than `limit`
+    events qualify, it deletes only the oldest `limit` of them. Later events and other streams are
+    unaffected.
     """
     given = publish(b"1", b"2", b"3", b"4")
     publish(b"5", stream="other")

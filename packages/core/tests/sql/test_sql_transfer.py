@@ -8,8 +8,8 @@ from alkstore_core.sql.ops import dead_letters, inspection, queues, schedules, s
 
 
 def test_jobs_keep_their_fields(db, put, take):
-    """Jobs that are dumped and loaded keep every field except their ids, which are new and ascend
-    in input order.
+    """Three jobs are exported with `dump` and imported again with `load`. Each copy has the same
+    fields as its original, except for a new id. The new ids are in the same order as the old ones.
     """
     put('"😀\\u0000"'.encode(), headers='{"a":"b"}', expires=500, dead_letter_retention_s=9)
     put(delay=50)
@@ -56,8 +56,9 @@ def test_a_claimed_job_without_a_claim_expiry_is_loaded_as_pending(db, put, take
 
 
 def test_loaded_dead_jobs_get_new_unique_ids(db, put, take):
-    """A dead job that is loaded from a dump gets a new id, which later jobs do not reuse. It keeps
-    its error, time of death and retention.
+    """A dead job is exported with `dump` and imported again with `load`. The copy keeps the
+    original's error and time of death, but gets a new id. A job that is enqueued afterwards does
+    not reuse that id.
     """
     put(dead_letter_retention_s=60)
     take()
@@ -79,8 +80,9 @@ def test_loaded_dead_jobs_get_new_unique_ids(db, put, take):
 
 
 def test_events_and_saved_offsets_survive_dump_and_load(db):
-    """Loaded events keep their contents and get new ascending offsets. Consumers' saved offsets are
-    loaded unchanged.
+    """A stream's events are exported with `dump` and imported again with `load`. The copies have
+    the same contents, and new offsets. A consumer's saved offset that is exported and imported in
+    the same way keeps its value.
     """
     db(streams.append, "s", [Entry(b"1", "k", '{"a":"b"}'), Entry(b"2")])
     db(streams.save_offset, "s", "c", 1)
@@ -101,8 +103,8 @@ def test_events_and_saved_offsets_survive_dump_and_load(db):
 
 
 def test_a_loaded_schedule_keeps_its_next_run_time(db):
-    """Loading a schedule replaces the one of the same name, and restores the dumped
-    `next_fire_at`.
+    """A schedule is exported with `dump`, and its next run is then moved to a later time. Importing
+    the exported row with `load` overwrites the stored schedule, and restores the earlier run time.
     """
     stored = db(
         schedules.put_schedule,
@@ -116,16 +118,16 @@ def test_a_loaded_schedule_keeps_its_next_run_time(db):
 
 @pytest.mark.parametrize("kind", ["jobs", "dead_jobs", "events", "consumers", "schedules"])
 def test_an_empty_table_dumps_and_loads_nothing(db, kind):
-    """For each kind of row, dumping an empty database and loading an empty list both return an
-    empty list.
+    """On an empty database, `dump` returns an empty list, and so does `load` when it is given no
+    rows. This holds for jobs, dead jobs, events, consumers and schedules.
     """
     assert [] == db(transfer.dump, kind, None, 10)
     assert [] == db(transfer.load, kind, [])
 
 
 def test_dumps_come_in_pages(db, put):
-    """`dump` returns at most `limit` rows, and the next page starts after the last position of the
-    previous one.
+    """With five jobs stored, `dump` with a limit of 3 returns the first three. A second `dump`,
+    told to start after the third job, returns the other two.
     """
     put(*[b"1"] * 5)
     first = db(transfer.dump, "jobs", None, 3)

@@ -9,8 +9,8 @@ from alkstore_core import DatabaseError, JobState, QueueOpts, Store
 
 
 async def test_a_claim_cancelled_in_flight_is_released(engine, store):
-    """When `claim_one` is cancelled after the database has claimed a job, the job is released with
-    its attempt refunded.
+    """A `claim_one` call is cancelled after the database has claimed a job for it. The job becomes
+    pending again, and the claim does not count as an attempt.
     """
     queue = store.queue("q")
     await queue.enqueue(1)
@@ -66,7 +66,9 @@ async def test_releasing_a_cancelled_claim_wakes_the_queue(engine, store):
 
 
 async def test_a_cancelled_claim_that_found_no_job_releases_nothing(engine, store):
-    """When a claim on an empty queue is cancelled, the engine's `release` is not called."""
+    """A `claim_one` call on an empty queue is cancelled just after its database query. Since it
+    claimed no job, the store does not ask the engine to release one.
+    """
     gate = engine.hold("after", "claim")
     task = asyncio.create_task(store.queue("q").claim_one("w"))
     await gate.reached.wait()
@@ -79,7 +81,9 @@ async def test_a_cancelled_claim_that_found_no_job_releases_nothing(engine, stor
 
 
 async def test_an_error_in_a_cancelled_claim_is_logged(engine, store, caplog):
-    """When a claim is cancelled and its database call then fails, the error goes to the log."""
+    """A `claim_one` call is cancelled, but its database query continues in the background and then
+    fails. No caller is left to receive that error, so it is logged.
+    """
     gate = engine.hold("before", "claim")
     engine.faults["claim"].append(DatabaseError("connection lost"))
     task = asyncio.create_task(store.queue("q").claim_one("w"))
@@ -157,7 +161,9 @@ async def test_a_late_release_does_not_affect_a_newer_claim(engine, clock, store
 
 
 async def test_cancelled_claims_leave_no_task_behind(engine, store):
-    """After 1,000 claims are cancelled, no asyncio task of theirs remains."""
+    """A thousand concurrent `claim_one` calls are cancelled. All asyncio tasks that the store
+    started for those calls come to an end.
+    """
     before = asyncio.all_tasks()
     queue = store.queue("q")
     tasks = [asyncio.create_task(queue.claim_one("w")) for _ in range(1_000)]
@@ -174,8 +180,9 @@ async def test_cancelled_claims_leave_no_task_behind(engine, store):
 async def test_a_handle_is_unusable_after_a_release_with_an_unknown_outcome(
     engine, store, how, batch
 ):
-    """When releasing a job is cancelled or raises, the job may already belong to another worker.
-    Later calls on the old `JobHandle`, such as `ack`, therefore do nothing and return `False`.
+    """A worker releases a claimed job, and that call is cancelled or raises after the database has
+    carried it out. A second worker then claims the job. Calls such as `ack` on the first worker's
+    `JobHandle` return `False`, and the second worker can still ack the job.
     """
     queue = store.queue("q")
     await queue.enqueue(1)

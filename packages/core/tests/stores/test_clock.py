@@ -40,7 +40,7 @@ async def test_advance_moves_time():
 
 
 async def test_time_cannot_go_back():
-    """A negative `advance` raises `ValueError` and leaves the time unchanged."""
+    """`ManualClock.advance(-1)` raises `ValueError` and leaves the clock's time unchanged."""
     clock = ManualClock(start=1000)
     with pytest.raises(ValueError, match=r"cannot move the clock backwards: advance\(-1\)"):
         await clock.advance(-1)
@@ -75,8 +75,8 @@ async def test_sleepers_have_run_when_advance_returns():
 
 
 async def test_a_sleeper_is_not_woken_early():
-    """A task sleeping on a `ManualClock` stays asleep one second before its time, and wakes at that
-    time.
+    """An asyncio task sleeps for 10 seconds on a `ManualClock`. It is still asleep after the clock
+    has advanced 9 seconds, and wakes after one more.
     """
     clock = ManualClock(start=1000)
     task = asyncio.create_task(clock.sleep_until(1010))
@@ -113,7 +113,9 @@ async def test_advance_resumes_a_task_that_awaits_a_sleep_indirectly():
 
 
 async def test_a_loop_of_sleeps_advances_step_by_step():
-    """A task that sleeps 10 seconds in a loop runs once for each 10-second `advance`."""
+    """An asyncio task repeatedly sleeps for 10 seconds on a `ManualClock`. Each `advance(10)` wakes
+    it exactly once.
+    """
     clock = ManualClock(start=1000)
     ticks = []
 
@@ -143,7 +145,9 @@ async def test_sleeping_until_a_past_time_yields_to_the_event_loop():
 
 
 async def test_a_cancelled_sleep_leaves_nothing_behind():
-    """A cancelled sleep is removed from the `ManualClock` and does not block a later `advance`."""
+    """An asyncio task is cancelled while it sleeps on a `ManualClock`. The clock keeps no record of
+    that sleep, and a later `advance` does not hang.
+    """
     clock = ManualClock(start=1000)
     task = asyncio.create_task(clock.sleep_until(1010))
     await asyncio.sleep(0)
@@ -302,8 +306,8 @@ def test_system_sleep_survives_a_clock_set_forward(monkeypatch):
 
 
 def test_system_sleep_survives_a_clock_set_back(monkeypatch):
-    """When the wall clock jumps back, `SystemClock.sleep_until` sleeps longer and does not end
-    early.
+    """The host's clock is set back two seconds during `SystemClock.sleep_until`. The call sleeps
+    two extra seconds, so it does not return before the clock shows the requested time.
     """
     host = Host(monkeypatch, 1000.0)
     host.jumps = {2: -2}

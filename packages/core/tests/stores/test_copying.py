@@ -70,8 +70,9 @@ async def filled(store, clock):
 
 
 async def test_everything_is_copied_with_its_fields(filled, target):
-    """`copy_store` copies jobs, dead jobs, outboxes, events and schedules with their fields, and
-    changes only ids and offsets.
+    """`copy_store` copies a store that holds jobs, a dead job, an outbox message, events and a
+    schedule into an empty store. All of them arrive with their fields unchanged, apart from new ids
+    and offsets.
     """
     report = await copy_store(filled, target)
 
@@ -98,9 +99,9 @@ async def test_everything_is_copied_with_its_fields(filled, target):
 
 
 async def test_consumer_offsets_are_mapped_to_the_copied_events(filled, target):
-    """`copy_store` gives events new offsets, so it translates each consumer's saved offset. In the
-    target, that is the new offset of the last event the consumer had passed, or 0 if it had passed
-    none.
+    """`copy_store` gives the events that it copies new offsets, so it must translate each
+    consumer's saved offset too. A consumer gets the new offset of the last event at or before its
+    old offset, or 0 if there is no such event.
     """
     await copy_store(filled, target)
 
@@ -112,8 +113,8 @@ async def test_consumer_offsets_are_mapped_to_the_copied_events(filled, target):
 
 
 async def test_the_source_is_only_read(engine, filled, target):
-    """`copy_store` calls only read methods on the source, apart from an empty transaction that it
-    rolls back.
+    """`copy_store` never writes to the store that it copies from. It only reads there, and begins
+    an empty transaction that it rolls back.
     """
     engine.calls.clear()
     await copy_store(filled, target)
@@ -122,9 +123,9 @@ async def test_the_source_is_only_read(engine, filled, target):
     assert reads | {"begin", "rollback"} == set(engine.calls)
 
 
-async def test_a_finished_copy_leaves_no_marker_or_lock(filled, target):
-    """`copy_store` records its progress in a temporary schedule in the target. After a successful
-    copy, the target has only the source's own schedule, and no lock.
+async def test_a_finished_copy_leaves_no_temporary_data(filled, target):
+    """`copy_store` records its progress in a temporary schedule in the store that it copies to.
+    After a successful copy, that schedule is gone, and only the copied schedule remains.
     """
     await copy_store(filled, target)
 
@@ -133,8 +134,9 @@ async def test_a_finished_copy_leaves_no_marker_or_lock(filled, target):
 
 
 async def test_map_to_receives_the_old_and_new_id_of_each_row(filled, target):
-    """`copy_store` gives jobs and events new numbers, and reports each old and new number to its
-    `map_to` argument. A function gets one call per row, and a file gets one line of JSON.
+    """`copy_store` gives each job a new id and each event a new offset. If its `map_to` argument is
+    a function, that is called with the old and new number of each job and event. If `map_to` is a
+    file, the same data is written to it as lines of JSON.
     """
     calls, lines = [], io.StringIO()
     await copy_store(filled, target, map_to=calls.append)
@@ -161,15 +163,17 @@ async def test_progress_is_reported_up_to_the_total(filled, target):
 
 
 async def test_copying_an_empty_store_copies_nothing(store, target):
-    """Copying an empty store succeeds and reports no jobs, events or schedules."""
+    """`copy_store` from an empty store succeeds, and reports that it copied no jobs, events or
+    schedules.
+    """
     report = await copy_store(store, target)
 
     assert 0 == report.jobs + report.dead_jobs + report.events + report.schedules
 
 
 async def test_repeating_a_finished_copy_writes_nothing(filled, target, other):
-    """When the target is already a complete copy, `copy_store` reports it as resumed and writes
-    nothing.
+    """After `copy_store` has finished, it is called again with the same two stores. The second call
+    copies nothing, and returns a report with `resumed` set to true.
     """
     await copy_store(filled, target)
     other.calls.clear()
@@ -186,7 +190,7 @@ async def refused(source, target, why, **options):
 
 
 async def test_a_source_with_a_live_claim_is_refused(filled, target, other):
-    """If a worker holds a claim in the source, `copy_store` raises `CopyRefused` and
+    """A worker has claimed a job in a store. `copy_store` from that store raises `CopyRefused` and
     copies no job.
     """
     await filled.queue("work").claim_one("w")
@@ -196,7 +200,9 @@ async def test_a_source_with_a_live_claim_is_refused(filled, target, other):
 
 
 async def test_a_source_with_a_claimed_outbox_message_is_refused(filled, target):
-    """If an outbox message is being delivered in the source, `copy_store` raises `CopyRefused`."""
+    """An outbox message in a store has been claimed for delivery. `copy_store` from that store
+    raises `CopyRefused`.
+    """
     await filled.outbox("mail").backing.claim_one("w")
 
     await refused(filled, target, "1 live claims")
@@ -204,8 +210,8 @@ async def test_a_source_with_a_claimed_outbox_message_is_refused(filled, target)
 
 @pytest.mark.parametrize("leading", ["source", "target"])
 async def test_a_running_scheduler_is_refused(filled, target, leading):
-    """If a scheduler is running on the source or on the target, `copy_store` raises
-    `CopyRefused`.
+    """`copy_store` raises `CopyRefused` if `run_schedules` is running on either the store that it
+    copies from or the store that it copies to.
     """
     stop = StopToken()
     led = filled if leading == "source" else target
@@ -220,8 +226,8 @@ async def test_a_running_scheduler_is_refused(filled, target, leading):
 
 
 async def test_copying_a_database_onto_itself_is_refused(filled, engine):
-    """`copy_store` raises `CopyRefused` if source and target are one database, through the same
-    store object or two.
+    """`copy_store` raises `CopyRefused` when it is asked to copy a store onto itself. It also does
+    so when it is given two different `Store` objects for the same database.
     """
     async with Store(engine) as again:
         await refused(filled, again, "are one database")
@@ -238,8 +244,8 @@ USES = {
 
 @pytest.mark.parametrize("use", USES)
 async def test_a_non_empty_target_is_refused(filled, target, other, use):
-    """If the target has a job, event, saved offset or schedule, `copy_store` raises `CopyRefused`
-    and leaves that data unchanged.
+    """`copy_store` is asked to copy into a store that already holds a job, an event, a saved offset
+    or a schedule. It raises `CopyRefused` and leaves that data unchanged.
     """
     await USES[use](target)
     before = other.data.copy()
@@ -251,8 +257,9 @@ async def test_a_non_empty_target_is_refused(filled, target, other, use):
 @pytest.mark.parametrize("step", ["copying", "verifying"])
 @pytest.mark.parametrize("use", USES)
 async def test_a_source_that_changes_during_the_copy_is_refused(filled, target, use, step):
-    """When the source is written to while `copy_store` is copying or verifying, it raises
-    `CopyRefused`. A second try is refused too, with advice to start with an empty target.
+    """Other code writes to a store while `copy_store` is copying from it or verifying the copy.
+    `copy_store` raises `CopyRefused`. A second try with the same two stores is refused too, with
+    advice to copy into an empty store.
     """
     hits = asyncio.Event()
 
@@ -271,8 +278,9 @@ async def test_a_source_that_changes_during_the_copy_is_refused(filled, target, 
 
 
 async def test_a_claim_made_late_in_the_copy_is_refused(filled, target, engine):
-    """If a source job is claimed after all jobs have been copied, `copy_store` still notices and
-    raises `CopyRefused`.
+    """`copy_store` has copied all of a store's jobs, and is still copying its other data. One of
+    the original jobs is then claimed by a worker. `copy_store` notices this and raises
+    `CopyRefused`.
     """
 
     def claim_last(at):
@@ -286,8 +294,9 @@ async def test_a_claim_made_late_in_the_copy_is_refused(filled, target, engine):
 
 @pytest.mark.parametrize("write", ["publish_tx", "enqueue_tx"])
 async def test_a_source_with_an_open_transaction_is_refused(filled, target, write, clock):
-    """While a transaction is open on the source, `copy_store` raises `CopyRefused`. After the
-    commit, the copy includes its writes.
+    """While a transaction that has written to a store is still open, `copy_store` from that store
+    raises `CopyRefused`. After the transaction commits, a new `copy_store` succeeds and includes
+    what the transaction wrote.
     """
     begun, end = asyncio.Event(), asyncio.Event()
 
@@ -309,9 +318,9 @@ async def test_a_source_with_an_open_transaction_is_refused(filled, target, writ
 
 
 async def test_an_unfinished_copy_cannot_be_a_source(filled, target, other, engine):
-    """When `copy_store` is interrupted, `diagnose` reports the target as an unfinished copy, and
-    copying from it to a third store is refused. Once the copy is finished, `diagnose` reports
-    nothing.
+    """A `copy_store` from store A to store B is interrupted. `diagnose` on B then reports an
+    unfinished copy, and copying from B to a third store is refused. After the copy from A has been
+    completed, `diagnose` reports nothing.
     """
     other.faults["delete_schedule"].append(DatabaseError("no"))
     with pytest.raises(DatabaseError, match="no"):
@@ -327,8 +336,8 @@ async def test_an_unfinished_copy_cannot_be_a_source(filled, target, other, engi
 
 
 async def test_an_unfinished_copy_of_another_source_is_refused(filled, target, other, engine):
-    """If the target holds an unfinished copy of a different source, `copy_store` raises
-    `CopyRefused` instead of resuming.
+    """A `copy_store` from store A to store B is interrupted. A `copy_store` from a third store to B
+    then raises `CopyRefused`, instead of continuing the unfinished copy.
     """
     other.faults["delete_schedule"].append(DatabaseError("no"))
     with pytest.raises(DatabaseError, match="no"):
@@ -340,8 +349,9 @@ async def test_an_unfinished_copy_of_another_source_is_refused(filled, target, o
 
 @pytest.mark.parametrize("payload", [b"1", b'{"source":1}', b"no json"])
 async def test_an_unreadable_progress_marker_is_refused(filled, target, other, payload):
-    """An interrupted `copy_store` leaves a record of its progress in the target. If that record has
-    an unknown format, resuming raises `CopyRefused`, which mentions an incompatible release.
+    """An interrupted `copy_store` leaves a record of its progress in the store that it copies to.
+    If that record has an unknown format, running the copy again raises `CopyRefused`. The message
+    mentions an incompatible release.
     """
     other.faults["delete_schedule"].append(DatabaseError("no"))
     with pytest.raises(DatabaseError, match="no"):
@@ -380,8 +390,9 @@ async def test_two_copies_into_one_target_do_not_mix(filled, other):
 
 
 async def test_a_target_that_loses_a_row_is_refused(filled, target, other):
-    """If a copied event disappears from the target, verification raises `CopyRefused` and the
-    target stays marked as unfinished.
+    """While `copy_store` is running, an event that it has already copied is deleted from the new
+    store. Its final check of the copied data raises `CopyRefused`, and the new store stays marked
+    as an unfinished copy.
     """
 
     def lose(at):
@@ -394,8 +405,9 @@ async def test_a_target_that_loses_a_row_is_refused(filled, target, other):
 
 @pytest.mark.parametrize("kind", ["jobs", "dead_jobs", "events", "consumers", "schedules"])
 async def test_a_target_that_changes_a_row_is_refused(filled, target, other, kind, monkeypatch):
-    """If the target engine stores a field incorrectly, in any kind of row, verification raises
-    `CopyRefused`.
+    """`copy_store` copies into a store whose faulty engine alters one field of the rows that it
+    stores. The final check of the copied data raises `CopyRefused`. This holds for jobs, dead jobs,
+    events, saved offsets and schedules.
     """
     store = type(other.auto).store
 
@@ -410,8 +422,8 @@ async def test_a_target_that_changes_a_row_is_refused(filled, target, other, kin
 
 
 async def test_a_row_that_changes_before_it_is_copied_is_refused(filled, target, engine):
-    """If a source job changes after the copy began but before that job is copied, `copy_store`
-    raises `CopyRefused`.
+    """`copy_store` is copying a store's jobs one at a time. When a job that it has not reached yet
+    is given another priority, `copy_store` raises `CopyRefused`.
     """
 
     def change(at):
@@ -424,8 +436,8 @@ async def test_a_row_that_changes_before_it_is_copied_is_refused(filled, target,
 async def test_a_target_that_gets_a_job_just_before_the_first_write_is_refused(
     filled, target, engine, other
 ):
-    """If a job appears in the target just before the copy's first transaction, `copy_store` raises
-    `CopyRefused` and writes nothing.
+    """`copy_store` has checked that its destination store is empty. Just before its first write,
+    other code adds a job to that store. `copy_store` raises `CopyRefused` and copies nothing.
     """
     theirs = dict(list(engine.data.jobs.items())[:1])
 
@@ -457,8 +469,9 @@ BROKEN = {
 async def test_a_source_engine_that_pages_wrongly_raises(
     filled, target, engine, monkeypatch, fault
 ):
-    """If the source's `dump` repeats rows or returns them out of order, `copy_store` raises
-    `DatabaseError` instead of looping.
+    """`copy_store` reads a store page by page, through its engine's `dump` method. If a faulty
+    engine repeats rows or returns them out of order, `copy_store` raises `DatabaseError` instead of
+    looping forever.
     """
     change, told = BROKEN[fault]
     dump = engine.auto.dump
@@ -475,8 +488,9 @@ async def test_a_source_engine_that_pages_wrongly_raises(
 async def test_a_target_engine_that_returns_wrong_ids_raises(
     filled, target, other, monkeypatch, change
 ):
-    """If the target's `load` returns descending or too few ids, `copy_store` raises `DatabaseError`
-    and commits no job.
+    """`copy_store` writes rows through an engine's `load` method, which must return one new id for
+    each row, in ascending order. If the ids descend or one is missing, `copy_store` raises
+    `DatabaseError` and commits no job.
     """
     load = type(other.auto).load
 
@@ -491,7 +505,9 @@ async def test_a_target_engine_that_returns_wrong_ids_raises(
 
 @pytest.mark.parametrize("batch", [0, -1])
 async def test_a_batch_size_below_1_is_rejected(filled, target, batch):
-    """`copy_store` raises `DatabaseError` for a `batch` of 0 or less."""
+    """`copy_store` raises `DatabaseError` if `batch`, the number of rows that it copies in each
+    transaction, is 0 or less.
+    """
     with pytest.raises(DatabaseError, match="at least 1 row"):
         await copy_store(filled, target, batch=batch)
 
@@ -539,8 +555,9 @@ def kill_at(engine, moment):
 
 
 async def test_a_copy_resumes_correctly_after_an_interruption_at_any_point(filled, clock):
-    """A `copy_store` call is interrupted before or after any one of its database calls on the
-    target. Running it again leaves the same data as an uninterrupted copy would.
+    """`copy_store` is interrupted and then run again. The destination store ends up with the same
+    data as after an uninterrupted copy. The test tries an interruption before and after every
+    database call on that store.
     """
     calm = DictEngine(clock)
     async with Store(calm) as target:
@@ -644,8 +661,9 @@ async def opened(*engines):
 )
 @settings(deadline=None, max_examples=60)
 def test_a_copy_keeps_unread_events_and_claim_order(actions, kills, batch):
-    """A store with random contents is copied, with random interruptions. Each consumer then has the
-    same unread events in both stores, and each queue's jobs are claimed in the same order.
+    """`copy_store` copies a store with random contents, and is interrupted and restarted at random
+    points. Afterwards, each consumer has the same unread events in the copy as in the original.
+    Each queue's jobs are also claimed in the same order in both.
     """
 
     async def scenario():

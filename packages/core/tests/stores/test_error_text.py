@@ -57,8 +57,9 @@ class Shout(str):
     ],
 )
 def test_anything_becomes_text(error, text):
-    """`storable_error` turns any value into text that a database can store. It escapes NUL and lone
-    surrogates, and names an exception's type even if `str` fails on that exception.
+    """`storable_error` turns an exception or any other value into text that a database can store.
+    NUL characters and lone surrogates are escaped. For an exception whose `__str__` raises, the
+    text still names the exception's type.
     """
     assert storable_error(error) == text
 
@@ -77,7 +78,9 @@ def test_anything_becomes_text(error, text):
     ids=["fits", "one over", "megabytes", "2 bytes", "odd", "4 bytes", "escaped"],
 )
 def test_a_long_text_is_cut_at_8_kib(error, text):
-    """`storable_error` keeps at most 8,192 bytes of UTF-8, and never splits a character."""
+    """`storable_error` cuts a long error message to at most 8,192 bytes of UTF-8, without splitting
+    a character.
+    """
     assert storable_error(error) == text
 
 

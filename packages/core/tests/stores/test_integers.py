@@ -98,8 +98,8 @@ def test_sums_saturate(a, b, total):
 
 @pytest.mark.parametrize(("wanted", "told"), [(EnqueueOpts, "an EnqueueOpts"), (QueueOpts, "a Qu")])
 def test_a_wrong_class_error_uses_the_right_article(wanted, told):
-    """When `check_class` is given a dict in place of an options object, its error names both types
-    with the correct article: "must be an EnqueueOpts, not dict", but "a QueueOpts".
+    """`check_class` rejects a dict that is given in place of an options object. Its message chooses
+    "a" or "an" to suit the expected class: "must be an EnqueueOpts", but "must be a QueueOpts".
     """
     with pytest.raises(DatabaseError, match=f"opts must be {told}.*, not dict"):
         check_class("opts", {}, wanted)

@@ -75,8 +75,8 @@ async def every_call(store):
 
 
 async def test_every_call_before_open_raises_closed(engine):
-    """Before `open`, queue and stream objects can be created, but every call raises `Closed` with
-    advice to open the store.
+    """A `Store` has been created but not opened. Every call that needs its database raises
+    `Closed`, with advice to call `open()` first.
     """
     for call in await every_call(Store(engine)):
         with pytest.raises(Closed, match=r"call open\(\) first; in a worker.s handler"):
@@ -84,7 +84,9 @@ async def test_every_call_before_open_raises_closed(engine):
 
 
 async def test_every_call_after_close_raises_closed(engine):
-    """Every call after `close` raises `Closed`, without reaching the engine."""
+    """After a `Store` has been closed, every call that needs its database raises `Closed` without
+    reaching the engine.
+    """
     store = Store(engine)
     async with store:
         pass
@@ -120,8 +122,8 @@ async def test_failed_open_can_be_repeated(engine):
 
 
 async def test_close_is_idempotent_and_final(engine):
-    """Repeated and concurrent calls of `close` close the engine once, and a later `open` raises
-    `Closed`.
+    """`Store.close` is called twice concurrently and then once more, and the store's engine is
+    closed only once. Opening that store again raises `Closed`.
     """
     store = Store(engine)
     await store.open()
@@ -144,8 +146,9 @@ async def test_close_of_a_new_store_touches_nothing(engine):
 
 
 async def test_close_ends_open_receivers(store):
-    """Closing the store makes waiting receivers return `None` from `recv`, and ends iteration over
-    them.
+    """`listen`, `wakes` and `subscribe` each return a receiver, whose `recv` waits for a wake or an
+    event. When their store is closed, each waiting `recv` returns `None`, and `async for` over a
+    receiver ends.
     """
     wakes = await store.listen("c")
     due = await store.queue("q").wakes()
@@ -176,7 +179,9 @@ async def test_close_rolls_open_transactions_back(engine, store):
 
 
 async def test_close_leaves_no_task(engine):
-    """After `close` no task of the store is left."""
+    """A store is closed while code is still listening to one of its queues and one of its channels.
+    All background asyncio tasks that the store started come to an end.
+    """
     before = asyncio.all_tasks()
     async with Store(engine) as store:
         stop = StopToken()
@@ -222,8 +227,9 @@ async def test_an_unreferenced_open_store_is_garbage_collected(engine):
 
 
 async def test_calls_from_another_event_loop_are_rejected(store):
-    """Calls on a store, transaction or receiver from another event loop raise `DatabaseError`, and
-    the store keeps working on its own loop.
+    """A store is opened on one event loop, and a thread with a different event loop then uses it.
+    That thread's calls on the store, on an open transaction and on a channel's listener all raise
+    `DatabaseError`. The store still works on its original loop.
     """
     tx = await store.begin_tx()
     wakes = await store.listen("c")
@@ -278,8 +284,8 @@ def refusal_in_child(store, tx, pipe):
 
 @pytest.mark.filterwarnings("ignore:.*multi-threaded:DeprecationWarning")
 async def test_calls_from_a_forked_child_are_rejected(store):
-    """In a forked child, calls on the parent's store and transaction raise `DatabaseError`, and the
-    parent can still commit.
+    """A process forks while it has a store and a transaction open. The child's calls on either of
+    them raise `DatabaseError`. The parent can still commit the transaction.
     """
     tx = await store.begin_tx()
     fork = multiprocessing.get_context("fork")
@@ -345,8 +351,9 @@ async def test_check_raises_unless_the_store_is_usable(engine):
 
 
 async def test_mark_and_sleep_until_follow_the_injected_clock(store, clock):
-    """On a store with a `ManualClock`, `sleep_until(store.mark() + 10)` returns once the clock has
-    advanced 10 seconds, and not after 9.
+    """`Store.mark()` returns the current time in the form that `Store.sleep_until` takes. On a
+    store with a `ManualClock`, a sleep until `mark() + 10` ends once the clock has advanced 10
+    seconds, and not after 9.
     """
     mark = store.mark()
     sleeping = asyncio.create_task(store.sleep_until(mark + 10))
@@ -362,7 +369,9 @@ async def test_mark_and_sleep_until_follow_the_injected_clock(store, clock):
 
 
 async def test_now_follows_the_injected_clock(store, clock):
-    """`Store.now` and a new job's `created_at` both equal the time of the injected clock."""
+    """On a store that was given a `ManualClock`, both `Store.now()` and a new job's `created_at`
+    equal that clock's time.
+    """
     await clock.advance(7)
     job = await store.queue("q").get_job(await store.queue("q").enqueue(1))
 
@@ -370,8 +379,8 @@ async def test_now_follows_the_injected_clock(store, clock):
 
 
 async def test_mark_and_sleep_until_use_real_time_without_a_clock():
-    """Without an injected clock, `Store.sleep_until` waits in real time, to fractions
-    of a second.
+    """A store that was given no clock uses real time. `Store.mark()` reads the current time, and
+    `sleep_until(mark() + 0.01)` waits at least that hundredth of a second.
     """
     async with Store(DictEngine(None)) as store:
         mark = store.mark()

@@ -67,8 +67,9 @@ async def refused(call, name, error):
 
 @pytest.mark.parametrize("name", BAD)
 async def test_every_method_rejects_an_invalid_name(engine, store, name):
-    """Every method that takes a name raises `InvalidName` for a blank, too long, unstorable or
-    non-string one, without calling the engine.
+    """Every method that takes a name, such as a queue's, raises `InvalidName` for a bad one without
+    calling the engine. The bad names tried include blank and overlong strings, a string with a NUL,
+    and an integer.
     """
     tx = await store.begin_tx()
     engine.calls.clear()
@@ -112,8 +113,9 @@ def test_an_empty_name_is_rejected_before_the_store_is_opened(engine):
 
 @pytest.mark.parametrize("name", [" a ", "A", "ä/b:c%\n", "x" * 255, "$[0]", "'; DROP TABLE"])
 async def test_unusual_names_are_stored_unchanged(store, name):
-    """Queue, stream and outbox names with spaces, capitals or SQL syntax are listed exactly as they
-    were given.
+    """A queue, a stream and an outbox are written to under an unusual name, such as one with spaces
+    or SQL syntax. The store's `queues()`, `streams()` and `outboxes()` return that name exactly as
+    it was given.
     """
     await store.queue(name).enqueue(1)
     await store.stream(name).publish(1)

@@ -38,8 +38,8 @@ class Queue(enum.StrEnum):
     ],
 )
 def test_a_legal_name_is_returned_as_it_is(kind, name):
-    """`check_name` returns a valid name of any kind without trimming it or changing its case, also
-    on a repeated call.
+    """`check_name` validates the names of queues, streams and similar objects. It returns a valid
+    name unchanged, without trimming its spaces or changing its case.
     """
     assert check_name(kind, name) == name
     assert check_name(kind, name) == name
@@ -54,8 +54,8 @@ def test_a_legal_name_is_returned_as_it_is(kind, name):
     ],
 )
 def test_an_invalid_name_is_rejected(kind, name):
-    """`check_name` raises `InvalidName` for a blank name, NUL, a lone surrogate, more than 255
-    bytes or a non-string.
+    """`check_name` raises `InvalidName` for a name that is blank, is longer than 255 bytes or is
+    not a string. It also does so for a name that contains a NUL or a lone surrogate.
     """
     for _ in range(2):
         with pytest.raises(InvalidName):
@@ -77,14 +77,19 @@ def test_an_invalid_label_is_rejected(kind, value):
     "name", ["__alkstore_", "__alkstore_x", "__alkstore_listener_reconnected__"]
 )
 def test_the_librarys_namespace_is_reserved(kind, name):
-    """`check_name` raises `ReservedName` for any kind of name that starts with `__alkstore_`."""
+    """`check_name` raises `ReservedName` if the name of a channel, stream, queue, outbox, lock or
+    schedule starts with `__alkstore_`.
+    """
     with pytest.raises(ReservedName):
         check_name(kind, name)
 
 
 @pytest.mark.parametrize("kind", LABELS)
 def test_a_label_may_be_under_the_reserved_prefix(kind):
-    """`check_label` accepts a worker id, owner, consumer or key that starts with `__alkstore_`."""
+    """`check_label` validates worker ids, lock owners, consumer names and event keys. It accepts
+    values that start with `__alkstore_`, although that prefix is forbidden in names such as a
+    queue's.
+    """
     assert check_label(kind, "__alkstore_x") == "__alkstore_x"
 
 
@@ -105,7 +110,9 @@ def test_an_enum_member_becomes_a_plain_string():
 
 
 def test_the_message_names_kind_value_and_problem():
-    """`InvalidName` says which kind of name is wrong, its value or type, and the problem."""
+    """When `check_name` rejects a name, its message says what the name was for and what is wrong
+    with it. For example, the integer 7 as a lock's name gives "lock of type int is not a str".
+    """
     with pytest.raises(InvalidName) as caught:
         check_name("stream", "a\0b")
     assert str(caught.value) == r"stream 'a\x00b' contains a NUL character"
@@ -125,7 +132,9 @@ def test_the_message_of_a_reserved_name_says_what_to_do():
 
 
 def test_a_long_name_is_shortened_in_the_message():
-    """The error for a one-megabyte name is under 300 characters long and gives the name's size."""
+    """`check_name` rejects a queue name of one million bytes. Its error message states that size,
+    and is under 300 characters long.
+    """
     with pytest.raises(InvalidName) as caught:
         check_name("queue", "x" * 1_000_000)
     assert len(str(caught.value)) < 300
@@ -133,8 +142,8 @@ def test_a_long_name_is_shortened_in_the_message():
 
 
 def test_an_error_about_a_surrogate_can_be_printed():
-    """The error for a name with a lone surrogate escapes that character, so the message can be
-    encoded as UTF-8.
+    """`check_name` rejects a queue name that contains a lone surrogate. Its error message escapes
+    that character, so the message can be encoded as UTF-8.
     """
     with pytest.raises(InvalidName) as caught:
         check_name("queue", "a\ud800")
@@ -150,5 +159,7 @@ def test_name_errors_survive_pickling(error):
 
 
 def test_an_outboxs_backing_queue_has_a_reserved_name():
-    """The backing queue of outbox `mail` is called `__alkstore_outbox:mail`."""
+    """An outbox keeps its messages in an internal queue, whose name `backing_queue` returns. For
+    the outbox `mail`, that name is `__alkstore_outbox:mail`.
+    """
     assert backing_queue("mail") == "__alkstore_outbox:mail"

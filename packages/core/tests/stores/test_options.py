@@ -22,8 +22,9 @@ PLAIN_SPEC = JobSpec(
 
 
 def test_a_queue_without_options_uses_the_defaults():
-    """Without options, an enqueued or scheduled job gets a 300 s visibility timeout, 3 attempts, a
-    5 s backoff base and no retention limit.
+    """When neither a queue nor an enqueue or schedule call sets any option, a job gets the
+    defaults. These are a 300 s visibility timeout, 3 attempts, a base retry delay of 5 s, and no
+    limit on how long it is kept once dead.
     """
     assert PLAIN.resolve() == PLAIN_SPEC
     assert PLAIN.resolve(EnqueueOpts()) == PLAIN_SPEC
@@ -32,8 +33,8 @@ def test_a_queue_without_options_uses_the_defaults():
 
 
 def test_an_outbox_uses_its_own_defaults():
-    """An outbox message gets a 60 s visibility timeout, 5 attempts, a 5 s backoff base and no
-    retention limit.
+    """An outbox message without options gets a 60 s visibility timeout and 5 attempts. Its base
+    retry delay is 5 s, and there is no limit on how long the message is kept once dead.
     """
     spec = OUTBOX.resolve()
     assert spec.visibility_timeout_s == 60
@@ -51,8 +52,9 @@ def test_calls_without_options_share_one_spec():
 
 
 def test_queue_options_are_copied_to_the_job_spec():
-    """The resolved `JobSpec` has every field of the `QueueOpts`, together with the
-    call's priority.
+    """`OptionResolver.resolve` combines a queue's `QueueOpts` and one call's `EnqueueOpts` into a
+    `JobSpec`. That spec holds every value of the `QueueOpts`, and the priority from the
+    `EnqueueOpts`.
     """
     opts = QueueOpts(
         visibility_timeout_s=1, max_attempts=9, backoff_base_s=-1, dead_letter_retention_s=60
@@ -73,15 +75,17 @@ def test_queue_options_are_copied_to_the_job_spec():
 
 @pytest.mark.parametrize("delay", [0, -5, 30, 9_223_372_036_854_775_807])
 def test_delay_wins_over_run_at(delay):
-    """When both `delay` and `run_at` are given, only the delay is used, even if it is 0 or
-    negative.
+    """When an `EnqueueOpts` sets both `delay` and `run_at`, only `delay` is used, even if it is 0
+    or negative.
     """
     spec = PLAIN.resolve(EnqueueOpts(delay=delay, run_at=1000))
     assert (spec.delay, spec.run_at) == (delay, None)
 
 
 def test_run_at_alone_is_kept():
-    """Without a `delay`, the given `run_at` is used unchanged, even if it is negative."""
+    """When an `EnqueueOpts` sets `run_at` but no `delay`, that `run_at` is used unchanged, even if
+    it is negative.
+    """
     spec = PLAIN.resolve(EnqueueOpts(run_at=-1000))
     assert (spec.delay, spec.run_at) == (None, -1000)
 
@@ -94,15 +98,17 @@ def test_max_attempts_of_a_call_overrides_the_queues():
 
 @pytest.mark.parametrize("attempts", [0, -1, -9_223_372_036_854_775_808])
 def test_max_attempts_below_1_becomes_1(attempts):
-    """A `max_attempts` of 0 or less, on the queue or on the call, gives the job one attempt."""
+    """A `max_attempts` of 0 or less, in either `QueueOpts` or `EnqueueOpts`, gives a job one
+    attempt.
+    """
     assert OptionResolver(QueueOpts(max_attempts=attempts)).resolve().max_attempts == 1
     assert PLAIN.resolve(EnqueueOpts(max_attempts=attempts)).max_attempts == 1
 
 
 @pytest.mark.parametrize("seconds", [0, -1, -9_223_372_036_854_775_808])
 def test_a_visibility_timeout_below_1_is_rejected(seconds):
-    """Queue options with a visibility timeout of 0 or less raise a `DatabaseError` caused by a
-    `ValueError`.
+    """Creating an `OptionResolver` from a `QueueOpts` whose visibility timeout is 0 or less raises
+    a `DatabaseError`, caused by a `ValueError`.
     """
     with pytest.raises(DatabaseError) as caught:
         OptionResolver(QueueOpts(visibility_timeout_s=seconds))
@@ -114,8 +120,8 @@ def test_a_visibility_timeout_below_1_is_rejected(seconds):
 )
 @pytest.mark.parametrize("value", [True, 1.0, "1", 9_223_372_036_854_775_808])
 def test_queue_options_must_be_64_bit_integers(field, value):
-    """A bool, float, string or too large integer in `QueueOpts` raises a `DatabaseError` that names
-    the field.
+    """A field of a `QueueOpts` holds a bool, a float, a string or an integer beyond 64 bits.
+    Creating an `OptionResolver` from those options raises a `DatabaseError` that names the field.
     """
     with pytest.raises(DatabaseError, match=field):
         OptionResolver(QueueOpts(**{field: value}))
@@ -135,8 +141,8 @@ def test_enqueue_options_must_be_64_bit_integers(field, value):
 @pytest.mark.parametrize("field", ["priority", "max_attempts", "expires"])
 @pytest.mark.parametrize("value", [True, 1.0, "1", 9_223_372_036_854_775_808])
 def test_schedule_options_must_be_64_bit_integers(field, value):
-    """A bool, float, string or too large integer in `ScheduleOpts` raises a `DatabaseError` that
-    names the field.
+    """A numeric field of a `ScheduleOpts` holds a bool, a float, a string or an integer beyond 64
+    bits. `OptionResolver.resolve_scheduled` raises a `DatabaseError` that names the field.
     """
     with pytest.raises(DatabaseError, match=field):
         PLAIN.resolve_scheduled(ScheduleOpts(**{field: value}))
@@ -144,15 +150,17 @@ def test_schedule_options_must_be_64_bit_integers(field, value):
 
 @pytest.mark.parametrize("value", [None, "x"])
 def test_priority_must_be_an_integer(value):
-    """A `priority` of `None` or a string raises `DatabaseError`."""
+    """`OptionResolver.resolve` raises `DatabaseError` for an `EnqueueOpts` whose `priority` is
+    `None` or a string.
+    """
     with pytest.raises(DatabaseError, match="priority"):
         PLAIN.resolve(EnqueueOpts(priority=value))
 
 
 @pytest.mark.parametrize("opts", [{"priority": 1}, QueueOpts(), ScheduleOpts(), 5])
 def test_options_of_the_wrong_class_are_rejected(opts):
-    """A dict or another options class in place of `EnqueueOpts` raises a `DatabaseError` caused by
-    a `TypeError`.
+    """`OptionResolver.resolve` expects an `EnqueueOpts`. Given something else, such as a dict or a
+    `QueueOpts`, it raises a `DatabaseError` caused by a `TypeError`.
     """
     with pytest.raises(DatabaseError) as caught:
         PLAIN.resolve(opts)
@@ -200,7 +208,10 @@ def test_headers_are_limited_to_4096_bytes():
     "headers", [{"a": 1}, {1: "a"}, {"a": None}, {"a": b"b"}, {"\ud800": "a"}, [("a", "b")], "a"]
 )
 def test_headers_must_map_strings_to_strings(headers):
-    """Headers that are not a dict of valid strings to strings raise `CodecError`."""
+    """The `headers` of an `EnqueueOpts` must be a dict whose keys and values are strings.
+    `OptionResolver.resolve` raises `CodecError` for anything else, and for a key that contains a
+    lone surrogate.
+    """
     with pytest.raises(CodecError):
         PLAIN.resolve(EnqueueOpts(headers=headers))
 

@@ -207,8 +207,8 @@ async def target(request, store):
 
 @pytest.mark.parametrize("call", BULK)
 async def test_bulk_methods_make_one_engine_call(engine, target, call):
-    """Each `*_many` method stores three payloads in one engine call, and returns their ids or
-    offsets in input order.
+    """When a bulk method such as `enqueue_many` or `publish_many` is given three payloads, it
+    stores them in one engine call. It returns their job ids or event offsets in input order.
     """
     engine.calls.clear()
 
@@ -220,8 +220,8 @@ async def test_bulk_methods_make_one_engine_call(engine, target, call):
 @pytest.mark.parametrize("given", [None, 5, "text", b"bytes", {"a": 1}])
 @pytest.mark.parametrize("call", BULK)
 async def test_bulk_methods_reject_a_single_value(engine, target, call, given):
-    """Given a string, dict or other single value as its payloads, each `*_many` method raises
-    without calling the engine.
+    """A bulk method such as `enqueue_many` is given a single value, such as a string or a dict,
+    instead of a list of payloads. It raises `DatabaseError` without calling the engine.
     """
     engine.calls.clear()
 

@@ -23,8 +23,9 @@ def stamps(job):
 
 
 async def test_enqueue_tx_applies_the_options_of_a_queue_object(store):
-    """Given a `Queue`, `enqueue_tx` stores its options, overridden by the call's own. Given only a
-    name, it stores the defaults.
+    """When `enqueue_tx` is given a `Queue` object, the new job gets that queue's options, except
+    those that the call's `EnqueueOpts` overrides. When it is given only a queue's name, the job
+    gets the default options.
     """
     queue = store.queue("q", SHORT)
     async with store.transaction() as tx:
@@ -43,8 +44,8 @@ async def test_enqueue_tx_applies_the_options_of_a_queue_object(store):
 
 
 async def test_a_queue_of_another_store_is_rejected(store):
-    """`enqueue_tx` and `enqueue_many_tx` raise for a `Queue` of another store, and the transaction
-    can still commit.
+    """In a transaction on one store, `enqueue_tx` and `enqueue_many_tx` are given a `Queue` of a
+    different store. Both raise `DatabaseError`, and the transaction can still write and commit.
     """
     async with Store(DictEngine(ManualClock(1_000))) as other, store.transaction() as tx:
         for call in (tx.enqueue_tx, tx.enqueue_many_tx):
@@ -56,8 +57,8 @@ async def test_a_queue_of_another_store_is_rejected(store):
 
 
 async def test_enqueue_tx_rejects_objects_that_are_not_queues(store):
-    """Given an outbox, a stream, a backing queue or a store in place of a queue, `enqueue_tx`
-    raises `InvalidName`.
+    """`enqueue_tx` raises `InvalidName` when it is given an outbox, a stream or a store in place of
+    a queue. It also rejects `outbox.backing`, the internal queue that holds an outbox's messages.
     """
     async with store.transaction() as tx:
         for wrong in (store.outbox("o"), store.stream("s"), store.outbox("o").backing, store):
@@ -66,9 +67,9 @@ async def test_enqueue_tx_rejects_objects_that_are_not_queues(store):
 
 
 def test_a_str_enum_member_is_treated_as_a_queue_name(blocking):
-    """When `enqueue_tx` is given a `StrEnum` member as its queue, the job goes to the queue of that
-    name. This holds even if the enum has a member called `wrapped`, which is also an attribute of
-    `SyncQueue`.
+    """`enqueue_tx` is given a `StrEnum` member as its queue, and the job goes to the queue of that
+    name. The enum also has a member called `wrapped`, like an attribute of `SyncQueue`. That does
+    not cause the argument to be mistaken for a `SyncQueue`.
     """
     names = enum.StrEnum("names", ["mail", "wrapped"])
     with blocking.transaction() as tx:

@@ -47,8 +47,8 @@ def installed(monkeypatch):
     ],
 )
 def test_scheme_chooses_the_engine(installed, clock, scheme, url):
-    """`open_store` picks the engine by the URL's scheme and passes it the unchanged URL and the
-    clock, without opening it.
+    """`open_store(url, clock=clock)` picks the engine that is registered for the URL's scheme. The
+    engine receives the unchanged URL and that clock. No database connection is opened yet.
     """
     installed((scheme, "test_registry:factory"))
 
@@ -85,8 +85,9 @@ def test_missing_engine_is_named_with_its_install_line(installed, url, advice):
 
 
 def test_a_broken_engine_entry_point_raises_database_error(installed):
-    """`open_store` raises if the engine cannot be imported, if two engines register the scheme, or
-    if the engine returns no `Store`.
+    """Engines are registered for URL schemes through package entry points. `open_store` raises
+    `DatabaseError` if the entry point for its URL cannot be imported, or returns something other
+    than a `Store`. It also raises if two entry points claim that scheme.
     """
     installed(("a", "no_such_module:f"), ("b", "test_registry:missing"))
     for url in ("a:", "b:"):

@@ -22,7 +22,9 @@ def test_a_fresh_token_is_not_stopped():
 
 
 async def test_stop_wakes_every_waiting_task():
-    """`stop` wakes all tasks that wait on the token, and a later `wait` returns at once."""
+    """Twenty asyncio tasks wait on one `StopToken`. Calling its `stop` wakes all of them, and a
+    later `wait` returns at once.
+    """
     token = StopToken()
     tasks = [asyncio.create_task(token.wait()) for _ in range(20)]
     await settle()
@@ -34,7 +36,9 @@ async def test_stop_wakes_every_waiting_task():
 
 
 async def test_stop_is_idempotent():
-    """Calling `stop` repeatedly raises nothing, wakes the waiter and leaves the token stopped."""
+    """An asyncio task waits on a `StopToken`, and `stop` is called several times. No call raises,
+    the task wakes, and the token stays stopped.
+    """
     token = StopToken()
     task = asyncio.create_task(token.wait())
     await settle()
@@ -46,7 +50,9 @@ async def test_stop_is_idempotent():
 
 
 async def test_a_cancelled_wait_leaves_nothing_behind():
-    """After 10,000 cancelled waits the token holds no waiter."""
+    """Ten thousand asyncio tasks are cancelled while they wait on one `StopToken`. Afterwards, the
+    token keeps no record of any of them.
+    """
     token = StopToken()
     for _ in range(100):
         tasks = [asyncio.create_task(token.wait()) for _ in range(100)]
@@ -58,7 +64,9 @@ async def test_a_cancelled_wait_leaves_nothing_behind():
 
 
 async def test_a_finished_wait_leaves_nothing_behind():
-    """After a stop has woken a waiting task, the token keeps no reference to the waiter."""
+    """An asyncio task waits on a `StopToken` and is woken by `stop`. Afterwards, the token keeps no
+    record of that wait.
+    """
     token = StopToken()
     task = asyncio.create_task(token.wait())
     await settle()
@@ -82,7 +90,9 @@ async def test_a_wait_cancelled_while_it_is_woken_ends_cancelled():
 
 
 def test_one_token_serves_several_loops():
-    """Tasks on the loops of several threads are released by one stop from another thread."""
+    """Four threads, each with its own event loop, wait on the same `StopToken`. One `stop` call
+    from the main thread wakes all four.
+    """
     token = StopToken()
     ready = threading.Barrier(5)
 
@@ -103,7 +113,9 @@ def test_one_token_serves_several_loops():
 
 
 def test_stop_ignores_a_waiter_whose_loop_is_closed():
-    """`stop` succeeds although the event loop of one of the token's waiters has been closed."""
+    """A coroutine waits on a `StopToken`, and its event loop is then closed. Calling `stop` still
+    marks the token as stopped, and raises no error.
+    """
     token = StopToken()
     loop = asyncio.new_event_loop()
     waiting = token.wait()
@@ -120,7 +132,9 @@ def test_stop_ignores_a_waiter_whose_loop_is_closed():
 
 
 async def test_stop_may_run_in_a_signal_handler():
-    """Calling `stop` from a handler installed with `signal.signal` wakes a waiting task."""
+    """An asyncio task waits on a `StopToken`. A handler installed with `signal.signal` calls the
+    token's `stop`, and the task wakes.
+    """
     token = StopToken()
     before = signal.signal(signal.SIGUSR1, lambda *_: token.stop())
     try:

@@ -47,8 +47,8 @@ async def test_commit_makes_everything_visible_together(engine, store):
 
 
 async def test_transaction_reads_its_own_writes(store):
-    """Reads on a `TxHandle` see the transaction's uncommitted writes, and reads on the store do
-    not.
+    """A transaction writes a job, two events and a consumer's offset, and can read all of them back
+    before it commits. A read of the same stream outside the transaction finds no events.
     """
     async with store.begin_tx() as tx:
         job = await tx.enqueue_tx("q", 1)
@@ -91,7 +91,9 @@ async def test_notifications_wait_for_the_commit(store):
 
 
 async def test_leaving_the_block_rolls_back(engine, store):
-    """Leaving a `begin_tx` block without `commit` discards its writes and frees the write lock."""
+    """A job is enqueued in a `begin_tx` block, which ends without calling `commit`. The job is
+    discarded, and the next enqueue on the store succeeds.
+    """
     async with store.begin_tx() as tx:
         await tx.enqueue_tx("q", 1)
 
@@ -120,8 +122,9 @@ async def test_transaction_commits_on_a_clean_end(engine, store):
 
 @pytest.mark.parametrize("error", [BrokenError, KeyboardInterrupt, asyncio.CancelledError])
 async def test_transaction_rolls_back_on_anything_raised(engine, store, error):
-    """Any exception in a `transaction()` block, including cancellation, rolls it back, frees the
-    write lock and propagates unchanged.
+    """A `transaction()` block enqueues a job and then raises. The job is rolled back, and the
+    caller gets the same exception object. This also holds for `KeyboardInterrupt` and
+    `CancelledError`.
     """
     raised = error("as it was")
 
@@ -139,7 +142,9 @@ async def test_transaction_rolls_back_on_anything_raised(engine, store, error):
 
 
 async def test_with_tx_returns_the_value(engine, store):
-    """`with_tx` commits and returns what the function returned."""
+    """`with_tx` runs a given function in a transaction. When that function returns a value,
+    `with_tx` commits and returns the same value.
+    """
 
     async def work(tx):
         return await tx.enqueue_tx("q", 1)
@@ -181,8 +186,8 @@ async def test_an_explicit_rollback_inside_a_transaction_block_is_allowed(engine
 
 
 async def test_calls_on_an_ended_transaction_raise(store):
-    """After a commit or rollback, writes and `commit` raise an error that says how the transaction
-    ended. `rollback` does nothing.
+    """After a transaction has been committed or rolled back, `enqueue_tx` and `commit` on it raise
+    a `DatabaseError` that says which of the two happened. A further `rollback` does nothing.
     """
     committed = await store.begin_tx()
     await committed.commit()
@@ -234,9 +239,9 @@ async def test_dropped_handle_rolls_back_though_all_tasks_are_cancelled(engine, 
 
 
 async def test_task_that_dropped_its_handle_waits_for_the_rollback(engine, store):
-    """An asyncio task drops its last reference to an open transaction, and then enqueues a job on
-    the store. The enqueue waits for the automatic rollback and succeeds, instead of being rejected
-    as a deadlock.
+    """An asyncio task drops its last reference to an open transaction, so the store rolls that
+    transaction back. The task at once enqueues a job on the store, which would be refused if it
+    still had the transaction. Here the enqueue waits for the rollback and succeeds.
     """
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", "lost")
@@ -264,8 +269,8 @@ async def test_handle_dropped_after_a_failed_call_rolls_back(engine, store):
 
 
 async def test_failed_checks_leave_the_transaction_usable(clock):
-    """After calls fail validation of their name, payload or arguments, the transaction can still
-    write and commit.
+    """Several calls in a transaction are rejected for bad input, such as an empty queue name or an
+    oversized payload. The same transaction can still enqueue a job and commit.
     """
     async with Store(DictEngine(clock, notify_limit=4)) as store, store.transaction() as tx:
         with pytest.raises(PayloadTooLarge) as caught:
@@ -295,8 +300,8 @@ async def test_notify_limit_is_checked_before_any_call(clock):
 
 
 async def test_failed_call_forbids_the_commit(engine, store):
-    """After one call in a transaction has failed in the database, `commit` raises and none of its
-    writes are stored.
+    """A transaction publishes an event, and its next write fails with a database error. `commit`
+    then raises `DatabaseError`, and the event is not stored.
     """
     engine.faults["insert_jobs"].append(DatabaseError("disk full"))
     tx = await store.begin_tx()
@@ -312,8 +317,8 @@ async def test_failed_call_forbids_the_commit(engine, store):
 
 
 async def test_failed_commit_frees_the_write_lock(engine, store):
-    """When a commit fails, the error propagates, the transaction's writes are gone and the next
-    write succeeds.
+    """A transaction holds the store's write lock, and its commit fails. The caller gets the error
+    and the lock is freed, so the next enqueue succeeds.
     """
     engine.faults["commit"].append(DatabaseError("disk full"))
     with pytest.raises(DatabaseError, match="disk full"):
@@ -325,7 +330,9 @@ async def test_failed_commit_frees_the_write_lock(engine, store):
 
 
 async def test_failed_rollback_frees_the_write_lock(engine, store):
-    """When a rollback fails, `rollback` raises the error and the write lock is still freed."""
+    """A transaction holds the store's write lock, and its rollback fails in the database.
+    `rollback` raises that error, but frees the lock anyway.
+    """
     engine.faults["rollback"].append(DatabaseError("connection lost"))
     tx = await store.begin_tx()
 
@@ -356,7 +363,8 @@ async def test_failed_begin_frees_the_write_lock(engine, store):
 
 @pytest.mark.parametrize("when", ["before", "after"])
 async def test_cancelled_begin_ends_and_is_rolled_back(engine, store, when):
-    """A cancelled `begin_tx` waits for the engine to begin, rolls that transaction back, and then
+    """An asyncio task is cancelled while its `begin_tx` call is waiting for the engine to begin a
+    transaction. The call lets the engine finish, rolls the new transaction back, and only then
     raises `CancelledError`.
     """
     gate = engine.hold(when, "begin")
@@ -483,8 +491,9 @@ async def test_concurrent_calls_on_one_transaction_all_succeed(store):
 
 
 async def test_a_call_queued_behind_a_rollback_is_rejected(engine, store):
-    """A call on a transaction that was queued behind another task's `rollback` raises "rolled
-    back".
+    """Calls on one transaction run one at a time. While a write is running, one asyncio task calls
+    `rollback`, and another then calls `enqueue_tx`. When its turn comes, the enqueue raises a
+    `DatabaseError` that says the transaction was rolled back.
     """
     gate = engine.hold("before", "insert_jobs")
     tx = await store.begin_tx()

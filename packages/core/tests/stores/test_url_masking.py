@@ -27,8 +27,9 @@ from alkstore_core.support.urls import SecretUrl, hiding_locals, shown_url, with
     ],
 )
 def test_a_url_is_shown_with_its_secrets_masked(url, shown):
-    """`shown_url` and the `repr` of `SecretUrl` mask a URL's secrets and keep the rest. Masking the
-    result again changes nothing.
+    """`shown_url` masks the secrets in a database URL, such as its password, and keeps the rest. A
+    URL that is already masked is returned unchanged. The `repr` of a `SecretUrl` is masked in the
+    same way.
     """
     shown = shown or url
     assert shown_url(url) == shown_url(shown) == shown
@@ -57,9 +58,9 @@ def test_unescaped_passwords_are_fully_masked(template):
 
 
 def test_hiding_locals_clears_only_the_frames_of_the_new_error():
-    """`hiding_locals` keeps passwords out of error reports by clearing the local variables in the
-    traceback of an error raised in its block. An earlier error that is still being handled keeps
-    its variables.
+    """To keep passwords out of error reports, `hiding_locals` clears the local variables in the
+    traceback of any error raised in its block. Here it is used inside an `except` clause that
+    handles an earlier error. The earlier error's traceback keeps its variables.
     """
 
     def fail(value):

@@ -92,8 +92,8 @@ def test_value_classes_are_slotted_and_keyword_only(cls):
 
 @pytest.mark.parametrize("value", [JOB, new_job(*ROW), EVENT, Wake(channel="c"), EnqueueOpts()])
 def test_values_are_frozen(value):
-    """Setting, adding or deleting a field of a value such as `Job` raises, however the value was
-    built.
+    """Data objects such as `Job`, `StreamEvent` and `EnqueueOpts` are immutable, so setting or
+    deleting an attribute raises. This includes a `Job` that `new_job` built from a database row.
     """
     name = attrs.fields(type(value))[0].name
     with pytest.raises(attrs.exceptions.FrozenInstanceError):
@@ -117,7 +117,9 @@ def test_new_job_equals_a_job_from_the_constructor():
 
 
 def test_new_event_equals_an_event_from_the_constructor():
-    """`new_event` builds, from positional fields, a `StreamEvent` equal to the constructor's."""
+    """`new_event` builds a `StreamEvent` from positional arguments. The result equals a
+    `StreamEvent(...)` with the same values.
+    """
     event = new_event(3, "orders", "k", b"[1,2]", None, 9)
     assert type(event) is StreamEvent
     assert event == EVENT
@@ -125,7 +127,9 @@ def test_new_event_equals_an_event_from_the_constructor():
 
 @pytest.mark.parametrize("row", [ROW[:-1], (*ROW, 1)])
 def test_new_job_rejects_a_row_of_the_wrong_length(row):
-    """`new_job` raises `TypeError` for a row with one column too few or too many."""
+    """`new_job` builds a `Job` from the columns of a database row. It raises `TypeError` if it is
+    given one column too few or too many.
+    """
     with pytest.raises(TypeError):
         new_job(*row)
 
@@ -138,8 +142,8 @@ def test_values_can_be_copied_and_pickled(value):
 
 
 def test_values_with_headers_are_hashable():
-    """A `Job` or `EnqueueOpts` with a headers dict can be put in a set, where equal values
-    collapse.
+    """A `Job` or `EnqueueOpts` is hashable even when it holds a dict of headers. Two equal ones
+    count as a single element of a set.
     """
     assert {JOB, new_job(*ROW)} == {JOB}
     assert len({EnqueueOpts(headers={"a": "b"}), EnqueueOpts(headers={"a": "b"})}) == 1
@@ -186,8 +190,8 @@ def test_every_error_is_an_alkstore_error(cls):
 
 
 def test_payload_too_large_carries_its_numbers():
-    """`PayloadTooLarge` has the limit and the size as attributes and in its message, also after
-    pickling.
+    """A `PayloadTooLarge` error is pickled and unpickled. It still gives the payload's size and the
+    engine's size limit, both as attributes and in its message.
     """
     error = pickle.loads(pickle.dumps(errors.PayloadTooLarge(limit=7999, size=8000)))
     assert (error.limit, error.size) == (7999, 8000)
@@ -229,8 +233,8 @@ def test_errors_with_a_message_survive_pickling(error):
     ],
 )
 def test_standing_gives_the_status_of_a_job_at_a_time(changes, now, standing):
-    """`Job.standing(now)` gives a job's status, such as "ready" or "delayed", exactly to the
-    second. A claim is still valid in the second of its expiry, whereas a job without a valid claim
-    is "expired" as soon as `now` reaches its `expires_at`.
+    """`Job.standing(now)` returns a job's status at the time `now`, such as "ready", "delayed" or
+    "expired". The test checks the exact second at which the status changes. For example, a pending
+    job is "delayed" one second before its `run_at`, and "ready" at that time.
     """
     assert standing == attrs.evolve(JOB, **changes).standing(now)

@@ -54,8 +54,8 @@ async def test_two_receivers_of_one_channel_both_wake(store):
 
 
 async def test_unread_notifications_collapse_into_one_wake(store):
-    """After 1,000 notifications that nobody has received, `recv` returns one wake and
-    then waits.
+    """A channel is notified 1,000 times before its listener calls `recv`. The first `recv` returns
+    a single wake, and a second `recv` keeps waiting.
     """
     async with store.listen("x") as wakes:
         for _ in range(1_000):
@@ -68,7 +68,9 @@ async def test_unread_notifications_collapse_into_one_wake(store):
 
 
 async def test_cancelled_recv_loses_no_wake(store):
-    """If `recv` is cancelled just as a notification arrives, the next `recv` returns that wake."""
+    """A channel's listener is waiting in `recv`, and that call is cancelled just as the channel is
+    notified. The listener's next `recv` returns the wake for that notification.
+    """
     async with store.listen("x") as wakes:
         task = waiting(wakes)
         await asyncio.sleep(0)
@@ -113,8 +115,9 @@ async def test_stop_token_ends_a_receiver(store, kind):
 
 
 async def test_close_ends_a_receiver(store):
-    """Closing a receiver, even twice or by leaving its block, makes pending and later `recv` calls
-    return `None`.
+    """`listen` returns a receiver, whose `recv` waits for a notification. Closing the receiver
+    makes a waiting `recv` return `None`, and closing it twice is harmless. `recv` also returns
+    `None` after a receiver's `async with` block has ended.
     """
     wakes = await store.listen("x")
     task = waiting(wakes)
@@ -131,8 +134,9 @@ async def test_close_ends_a_receiver(store):
 
 @pytest.mark.parametrize("way", ["close", "drop", "cancel"])
 async def test_receivers_leave_nothing_behind(engine, store, way):
-    """After 300 receivers that share a `StopToken` are closed, garbage-collected or cancelled, none
-    of their asyncio tasks or subscriptions remain, and nothing waits on the token.
+    """`listen`, `wakes` and `subscribe` create 300 receivers of wakes or events, all with the same
+    `StopToken`. The receivers are then closed, dropped, or cancelled while they wait. No background
+    asyncio task or subscription remains, and nothing still waits on the token.
     """
     before = asyncio.all_tasks()
     stop = StopToken()
@@ -165,8 +169,8 @@ async def test_receivers_leave_nothing_behind(engine, store, way):
 
 
 async def test_queue_wakes_on_enqueue_and_retry(store):
-    """A queue's receiver wakes after each call that makes a job claimable: enqueue, retry, release
-    and redrive.
+    """Code that waits on a queue's `wakes()` is woken by each call that makes a job claimable:
+    enqueue, retry, release and redrive.
     """
     queue = store.queue("q")
     async with queue.wakes() as wakes:
@@ -202,8 +206,8 @@ async def test_delayed_job_wakes_when_due(clock, store):
 
 
 async def test_an_expired_claim_wakes_the_queue(clock, store):
-    """A queue's receiver wakes when a claim expires, and the job can then be claimed as
-    attempt 2.
+    """A worker claims a job and lets the claim expire. Code that waits on the queue's `wakes()` is
+    then woken, and can claim the job for a second attempt.
     """
     queue = store.queue("q", QueueOpts(visibility_timeout_s=10))
     await queue.enqueue(1)
@@ -217,7 +221,9 @@ async def test_an_expired_claim_wakes_the_queue(clock, store):
 
 
 async def test_outbox_wakes_by_its_backing_queue(store):
-    """Enqueueing an outbox message wakes a receiver of `outbox.backing.wakes()`."""
+    """An outbox keeps its messages in an internal queue, `outbox.backing`. Enqueueing a message in
+    the outbox wakes code that waits on that queue's `wakes()`.
+    """
     outbox = store.outbox("o")
     async with outbox.backing.wakes() as wakes:
         await outbox.enqueue(1)
@@ -239,7 +245,9 @@ async def test_one_query_finds_the_due_times_of_all_queues(engine, store):
 
 
 async def test_a_burst_of_enqueues_causes_few_due_time_queries(engine, store):
-    """With a receiver on the queue, 1,000 enqueues cause fewer than 50 `next_due` queries."""
+    """While code listens to a queue's `wakes()`, the store queries the engine in the background for
+    the time when the next job is due. A burst of 1,000 enqueues causes fewer than 50 such queries.
+    """
     queue = store.queue("q")
     async with queue.wakes() as wakes:
         for n in range(1_000):
@@ -251,8 +259,9 @@ async def test_a_burst_of_enqueues_causes_few_due_time_queries(engine, store):
 
 
 async def test_a_woken_worker_claims_before_due_times_are_queried_again(engine, store, monkeypatch):
-    """When an enqueue wakes a receiver of the queue's `wakes()`, the receiver can claim the job
-    before the store repeats its background query for the time of the next due job.
+    """While a worker listens to a queue's `wakes()`, the store queries the engine in the background
+    for the time when the next job is due. When an enqueue wakes the worker, it gets to claim the
+    new job before that query is repeated.
     """
     monkeypatch.setattr("alkstore_core._runtime.queue_wakes.ASK_AGAIN", 1e6)
     monkeypatch.setattr("alkstore_core._runtime.queue_wakes.ASK_AT_MOST", 3600)
@@ -269,8 +278,9 @@ async def test_a_woken_worker_claims_before_due_times_are_queried_again(engine, 
 
 
 async def test_an_enqueue_still_wakes_when_the_due_time_query_fails(clock, engine, store, caplog):
-    """When the store's background query for the time of the next due job fails, the error is logged
-    once, and an enqueue still wakes a receiver of the queue's `wakes()`.
+    """While code listens to a queue's `wakes()`, the store queries the engine in the background for
+    the time when the next job is due. If that query fails, its error is logged once, and an enqueue
+    still wakes the listening code.
     """
     engine.faults["next_due"] += [DatabaseError("connection lost")] * 2
     queue = store.queue("q")

@@ -43,7 +43,9 @@ async def in_order(store, slot, names, log):
 
 
 async def test_waiting_transactions_begin_in_arrival_order(store, slot):
-    """Transactions that wait for the write lock get it in the order in which they asked."""
+    """A transaction holds a store's write lock, and three more transactions wait to begin. After it
+    commits, the three run in the order in which they started to wait.
+    """
     log = []
     tx = await store.begin_tx()
     tasks = await in_order(store, slot, ["tx1", "tx2", "tx3"], log)
@@ -55,8 +57,9 @@ async def test_waiting_transactions_begin_in_arrival_order(store, slot):
 
 
 async def test_consecutive_waiting_writes_share_one_queue_entry(store, slot):
-    """Writes and transactions line up for the write lock behind an open transaction. Two
-    consecutive writes take one place in the line, and everything runs in the order of arrival.
+    """An open transaction holds a store's write lock. Two writes, a transaction, a write and
+    another transaction line up for the lock, in that order. The first two writes share one place,
+    so the line has four places, and all five run in order of arrival.
     """
     log = []
     tx = await store.begin_tx()
@@ -94,8 +97,9 @@ async def test_a_read_does_not_wait_for_an_open_transaction(store):
 
 
 async def test_a_write_beside_the_tasks_own_transaction_is_rejected(store):
-    """An autocommit write from the task that has a transaction open raises at once instead of
-    deadlocking, and says what to do instead.
+    """An asyncio task has a transaction open, and writes through the store instead of through that
+    transaction. The write would wait forever for the task's own transaction, so it raises
+    `DatabaseError` at once. The message says what to do instead, such as "use enqueue_tx()".
     """
     async with store.begin_tx():
         with pytest.raises(DatabaseError, match=re.escape("use enqueue_tx() on the handle")):
@@ -113,8 +117,8 @@ async def test_a_write_beside_the_tasks_own_transaction_is_rejected(store):
 
 
 async def test_a_second_transaction_in_one_task_is_rejected(store):
-    """On a single-writer engine, `begin_tx` raises at once in a task that already has a transaction
-    open.
+    """On an engine that allows only one writer at a time, an asyncio task that has a transaction
+    open calls `begin_tx` again. The call raises `DatabaseError` at once.
     """
     async with store.begin_tx():
         with pytest.raises(DatabaseError, match="one transaction at a time"):
@@ -135,8 +139,9 @@ async def test_a_child_task_waits_for_its_parents_transaction(store, slot):
 
 
 async def test_waiting_times_out_and_names_the_holder(clock):
-    """A write or `begin_tx` that waits longer than `busy_timeout` raises an error that names the
-    task holding the transaction.
+    """An asyncio task named "billing" keeps a transaction open for longer than `busy_timeout`. An
+    enqueue or `begin_tx` in another task gives up waiting for it, and raises a `DatabaseError` that
+    names "billing".
     """
     async with Store(DictEngine(clock, busy_timeout=0.01)) as store:
 
@@ -161,8 +166,9 @@ async def test_waiting_times_out_and_names_the_holder(clock):
 
 
 async def test_cancelled_waiters_leave_the_queue(store, slot):
-    """Writers that are cancelled while waiting for the write lock leave its queue, and the next
-    writer proceeds.
+    """An open transaction holds a store's write lock, and three writers line up for the lock. The
+    first two are cancelled, and leave the line. After the open transaction commits, only the third
+    writer runs.
     """
     log = []
     tx = await store.begin_tx()
@@ -179,8 +185,8 @@ async def test_cancelled_waiters_leave_the_queue(store, slot):
 
 
 async def test_a_lock_granted_to_a_cancelled_waiter_is_passed_on():
-    """When a waiter is cancelled just as it is granted the write lock, the next waiter gets the
-    lock.
+    """Two asyncio tasks wait for a write lock. The lock is released to the first, which is
+    cancelled before it can resume. The second task then gets the lock.
     """
     slot = WriterSlot(5.0)
     log = []
@@ -235,9 +241,10 @@ async def test_heartbeats_go_ahead_of_waiting_writers(store, slot):
 
 
 async def test_tasks_that_act_for_one_thread_are_one_caller(store):
-    """`act_for` marks asyncio tasks as working for one thread. When one such task opens a
-    transaction, an enqueue outside it by another such task raises instead of deadlocking. An
-    unmarked task's enqueue waits for the commit.
+    """Two asyncio tasks call `act_for` to declare that they work for the same thread, and the first
+    opens a transaction. An enqueue by the second, outside that transaction, raises because the
+    thread would be waiting for itself. An enqueue by an unrelated task waits for the commit and
+    succeeds.
     """
     thread = Thread("billing")
 

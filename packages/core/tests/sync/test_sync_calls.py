@@ -55,8 +55,8 @@ async def test_a_thread_with_a_running_event_loop_may_call(engine):
 
 
 def test_a_call_on_the_stores_own_loop_is_refused(blocking):
-    """A `SyncStore` call from a coroutine on the store's own event loop raises "would deadlock"
-    instead of hanging.
+    """A `SyncStore` runs its calls on a background event loop. When a coroutine on that very loop
+    makes a blocking `SyncStore` call, it gets a "would deadlock" error instead of hanging.
     """
 
     async def on_the_loop():
@@ -79,8 +79,8 @@ def test_calls_see_the_callers_context(blocking):
 
 
 def test_payloads_are_iterated_in_the_callers_thread(blocking):
-    """A generator of payloads for a `*_many` method is consumed in the calling thread, where it can
-    itself call the store.
+    """A generator of payloads is passed to a `SyncStore` bulk method such as `enqueue_many`. The
+    generator runs in the caller's thread, so its code can make other calls on the store.
     """
     seen = []
 
@@ -100,17 +100,17 @@ def test_payloads_are_iterated_in_the_callers_thread(blocking):
 
 @pytest.mark.parametrize("given", [None, 5, "text", b"bytes", {"a": 1}])
 def test_enqueue_many_rejects_a_single_value(blocking, given):
-    """Given a string, dict or other single value, the synchronous `enqueue_many` raises the same
-    error as the async one.
+    """`SyncQueue.enqueue_many` is given a single value, such as a string or a dict, instead of a
+    list of payloads. It raises a `DatabaseError` that says "payloads must be a sequence".
     """
     with pytest.raises(DatabaseError, match="payloads must be a sequence"):
         blocking.queue("q").enqueue_many(given)
 
 
 def test_errors_keep_their_type_and_show_both_sides(blocking):
-    """When a `SyncStore` enqueue fails with `CodecError`, the caller gets that same type. Its
-    traceback shows both the calling code and the function that raised it on the store's event loop
-    thread.
+    """A `SyncStore` enqueue fails with `CodecError` in the store's background thread. The caller
+    gets a `CodecError` too. The traceback shows both the caller's code and the function that failed
+    in the background thread.
     """
     with pytest.raises(CodecError, match="not finite") as caught:
         blocking.queue("q").enqueue(float("nan"))
@@ -121,8 +121,8 @@ def test_errors_keep_their_type_and_show_both_sides(blocking):
 
 
 def test_the_cause_of_an_error_is_kept(engine, blocking):
-    """A synchronous call raises the engine's exception object itself, with its
-    `__cause__` intact.
+    """During a `SyncStore` enqueue, the engine raises a `DatabaseError` that was caused by an
+    `OSError`. The caller gets that same exception object, with its `__cause__` intact.
     """
     detail = OSError("disk full")
     error = DatabaseError("the database refused")
@@ -160,8 +160,8 @@ def test_system_exit_in_a_call_reaches_only_its_caller(blocking):
 
 
 def test_system_exit_in_a_background_task_does_not_stop_the_store(blocking, caplog):
-    """When a task on the store's event loop raises `SystemExit`, that is logged and later calls
-    still work.
+    """An asyncio task on a `SyncStore`'s background event loop raises `SystemExit`. The
+    interruption is logged, and later calls on the store still work.
     """
 
     async def leave():
@@ -177,8 +177,8 @@ def test_system_exit_in_a_background_task_does_not_stop_the_store(blocking, capl
 
 
 def test_cancelled_error_from_a_coroutine_reaches_the_caller(blocking):
-    """`CancelledError` raised by a coroutine given to `call` reaches the caller unchanged, and the
-    store keeps working.
+    """A coroutine that is run with `SyncStore.call` raises `CancelledError`. The synchronous caller
+    gets a `CancelledError`, and the store keeps working.
     """
 
     async def give_up(*_):
@@ -193,8 +193,9 @@ def test_cancelled_error_from_a_coroutine_reaches_the_caller(blocking):
 
 
 def test_a_write_beside_the_threads_own_transaction_is_refused_at_once(blocking):
-    """While a thread has a transaction open, its own autocommit write or second transaction raises
-    instead of deadlocking, and says what to do.
+    """A thread has a `SyncStore` transaction open, and then enqueues outside it or begins a second
+    transaction. Either call would wait forever for the open transaction. Each raises a
+    `DatabaseError` at once, which says what to do instead.
     """
     with blocking.transaction() as tx:
         with pytest.raises(DatabaseError, match=r"this thread holds .* use enqueue_tx\(\)"):
@@ -207,8 +208,8 @@ def test_a_write_beside_the_threads_own_transaction_is_refused_at_once(blocking)
 
 
 def test_another_threads_write_waits_for_the_transaction(blocking):
-    """An enqueue from another thread waits until the open transaction has committed, and then
-    succeeds.
+    """One thread has a `SyncStore` transaction open, and a second thread enqueues a job outside it.
+    The enqueue waits until that transaction has committed, and then succeeds.
     """
     with blocking.transaction() as tx:
         thread = in_thread(blocking.queue("q").enqueue, "second")
@@ -219,8 +220,9 @@ def test_another_threads_write_waits_for_the_transaction(blocking):
 
 
 def test_a_busy_timeout_names_the_thread_that_holds_the_transaction():
-    """A write that waits longer than `busy_timeout` raises an error that names the thread with the
-    open transaction.
+    """The main thread keeps a `SyncStore` transaction open for longer than `busy_timeout`. An
+    enqueue in a second thread gives up waiting for it, and raises an error that names the main
+    thread.
     """
     engine = DictEngine(ManualClock(), busy_timeout=0.01)
     with SyncStore(Store(engine)) as store, store.begin_tx():
