@@ -28,8 +28,9 @@ def test_names_that_load_on_use_are_listed():
 
 
 def test_loggers_exist_before_the_worker_loads():
-    """After `alkstore_core.worker` is imported, loading its lazily imported modules creates no new
-    logger. Logging that is configured at startup therefore covers all of its loggers.
+    """`alkstore_core.worker` loads some of its modules only on first use. Loading them creates no
+    new logger, so logging that is configured right after importing the package covers all of its
+    loggers.
     """
     code = (
         "import logging, alkstore_core.worker as w; known = logging.root.manager.loggerDict; "

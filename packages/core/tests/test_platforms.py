@@ -20,8 +20,8 @@ LINUX_ONLY = {"process_one.py", "_log_monitor.py"}
 
 
 def test_only_the_platform_module_makes_posix_calls():
-    """The packages' source is searched for calls that do not work on Windows. Apart from
-    `platforms.py` and two Linux-only modules, the only one found is `pthread_sigmask` in
+    """The library's source is searched for POSIX calls that Windows lacks. They may appear only in
+    `platforms.py` and in the Linux-only modules. The one allowed exception is `pthread_sigmask` in
     `os_signals.py`.
     """
     found = {

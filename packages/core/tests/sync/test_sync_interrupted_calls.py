@@ -10,8 +10,8 @@ from alkstore_core._blocking import calls
 
 
 def test_an_interrupted_claim_strands_no_job(engine, blocking, interrupt):
-    """When Ctrl-C interrupts `claim_one` after the database has claimed a job, the job is released
-    with its attempt refunded.
+    """Ctrl-C interrupts a synchronous `claim_one` after the database has claimed a job for it. The
+    job can be claimed again, and the interrupted claim does not count as an attempt.
     """
     blocking.queue("q").enqueue("tea")
     gate = engine.hold("after", "claim")
@@ -26,8 +26,8 @@ def test_an_interrupted_claim_strands_no_job(engine, blocking, interrupt):
 
 
 def test_an_enqueue_interrupted_before_the_write_stores_nothing(engine, blocking, interrupt):
-    """When Ctrl-C interrupts `enqueue` before it reaches the database, the call is cancelled and no
-    job is stored later.
+    """Ctrl-C interrupts a synchronous `enqueue` while it waits to write to the database. The job is
+    not stored, even after the database becomes available.
     """
     gate = engine.hold("before", "insert_jobs")
     thread = interrupt_at(blocking, gate, interrupt, opens=False)
@@ -58,9 +58,9 @@ def test_an_interrupted_commit_completes_before_keyboard_interrupt_is_raised(
     thread.join(10)
 
 
-def test_a_second_interruption_does_not_wait(engine, blocking, interrupt, caplog):
-    """A second Ctrl-C during a commit that hangs raises `KeyboardInterrupt` without waiting for the
-    commit.
+def test_a_second_ctrl_c_does_not_wait_for_a_hanging_commit(engine, blocking, interrupt, caplog):
+    """A synchronous commit hangs, and Ctrl-C is pressed twice. The second Ctrl-C raises
+    `KeyboardInterrupt` without waiting for the commit to finish.
     """
     gate = engine.hold("before", "commit")
     thread = interrupt_twice_at(blocking, gate, interrupt)
@@ -73,8 +73,8 @@ def test_a_second_interruption_does_not_wait(engine, blocking, interrupt, caplog
 
 
 def test_an_interrupted_wait_for_a_wake_ends_at_once(blocking, interrupt):
-    """Ctrl-C during a receiver's `recv` raises `KeyboardInterrupt`, and the receiver still gets the
-    next notification.
+    """A receiver from `SyncStore.listen` is waiting in `recv` when Ctrl-C arrives. The call raises
+    `KeyboardInterrupt`, and the receiver still gets the next notification.
     """
     with blocking.listen("c") as wakes:
         timer = threading.Timer(0.05, interrupt)
@@ -125,8 +125,8 @@ def late(monkeypatch):
 
 
 def test_a_claim_interrupted_as_it_returns_is_released(blocking, late):
-    """When Ctrl-C arrives just as `claim_one` gets its result, the job is released with its attempt
-    refunded.
+    """A synchronous `claim_one` has claimed a job, and Ctrl-C arrives just before the call returns.
+    The job can be claimed again, and the interrupted claim does not count as an attempt.
     """
     blocking.queue("q").enqueue("tea")
     late()
@@ -138,8 +138,8 @@ def test_a_claim_interrupted_as_it_returns_is_released(blocking, late):
 
 
 def test_a_lock_interrupted_as_it_is_returned_is_released(blocking, late):
-    """When Ctrl-C arrives just as `try_lock` gets its result, the lock is released and another
-    owner can take it.
+    """`SyncStore.try_lock` has acquired a lock, and Ctrl-C arrives just before the call returns.
+    The lock is released, so another caller can take it.
     """
     late()
 
@@ -151,8 +151,8 @@ def test_a_lock_interrupted_as_it_is_returned_is_released(blocking, late):
 
 @pytest.mark.parametrize("begin", ["begin_tx", "transaction"])
 def test_a_transaction_interrupted_as_it_begins_is_rolled_back(engine, blocking, late, begin):
-    """When Ctrl-C arrives just as a transaction has begun, it is rolled back and the next write
-    succeeds.
+    """A `SyncStore` has begun a transaction, and Ctrl-C arrives before the caller receives it. The
+    transaction is rolled back, so it does not block a later enqueue.
     """
     late()
 
@@ -164,8 +164,8 @@ def test_a_transaction_interrupted_as_it_begins_is_rolled_back(engine, blocking,
 
 
 def test_a_receiver_interrupted_as_it_is_returned_is_closed(engine, blocking, late):
-    """When Ctrl-C arrives just as `listen` gets its result, the new receiver is closed and leaves
-    no subscription.
+    """`SyncStore.listen` has subscribed to a channel, and Ctrl-C arrives just before the call
+    returns its receiver. The subscription is removed.
     """
     late()
 
@@ -190,9 +190,9 @@ def test_a_receiver_interrupted_as_it_is_returned_is_closed(engine, blocking, la
     ids=["job", "jobs", "queue", "stream", "channel", "lock", "transaction", "block"],
 )
 def test_no_function_is_called_between_getting_a_result_and_returning_it(blocking, take):
-    """Once a `SyncStore` call has obtained a job, lock, receiver or transaction, it returns that
-    without calling any other function. CPython can raise `KeyboardInterrupt` at any call, which
-    would lose the result.
+    """CPython can raise `KeyboardInterrupt` at any function call, which could lose a job, lock,
+    receiver or transaction that was just obtained. So once a `SyncStore` method has obtained one,
+    it returns without calling any further function.
     """
     blocking.queue("q").enqueue_many(["tea", "milk"])
     answered, called = [], []
@@ -216,8 +216,9 @@ def test_no_function_is_called_between_getting_a_result_and_returning_it(blockin
 
 
 def test_an_event_interrupted_as_it_is_received_is_delivered_again(blocking, late):
-    """When Ctrl-C arrives just as `recv` gets an event, that event's offset is not saved and the
-    next `recv` returns it.
+    """`recv` on a synchronous stream subscription has read an event, and Ctrl-C arrives just before
+    the call returns. `save_offset` does not mark that event as consumed, and the next `recv`
+    returns the event.
     """
     stream = blocking.stream("s")
     stream.publish_many([1, 2])

@@ -170,8 +170,8 @@ def test_a_commit_or_rollback_interrupted_before_submission_rolls_back(
 
 def test_a_write_after_an_abandoned_commit_waits_for_it(engine, blocking, interrupt):
     """Two Ctrl-Cs make a thread stop waiting for a slow commit, which continues in the background.
-    The thread's next enqueue waits for that commit and succeeds, instead of being rejected as a
-    deadlock.
+    The thread then enqueues a job. That enqueue waits for the commit and succeeds, although a write
+    is normally refused while its own thread has a transaction open.
     """
     gate = engine.hold("before", "commit")
     thread = interrupt_twice_at(blocking, gate, interrupt)
@@ -258,8 +258,8 @@ print("interrupted", interrupted > 20)
 
 
 def test_transactions_stay_atomic_under_random_interrupts():
-    """Under frequent random Ctrl-Cs, each of 600 transactions commits fully or not at all, and none
-    blocks the next write or commits late.
+    """A program runs 600 transactions on a `SyncStore` while Ctrl-C arrives at random moments. Each
+    transaction commits either all of its writes or none of them.
     """
     run = subprocess.run(
         [sys.executable, "-c", STORM],

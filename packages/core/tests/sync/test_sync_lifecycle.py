@@ -56,8 +56,8 @@ def program(text, *, status=0, within=20):
 
 
 def test_sync_store_rejects_a_url():
-    """`SyncStore` raises a `TypeError` that points to `open_store` when it is given a URL instead
-    of a store.
+    """`SyncStore` wraps a store object. Passing a URL instead raises a `TypeError` that suggests
+    `open_store(url)`.
     """
     with pytest.raises(TypeError, match=r"such as the result of open_store\(url\), not a str"):
         SyncStore("sqlite:///app.db")
@@ -95,7 +95,9 @@ def test_before_open_and_after_close_calls_are_refused(engine):
 
 
 def test_open_and_close_are_idempotent(engine):
-    """Calling `SyncStore.open` and `close` twice each opens and closes the engine once."""
+    """A `SyncStore` is opened twice and then closed twice. Its database engine is opened only once
+    and closed only once.
+    """
     store = SyncStore(Store(engine))
     store.open()
     store.open()
@@ -115,7 +117,9 @@ def test_a_store_closed_before_opening_cannot_be_opened(engine):
 
 
 def test_a_failed_open_can_be_repeated(engine):
-    """When `SyncStore.open` fails, no thread is left running and a second `open` succeeds."""
+    """A database error makes `SyncStore.open` fail. No background thread is left running, and
+    opening the same store again succeeds.
+    """
     before = threads()
     engine.faults["open"].append(DatabaseError("away"))
     store = SyncStore(Store(engine))
@@ -128,8 +132,8 @@ def test_a_failed_open_can_be_repeated(engine):
 
 
 def test_several_threads_may_open_and_close_one_store(engine):
-    """When five threads open and then close one `SyncStore` at once, the engine opens and closes
-    once and no thread is left.
+    """Five threads open one `SyncStore` at the same time, and then five threads close it. Its
+    database engine is opened once and closed once, and its background thread ends.
     """
     before = threads()
     store = SyncStore(Store(engine))
@@ -167,8 +171,8 @@ def test_closing_ends_calls_of_other_threads(engine):
 
 
 def test_a_garbage_collected_store_is_closed_with_a_warning(engine):
-    """When an open `SyncStore` is garbage-collected, it emits `ResourceWarning`, closes its engine
-    and ends its thread.
+    """A `SyncStore` is garbage-collected while it is still open. A `ResourceWarning` is emitted,
+    the store's database engine is closed, and its background thread ends.
     """
     before = threads()
     store = SyncStore(Store(engine))
@@ -184,8 +188,9 @@ def test_a_garbage_collected_store_is_closed_with_a_warning(engine):
 
 
 def test_a_spawned_task_survives_garbage_collection():
-    """A task started with `Portal.spawn` runs to its end, even if a garbage collection happens
-    while nothing else references it.
+    """`Portal` runs coroutines on a background event loop for synchronous code. An asyncio task
+    started with `Portal.spawn` runs to its end, even if a garbage collection happens while the
+    caller holds no reference to the task.
     """
     portal = Portal()
     waited, ended = [], threading.Event()
@@ -219,8 +224,8 @@ def test_a_queue_keeps_its_sync_store_alive(engine):
 
 
 def test_a_store_left_open_is_closed_at_interpreter_exit():
-    """A program that exits with a store, transaction and receiver still open closes the store and
-    keeps its exit status, without errors.
+    """A program calls `sys.exit(7)` while a `SyncStore` is open and in use. The store is closed
+    automatically, and the program exits with status 7 without printing an error.
     """
     lines, stderr = program(
         """
@@ -255,8 +260,8 @@ def test_an_uncaught_exception_still_closes_the_store():
 
 
 def test_sigint_closes_the_store_and_ends_the_program():
-    """SIGINT during `recv` closes the store and ends the program with the usual
-    `KeyboardInterrupt`.
+    """A program waits for a notification inside a `with` block on a `SyncStore`. On SIGINT, the
+    store is closed and the program ends with the usual `KeyboardInterrupt`.
     """
     lines, stderr = program(
         """

@@ -11,8 +11,9 @@ pytestmark = pytest.mark.usefixtures("every_signal_counts")
 
 
 def test_a_delivery_runs_in_the_calling_thread(blocking):
-    """`SyncOutbox.run_once` calls the delivery function in the calling thread with a
-    `SyncJobHandle`, and acks the message when it returns.
+    """`SyncOutbox.run_once` passes an outbox message, as a `SyncJobHandle`, to a delivery function.
+    That function runs in the caller's thread. Once it has returned, the message is removed from the
+    outbox.
     """
     outbox = blocking.outbox("o")
     outbox.enqueue({"to": "ada"})
@@ -29,8 +30,9 @@ def test_a_delivery_runs_in_the_calling_thread(blocking):
 
 
 def test_a_delivery_that_raises_keeps_the_message_with_its_error(blocking):
-    """When the delivery function raises, `SyncOutbox.run_once` returns `True` and the message
-    stays, with the error as `last_error`.
+    """`SyncOutbox.run_once` passes a message to a delivery function that raises. The message stays
+    in the outbox with that error as its `last_error`, and `run_once` returns `True` because it
+    found a message.
     """
     outbox = blocking.outbox("o")
     message = outbox.enqueue("tea")
@@ -43,8 +45,9 @@ def test_a_delivery_that_raises_keeps_the_message_with_its_error(blocking):
 
 
 def test_run_once_keeps_the_outcome_that_the_delivery_function_chose(blocking):
-    """When the delivery function calls `handle.fail` and then raises, the message keeps the error
-    given to `fail`.
+    """`SyncOutbox.run_once` passes a message to a delivery function, which calls
+    `handle.fail("hopeless")` and then raises. The message's stored error is "hopeless", not the
+    exception.
     """
     outbox = blocking.outbox("o")
     message = outbox.enqueue("tea")
@@ -58,8 +61,8 @@ def test_run_once_keeps_the_outcome_that_the_delivery_function_chose(blocking):
 
 
 def test_an_async_delivery_is_refused_and_its_message_kept(blocking):
-    """Given an async delivery function, `SyncOutbox.run_once` raises `DatabaseError` and the
-    message is kept for a retry.
+    """`SyncOutbox.run_once` needs a plain function to deliver a message. Given an `async def`
+    function, it raises `DatabaseError`, and the message stays in the outbox for a retry.
     """
     outbox = blocking.outbox("o")
     outbox.enqueue("tea")
@@ -73,8 +76,8 @@ def test_an_async_delivery_is_refused_and_its_message_kept(blocking):
 
 
 def test_an_interrupted_delivery_leaves_the_message_claimed(blocking):
-    """`KeyboardInterrupt` in a delivery function propagates from `run_once`, and the message is
-    neither acked nor retried.
+    """`SyncOutbox.run_once` passes a message to a delivery function that raises
+    `KeyboardInterrupt`. The exception reaches the caller, and the message stays claimed.
     """
     outbox = blocking.outbox("o")
     outbox.enqueue("tea")
@@ -88,8 +91,9 @@ def test_an_interrupted_delivery_leaves_the_message_claimed(blocking):
 
 
 def test_batch_methods_work_with_sync_handles(blocking):
-    """`heartbeat_batch`, `release_batch` and `ack_batch` of a `SyncQueue` accept its handles, and
-    `ack_batch` accepts ids too.
+    """`SyncQueue.claim_batch` returns a handle for each job that it claims. The queue's
+    `heartbeat_batch`, `release_batch` and `ack_batch` accept those handles. `ack_batch` also
+    accepts job ids.
     """
     queue = blocking.queue("q")
     queue.enqueue_many([1, 2, 3, 4])
@@ -107,8 +111,9 @@ def test_batch_methods_work_with_sync_handles(blocking):
 
 
 def test_inspection_and_maintenance_methods_work_synchronously(blocking):
-    """A `SyncStore` can list locks, dead jobs, consumers and events, and can cancel, redrive,
-    purge, sweep and trim.
+    """Inspection and maintenance methods, such as listing dead jobs, redriving a job and trimming a
+    stream, are called through a `SyncStore`. Each returns the expected result without being
+    awaited.
     """
     queue = blocking.queue("q")
     first, second = queue.enqueue_many([1, 2])

@@ -90,8 +90,8 @@ def translated(text):
 
 @each_pair
 def test_sync_classes_have_the_same_public_names(kind):
-    """Each synchronous class has the public names of its async class, except for the omissions and
-    additions listed in this file.
+    """Each synchronous class, such as `SyncStore`, mirrors an async class, such as `Store`. The two
+    have the same public names, apart from the differences listed in `LEFT_OUT` and `ADDED`.
     """
     expected = public(kind) - LEFT_OUT.get(kind, {}).keys() | ADDED.get(kind, set())
 
@@ -100,8 +100,9 @@ def test_sync_classes_have_the_same_public_names(kind):
 
 @each_pair
 def test_sync_methods_have_matching_signatures(kind):
-    """Each synchronous method has its async method's parameters, defaults and annotations, with the
-    types replaced by synchronous ones.
+    """Each synchronous class, such as `SyncStore`, mirrors an async class, such as `Store`. Their
+    methods have the same signatures, except that synchronous types replace the async ones and a few
+    differences are listed in `DIFFERENT`.
     """
     for name in public(kind) - LEFT_OUT.get(kind, {}).keys():
         expected = DIFFERENT.get((kind, name)) or translated(signature(kind, name))
@@ -112,8 +113,8 @@ def test_sync_methods_have_matching_signatures(kind):
 
 
 @each_pair
-def test_no_call_is_a_coroutine(kind):
-    """No public method of a synchronous class is a coroutine function."""
+def test_no_method_of_a_sync_class_is_a_coroutine_function(kind):
+    """No public method of a synchronous class, such as `SyncStore`, is a coroutine function."""
     facade = PAIRS[kind]
 
     assert [] == [n for n in public(facade) if inspect.iscoroutinefunction(getattr(facade, n))]

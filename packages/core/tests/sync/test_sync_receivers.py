@@ -9,15 +9,17 @@ from alkstore_core import DatabaseError, StopToken
 
 
 def test_a_notification_wakes_a_sync_listener(blocking):
-    """A `notify` after `listen` has returned makes `recv` return a wake for that channel."""
+    """`SyncStore.listen` returns a receiver for a channel. After `notify` is called on that
+    channel, the receiver's `recv` returns a notice with the channel's name.
+    """
     with blocking.listen("c") as wakes:
         blocking.notify("c", {"any": "thing"})
         assert "c" == wakes.recv(timeout=10).channel
 
 
 def test_recv_raises_timeout_error_and_stays_usable(blocking):
-    """`recv(timeout=...)` raises `TimeoutError` if nothing arrives, and the receiver still gets the
-    next notification.
+    """A receiver from `SyncStore.listen` gets no notification in time, so `recv(timeout=...)`
+    raises `TimeoutError`. A later `recv` on the same receiver still gets the next notification.
     """
     with blocking.listen("c") as wakes:
         with pytest.raises(TimeoutError, match=r"within 0\.01 s"):
@@ -27,7 +29,9 @@ def test_recv_raises_timeout_error_and_stays_usable(blocking):
 
 
 def test_an_enqueue_wakes_a_sync_queue_receiver(blocking):
-    """An enqueue makes `recv` on the queue's `wakes()` return a wake with the queue's name."""
+    """`SyncQueue.wakes` returns a receiver for changes to a queue. After a job is enqueued there,
+    the receiver's `recv` returns a notice with the queue's name.
+    """
     queue = blocking.queue("q")
     with queue.wakes() as wakes:
         queue.enqueue("tea")
@@ -35,8 +39,8 @@ def test_an_enqueue_wakes_a_sync_queue_receiver(blocking):
 
 
 def test_until_idle_yields_events_until_none_arrives(blocking):
-    """`until_idle` yields each event in order, and ends when no event arrives within
-    its timeout.
+    """Three events are published to a stream. `until_idle(timeout)` on a synchronous subscription
+    yields them in order, and stops once no further event arrives within the timeout.
     """
     stream = blocking.stream("s")
     stream.publish_many([1, 2, 3])
@@ -92,7 +96,9 @@ def test_a_stop_token_ends_the_loop(blocking):
 
 
 def test_closing_the_store_ends_the_wait(blocking):
-    """A thread that waits for a wake gets `None` when another one closes the store."""
+    """One thread waits in `recv` on a receiver from `SyncStore.listen`. When another thread closes
+    the store, that `recv` returns `None`.
+    """
     wakes = blocking.listen("c")
     got = []
     thread = threading.Thread(target=lambda: got.append(wakes.recv()))
@@ -107,7 +113,9 @@ def test_closing_the_store_ends_the_wait(blocking):
 
 
 def test_two_threads_never_get_the_same_event(blocking):
-    """When three threads read from one receiver, each event is delivered to exactly one of them."""
+    """Three threads read 50 events from one shared stream subscription. Each event is delivered to
+    exactly one of the threads.
+    """
     stream = blocking.stream("s")
     stream.publish_many(list(range(50)))
     seen = []
@@ -127,7 +135,9 @@ def test_two_threads_never_get_the_same_event(blocking):
 
 
 def test_a_failed_read_raises_and_loses_no_event(engine, blocking):
-    """When a read fails, `recv` raises `DatabaseError`, and the next `recv` returns the event."""
+    """A stream has one event, and a subscription's first attempt to read it fails in the database.
+    That `recv` raises `DatabaseError`, and the next `recv` returns the event.
+    """
     stream = blocking.stream("s")
     stream.publish("tea")
     with stream.subscribe("me") as events:
@@ -139,8 +149,8 @@ def test_a_failed_read_raises_and_loses_no_event(engine, blocking):
 
 
 def test_a_garbage_collected_receiver_unsubscribes(engine, blocking):
-    """A receiver that is dropped without `close` after a timed-out `recv` leaves no subscription in
-    the engine.
+    """A receiver from `SyncStore.listen` times out in `recv`, and is then garbage-collected without
+    having been closed. Its subscription to the channel is removed.
     """
     wakes = blocking.listen("c")
     with pytest.raises(TimeoutError):

@@ -15,8 +15,9 @@ def fail_in(tx, kind):
 
 
 def test_a_transaction_block_commits_on_a_clean_exit(blocking):
-    """A job and an event written in a `transaction()` block are visible after the block, and the
-    job is not visible before.
+    """A `SyncStore.transaction()` block enqueues a job and publishes an event. While the block is
+    open, the job is not visible outside the transaction. After the block ends normally, both the
+    job and the event are stored.
     """
     with blocking.transaction() as tx:
         job_id = tx.enqueue_tx("q", "tea")
@@ -55,8 +56,10 @@ def test_begin_tx_rolls_back_unless_committed(engine, blocking):
     assert set() == engine.open_transactions
 
 
-def test_with_tx_gives_the_functions_value(blocking):
-    """`SyncStore.with_tx` commits the function's writes and returns its result."""
+def test_with_tx_commits_and_returns_the_functions_result(blocking):
+    """`SyncStore.with_tx` runs a given function in a transaction. It commits that function's writes
+    and returns the function's result.
+    """
     job_id = blocking.with_tx(lambda tx: tx.enqueue_tx("q", "tea"))
 
     assert "tea" == blocking.queue("q").get_job(job_id).payload_as(str)
@@ -94,7 +97,8 @@ def test_every_tx_method_works_synchronously(blocking):
 
 
 def test_call_reaches_the_asynchronous_handle(blocking):
-    """`tx.call` runs an async function with the underlying `TxHandle`, whose writes commit with the
+    """A synchronous transaction wraps an async `TxHandle`, and `tx.call(function)` passes that
+    handle to the function. A job that the function enqueues through the handle commits with the
     transaction.
     """
     with blocking.transaction() as tx:
@@ -154,8 +158,8 @@ def without_collector():
 
 @pytest.mark.usefixtures("without_collector")
 def test_a_dropped_handle_is_rolled_back(engine, blocking):
-    """When the last reference to an open transaction is dropped, it is rolled back and the same
-    thread can write at once.
+    """A thread begins a transaction with `begin_tx`, and drops its only reference without ending
+    it. The transaction is rolled back, so it does not block that thread's next enqueue.
     """
     tx = blocking.begin_tx()
     tx.enqueue_tx("q", "lost")

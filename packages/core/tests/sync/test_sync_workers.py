@@ -29,8 +29,8 @@ def tell(number):
 
 
 def test_an_app_runs_until_its_token_is_stopped(blocking):
-    """`SyncStore.run` runs an app's handlers until the token is stopped, and a synchronous handler
-    can enqueue through the same store.
+    """`SyncStore.run` runs an app's handlers until its `StopToken` is stopped. Meanwhile, a
+    synchronous handler can enqueue a job through the same store, and that job is handled too.
     """
     app, stop = App(), StopToken()
 
@@ -52,8 +52,9 @@ def test_an_app_runs_until_its_token_is_stopped(blocking):
 
 
 def test_app_lifespans_enclose_their_handlers(blocking):
-    """`SyncStore.run` enters the apps' lifespans in order before any handler runs, and exits them
-    in reverse order.
+    """`SyncStore.run` is given two apps, each with a lifespan (a context manager for startup and
+    shutdown). It enters the lifespans in order before any handler runs, and exits them in reverse
+    order afterwards.
     """
     told, stop = [], StopToken()
 
@@ -82,8 +83,8 @@ def test_app_lifespans_enclose_their_handlers(blocking):
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
 def test_a_signal_stops_the_run_gracefully(blocking, number):
-    """SIGTERM or SIGINT makes `SyncStore.run` finish the running job, return, and restore the
-    previous signal handler.
+    """SIGTERM or SIGINT arrives while `SyncStore.run` is running a job. `run` lets the job finish
+    and then returns, with the process's previous signal handler restored.
     """
     before = signal.getsignal(number)
     stop = StopToken()
@@ -100,8 +101,8 @@ def test_a_signal_stops_the_run_gracefully(blocking, number):
 
 
 def test_a_second_signal_ends_the_grace_period(blocking):
-    """A second SIGTERM makes `SyncStore.run` cancel the running handler and release its job at
-    once.
+    """After one SIGTERM, `SyncStore.run` waits for a running job to finish. A second SIGTERM makes
+    it cancel that job at once and put the job back in its queue.
     """
     stop = StopToken()
 
@@ -172,8 +173,8 @@ def test_a_signal_after_a_stop_ends_the_grace_period(blocking, caplog):
 
 
 def test_with_signals_off_ctrl_c_raises_keyboard_interrupt(blocking):
-    """With `signals=False`, Ctrl-C makes `SyncStore.run` release the running job and raise
-    `KeyboardInterrupt`.
+    """`SyncStore.run(signals=False)` installs no signal handlers. If Ctrl-C arrives while a job is
+    running, `run` puts the job back in its queue and raises `KeyboardInterrupt`.
     """
 
     async def work():
@@ -188,8 +189,8 @@ def test_with_signals_off_ctrl_c_raises_keyboard_interrupt(blocking):
 
 
 def test_run_works_outside_the_main_thread(blocking):
-    """`SyncStore.run` works in a thread that cannot handle signals, and returns when its token is
-    stopped.
+    """`SyncStore.run` is called outside the main thread, where Python forbids installing signal
+    handlers. It still runs a job, and returns when its `StopToken` is stopped.
     """
     stop = StopToken()
     blocking.queue("q").enqueue(1)
@@ -204,8 +205,8 @@ def test_run_works_outside_the_main_thread(blocking):
 @pytest.mark.parametrize("asynchronous", [True, False])
 @pytest.mark.parametrize("kind", ["job", "event"])
 def test_keyboard_interrupt_from_a_handler_does_not_end_the_run(blocking, kind, asynchronous):
-    """Under `SyncStore.run`, a handler that raises `KeyboardInterrupt` fails its job or event, and
-    the next one is still handled.
+    """Under `SyncStore.run`, a handler raises `KeyboardInterrupt` itself. That counts as a failure
+    of the handler's job or event, and `run` goes on to the next job or event.
     """
     app, stop = App(concurrency=1), StopToken()
 
@@ -235,14 +236,16 @@ def test_keyboard_interrupt_from_a_handler_does_not_end_the_run(blocking, kind, 
 
 
 def test_run_without_anything_to_run_is_rejected(blocking):
-    """`SyncStore.run` raises `ValueError` if it has no apps or workers and schedules are off."""
+    """`SyncStore.run(schedules=False)` is called with neither an app nor a worker. It raises a
+    `ValueError` that says there is nothing to run.
+    """
     with pytest.raises(ValueError, match="nothing to run"):
         blocking.run(schedules=False)
 
 
 def test_schedules_run_until_stopped(engine, blocking):
-    """`SyncStore.run_schedules` blocks its thread, enqueues a due schedule's job, and returns when
-    its token is stopped.
+    """`SyncStore.run_schedules` runs in a thread. It enqueues a job when a schedule becomes due,
+    and returns when the `StopToken` that it was given is stopped.
     """
     stop = StopToken()
     blocking.schedule("s", "@every 1m", "q", {"n": 1})
@@ -306,9 +309,9 @@ def test_a_signal_cancels_a_lifespan_that_hangs(blocking, where):
     assert ([1] if where == "entered" else []) == waiting
 
 
-def test_a_runners_error_is_raised_even_if_the_lifespan_is_cancelled(blocking):
-    """A consumer fails with `PoisonedEvent`, and the app's lifespan then hangs on shutdown until
-    two SIGTERMs cancel it. `SyncStore.run` still raises the `PoisonedEvent`.
+def test_a_consumers_error_is_raised_even_if_the_lifespan_is_cancelled(blocking):
+    """Under `SyncStore.run`, a stream consumer fails with `PoisonedEvent`. The app's lifespan then
+    hangs on shutdown, until two SIGTERMs cancel it. `run` still raises the `PoisonedEvent`.
     """
 
     @contextlib.asynccontextmanager

@@ -42,8 +42,9 @@ def test_an_invalid_option_fails_at_definition(options):
 
 
 def test_unknown_options_and_periodic_tasks_with_arguments_are_rejected():
-    """An unknown option to `app.task` or `using`, or a periodic task with a required parameter,
-    raises a `TypeError` that names it.
+    """Passing an unknown option to `app.task` or `using` raises a `TypeError` that names the
+    option. Declaring a periodic task whose function has a required parameter raises a `TypeError`
+    that names the parameter.
     """
     with pytest.raises(TypeError, match="retries"):
         App().task(_pay, retries=1)
@@ -66,8 +67,8 @@ def test_unknown_options_and_periodic_tasks_with_arguments_are_rejected():
     ],
 )
 def test_a_wrong_argument_is_rejected_at_enqueue(arguments, name):
-    """`enqueue_sync` raises a `TypeError` that names a missing, unknown or mistyped argument,
-    before any store is opened.
+    """A task is enqueued with an argument that is missing, unknown or of the wrong type.
+    `enqueue_sync` raises a `TypeError` that names the argument, without needing a database.
     """
     with pytest.raises(TypeError, match=name):
         App().task(_pay).enqueue_sync(**arguments)
@@ -117,8 +118,9 @@ async def test_current_job_works_in_a_directly_called_task():
     ],
 )
 def test_cron_runs_are_neither_lost_nor_doubled_by_daylight_saving(cron, day, expected):
-    """When clocks go forward, a cron job set for the skipped 02:30 runs at 03:00. When they go
-    back, it runs only at the first 02:30, whereas an hourly job runs in both 02:00 hours.
+    """A daily cron schedule is set for 02:30. On the day when clocks skip that time, it runs at
+    03:00. On the day when 02:30 occurs twice, it runs only the first time. An hourly schedule,
+    however, runs at both occurrences of 02:00.
     """
     zone, timetable = ZoneInfo("Europe/Berlin"), Timetable(cron, "Europe/Berlin", 1)
     start = int(datetime.fromisoformat(f"2025-{day}T01:10").replace(tzinfo=zone).timestamp())

@@ -33,8 +33,8 @@ PATHS = [
     ],
 )
 def test_a_missing_or_weak_token_is_rejected(make_app, options):
-    """`status_app` raises for a missing, short or malformed token, and for a token combined with
-    `insecure_without_token`.
+    """`status_app` refuses to create a status page if its access token is missing, too short or
+    malformed. It also refuses a token that is combined with `insecure_without_token=True`.
     """
     with pytest.raises(DatabaseError, match="token"):
         make_app(**options)
@@ -43,8 +43,8 @@ def test_a_missing_or_weak_token_is_rejected(make_app, options):
 @pytest.mark.parametrize("path", [*PATHS, "/event?stream=s&offset=1", "/event-payload?stream=s"])
 @pytest.mark.parametrize("bearer", [None, "", TOKEN[:-1], TOKEN + "x", "é" * 16])
 async def test_a_request_without_the_token_gets_the_login_form(client, store, path, bearer):
-    """With a missing or wrong bearer token, each page returns 401 with a login form and none of the
-    store's data.
+    """A request to the status page has a wrong access token, or none. Whichever URL it asks for,
+    the response is a 401 with a login form, and contains none of the store's data.
     """
     await store.queue("secret-name").enqueue("secret-payload")
     page = await (await client(bearer=None)).get(
@@ -57,7 +57,9 @@ async def test_a_request_without_the_token_gets_the_login_form(client, store, pa
 
 @pytest.mark.parametrize("path", ["/redrive?queue=q", "/purge?queue=q", "/logout"])
 async def test_actions_require_the_token(client, dies, store, path):
-    """A POST to redrive, purge or log out without the token returns 401 and changes nothing."""
+    """A client that is not logged in to the status page, and sends no access token, posts to
+    `/redrive`, `/purge` or `/logout`. The response is 401, and an existing dead job stays dead.
+    """
     await dies("q")
     browser = await client(bearer=None, actions=True)
     answer = await browser.post(path, data={"one": "1", "age": "all", "sure": "yes"})
@@ -66,15 +68,18 @@ async def test_actions_require_the_token(client, dies, store, path):
 
 
 async def test_two_authorization_headers_are_rejected(client):
-    """A request with two `Authorization` headers gets 401, even if one has the right token."""
+    """A request to the status page has two `Authorization` headers. It gets 401, even though one of
+    them contains the correct access token.
+    """
     browser = await client(bearer=None)
     shown = [("authorization", f"Bearer {TOKEN}"), ("authorization", "Bearer another")]
     assert 401 == (await browser.get("/", headers=shown)).status_code
 
 
 async def test_logging_in_starts_a_session(client):
-    """Posting the token redirects to the wanted page and sets an HttpOnly, SameSite=Strict session
-    cookie that does not contain the token.
+    """A browser submits the status page's login form with the correct access token. It is
+    redirected to the page that it had asked for, and gets an HttpOnly, SameSite=Strict session
+    cookie. The cookie does not contain the access token.
     """
     browser = await client(bearer=None)
     answer = await browser.post("/login", data={"token": TOKEN, "wanted": "queue?queue=q"})
@@ -94,8 +99,8 @@ async def test_the_session_cookie_is_secure_over_https(client):
 
 
 async def test_logging_in_with_a_wrong_token_fails(client, caplog):
-    """A login with a wrong token returns 401 without a cookie, and the token appears in neither the
-    page nor the log.
+    """A browser submits the status page's login form with a wrong access token. It gets 401 and no
+    session cookie. The submitted token appears in neither the response nor the log.
     """
     browser = await client(bearer=None)
     with caplog.at_level(logging.DEBUG):
@@ -107,7 +112,9 @@ async def test_logging_in_with_a_wrong_token_fails(client, caplog):
 
 
 async def test_the_token_is_in_no_response_and_no_log(client, dies, caplog):
-    """The access token appears in no response body, response header or log message."""
+    """A client uses the status page's access token to view several pages and redrive a job. The
+    token appears in none of the responses and in no log message.
+    """
     await dies("q", 3)
     browser = await client(actions=True)
     with caplog.at_level(logging.DEBUG):
@@ -119,8 +126,8 @@ async def test_the_token_is_in_no_response_and_no_log(client, dies, caplog):
 
 
 async def test_a_session_expires_after_twelve_hours(logged_in, clock, monkeypatch):
-    """A session is accepted one second before twelve hours have passed on the server's clock, and
-    gets 401 from then on.
+    """A browser logs in to the status page. Its session is still accepted one second before twelve
+    hours have passed. At twelve hours, its request gets 401.
     """
     monkeypatch.setattr(app, "SystemClock", lambda: clock)
     browser, _ = await logged_in()
@@ -131,8 +138,8 @@ async def test_a_session_expires_after_twelve_hours(logged_in, clock, monkeypatc
 
 
 async def test_a_session_is_valid_in_any_app_with_the_same_token(client, make_app, logged_in):
-    """A session cookie is accepted by another instance of the page with the same token, and
-    rejected by one with a different token.
+    """A browser logs in to one instance of the status page. Another instance accepts the browser's
+    session cookie if both are configured with the same access token, and returns 401 otherwise.
     """
     browser, _ = await logged_in()
     for token, status in [(TOKEN, 200), ("another-token-of-that-kind", 401)]:
@@ -145,7 +152,9 @@ async def test_a_session_is_valid_in_any_app_with_the_same_token(client, make_ap
     "forged", ["", ".", "9999999999.00.00", "9999999999.abc", "é.ü.x", TOKEN, "9" * 5000 + ".a.b"]
 )
 async def test_a_forged_session_cookie_is_rejected(client, forged):
-    """A session cookie that the page did not sign gets 401, however malformed it is."""
+    """A request to the status page has a made-up session cookie, such as one that is empty, very
+    long or wrongly signed. The response is 401.
+    """
     browser = await client(bearer=None)
     cookie = f"alkstore_status={forged}".encode()
     assert 401 == (await browser.get("/", headers={"cookie": cookie})).status_code
@@ -193,8 +202,9 @@ async def test_logging_out_ends_the_session(logged_in):
     ],
 )
 async def test_login_redirects_only_to_the_pages_own_views(client, wanted):
-    """If the login form's `wanted` value is an external or otherwise unsafe address, the login
-    redirects to the overview instead.
+    """The status page's login form has a `wanted` field that says where to go after logging in. If
+    that field holds an external or otherwise unsafe address, the browser is redirected to the
+    overview page instead.
     """
     browser = await client(bearer=None)
     answer = await browser.post("/login", data={"token": TOKEN, "wanted": wanted})
@@ -202,16 +212,17 @@ async def test_login_redirects_only_to_the_pages_own_views(client, wanted):
 
 
 async def test_the_login_form_remembers_the_requested_page(client):
-    """The login form has the requested path and query in its `wanted` field, for the redirect after
-    logging in.
+    """A browser that is not logged in asks the status page for a queue's dead jobs, and gets a
+    login form. The form's `wanted` field holds the requested path and query, so that the browser
+    can return there after logging in.
     """
     page = await (await client(bearer=None)).get("/queue?queue=a%2Fb&state=dead")
     assert 'name="wanted" value="queue?queue=a%2Fb&amp;state=dead"' in page.text
 
 
 async def test_insecure_without_token_needs_no_login(client, dies, store):
-    """With `insecure_without_token=True`, the page is served without credentials and has no logout
-    button.
+    """A status page created with `insecure_without_token=True` is served without credentials, and
+    has no logout button.
     """
     await dies("q")
     browser = await client(bearer=None, token=None, insecure_without_token=True)
@@ -225,8 +236,9 @@ async def test_insecure_without_token_needs_no_login(client, dies, store):
 )
 @pytest.mark.parametrize("bearer", [None, TOKEN])
 async def test_every_response_has_security_headers(client, make_app, path, bearer):
-    """Every response, including errors, has a strict Content-Security-Policy and forbids sniffing
-    and framing. Only the stylesheet may be cached.
+    """Every response of the status page, even an error, has a strict Content-Security-Policy, and
+    headers that forbid MIME sniffing and framing. Every response except the stylesheet also forbids
+    caching.
     """
     answer = await (await client(make_app(), bearer=bearer)).get(path)
     policy = dict(d.split(" ", 1) for d in answer.headers["content-security-policy"].split("; "))

@@ -38,8 +38,8 @@ async def left(store, name="q"):
 
 
 async def test_redriving_one_job_shows_its_new_id(send, store, dies):
-    """Redriving one dead job on the status page makes it ready, and the confirmation gives its new
-    id.
+    """An operator redrives one of three dead jobs on the status page. That job becomes ready under
+    a new id, and the confirmation message gives both the old id and the new one.
     """
     await dies("q", 3)
     page = await send("/redrive?queue=q", {"one": "2"})
@@ -145,8 +145,9 @@ async def test_a_malformed_action_changes_nothing(send, store, dies, path, field
 
 
 async def test_a_redrive_that_fails_midway_reports_its_progress(send, store, dies, engine):
-    """When the database fails during a redrive, the 503 page says how many jobs were redriven and
-    which job's outcome is unknown.
+    """An operator redrives three dead jobs on the status page, and the database fails on the third.
+    The response is a 503 page. It says that two jobs were redriven, and that it is unknown whether
+    the third was.
     """
     await dies("q", 3)
     redriven = engine.auto.redrive
@@ -188,7 +189,10 @@ async def test_purge_deletes_dead_jobs_older_than_the_chosen_age(
     [{"age": "all"}, {"sure": "yes"}, {"age": "", "sure": "yes"}, {"age": "x", "sure": "yes"}],
 )
 async def test_purge_requires_an_age_and_a_confirmation(send, store, dies, fields):
-    """A purge form without a valid age or without the confirmation gets 400 and deletes nothing."""
+    """The status page's form for deleting dead jobs needs a minimum age and a ticked confirmation
+    box. If the age is missing or invalid, or the box is not ticked, the response is 400 and nothing
+    is deleted.
+    """
     await dies("q")
     answer = await send("/purge?queue=q", fields)
     assert (400, True) == (answer.status_code, "Nothing was deleted" in answer.text)
@@ -196,8 +200,8 @@ async def test_purge_requires_an_age_and_a_confirmation(send, store, dies, field
 
 
 async def test_a_request_with_a_bearer_token_needs_no_form_token(client, store, dies):
-    """A script that authenticates with the bearer token can redrive a job without sending a form
-    token.
+    """A script sends the status page's access token in an `Authorization: Bearer` header. It can
+    redrive a job without the anti-forgery token that a browser's form must include.
     """
     await dies("q")
     browser = await client(actions=True)
@@ -207,7 +211,9 @@ async def test_a_request_with_a_bearer_token_needs_no_form_token(client, store, 
 
 @pytest.mark.parametrize("token", ["", "0" * 64, "é", "\ud800"])
 async def test_a_form_with_a_wrong_form_token_is_rejected(logged_in, store, dies, token):
-    """A POST with a valid session cookie but a wrong form token gets 403 and changes nothing."""
+    """A logged-in browser submits one of the status page's forms with a wrong anti-forgery token.
+    The response is 403, and the requested action is not carried out.
+    """
     await dies("q")
     browser, _ = await logged_in(actions=True)
     for path in ("/redrive?queue=q", "/purge?queue=q", "/logout"):
@@ -219,7 +225,9 @@ async def test_a_form_with_a_wrong_form_token_is_rejected(logged_in, store, dies
 async def test_the_form_token_of_another_session_is_rejected(
     client, make_app, logged_in, store, dies
 ):
-    """A POST with the form token of a different session gets 403."""
+    """Two browsers are logged in to the status page. One submits a form with the anti-forgery token
+    that was issued to the other, and gets 403.
+    """
     await dies("q")
     browser, _ = await logged_in(actions=True)
     _, other = await logged_in(actions=True)
@@ -229,8 +237,8 @@ async def test_the_form_token_of_another_session_is_rejected(
 
 @pytest.mark.parametrize("site", ["cross-site", "same-site"])
 async def test_a_post_from_another_site_is_rejected(logged_in, store, dies, site):
-    """A POST whose `Sec-Fetch-Site` is `cross-site` or `same-site` gets 403, even with a valid
-    session and form token.
+    """A logged-in browser posts a valid redrive form to the status page, but its `Sec-Fetch-Site`
+    header says that the form came from another origin. The response is 403, and the job stays dead.
     """
     await dies("q")
     browser, token = await logged_in(actions=True)
@@ -258,7 +266,10 @@ async def test_a_page_without_a_login_still_requires_a_form_token(client, store,
 
 
 async def test_get_requests_cannot_trigger_actions(logged_in, store, dies):
-    """A GET on an action's URL returns 405 and changes nothing, even with valid parameters."""
+    """A logged-in browser sends GET instead of POST to an action of the status page, such as
+    `/redrive` or `/purge`. The response is 405 and nothing changes, even though the parameters are
+    valid.
+    """
     await dies("q")
     browser, token = await logged_in(actions=True)
     for path in ("/redrive", "/purge", "/logout", "/login"):
@@ -268,8 +279,8 @@ async def test_get_requests_cannot_trigger_actions(logged_in, store, dies):
 
 
 async def test_oversized_and_malformed_forms_are_rejected(logged_in):
-    """An oversized form gets 413, a JSON body 415, and a form with a repeated token or too many
-    fields 400.
+    """A POST to the status page gets 413 if its form is too large, and 415 if its body is JSON. It
+    gets 400 if the form has too many fields or repeats its anti-forgery token.
     """
     browser, token = await logged_in(actions=True)
     path = "/redrive?queue=q"
@@ -281,7 +292,8 @@ async def test_oversized_and_malformed_forms_are_rejected(logged_in):
 
 @pytest.mark.parametrize("done", ["redriven:9:0", "redriven:9:0.", "redriven:9:0." + "0" * 64, "."])
 async def test_a_forged_confirmation_message_is_not_shown(look, done):
-    """A link whose `done` parameter lacks a valid signature shows the page without any confirmation
+    """After an action, the status page shows a confirmation message that comes from a signed `done`
+    parameter in the URL. If that parameter lacks a valid signature, the page loads without the
     message.
     """
     page = await look("/queue", queue="q", state="dead", done=done)

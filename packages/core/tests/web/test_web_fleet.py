@@ -30,8 +30,9 @@ from alkstore_core.web._error_groups import error_groups
     ],
 )
 async def test_actions_are_protected(client, logged_in, action):
-    """Each action of the status page, such as pause or cancel, gets 404 unless actions are enabled.
-    It is also rejected without a login, with a wrong form token, from another site, or as a GET.
+    """Each action of the status page, such as pausing a queue, returns 404 unless the page was
+    created with `actions=True`. An enabled action still rejects a request that is not logged in,
+    has a wrong anti-forgery token, comes from another site, or uses GET.
     """
     url = f"/{action}?queue=q&id=1"
     browser, token = await logged_in(actions=True)
@@ -59,8 +60,9 @@ async def test_actions_are_protected(client, logged_in, action):
     ],
 )
 async def test_pages_work_on_an_engine_without_records(client, dies, url, text):
-    """On an older engine that cannot store records (key-value data), pages such as `/workers` and
-    `/errors` still load. They require a login, and by default have no action forms.
+    """The status page runs on an older engine that cannot store records (key-value data). Pages
+    such as `/workers` and `/errors` still load for an authenticated client, and return 401 to any
+    other.
     """
     await dies("q")
     assert (await (await client(bearer=None)).get(url)).status_code == 401
@@ -82,14 +84,17 @@ async def test_pausing_is_unavailable_on_an_engine_without_records(client):
     "url", ["/?period=x", "/search?q=%00", "/retries?after=x", "/errors?queue=", "/jobs?action=x"]
 )
 async def test_malformed_parameters_get_400(look, url):
-    """A fleet page with an invalid query parameter returns 400."""
+    """A request to the status page has an invalid query parameter, as in `/?period=x` or
+    `/retries?after=x`. The response is 400.
+    """
     assert (await look(url)).status_code == 400
 
 
 @pytest.mark.parametrize("name", ["since", "arg", "header", "ref", "state", "task"])
 async def test_a_bad_filter_stays_in_the_form(look, name):
-    """An invalid job filter returns 400 with an escaped error message, and the search form keeps
-    every value that was typed.
+    """An operator searches for jobs on the status page with an invalid filter value that contains
+    HTML. The response is a 400 page that shows the value, HTML-escaped, in an error message. The
+    search form keeps everything that was typed.
     """
     value = "<oops>" * (999 if name == "task" else 1)
     page = await look("/jobs", **{name: value, "text": "kept"}, action="cancel")
@@ -121,8 +126,9 @@ async def test_a_search_that_times_out_can_be_continued(look, dies, monkeypatch)
 
 
 async def test_the_raw_body_of_a_celery_message_is_never_shown(look, store):
-    """For a Celery job, lists, pages and downloads omit the message body, so redacted arguments
-    stay hidden. Its page shows the task's name.
+    """A Celery message has a password in its raw body, but not in the summary of arguments in its
+    headers. The status page never reveals that body, in a job list, on the job's own page or in a
+    download. The job's page still shows the Celery task's name.
     """
     body = base64.b64encode(b'[["hunter2"], {}, {}]').decode()
     message = {

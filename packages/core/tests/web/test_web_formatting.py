@@ -27,13 +27,15 @@ from alkstore_core.web import _filters as shown
     ],
 )
 def test_a_duration_is_shown_in_its_two_largest_units(seconds, text):
-    """A duration is shown in at most two adjacent units, such as `1 h 1 min`, without a sign."""
+    """`duration` formats a number of seconds in its largest unit and the next smaller one, so 3,661
+    becomes `1 h 1 min`. A negative number is shown without its sign.
+    """
     assert text == shown.duration(seconds)
 
 
 @pytest.mark.parametrize(("moment", "text"), [(100, "now"), (40, "1 min ago"), (105, "in 5 s")])
 def test_a_time_is_shown_relative_to_now(moment, text):
-    """`distance` shows a time as "now", "1 min ago" or "in 5 s"."""
+    """`distance` describes a time relative to the present, as in "now", "1 min ago" or "in 5 s"."""
     assert text == shown.distance(moment, 100)
 
 
@@ -84,8 +86,9 @@ def test_a_payload_is_shown_as_json_or_text_or_hex(payload, text, form):
     ],
 )
 def test_a_long_payload_is_truncated(payload):
-    """`body` cuts a payload that is long, or becomes long when indented, to `BODY_LIMIT` without
-    splitting a character.
+    """`body` formats a payload for the status page. If the text would be longer than `BODY_LIMIT`
+    characters, including any JSON indentation, it is cut to fit. The cut never splits a multi-byte
+    character.
     """
     body = shown.body(payload)
     assert body.cut
@@ -94,7 +97,9 @@ def test_a_long_payload_is_truncated(payload):
 
 
 def test_an_integer_beyond_pythons_digit_limit_is_shown():
-    """`body` shows an integer in full even if it has more digits than Python is set to convert."""
+    """Python is set to convert integers of at most 700 digits, and a payload is an 800-digit
+    integer. `body`, which formats payloads for the status page, still shows every digit.
+    """
     before = sys.get_int_max_str_digits()
     sys.set_int_max_str_digits(700)
     try:
@@ -117,8 +122,8 @@ def test_an_excerpt_is_the_start_of_the_text_on_one_line():
 @pytest.mark.parametrize("text", ["<b>.&amp;_{0}@<i>%s  '\"", "..", "@", "a.", "a@b.c", "é_\n"])
 @pytest.mark.parametrize("repeats", [1, 30])
 def test_text_with_line_break_hints_is_escaped(mark, text, repeats):
-    """`breakable` and `long_name` escape their text for HTML, and add nothing except `<wbr>` and
-    `<span>` tags.
+    """`breakable` and `long_name` prepare a text for the status page by adding `<wbr>` and `<span>`
+    tags, for wrapping and styling. The text itself is HTML-escaped and otherwise unchanged.
     """
     escaped = re.sub(r'<wbr>|<span class="\w+">|</span>', "", str(mark(text * repeats)))
     assert "<" not in escaped

@@ -67,8 +67,8 @@ async def test_an_overdue_schedule_is_marked(look, store, clock):
 
 
 async def test_an_empty_store_shows_one_empty_notice(look):
-    """For an empty store, the overview shows one notice and no sections for periodic tasks, streams
-    or locks.
+    """For an empty store, the status page's overview shows a single message that there is nothing
+    to list. It has no sections for periodic tasks, streams or locks.
     """
     page = (await look("/")).text
     assert 1 == page.count('class="empty')
@@ -100,8 +100,8 @@ async def test_a_queue_page_lists_jobs_with_their_status(look, store, clock):
 
 
 async def test_a_long_queue_is_paginated(look, store):
-    """Following the next-page links through 120 jobs shows each job once, in order, on
-    three pages.
+    """A queue has 120 jobs, which the status page lists on three pages. Following the next-page
+    links shows each job once, in order.
     """
     ids = await store.queue("q").enqueue_many(range(120))
     seen = []
@@ -117,7 +117,9 @@ async def test_a_long_queue_is_paginated(look, store):
 
 
 async def test_a_queue_page_fetches_only_one_page_of_jobs(look, store, engine, monkeypatch):
-    """For a queue of 500 jobs, the page shows 50 and asks the engine for only 51."""
+    """A queue has 500 jobs, and the status page shows the first 50. It fetches only 51 from the
+    database: the extra job tells it whether there is a next page.
+    """
     asked = []
     listed = engine.auto.list_jobs
 
@@ -206,8 +208,8 @@ async def test_stored_text_is_html_escaped(look, store, path):
     ],
 )
 async def test_a_malformed_request_gets_400(look, path):
-    """A page request with a missing or invalid name, id, state or cursor returns 400
-    "Bad request".
+    """A request to the status page lacks a required parameter or has an invalid one, such as a job
+    id that is not a number. The response is a 400 page that says "Bad request".
     """
     answer = await look(path)
     assert 400 == answer.status_code
@@ -238,8 +240,8 @@ async def test_a_job_is_not_found_under_another_queue(look, store):
 
 
 async def test_a_huge_payload_is_truncated_and_can_be_downloaded(look, store):
-    """Pages show only the start of a 3 MB payload, and a link downloads all of it as a sandboxed
-    attachment.
+    """A job has a 3 MB payload, of which the status page shows only the start. A link on the job's
+    page downloads the whole payload, with headers that stop a browser from rendering it.
     """
     await store.queue("q").enqueue("x" * 3_000_000)
     page = await look("/job", queue="q", id=1)
@@ -257,8 +259,9 @@ async def test_a_huge_payload_is_truncated_and_can_be_downloaded(look, store):
 
 
 async def test_a_stream_page_shows_consumers_and_latest_events(look, store, clock):
-    """A stream's page lists its consumers with their lag and its latest 50 events, and each event
-    has a page and a download.
+    """A stream has 100 events and one consumer. The status page shows the latest 50 events, and how
+    far the consumer is behind. An event can also be viewed on its own page, and its payload can be
+    downloaded.
     """
     stream = store.stream("s")
     await stream.publish_with_key("order-1", {"n": 1}, {"tenant": "north"})
@@ -294,8 +297,8 @@ async def test_latest_events_are_found_despite_gaps_in_offsets(look, store, othe
 
 
 async def test_a_database_error_gets_503(look, engine):
-    """When the database raises, the page returns 503 with the error and `Retry-After`, and the next
-    request succeeds.
+    """A database query fails once while the status page is loading. The response is a 503 with the
+    error's message and a `Retry-After` header. The next request succeeds.
     """
     engine.faults["names"].append(DatabaseError("the server is gone"))
     answer = await look("/")
@@ -305,8 +308,8 @@ async def test_a_database_error_gets_503(look, engine):
 
 
 async def test_concurrent_requests_share_one_query(client, store, engine):
-    """Five concurrent requests for a page share one set of database queries, and a later request
-    sees fresh counts.
+    """Five requests for the same URL of the status page arrive at once, and share one database
+    query. The result is not cached: a later request shows a job that was enqueued in the meantime.
     """
     await store.queue("q").enqueue(1)
     browser = await client()
@@ -330,8 +333,8 @@ async def test_concurrent_requests_share_one_query(client, store, engine):
 
 
 async def test_an_unresponsive_database_gets_503(client, engine, monkeypatch, store):
-    """When a query hangs, each request times out with 503, and repeated requests start no further
-    query.
+    """A database query of the status page hangs. Three requests in a row each time out with 503.
+    The second and third wait for the hanging query instead of starting another.
     """
     monkeypatch.setattr("alkstore_core.web._routes.DATABASE_TIMEOUT_S", 0.01)
     gate = engine.hold("before", "names")
@@ -345,15 +348,17 @@ async def test_an_unresponsive_database_gets_503(client, engine, monkeypatch, st
 
 
 async def test_a_closed_store_gets_503(client, store):
-    """After the store is closed, the page returns 503 instead of 500."""
+    """The store behind a status page has been closed. A request to the page gets 503 (unavailable)
+    instead of 500.
+    """
     browser = await client()
     await store.close()
     assert 503 == (await browser.get("/")).status_code
 
 
 async def test_an_unexpected_exception_gets_500_without_details(client, engine):
-    """An unexpected exception returns an uncacheable 500 page that does not reveal the exception's
-    message.
+    """An unexpected exception is raised while the status page is loading. The response is a 500
+    that does not reveal the exception's message and forbids caching.
     """
     engine.faults["names"].append(ZeroDivisionError("secret detail"))
     answer = await (await client()).get("/")
@@ -363,8 +368,8 @@ async def test_an_unexpected_exception_gets_500_without_details(client, engine):
 
 
 async def test_the_page_is_read_only_by_default(client, dies):
-    """Without `actions=True`, pages say "read-only" and offer no redrive, and POSTs to redrive or
-    purge get 404.
+    """A status page created without `actions=True` says "read-only", and has no button to redrive a
+    dead job. A POST to `/redrive` or `/purge` gets 404.
     """
     await dies("q")
     browser = await client()
@@ -378,8 +383,9 @@ async def test_the_page_is_read_only_by_default(client, dies):
 
 @pytest.mark.parametrize("prefix", ["/alkstore", "/tools/ä b"])
 async def test_a_mounted_page_stays_below_its_prefix(store, make_app, dies, prefix):
-    """When the page is mounted under a prefix in another application, its login, cookie and every
-    link work and stay under that prefix.
+    """The status page is mounted in another application under a prefix such as `/alkstore`. Logging
+    in works, and the session cookie is limited to that prefix. Every link stays under the prefix
+    and loads successfully.
     """
     await dies("q", 60)
     outer = Starlette(routes=[Mount(prefix, make_app(actions=True))])
@@ -408,8 +414,9 @@ async def test_a_mounted_page_stays_below_its_prefix(store, make_app, dies, pref
 
 @pytest.mark.parametrize("code", [0x061C, 0x200F, 0x202E, 0x2067])
 async def test_bidirectional_controls_are_shown_as_escapes(store, look, dies, code):
-    """A bidirectional control character in a name, error or payload is displayed as an escape,
-    while forms still submit the real name.
+    """A queue's name, a job's error or an event's payload contains a Unicode character that changes
+    the direction of text. The status page displays that character as a visible escape sequence. Its
+    form fields still hold the original name.
     """
     name = f'"><i>{chr(code)}pay'
     (job_id,) = await dies(name, error=name)

@@ -46,8 +46,9 @@ async def test_a_script_can_send_the_token_in_its_own_header(client, token, stat
     ],
 )
 async def test_the_cookie_is_secure_if_the_browser_uses_https(client, headers, secure):
-    """Behind a proxy, the session cookie is `Secure` exactly if the `Origin` or forwarding headers
-    show that the browser uses HTTPS.
+    """A browser logs in to the status page through a proxy. The session cookie is marked `Secure`
+    only if the `Origin` header or the proxy's forwarding headers show that the browser uses HTTPS.
+    If those headers disagree, `Origin` decides.
     """
     answer = await (await client(bearer=None)).post(
         "/login", data={"token": TOKEN}, headers=headers
@@ -57,8 +58,9 @@ async def test_the_cookie_is_secure_if_the_browser_uses_https(client, headers, s
 
 @pytest.mark.parametrize("mount", ["", "/jobs"])
 async def test_login_works_behind_a_proxy_that_rewrites_host_and_path(client, make_app, mount):
-    """When a proxy rewrites the host and path, the login redirect and the cookie's path follow the
-    browser's URL.
+    """A proxy publishes the status page at `/ops/status`, and forwards requests with a different
+    host and path. After a login, the redirect and the session cookie's path both use the public
+    address, not the internal one.
     """
     page = Starlette(routes=[Mount(mount, make_app())])
 

@@ -21,8 +21,9 @@ async def serving(store):
 
 @pytest.mark.parametrize("leaves", [False, True])
 async def test_a_half_sent_form_does_not_delay_shutdown(serving, caplog, leaves):
-    """With a form only partly sent, `serve` ends promptly when cancelled and logs no error, whether
-    or not the client has disconnected.
+    """`serve` is running the status page, and a client has sent only part of a login form. When
+    `serve` is cancelled, it ends promptly and logs no error, whether or not the client is still
+    connected.
     """
     task, address = serving
     url = httpx.URL(address)
@@ -49,8 +50,8 @@ async def test_a_half_sent_form_does_not_delay_shutdown(serving, caplog, leaves)
 
 
 async def test_shutdown_finishes_requests_in_progress(engine, serving):
-    """When `serve` is cancelled, a request in progress still gets its response, and later
-    connections fail.
+    """`serve` is running the status page, and is cancelled while a request is in progress. That
+    request still gets its response. After `serve` has ended, new connections are refused.
     """
     task, address = serving
     gate = engine.hold("before", "names")

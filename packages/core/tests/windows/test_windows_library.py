@@ -58,8 +58,8 @@ def with_driver(url, driver):
 @pytest.mark.parametrize("loop", LOOPS)
 @pytest.mark.parametrize("url", ["mem", "sqlite", "postgres"], indirect=True)
 def test_a_worker_runs_on_either_loop(url, loop, project):
-    """A worker runs jobs on the proactor and the selector event loop, and leaves no database file
-    open.
+    """On Windows, a worker runs jobs on either of asyncio's event loops: proactor or selector.
+    After the store is closed, its SQLite files can be deleted, which shows that none was left open.
     """
 
     async def main():
@@ -141,8 +141,8 @@ def test_a_job_commits_with_an_asynchronous_transaction(url, driver, loop, conne
     Path("shop.db").unlink(missing_ok=True)
 
 
-async def test_paths_in_urls(project):
-    """A SQLite URL opens the intended file however its Windows path is written, such as with
+async def test_a_sqlite_url_accepts_every_form_of_windows_path(project):
+    """A SQLite URL opens the intended file however its Windows path is written: for example with
     backslashes, as a network path or as a file URI. The file can be deleted once the store is
     closed.
     """
@@ -188,7 +188,7 @@ def test_the_status_page_formats_distant_times():
     assert calendar(253_402_300_799) == "9999-12-31 23:59:59"
 
 
-def test_the_fixtures_and_helpers(alk_sync_store, alk_store):
+def test_the_fixtures_and_helpers_work_in_a_synchronous_test(alk_sync_store, alk_store):
     """On Windows, a synchronous test can use the `alk_store` fixture, find an enqueued job with
     `assert_enqueued`, and run it with `drain`.
     """
@@ -200,9 +200,9 @@ def test_the_fixtures_and_helpers(alk_sync_store, alk_store):
 
 
 @pytest.mark.parametrize("url", ["sqlite", "postgres"], indirect=True)
-def test_eager_mode(url):
-    """Within `eager`, a job runs as it is enqueued, and closing the App releases the
-    database file.
+def test_eager_mode_runs_a_job_without_a_worker(url):
+    """On Windows, a job that is enqueued inside `with eager(app)` runs without a worker. After the
+    App is closed, its SQLite file can be deleted.
     """
     app, note, calls = application(url)
     with eager(app):
@@ -241,9 +241,10 @@ def alkstore(*arguments, encoding="cp1252", status=0):
 @pytest.mark.parametrize(
     ("url", "encoding"), [("sqlite", "cp1252"), ("postgres", "cp437")], indirect=["url"]
 )
-def test_commands_with_a_legacy_encoding(url, encoding):
-    """When stdout is cp1252 or cp437, commands escape the characters that it lacks, and their JSON
-    loses nothing.
+def test_commands_escape_characters_that_a_legacy_encoding_lacks(url, encoding):
+    """Stdout uses a legacy Windows encoding, cp1252 or cp437, and a queue has a Chinese name.
+    `alkstore` commands print the name as an escape sequence instead of failing. Their `--json`
+    output still decodes to the original text.
     """
     alkstore("enqueue", "--create", "茶", '"é€🍵"')
     assert "\\u8336" in alkstore("status", encoding=encoding)
@@ -263,8 +264,8 @@ def test_commands_with_a_legacy_encoding(url, encoding):
 
 
 def test_arguments_are_not_expanded(url, monkeypatch):
-    """`*.py` and `%PATH%` reach a command unchanged, although Click would expand
-    them on Windows.
+    """On Windows, Click normally expands wildcards and environment variables in arguments.
+    `alkstore enqueue` still receives `*.py` and `%PATH%` unchanged.
     """
     monkeypatch.setattr("sys.argv", ["alkstore", "enqueue", "--create", "*.py", '"%PATH%"'])
     with pytest.raises(SystemExit, match="0"):
@@ -273,8 +274,9 @@ def test_arguments_are_not_expanded(url, monkeypatch):
 
 
 def test_a_closed_pipe_ends_a_command_quietly(url):
-    """A closed stdout pipe, which Windows reports as an invalid argument, makes a command exit with
-    141.
+    """`alkstore status` writes to a pipe whose reader has gone, which Windows reports as "invalid
+    argument". The command treats that as a broken pipe and exits with status 141, as it does on
+    Unix.
     """
     alkstore("enqueue", "--create", "q", "1")
     reader, writer = os.pipe()
@@ -287,17 +289,17 @@ def test_a_closed_pipe_ends_a_command_quietly(url):
         root.main(["status"])
 
 
-def test_a_file_in_place_of_a_module(project, capsys):
-    """Given a Windows file path with a drive letter instead of a module, `alkstore worker` exits
-    with 2 and suggests `shop:app`. The drive's colon is not taken as the end of a module name.
+def test_a_windows_path_in_place_of_a_module_is_rejected_with_advice(project, capsys):
+    """`alkstore worker` expects `module:attribute`, but is given a Windows path such as
+    `C:/shop.py:app`, which has an extra colon. It exits with status 2 and suggests `shop:app`.
     """
     alkstore("worker", f"{project / 'shop.py'}:app", status=2)
     assert "write its module, as shop:app" in capsys.readouterr().err
 
 
-def test_errors_give_advice_that_works_here(url, capsys):
-    """The errors for a bad SQLite URL and for invalid JSON suggest a path and quoting that work in
-    cmd.exe.
+def test_errors_give_advice_that_works_on_windows(url, capsys):
+    """On Windows, a command's error for a malformed SQLite URL suggests a URL with a drive letter.
+    Its error for an invalid JSON argument suggests quoting that works in cmd.exe.
     """
     alkstore("status", "--url", "sqlite://C:/shop.db", status=3)
     assert "sqlite:///C:/" in capsys.readouterr().err
@@ -306,8 +308,9 @@ def test_errors_give_advice_that_works_here(url, capsys):
 
 
 def test_unsupported_parts_refuse_in_one_sentence(project, capsys):
-    """On Windows, `LocalKv`, `LocalQueue`, their command and the conformance suite's command each
-    fail with a short message that they do not run on Windows.
+    """`LocalKv` and `LocalQueue` are not supported on Windows, and constructing either raises an
+    error that says so. The command-line tools for inspecting them and for testing an engine's
+    conformance each fail with a similar one-line message.
     """
     for store in (LocalKv, LocalQueue):
         with pytest.raises(LocalStoreError, match="not run on Windows"):

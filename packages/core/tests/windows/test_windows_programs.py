@@ -43,8 +43,8 @@ def get(port, path):
 
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
 def test_ctrl_c_lets_a_job_finish(start, send):
-    """On Windows, a worker can run a job that uses async psycopg, and a job that starts a
-    subprocess from a thread. On Ctrl+C, it lets its running job finish and exits with 0.
+    """On Windows, a worker runs three jobs: one uses async psycopg, one starts a subprocess, and
+    one keeps running. On Ctrl+C, the worker lets that last job finish and exits with status 0.
     """
     for name in ("use_psycopg", "program_in_thread", "hold"):
         send(name)
@@ -119,7 +119,7 @@ def test_keys_end_a_blocking_call_the_status_page_and_top(start):
 
 
 @pytest.mark.parametrize("url", ["sqlite", "postgres"], indirect=True)
-def test_django(start):
+def test_django_runs_only_the_committed_job(start):
     """On Windows, a Django project enqueues one job in an `atomic()` block that commits, and one in
     a block that rolls back. Its worker runs only the first job.
     """
@@ -131,8 +131,10 @@ def test_django(start):
 @pytest.mark.parametrize(
     ("url", "pool"), [("sqlite", "threads"), ("postgres", "solo")], indirect=["url"]
 )
-def test_celery(start, pool):
-    """A Celery worker runs a chain, and shuts down on Ctrl+C."""
+def test_a_celery_worker_runs_a_chain_and_stops_on_ctrl_c(start, pool):
+    """On Windows, a Celery worker that uses alkstore as its broker runs a chain of tasks. Ctrl+C
+    then makes the worker shut down gracefully.
+    """
     worker = start("-m", "celery", "-A", "celery_shop", "worker", "-P", pool, "--without-mingle")
     worker.expect("result 7")
     worker.ctrl_c()

@@ -84,9 +84,9 @@ async def test_runners_can_be_selected_by_queue_outbox_or_consumer(store, chosen
 
 
 async def test_an_app_runs_only_the_selected_queues(store, caplog):
-    """`App.run(queues=["mine"])` handles that queue's job and leaves another queue's job pending.
-    With `queues=[]` it warns that only schedules will run, or raises `ValueError` if
-    `schedules=False`.
+    """An app has handlers for the queues "mine" and "other", and each queue has a job.
+    `App.run(queues=["mine"])` handles only the job in "mine". With `queues=[]`, it warns that only
+    schedules will run, or raises `ValueError` if schedules are off too.
     """
     app, stop, seen = App(), StopToken(), []
 
@@ -137,8 +137,9 @@ async def test_runners_concurrency_overrides_only_the_apps_default(store):
     ],
 )
 async def test_runners_rejects_an_invalid_selection(store, chosen, error, told):
-    """`App.runners` raises for a name that has no handler, a selection that is not a list of
-    strings, or a concurrency of 0.
+    """`App.runners` builds workers and consumers for the names that it is given. It raises
+    `TypeError` if the names are not a list of strings. It raises `ValueError` if a name has no
+    handler, or if `concurrency` is 0.
     """
     with pytest.raises(error, match=told):
         app_of_four().runners(store, **chosen)
@@ -183,8 +184,9 @@ def lifespan_of(told):
 
 
 async def test_a_lifespan_encloses_all_handler_calls(store, start):
-    """`App.run` enters the lifespan with the store before the first job, and exits it after the
-    last handler has finished.
+    """An app has a lifespan (a context manager for startup and shutdown). `App.run` passes its
+    store to the lifespan and enters it before running any job. It exits the lifespan only after the
+    running handler has finished.
     """
     told, stop = [], StopToken()
     app = App(lifespan=lifespan_of(told))
@@ -201,9 +203,9 @@ async def test_a_lifespan_encloses_all_handler_calls(store, start):
     assert [store, 1, "left"] == told
 
 
-async def test_a_lifespan_is_left_when_a_runner_fails(store, start):
-    """When a worker fails because its store closed, `App.run` exits the lifespan and raises the
-    worker's error.
+async def test_a_lifespan_is_exited_when_a_worker_fails(store, start):
+    """The store is closed during `App.run`, which makes the app's worker fail. `App.run` still
+    exits the app's lifespan (its context manager for startup and shutdown), and raises `Closed`.
     """
     told = []
     app = App(lifespan=lifespan_of(told))
@@ -218,7 +220,9 @@ async def test_a_lifespan_is_left_when_a_runner_fails(store, start):
 
 
 async def test_a_lifespan_that_fails_on_entry_starts_no_worker(engine, store):
-    """When the lifespan raises on entry, `App.run` raises that error and no job is claimed."""
+    """An app's lifespan (its context manager for startup and shutdown) raises on startup. `App.run`
+    raises that error, and a job that was waiting in the app's queue is never claimed.
+    """
 
     @contextlib.asynccontextmanager
     async def lifespan(_):
@@ -236,8 +240,9 @@ async def test_a_lifespan_that_fails_on_entry_starts_no_worker(engine, store):
 
 
 async def test_an_invalid_lifespan_is_rejected_with_advice(store):
-    """A lifespan that is not callable, or that lacks `asynccontextmanager`, raises a `TypeError`
-    that says how to fix it.
+    """`App(lifespan=5)` raises a `TypeError` that asks for a function. If the lifespan is an
+    undecorated async generator function, `App.run` raises a `TypeError` that suggests
+    `asynccontextmanager`.
     """
 
     async def lifespan(_):

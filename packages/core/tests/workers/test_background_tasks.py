@@ -30,8 +30,9 @@ async def traced():
 
 
 async def test_start_task_never_starts_eagerly(traced):
-    """On an event loop whose task factory starts tasks eagerly, `start_task` still uses that
-    factory, but returns before the coroutine has run.
+    """An event loop has a custom task factory that starts asyncio tasks eagerly, as soon as they
+    are created. alkstore's `start_task` helper still creates its task through that factory, but
+    returns before the coroutine has run.
     """
     task = start_task(nothing(1))
     assert not task.done()
@@ -58,8 +59,9 @@ async def test_a_worker_claims_with_eager_tasks(traced, engine, store, work):
 
 
 async def test_a_background_task_that_returns_fails_the_worker(work, monkeypatch):
-    """If the heartbeat task returns early, `Worker.run` raises `RuntimeError` instead of continuing
-    without heartbeats.
+    """A worker sends heartbeats from a background asyncio task, which should run for as long as the
+    worker does. If that task returns early, `Worker.run` raises `RuntimeError` instead of
+    continuing without heartbeats.
     """
     monkeypatch.setattr(Heartbeat, "run", nothing)
     with pytest.raises(RuntimeError, match="'nothing' returned unexpectedly"):

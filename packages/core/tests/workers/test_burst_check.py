@@ -5,8 +5,9 @@ from alkstore_core.errors import Closed
 
 
 async def test_a_store_that_closes_during_the_check_is_not_an_error(monkeypatch):
-    """A `--burst` worker checks whether any jobs remain before it exits. If that check raises
-    `Closed` because a store has just closed, the wait for the remaining jobs ends without an error.
+    """A `--burst` worker repeatedly checks whether any jobs remain, and exits when none do. One
+    check raises `Closed` because a store has just closed. The worker's wait still ends normally,
+    without raising that error.
     """
     errors = [Closed("the store is closed")]
 

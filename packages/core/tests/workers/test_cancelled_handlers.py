@@ -109,8 +109,9 @@ class First:
 
 @pytest.mark.parametrize("first", CANCELLED)
 async def test_a_job_whose_handler_cancelled_itself_is_retried(engine, store, runs, first):
-    """When a handler cancels its own asyncio task, the job is retried, even if the handler returns
-    before `CancelledError` is raised. A middleware also sees the outcome as a retry.
+    """A handler cancels its own asyncio task. Its job is left pending for a retry, even if the
+    handler returns before asyncio has raised `CancelledError`. A middleware around the handler is
+    also told that the job will be retried.
     """
     queue = store.queue("q", QueueOpts(backoff_base_s=10))
     await queue.enqueue_many([1, 2])
@@ -128,8 +129,8 @@ async def test_a_job_whose_handler_cancelled_itself_is_retried(engine, store, ru
 async def test_an_event_whose_handler_cancelled_itself_is_retried(
     engine, store, runs, clock, first
 ):
-    """When a handler cancels its own task, the consumer retries that event a second later and then
-    continues with the next.
+    """A stream consumer's handler cancels its own asyncio task while handling the first of two
+    events. The consumer retries that event a second later, and then handles the second event.
     """
     await store.stream("s").publish_many([1, 2])
     handler = First(first)
@@ -149,8 +150,9 @@ async def test_an_event_whose_handler_cancelled_itself_is_retried(
 async def test_a_transaction_whose_handler_cancelled_itself_is_rolled_back(
     engine, store, runs, clock, first
 ):
-    """When a transactional event handler cancels its own task, its writes are rolled back, and the
-    retry commits them once.
+    """A stream consumer's handler enqueues a job in the transaction that it is given, and then
+    cancels its own asyncio task. The transaction is rolled back. When the event is retried
+    successfully, exactly one job is stored.
     """
     await store.stream("s").publish(1)
     calls = First(first)
@@ -208,8 +210,8 @@ async def test_a_handler_that_handles_its_own_cancellation_succeeds(engine, stor
 
 @pytest.mark.parametrize("first", [*CANCELLED, noticing])
 async def test_a_self_cancellation_does_not_leak_into_later_events(store, runs, clock, first):
-    """After a handler cancels its own task, the consumer's later handler calls start with
-    `Task.cancelling()` at 0.
+    """A stream consumer's handler cancels its own asyncio task. Later calls of the handler do not
+    inherit that cancellation request: each starts with `Task.cancelling()` at 0.
     """
     await store.stream("s").publish_many([1, 2])
     calls, requested = First(first), []
@@ -229,8 +231,8 @@ async def test_a_self_cancellation_does_not_leak_into_later_events(store, runs, 
 async def test_a_handler_that_cancels_itself_and_raises_fails_with_its_own_error(
     engine, store, runs, clock
 ):
-    """When a handler cancels its own task and then raises `ValueError`, the worker and the consumer
-    both report the `ValueError`.
+    """A handler cancels its own asyncio task and then raises `ValueError`. Whether it runs in a
+    worker or in a stream consumer, the reported error is the `ValueError`, not the cancellation.
     """
 
     async def handler(_):

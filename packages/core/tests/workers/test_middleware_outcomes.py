@@ -106,8 +106,9 @@ async def test_ending_gives_the_outcome_of_an_event(store, runs, hearing, scene)
 async def test_ending_reports_a_cancelled_event_as_lost_or_released(
     engine, store, runs, clock, hearing, cut, outcome, raised
 ):
-    """A consumer cancels a running handler. A middleware that calls `ending()` gets `LOST` if the
-    consumer lost its lock, or `RELEASED` if it is shutting down, even if the handler raises another
+    """A stream consumer cancels its running handler, and a middleware calls `ending()` to learn the
+    event's outcome. It gets `LOST` if the consumer had lost its lock on the stream, or `RELEASED`
+    if the consumer is shutting down. This holds even if the cancelled handler raises a different
     error.
     """
     await store.stream("s").publish(1)
@@ -155,9 +156,10 @@ def test_outside_a_worker_ending_depends_only_on_the_error(error, outcome):
 
 
 async def test_ends_the_loop_is_false_for_a_handlers_own_exceptions():
-    """`ends_the_loop` tells whether an exception must propagate instead of failing a job. It is
-    true for Ctrl-C in the main thread and for Python closing a coroutine. It is false for a
-    `KeyboardInterrupt`, `GeneratorExit` or `SystemExit` that can only be a handler's own.
+    """`ends_the_loop` tells a worker whether an exception must propagate instead of only failing a
+    job. It is true for exceptions from outside a handler: Ctrl-C in the main thread, or Python
+    closing a coroutine. It is false for those that a handler must have raised itself, such as
+    `KeyboardInterrupt` in another thread.
     """
     task = asyncio.current_task()
     other = asyncio.ensure_future(asyncio.sleep(0))

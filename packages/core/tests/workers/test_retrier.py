@@ -29,9 +29,10 @@ async def test_backoff_grows_and_resets():
 
 
 @pytest.mark.parametrize("kind", [NotSupported, Closed, KeyError, asyncio.CancelledError])
-async def test_other_errors_are_raised(kind):
-    """`Retrier` propagates fatal database errors, `Closed`, unrelated exceptions and cancellation,
-    without reporting or retrying them.
+async def test_fatal_and_unrelated_errors_are_not_retried(kind):
+    """`Retrier` retries a call after a temporary database error. Other exceptions propagate at
+    once, without being passed to its error callback. Examples are a class listed in its `fatal`
+    option, `Closed`, `KeyError` and `CancelledError`.
     """
     reported = []
 

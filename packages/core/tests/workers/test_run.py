@@ -37,8 +37,9 @@ def handler():
 async def test_workers_consumers_and_schedules_run_until_the_stop(
     engine, store, start, handler, clock
 ):
-    """Given a worker, a consumer and a store's schedules, `run` handles jobs, events and scheduled
-    jobs. When its `StopToken` is stopped, it returns and leaves no lock held.
+    """`run` is given a worker, a stream consumer and a store's schedules, and runs all three. When
+    its `StopToken` is stopped, it returns. The locks that the consumer and the scheduler take while
+    they run have been released.
     """
     await store.schedule("tick", "@every 10s", "q", "tick")
     stop = StopToken()
@@ -222,8 +223,8 @@ async def test_a_failing_runner_stops_the_others_gracefully(engine, store, start
 
 
 async def test_closing_the_store_raises_one_closed_error(store, start, handler):
-    """When a store that several workers, a consumer and the schedules share is closed, `run` raises
-    a single `Closed`, not a group.
+    """`run` is running two workers, a consumer and a scheduler on one store. Closing that store
+    makes them all fail, but `run` raises a single `Closed` instead of an exception group.
     """
     workers = [Worker(store, name, handler) for name in "ab"]
     consumer = Consumer(store, "s", "c", handler)
@@ -272,8 +273,9 @@ async def test_two_failing_consumers_raise_an_exception_group(store, start):
 
 
 async def test_cancelling_run_releases_jobs_at_once(engine, store, start, handler):
-    """Cancelling `run` skips the grace period: it releases the running job and the scheduler lock,
-    and raises `CancelledError`.
+    """The asyncio task that executes `run` is cancelled while a job is running. `run` puts the job
+    back to pending without waiting for it to finish, and raises `CancelledError`. The lock that
+    `run` took for running schedules is released too.
     """
     handler.go.clear()
     await store.queue("q").enqueue(1)
@@ -288,9 +290,12 @@ async def test_cancelling_run_releases_jobs_at_once(engine, store, start, handle
     assert {} == engine.data.leases
 
 
-async def test_a_second_cancellation_leaves_no_runner_behind(engine, store, start, handler):
-    """When `run` is cancelled again while a worker is releasing its job, it still waits for that
-    release before it ends.
+async def test_a_second_cancellation_still_waits_for_a_job_to_be_released(
+    engine, store, start, handler
+):
+    """`run` is cancelled, so its worker starts to put a running job back to pending. `run` is
+    cancelled again during that database call, but still waits for the call to finish before it
+    ends.
     """
     handler.go.clear()
     await store.queue("q").enqueue(1)
@@ -333,8 +338,8 @@ async def unanswered(store, monkeypatch):
 async def test_a_hanging_scheduler_is_abandoned_after_six_seconds(
     store, start, handler, clock, caplog, unanswered
 ):
-    """When the scheduler hangs on the database, a stopped `run` logs that and returns six seconds
-    later.
+    """`run` is told to stop while its scheduler hangs in a database call. It waits six seconds,
+    logs that the database is not responding, and returns.
     """
     stop = StopToken()
     running = start(run(Worker(store, "q", handler), schedules=store, stop=stop, signals=False))
@@ -377,8 +382,8 @@ async def test_a_hanging_scheduler_and_worker_time_out_concurrently(
 async def test_the_scheduler_restarts_after_lost_leadership_or_an_outage(
     store, start, monkeypatch, caplog, error
 ):
-    """When `run_schedules` raises `LeadershipLost` or `DatabaseError`, `run` logs the error and
-    starts it again.
+    """`run` runs a store's schedules by calling `run_schedules`. If that call raises
+    `LeadershipLost` or `DatabaseError`, `run` logs the error and calls `run_schedules` again.
     """
     errors = [error]
     again = asyncio.Event()
@@ -401,7 +406,9 @@ async def test_the_scheduler_restarts_after_lost_leadership_or_an_outage(
 
 
 async def test_run_without_anything_to_run_is_rejected():
-    """`run()` without runners or schedules raises `ValueError`."""
+    """`run()` is given nothing to run: no worker, no consumer and no schedules. It raises
+    `ValueError`.
+    """
     with pytest.raises(ValueError, match="nothing to run"):
         await run()
 
@@ -416,8 +423,8 @@ async def test_run_without_anything_to_run_is_rejected():
     ],
 )
 async def test_run_rejects_arguments_that_are_not_runners(store, handler, wrong, advice):
-    """Given a function, an `App`, a store or a string as a runner, `run` raises a `TypeError` that
-    says what to pass instead.
+    """`run` takes runners, which are workers and consumers. Given a function, an `App`, a store or
+    a string instead, it raises a `TypeError` that says what to do.
     """
     wrong = store if wrong == "store" else wrong
     with pytest.raises(TypeError, match=advice):

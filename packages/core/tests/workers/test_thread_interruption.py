@@ -60,8 +60,9 @@ def running(function):
 
 @pytest.mark.parametrize("logs_again", [True, False])
 def test_a_thread_that_waits_for_a_handler_is_interrupted_after_its_log_call(log, logs_again):
-    """A thread that is interrupted while waiting for a log handler's lock gets `JobInterrupted`
-    only after that log call, so the lock stays free.
+    """A job's thread is interrupted by raising `JobInterrupted` in it. If the thread is waiting for
+    a `logging` handler's lock, the exception is delayed until that log call has finished. The lock
+    is therefore not left held.
     """
     (handler,), waiting = log.handlers, threading.Event()
     handler.addFilter(lambda _: waiting.set() or True)
@@ -88,8 +89,9 @@ def test_a_thread_that_waits_for_a_handler_is_interrupted_after_its_log_call(log
 
 @pytest.mark.parametrize("hashes", [0, 50])
 def test_a_function_that_keeps_logging_is_interrupted_once(log, hashes):
-    """A function that logs in a loop gets exactly one `JobInterrupted`. Its cleanup can log, and
-    the log handler's lock stays free.
+    """A thread is interrupted while its function logs in an endless loop. The function gets
+    `JobInterrupted` exactly once, so its `finally` block can log and finish. The lock that
+    `logging` takes for each message is not left held.
     """
     for _ in range(20):
         rows, cleaning, checked = [], threading.Event(), threading.Event()

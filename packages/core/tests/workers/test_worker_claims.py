@@ -30,8 +30,8 @@ async def test_a_job_is_deleted_when_its_handler_returns(engine, store, work):
 
 
 async def test_a_worker_is_woken_by_an_enqueue(engine, store, work):
-    """A worker on an empty queue tries to claim twice and then makes no more calls. When a job is
-    enqueued, the worker wakes and handles it.
+    """A worker on an empty queue stops querying the database after two tries to claim a job. When a
+    job is then enqueued, the worker wakes up and handles it.
     """
     done = asyncio.Event()
 

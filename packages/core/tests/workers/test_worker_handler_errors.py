@@ -174,7 +174,9 @@ async def test_an_exception_after_an_explicit_ack_is_logged(engine, store, work,
 
 
 async def test_retry_with_a_delay_waits_that_long(engine, store, work):
-    """`Retry(delay=…)` makes the job due after that many seconds, whatever the backoff says."""
+    """A queue normally retries after 10 seconds, but a handler raises `Retry(delay=77)`. The job
+    becomes due again 77 seconds later, and no error is stored for it.
+    """
     await store.queue("q", QueueOpts(backoff_base_s=10)).enqueue(1)
 
     async def handler(_):
@@ -221,8 +223,8 @@ async def test_a_payload_of_the_wrong_type_is_dead_lettered_at_once(engine, stor
 async def test_stop_iteration_or_keyboard_interrupt_in_a_thread_fails_the_attempt(
     engine, store, work, error
 ):
-    """When a synchronous handler raises `StopIteration` or `KeyboardInterrupt`, the job's error is
-    a `RuntimeError` that names it.
+    """A synchronous handler raises `StopIteration` or `KeyboardInterrupt`. The attempt fails, and
+    the job's stored error is a `RuntimeError` that names the original exception.
     """
     await store.queue("q").enqueue(1)
 

@@ -40,8 +40,9 @@ async def idle(engine):
 
 
 async def test_a_handler_gets_its_arguments_by_annotation(store, engine, work):
-    """A worker passes the decoded payload, the `Job` and the `JobHandle` to the parameters with
-    those annotations, in any order or by keyword.
+    """A handler has parameters annotated as `JobHandle`, as its payload's class and as `Job`. The
+    worker passes each parameter the matching object, whatever its position, even if it is
+    keyword-only.
     """
     await store.queue("q").enqueue(Mail("ada"))
     seen = []
@@ -389,8 +390,8 @@ async def of_another_store(store: OtherStore):
     ],
 )
 def test_an_unusable_handler_is_rejected_by_the_constructor(store, handler, message):
-    """`Worker(...)` raises an explanatory `TypeError` for a non-callable, a generator, or
-    parameters that are ambiguous or cannot be supplied.
+    """`Worker(...)` is given a handler that it cannot use, such as a number, a generator function
+    or a function with two payload parameters. It raises a `TypeError` that explains the problem.
     """
     with pytest.raises(TypeError, match=message):
         Worker(store, "q", handler)

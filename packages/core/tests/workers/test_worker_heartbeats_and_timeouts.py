@@ -38,8 +38,8 @@ async def endless():
 async def test_one_heartbeat_extends_all_claims_every_third_of_the_timeout(
     engine, store, work, clock, endless
 ):
-    """With a 30 s visibility timeout, a worker extends the claims of both running jobs in one
-    engine call every 10 s.
+    """A worker is running two jobs whose visibility timeout is 30 seconds. Every 10 seconds, it
+    extends both claims with a single database call.
     """
     queue = store.queue("q", QueueOpts(visibility_timeout_s=30))
     await queue.enqueue_many([1, 2])
@@ -62,7 +62,10 @@ async def test_one_heartbeat_extends_all_claims_every_third_of_the_timeout(
 async def test_jobs_with_different_timeouts_get_separate_heartbeats(
     engine, store, work, clock, endless
 ):
-    """A worker extends each claim by its own job's visibility timeout, and at its own interval."""
+    """A worker is running two jobs, with visibility timeouts of 30 and 90 seconds. It renews the
+    first job's claim after 10 seconds and the second's after 30. Each renewal lasts for that job's
+    own timeout.
+    """
     await store.queue("q", QueueOpts(visibility_timeout_s=30)).enqueue(1)
     await store.queue("q", QueueOpts(visibility_timeout_s=90)).enqueue(2)
 
@@ -190,8 +193,9 @@ async def test_after_concurrent_heartbeats_the_worker_assumes_the_shorter(
 async def test_a_heartbeat_for_a_deleted_job_cancels_its_handler(
     engine, store, work, clock, endless, caplog
 ):
-    """When a heartbeat finds that a running job was deleted, its handler is cancelled with
-    `ClaimLost`, and the other job finishes normally.
+    """A worker is running two jobs, and one of them is deleted from the queue. At the next
+    heartbeat, the worker cancels the deleted job's handler with `ClaimLost`. The other job finishes
+    normally.
     """
     queue = store.queue("q", QueueOpts(visibility_timeout_s=30))
     await queue.enqueue_many([1, 2])
@@ -217,8 +221,8 @@ async def test_a_heartbeat_for_a_deleted_job_cancels_its_handler(
 async def test_a_handler_is_cancelled_before_its_claim_expires_if_heartbeats_fail(
     engine, store, work, clock, endless, monkeypatch, trouble
 ):
-    """When heartbeats keep failing or hang, the handler is cancelled with `ClaimLost` one second
-    before its claim expires.
+    """A worker cannot renew a running job's claim, because its heartbeats hang or keep failing. It
+    cancels the job's handler with `ClaimLost` one second before the claim expires.
     """
     monkeypatch.setattr(heartbeat, "TRY_AGAIN_S", 0.001)
     await store.queue("q", QueueOpts(visibility_timeout_s=30)).enqueue(1)
@@ -332,8 +336,8 @@ async def test_a_job_that_takes_too_long_is_cancelled_and_retried(
 
 
 async def test_a_handler_that_swallows_its_timeout_is_still_retried(engine, store, work, clock):
-    """When a handler catches the cancellation of its timeout and returns, its job is retried as
-    timed out instead of being acked.
+    """A handler is cancelled for exceeding its timeout, but catches `CancelledError` and returns
+    normally. Its job is still left pending for a retry, with a "timed out" error.
     """
     await store.queue("q", QueueOpts(backoff_base_s=10)).enqueue(1)
     begun = asyncio.Event()
@@ -356,8 +360,8 @@ async def test_a_handler_that_swallows_its_timeout_is_still_retried(engine, stor
 
 
 async def test_a_handler_that_acks_after_its_timeout_is_not_retried(engine, store, work, clock):
-    """When a handler catches the cancellation of its timeout and calls `handle.ack`, the job is
-    deleted and not retried.
+    """A handler is cancelled for exceeding its timeout, but catches `CancelledError` and calls
+    `handle.ack()`. Its job is deleted as successful, and is not retried.
     """
     await store.queue("q").enqueue(1)
     begun = asyncio.Event()
@@ -379,8 +383,9 @@ async def test_a_handler_that_acks_after_its_timeout_is_not_retried(engine, stor
 
 
 async def test_a_handler_that_ignores_its_timeout_keeps_its_claim(engine, store, work, clock):
-    """While a timed-out async handler ignores cancellation, heartbeats keep its claim. The job is
-    retried once the handler returns.
+    """An async handler is cancelled for exceeding its timeout, but ignores the cancellation and
+    keeps running. The worker keeps renewing the job's claim. Once the handler returns, the job
+    becomes pending for a retry.
     """
     await store.queue("q", QueueOpts(visibility_timeout_s=30)).enqueue(1)
     begun, go = asyncio.Event(), asyncio.Event()
@@ -430,8 +435,8 @@ async def test_a_synchronous_handler_that_times_out_is_retried_when_it_returns(
 async def test_a_hung_synchronous_handler_keeps_its_job_until_the_claim_expires(
     engine, store, work, clock
 ):
-    """After a synchronous handler times out and hangs, the worker sends no heartbeat, and the job
-    runs again once its claim has expired.
+    """A synchronous handler exceeds its timeout and hangs in its thread. The worker does not renew
+    the job's claim. The job runs again only after that claim has expired.
     """
     await store.queue("q", QueueOpts(visibility_timeout_s=90)).enqueue(1)
     go = threading.Event()
@@ -461,8 +466,9 @@ async def test_a_hung_synchronous_handler_keeps_its_job_until_the_claim_expires(
 async def test_an_ack_after_the_claim_expired_is_logged_and_ignored(
     engine, store, work, clock, caplog, monkeypatch
 ):
-    """When a handler returns after its claim has expired, the job is not deleted and the worker
-    logs that the outcome came too late.
+    """A handler blocks the event loop until its job's claim has expired, and then returns
+    successfully. The job is not deleted as finished, and the worker logs that the outcome came too
+    late.
     """
     monkeypatch.setattr(heartbeat, "TRY_AGAIN_S", 0.001)
     await store.queue("q", QueueOpts(visibility_timeout_s=30)).enqueue(1)
@@ -517,8 +523,8 @@ async def test_an_engine_bug_does_not_stop_the_heartbeats(
 
 
 async def test_a_closed_store_cancels_at_the_next_heartbeat(engine, store, work, clock, endless):
-    """After the store is closed, a worker's next heartbeat cancels the running handler with "the
-    store was closed".
+    """A worker's store is closed while a handler is running. When the job's claim is next due for
+    renewal, the worker cancels the handler with the reason "the store was closed".
     """
     await store.queue("q", QueueOpts(visibility_timeout_s=30)).enqueue(1)
 
