@@ -45,7 +45,9 @@ def test_from_binding_reads_the_process_environment(monkeypatch):
 
 
 async def test_kv_from_binding_uses_the_data_dir(tmp_path):
-    """`LocalKv.from_binding` creates its file in the directory that the binding names."""
+    """A binding (a store's settings in an environment variable) names a directory as its `dataDir`.
+    A store made with `LocalKv.from_binding` creates its file in that directory.
+    """
     async with LocalKv.from_binding("cache", environ(cache=KV | {"dataDir": str(tmp_path)})) as kv:
         await kv.put("k", b"v")
         assert str(tmp_path) == kv.data_dir
@@ -58,7 +60,9 @@ def test_kv_binding_returns_the_data_dir():
 
 
 def test_a_missing_binding_raises_not_configured():
-    """Reading an unset binding raises BINDING_NOT_CONFIGURED, which names the variable."""
+    """`queue_binding` and `kv_binding` read a store's settings from an environment variable. If
+    that variable is not set, they raise a BINDING_NOT_CONFIGURED error that names it.
+    """
     for read in (queue_binding, kv_binding):
         with pytest.raises(LocalStoreError, match="ALIEN_JOBS_BINDING") as caught:
             read("jobs", {})
@@ -125,7 +129,10 @@ def test_a_malformed_kv_binding_is_invalid(binding):
 
 
 def test_a_legacy_queue_binding_is_rejected(tmp_path):
-    """An older release's `local-queue` binding raises an error and creates no file."""
+    """An environment variable configures a queue with the service `local-queue`, which only older
+    releases supported. `LocalHttpQueue.from_binding` raises BINDING_CONFIG_INVALID and creates no
+    file.
+    """
     legacy = {"service": "local-queue", "queuePath": str(tmp_path / "queue")}
     with pytest.raises(LocalStoreError, match="no longer supported") as caught:
         LocalHttpQueue.from_binding("jobs", environ(jobs=legacy))

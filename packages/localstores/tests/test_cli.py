@@ -49,9 +49,10 @@ def test_help_explains_every_argument():
     assert bare == []
 
 
-def test_put_get_and_scan(run, tmp_path, driver):
-    """Values that `kv put` stored are printed byte for byte by `kv get`. `kv scan` lists them in a
-    table with binary bytes escaped, or in base64 with `--json`.
+def test_kv_get_and_scan_print_what_kv_put_stored(run, tmp_path, driver):
+    """A text value and a binary value are stored with `kv put`. `kv get` prints each byte for byte.
+    `kv scan` lists them in a table with binary bytes escaped, and `kv scan --json` gives values in
+    base64.
     """
     where = ("--data-dir", tmp_path, "--driver", driver)
     assert run("kv", "put", *where, "k:1", "tea")[0] == 0
@@ -87,7 +88,9 @@ def test_a_missing_key_or_failed_condition_exits_with_1(run, tmp_path):
 
 
 def test_errors_are_printed_as_text_or_json(run, tmp_path):
-    """An invalid key exits with 1 and prints the error on stderr, as JSON with `--json`."""
+    """`kv get` is run with an invalid key. It exits with 1 and prints an INVALID_INPUT error on
+    stderr, as text by default and as JSON with `--json`.
+    """
     status, _, complaint = run("kv", "get", "--data-dir", tmp_path, "a/b")
     assert status == 1
     assert complaint.startswith("error: INVALID_INPUT: ")
@@ -114,7 +117,9 @@ def test_inspect_reports_format_counts_and_damage(run, tmp_path):
 
 
 def test_migrate_legacy_fails_without_a_legacy_queue(run, tmp_path):
-    """`migrate-legacy` exits with 1 and says so if there is no queue to move."""
+    """The `migrate-legacy` command moves a queue that an older release wrote. Run on an empty
+    directory, it exits with 1 and prints "no queue to move".
+    """
     status, _, complaint = run("migrate-legacy", "--state-dir", tmp_path, "jobs")
     assert status == 1
     assert "no queue to move" in complaint
@@ -134,15 +139,17 @@ def test_the_cli_runs_as_a_module(tmp_path):
 
 
 @pytest.mark.parametrize("value", [b"", b"\xef\xbb\xbf{}\r\n", "é\r\n".encode("utf-16")])
-def test_windows_files_are_stored_unchanged(run, tmp_path, value):
-    """`kv put` stores stdin as bytes, without converting its encoding or line endings."""
+def test_put_keeps_the_encoding_and_line_endings_of_stdin(run, tmp_path, value):
+    """`kv put` reads a value from stdin that has a byte order mark and Windows line endings. `kv
+    get` returns exactly the same bytes.
+    """
     assert 0 == run("kv", "put", "--data-dir", tmp_path, "k", "-", given=value)[0]
     assert (0, value, "") == run("kv", "get", "--data-dir", tmp_path, "k")
 
 
 def test_an_oversized_value_is_not_read_to_its_end(run, tmp_path):
-    """`kv put` stores the largest allowed value from stdin. With more input, it stops reading one
-    byte past the limit and fails.
+    """`kv put` accepts a value of up to 24,576 bytes from stdin. Given 30,000 bytes, it reads only
+    one byte past that limit, and exits with an error that states the limit.
     """
     put = ("kv", "put", "--data-dir", tmp_path, "k", "-")
     assert 0 == run(*put, given=bytes(24_576))[0]
@@ -162,7 +169,10 @@ def test_a_data_dir_ending_in_a_carriage_return_is_rejected(run, tmp_path):
 
 
 def test_output_survives_a_legacy_encoding(run, tmp_path, monkeypatch):
-    """On a cp1252 stdout, tables escape unsupported characters and JSON stays valid."""
+    """Stdout uses the cp1252 encoding, and commands must print characters that cp1252 lacks. `kv
+    scan` escapes them in its table, and `inspect --json` still prints valid JSON with the right
+    text.
+    """
     folder = tmp_path / "😀"
     run("kv", "put", "--data-dir", folder, "k", "☃")
     out = io.BytesIO()

@@ -39,8 +39,9 @@ async def test_close_finishes_pending_puts(tmp_path, driver):
 
 
 async def test_a_cancelled_open_leaves_nothing_open(tmp_path, driver):
-    """`LocalKv.open` is cancelled after various delays, and the store is closed. The file can then
-    be opened with the other driver (sqlite3 or Turso), which any leftover connection would prevent.
+    """`LocalKv.open` is cancelled partway, and `close` is called. No connection to the file is left
+    open. The test shows this by opening the file with the other of the two drivers (sqlite3 and
+    Turso), which a leftover connection would prevent.
     """
     for pause in (0, 0.001, 0.005, 0.02):
         kv = LocalKv(tmp_path, driver=driver)
@@ -139,7 +140,9 @@ async def test_an_open_that_is_cancelled_twice_leaves_no_thread(tmp_path, monkey
 
 
 async def test_close_during_open_leaves_the_store_closed(tmp_path, monkeypatch):
-    """If `close` is called while `open` is connecting, the store ends up closed, with no thread."""
+    """`LocalKv.close` is called while `open` is still connecting in a background thread. Once both
+    calls return, the store is closed and that thread has ended.
+    """
     before = runners()
     held = Held()
     connect = Opener.connect

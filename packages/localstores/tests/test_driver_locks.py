@@ -113,8 +113,9 @@ def test_drivers_exclude_each_other_through_a_symlink(tmp_path, spawn, names, or
 
 
 def test_rejected_turso_opens_lose_no_rows(tmp_path, path, spawn):
-    """Turso's failed attempts to open a file lose none of the rows that sqlite3 writes
-    meanwhile.
+    """One process writes 20 rows to a store with the sqlite3 driver. Before each write, another
+    process tries to open the file with Turso and is rejected. After the writer exits, Turso opens
+    the file and finds all 20 rows.
     """
     ours = opened(spawn, "kv", "sqlite3", tmp_path)
     turso = spawn("actor.py", "turso-multi", path)
@@ -128,7 +129,9 @@ def test_rejected_turso_opens_lose_no_rows(tmp_path, path, spawn):
 
 
 def test_turso_is_rejected_until_the_last_sqlite_store_ends(tmp_path, path, spawn):
-    """With two sqlite3 stores on a file, Turso can open the file only after both have ended."""
+    """Two processes have the same store open with the sqlite3 driver. A third process can open the
+    file with Turso only after both of them have ended.
+    """
     first, second = (opened(spawn, "kv", "sqlite3", tmp_path) for _ in range(2))
     turso = spawn("actor.py", "turso-multi", path)
     for ends in (first.stop, second.kill):
@@ -139,8 +142,9 @@ def test_turso_is_rejected_until_the_last_sqlite_store_ends(tmp_path, path, spaw
 
 
 def test_single_process_turso_excludes_both_drivers(tmp_path, path, spawn, driver):
-    """Opening a file that Turso holds in single-process mode raises BINDING_SETUP_FAILED, and
-    succeeds after that process is killed.
+    """Another process has a store's file open with Turso in single-process mode. `LocalKv.open`
+    raises BINDING_SETUP_FAILED with either driver (sqlite3 or Turso), and succeeds once that
+    process is killed.
     """
     opened(spawn, "kv", driver, tmp_path).stop()
     turso = opened(spawn, "turso-single", path)
@@ -215,8 +219,9 @@ def test_the_lock_file_exists_until_the_last_guard_is_released(tmp_path):
 
 
 def test_a_guard_waits_for_a_write_lock_until_its_timeout(tmp_path):
-    """While the lock file is write-locked, `Guard` waits for the lock, and names the file in its
-    error if it times out.
+    """A `Guard` keeps Turso out of a database by locking its `-tshm` file, but someone else holds a
+    write lock on that file. A guard with a short timeout raises an error that names the file. A
+    guard with a long timeout waits, and succeeds once the write lock is released.
     """
     database = str(tmp_path / "db")
     descriptor = os.open(f"{database}-tshm", os.O_RDWR | os.O_CREAT)
@@ -259,7 +264,10 @@ def test_a_guard_recreates_a_lock_file_deleted_while_opening(tmp_path, monkeypat
 
 @pytest.mark.parametrize("engine", ["turso-single", "turso-multi"])
 async def test_a_queue_on_sqlite_keeps_turso_out(tmp_path, spawn, engine):
-    """Turso, in either mode, cannot open a queue's file until the sqlite3 driver has closed it."""
+    """While a queue's file is open with the sqlite3 driver, another process cannot open it with
+    Turso, in single-process or multi-process mode. Once the queue is closed, Turso can open the
+    file.
+    """
     turso = spawn("actor.py", engine, tmp_path / "localqueue.sqlite")
     async with StoreFile(tmp_path, QUEUE):
         with pytest.raises(Refused):
@@ -270,7 +278,9 @@ async def test_a_queue_on_sqlite_keeps_turso_out(tmp_path, spawn, engine):
 
 @pytest.mark.parametrize("engine", ["sqlite", "turso-single"])
 async def test_a_queue_on_turso_keeps_others_out(tmp_path, spawn, engine):
-    """No other process can read a queue's file until the Turso driver has closed it."""
+    """While a queue's file is open with the Turso driver, another process cannot read it with
+    sqlite3 or Turso. Once the queue is closed, that process can read the file.
+    """
     other = spawn("actor.py", engine, tmp_path / "localqueue.sqlite")
     async with StoreFile(tmp_path, QUEUE, driver="turso"):
         # SQLite finds out with its first statement only.
@@ -299,7 +309,9 @@ async def test_a_queue_on_turso_rejects_a_file_in_use(tmp_path, spawn, engine):
 
 
 async def test_a_symlinked_lock_file_is_not_truncated(tmp_path, driver):
-    """If the `-tshm` lock file is a symlink, opening the store does not empty the link's target."""
+    """A store's `-tshm` lock file has been replaced with a symlink to an unrelated file. Trying to
+    open the store and write to it does not erase the contents of that unrelated file.
+    """
     other = tmp_path / "other"
     other.write_bytes(b"precious")
     (tmp_path / "kv").mkdir()
@@ -335,7 +347,9 @@ async def test_an_unreadable_lock_file_is_an_error(tmp_path, path, driver):
 
 @pytest.mark.parametrize("suffix", ["-tshm", "-shm"])
 def test_a_fifo_as_lock_file_does_not_block(path, suffix):
-    """If a lock file is a named pipe, lock checks report no lock instead of blocking."""
+    """A named pipe lies where a database's `-shm` or `-tshm` lock file belongs. Opening a pipe can
+    block forever, but `is_locked` and `is_live` both return False without blocking.
+    """
     os.mkfifo(f"{path}{suffix}")
     assert not is_locked(f"{path}{suffix}")
     assert not is_live(str(path))

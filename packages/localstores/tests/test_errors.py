@@ -71,7 +71,9 @@ def test_the_envelope_round_trips():
     ],
 )
 def test_a_malformed_envelope_is_rejected(envelope):
-    """`from_envelope` raises `ValueError` if a field is missing or has the wrong type."""
+    """`LocalStoreError.from_envelope` rebuilds an error from its JSON form. It raises `ValueError`
+    if a required field is missing, or if a field has the wrong type.
+    """
     with pytest.raises(ValueError, match="error envelope"):
         LocalStoreError.from_envelope(envelope)
 

@@ -49,9 +49,10 @@ async def test_a_write_times_out_on_a_held_lock(tmp_path, monkeypatch):
 
 
 @pytest.mark.slow
-def test_a_full_disk_loses_nothing_that_was_acknowledged(tmp_path, driver, spawn):
-    """On a full disk, puts fail and reads work. Puts succeed again once there is space, and every
-    successful put survives a kill.
+def test_a_full_disk_loses_no_successful_put(tmp_path, driver, spawn):
+    """A process puts values into a store until the disk is full. Further puts fail, and succeed
+    again once there is space. After the process is killed, the store still has the keys from before
+    and after the disk filled.
     """
     actor = spawn("actor.py", "kv", driver, tmp_path)
     actor.do("open")

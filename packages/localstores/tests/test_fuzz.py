@@ -87,7 +87,9 @@ def fuzz(address, document, mode, examples, statuses, **given_parts):
 
 
 def test_valid_requests_get_documented_responses(address, document):
-    """Requests generated from the OpenAPI schema get documented responses, and many succeed."""
+    """The queue server gets random requests that are valid under its OpenAPI schema. Every response
+    matches that schema, and more than a third have the status 200.
+    """
     seen = fuzz(
         address,
         document,
@@ -100,9 +102,9 @@ def test_valid_requests_get_documented_responses(address, document):
     assert seen[200] > sum(seen.values()) / 3
 
 
-def test_invalid_requests_get_documented_errors(address, document):
-    """Requests that violate the OpenAPI schema get documented responses, and no invalid body is
-    executed.
+def test_invalid_requests_get_documented_responses(address, document):
+    """The queue server gets random requests that violate its OpenAPI schema. Every response is one
+    that the schema documents, and no request with an invalid body succeeds.
     """
     seen = fuzz(
         address,
@@ -118,8 +120,8 @@ def test_invalid_requests_get_documented_errors(address, document):
 
 
 def test_generated_queue_names_get_401(address, document):
-    """The queue server gets valid requests for randomly named queues that do not exist. It answers
-    each with 401.
+    """The queue server gets well-formed requests for randomly named queues that do not exist. It
+    answers each with 401, as it would for a wrong bearer token.
     """
     body = {"operation": "stats"}
     seen = fuzz(address, document, GenerationMode.POSITIVE, 40, {401}, body=body)
@@ -129,7 +131,9 @@ def test_generated_queue_names_get_401(address, document):
 @given(body=st.binary(max_size=200))
 @settings(max_examples=60, deadline=None, database=None)
 def test_random_bytes_get_400(address, document, body):
-    """A body of random bytes is answered with 400 and the documented error envelope."""
+    """The queue server gets an authorized request whose body is random bytes. It answers with 400
+    and a JSON error that has every field that its OpenAPI schema requires.
+    """
     url, token = address
     answer = requests.post(
         f"{url}/queues/jobs", data=body, headers={"Authorization": f"Bearer {token}"}, timeout=10

@@ -65,7 +65,9 @@ def test_statements_match_their_golden_files(golden, module):
 
 @pytest.mark.parametrize("format_", [KV, QUEUE], ids=["kv", "queue"])
 def test_ddl_matches_its_golden_file(format_):
-    """Each file format's CREATE statements equal the SQL in its golden file."""
+    """The CREATE statements for a key-value file and for a queue file compile to exactly the SQL
+    that is checked in under `golden/`.
+    """
     check(format_.marker, "\n".join(text(ddl) for ddl in format_.ddl()))
 
 

@@ -141,8 +141,9 @@ async def queue(wire):
 @pytest.mark.parametrize("fresh", [True, False], ids=["new connection", "kept connection"])
 @pytest.mark.parametrize("fault", FAULTS)
 async def test_a_failed_send_is_not_retried_and_its_outcome_is_unknown(wire, queue, fault, fresh):
-    """After a broken or unexpected response, `send` raises with acceptance "unknown". It makes no
-    second request, since the message may have been stored.
+    """The server gives a broken or unexpected response to `send`. The client raises an error that
+    says it is unknown whether the message was accepted. It makes no second request, since the
+    message may have been stored.
     """
     if not fresh:
         wire.script.append(reply())
@@ -161,7 +162,10 @@ async def test_a_failed_send_is_not_retried_and_its_outcome_is_unknown(wire, que
 
 @pytest.mark.parametrize("fault", FAULTS)
 async def test_no_operation_is_retried(wire, queue, fault):
-    """After a broken response, every operation raises without retrying, even an idempotent one."""
+    """The server gives a broken or unexpected response to a call such as `receive`, `ack` or
+    `stats`. The client raises an error after that one request, even where a retry would be
+    harmless.
+    """
     calls = (
         queue.receive,
         lambda: queue.ack("1:x"),
@@ -212,8 +216,9 @@ async def test_a_failed_batch_request_affects_only_its_own_items(wire, queue, fa
     ],
 )
 async def test_a_malformed_batch_response_affects_every_item(wire, queue, answer):
-    """If a batch's response has the wrong length or shape, every item's outcome has the code
-    QUEUE_BATCH_RESPONSE_INVALID.
+    """The client sends a batch of two items, and the server's response has the wrong length or
+    shape. `send_batch` and `ack_batch` report the error code QUEUE_BATCH_RESPONSE_INVALID for both
+    items.
     """
     wire.script.append(reply(answer))
     outcomes = await queue.send_batch([1, 2])
@@ -228,7 +233,9 @@ async def test_a_malformed_batch_response_affects_every_item(wire, queue, answer
 
 
 async def test_a_reset_after_the_response_causes_no_retry(wire):
-    """If the server resets the connection right after responding, `send` makes only one request."""
+    """The server resets the TCP connection right after it responds to `send`. The client does not
+    send the message a second time.
+    """
     for number in range(10):
         wire.script[:] = [then(reply(), _reset), reply()]
         async with LocalHttpQueue(wire.address, TOKEN) as queue:
@@ -238,7 +245,9 @@ async def test_a_reset_after_the_response_causes_no_retry(wire):
 
 
 async def test_a_cancelled_calls_response_does_not_reach_the_next_call(wire, queue):
-    """After a `send` is cancelled, the next `send` reads its own response, not the late one."""
+    """A `send` is cancelled before the server's slow response to it arrives. A second `send` on the
+    same client gets its own response, and not the late response to the first.
+    """
     asked = asyncio.Event()
 
     async def late(writer) -> bool:
@@ -257,7 +266,10 @@ async def test_a_cancelled_calls_response_does_not_reach_the_next_call(wire, que
 
 
 async def test_the_timeout_covers_the_whole_response(wire):
-    """A response that trickles in byte by byte still times out, with an unknown outcome."""
+    """The server responds to `send` one byte at a time, too slowly to finish within the client's
+    timeout. `send` times out although bytes keep arriving, and its error says it is unknown whether
+    the message was accepted.
+    """
     async with LocalHttpQueue(wire.address, TOKEN, timeout=0.3) as queue:
 
         async def drip(writer) -> bool:
@@ -287,7 +299,9 @@ async def test_a_refused_connection_is_an_unknown_outcome(unused_tcp_port):
 
 
 async def test_a_connection_that_was_closed_while_idle_is_not_used(wire, queue):
-    """If the server closes an idle connection, the next call opens a new one and is sent once."""
+    """The server closes the connection after it answers one `send`. The client's next `send` opens
+    a new connection, and makes exactly one request.
+    """
     wire.script += [then(reply(), _close), reply()]
     await queue.send("x")
     await asyncio.sleep(0.05)
@@ -317,7 +331,9 @@ async def test_send_posts_the_documented_request(wire, queue):
 
 
 async def test_the_endpoint_url_is_not_normalized(wire):
-    """The request has the endpoint's exact path and query, with slashes and escapes unchanged."""
+    """A client's endpoint URL contains a double slash and percent escapes such as `%2F`. The
+    client's request uses that path and query exactly as they were given.
+    """
     endpoint = wire.address.replace("/queues/jobs", "/a%2Fb/%7e//c/?x=%20")
     async with LocalHttpQueue(endpoint, TOKEN) as queue:
         wire.script.append(reply())
@@ -326,7 +342,9 @@ async def test_the_endpoint_url_is_not_normalized(wire):
 
 
 async def test_proxy_variables_and_netrc_are_ignored(wire, monkeypatch, tmp_path):
-    """With HTTP_PROXY and NETRC set, the client still connects directly and sends its own token."""
+    """The environment names an HTTP proxy, and a netrc file with a password for the queue server.
+    The client ignores both: it connects directly, and sends the bearer token that it was given.
+    """
     monkeypatch.setenv("HTTP_PROXY", "http://127.0.0.1:1")
     monkeypatch.setenv("ALL_PROXY", "http://127.0.0.1:1")
     (tmp_path / "netrc").write_text("machine 127.0.0.1 login me password other\n")
@@ -356,7 +374,9 @@ async def test_invalid_arguments_are_rejected_without_a_request(wire, queue):
 
 
 async def test_a_server_error_is_raised_with_all_its_fields(wire, queue):
-    """An error envelope in a response is raised as a `LocalStoreError` with the same fields."""
+    """The server answers `ack` with a JSON error that has a code, a message, a hint and other
+    fields. The client raises a `LocalStoreError` with the same fields.
+    """
     sent = LocalStoreError(
         "QUEUE_OPERATION_FAILED", "stale", hint="h", context={"a": 1}, retryable=False
     )
@@ -460,7 +480,9 @@ async def test_cancelling_a_call_raises_cancelled_error(wire, queue):
 
 
 async def test_a_call_from_another_event_loop_is_rejected(wire, queue):
-    """Using the client from another event loop raises QUEUE_OPERATION_FAILED and sends nothing."""
+    """A client is opened in one event loop, and `purge` is called on it from a second loop. The
+    call raises QUEUE_OPERATION_FAILED and sends no request.
+    """
 
     async def purge():
         await queue.purge()

@@ -87,7 +87,10 @@ async def test_limit_errors_have_the_librarys_code(served):
 
 
 async def test_ten_of_the_largest_messages_fit_in_one_request(served):
-    """A batch of ten maximum-size messages is accepted even if JSON escapes every byte."""
+    """A batch has ten messages of the maximum size, made of control characters that each take six
+    bytes in JSON. The request still fits within the server's body size limit, and all ten messages
+    are stored.
+    """
     messages = [{"type": "text", "data": "\x01" * 65_536}] * 10
     body = json.dumps({"operation": "sendBatch", "messages": messages}).encode()
     assert 3_900_000 < len(body) < BODY_LIMIT
@@ -111,8 +114,9 @@ async def unauthorized(served, headers, endpoint=None, body=b'{"operation":"stat
 
 
 async def test_only_the_queues_own_token_is_accepted(served):
-    """A missing, wrong or altered token, another queue's token, and an unknown queue all get the
-    same 401 response.
+    """The server answers 401 to any request that lacks the right bearer token for its queue, even
+    one with another queue's token. The response is always the same, and is also the one given for a
+    queue that does not exist.
     """
     other = await served.owner.create("other")
     tokens = ["", "x", other, served.token[:-1], served.token + "x", served.token.swapcase(), "é"]
@@ -165,8 +169,8 @@ async def test_the_bearer_scheme_is_case_insensitive(served):
     ],
 )
 async def test_other_paths_get_401_or_404(served, tmp_path, path, snapshot):
-    """A path that is not exactly a queue's gets a JSON error with 401 or 404, and
-    creates no file.
+    """A request goes to a path that the server does not serve, such as `/docs` or `/queues//jobs`.
+    It gets a JSON error with the status 401 or 404, and the server creates no file.
     """
     before = snapshot(tmp_path)
     body = b'{"operation":"stats"}'
@@ -392,7 +396,9 @@ async def test_concurrent_clients_receive_each_message_once(served):
 
 
 async def test_no_token_is_logged(served, caplog):
-    """Even at DEBUG level, no log record contains a token, whether requests succeed or fail."""
+    """The queue server logs at DEBUG level while it handles successful and failing requests. No log
+    record contains a request's bearer token, whether that token was right or wrong.
+    """
     with caplog.at_level(logging.DEBUG):
         await served.ask("stats")
         await served.ask("stats", token="other-secret")
@@ -423,8 +429,8 @@ async def test_the_openapi_document_needs_a_token(served):
 
 
 async def test_an_unexpected_exception_gets_500_without_its_text(served, monkeypatch, caplog):
-    """An unexpected exception gives a 500 response. Its text is logged, and not sent to
-    the client.
+    """The server's code for an operation raises an unexpected exception. The client gets a 500
+    response without the exception's message, which goes only to the server's log.
     """
 
     async def fail(*_):
@@ -462,8 +468,9 @@ async def test_a_zero_padded_content_length_is_accepted(served):
 
 
 async def test_deleting_a_queue_revokes_its_token_mid_request(served):
-    """If a queue is deleted and recreated while a `purge` request is arriving, the request gets 401
-    and the new queue keeps its message.
+    """A client has sent all but the last byte of a `purge` request. The queue is then deleted,
+    created again with a new bearer token, and given a message. When the last byte arrives, the
+    request gets 401 and the message is not purged.
     """
     body = write_request("purge")
     reader, writer = await asyncio.open_connection(served.host, served.port)
@@ -510,7 +517,10 @@ async def test_endless_trailers_close_the_connection(served, line):
 
 
 async def test_a_token_in_a_trailer_is_ignored(served):
-    """An Authorization trailer neither authenticates a request nor conflicts with its header."""
+    """A chunked request has a valid bearer token in a trailer (a header sent after the body). The
+    server ignores the trailer: the request gets 200 if its ordinary headers have the token too, and
+    401 if they do not.
+    """
     body = b'{"operation":"stats"}'
     chunks = b"%x\r\n%s\r\n0\r\nAuthorization: Bearer %s\r\n\r\n"
     chunks = chunks % (len(body), body, served.token.encode())
@@ -531,8 +541,8 @@ async def test_an_h2c_upgrade_gets_400(served):
 
 
 async def test_garbage_after_a_request_does_not_replace_its_response(served):
-    """A valid `send` that is followed by garbage bytes is stored, and its 200 is the
-    only response.
+    """A client sends a valid `send` request, followed by garbage bytes on the same connection. The
+    server stores the message and answers with 200. It sends no error response for the garbage.
     """
     body = write_request("send", message=text_payload("x"))
     answer = await served.talk(served.head(len(body)) + body + b"\x00\x01\r\n\r\n")

@@ -76,8 +76,9 @@ async def test_the_wal_is_read_but_not_changed(tmp_path, snapshot, index):
 
 @pytest.mark.slow
 async def test_an_open_store_is_rejected(tmp_path, driver, spawn):
-    """`inspect_file` rejects a file that this or another process has open, and names the other
-    process.
+    """`inspect_file` raises an "in use" error for a store that is open, whether in the calling
+    process or in another one. If another process has the store open, the error gives that process's
+    id.
     """
     path = tmp_path / "localkv.sqlite"
     async with LocalKv(tmp_path, driver=driver):
@@ -105,7 +106,10 @@ async def test_a_file_open_in_a_plain_connection_is_rejected(tmp_path, spawn, en
 
 
 async def test_a_file_that_is_not_a_store_is_rejected(tmp_path):
-    """`inspect_file` raises for a missing file, garbage, and a missing or unsupported format."""
+    """`inspect_file` raises `LocalStoreError` for a path that holds no usable store. Examples are a
+    missing file, a file of garbage, an unrelated SQLite database and a store in an unsupported
+    format.
+    """
     path = tmp_path / "file"
     for content in (None, b"garbage" * 1000):
         if content:
@@ -126,14 +130,18 @@ async def test_a_file_that_is_not_a_store_is_rejected(tmp_path):
 
 
 async def test_a_directory_is_rejected(tmp_path, driver):
-    """Given a directory, `inspect_file` raises an error that names the files to pass instead."""
+    """`inspect_file` is given a store's directory instead of its database file. The error says to
+    pass `localkv.sqlite` or `localqueue.sqlite`.
+    """
     await fill(tmp_path, driver)
     with pytest.raises(LocalStoreError, match=r"localkv\.sqlite or localqueue\.sqlite"):
         inspect_file(tmp_path)
 
 
 async def test_an_orphaned_page_is_reported(tmp_path):
-    """`inspect_file` reports a file with an orphaned page as damaged, and lists the problems."""
+    """A store's file contains a database page that no table refers to. `inspect_file` reports that
+    the file is not intact, and lists at least one problem.
+    """
     async with LocalKv(tmp_path) as kv:
         await asyncio.gather(*(kv.put(f"k:{n:03}", b"x" * 100) for n in range(300)))
     path = tmp_path / "localkv.sqlite"

@@ -48,8 +48,8 @@ def intact(path) -> bool:
 async def test_a_store_reads_files_written_by_plain_connections(
     tmp_path, path, driver, spawn, engine, ends
 ):
-    """`LocalKv` reads and updates a file that plain sqlite3 or Turso wrote, whether that process
-    exited or was killed.
+    """Another process writes a key-value file directly with sqlite3 or Turso, without `LocalKv`,
+    and then exits or is killed. `LocalKv` can read and update the entries in that file.
     """
     other = spawn("actor.py", engine, path)
     other.do("open")
@@ -80,8 +80,8 @@ async def test_a_store_reads_files_written_by_plain_connections(
 def test_plain_connections_read_files_written_by_a_store(
     tmp_path, path, driver, spawn, engine, ends
 ):
-    """Plain sqlite3 and Turso read and extend a file that `LocalKv` wrote, whether the store's
-    process exited or was killed.
+    """A process writes entries with `LocalKv`, and then exits or is killed. Another process, which
+    uses sqlite3 or Turso directly, can read those entries and add one that `LocalKv` then reads.
     """
     ours = spawn("actor.py", "kv", driver, tmp_path)
     ours.do("open")
@@ -103,7 +103,9 @@ def test_plain_connections_read_files_written_by_a_store(
 
 
 def test_kills_on_alternating_drivers_lose_nothing(tmp_path, path, spawn):
-    """When writers on alternating drivers are killed mid-write, every confirmed put is kept."""
+    """Six processes write to one store in turn, alternating between the sqlite3 and Turso drivers.
+    Each is killed while it writes. The next process finds every key whose `put` had returned.
+    """
     last = -1
     for turn in range(6):
         ours = spawn("actor.py", "kv", ("sqlite3", "turso")[turn % 2], tmp_path)

@@ -96,8 +96,10 @@ def test_rewrite_agrees_with_dumps(value):
         ((1, (2,)), "[1,[2]]"),
     ],
 )
-def test_dumps_writes_known_texts(value, text):
-    """`dumps` writes the exact texts that the format requires for edge-case numbers and strings."""
+def test_dumps_writes_the_expected_text_for_edge_cases(value, text):
+    """`dumps` is given edge cases such as very small floats, integers beyond 64 bits and control
+    characters. For each, it returns exactly the JSON text that the test lists.
+    """
     assert text == dumps(value)
 
 
@@ -235,7 +237,10 @@ def test_loads_rejects_excessive_nesting():
     ids=["key", "resource", "driver"],
 )
 def test_an_unprintable_integer_raises_invalid_input(call):
-    """An invalid argument with more digits than Python can print still raises INVALID_INPUT."""
+    """The integer 10**5000, which Python refuses to convert to text, is passed as a JSON key, a
+    queue name or a driver name. Each call raises INVALID_INPUT, with a message that calls the value
+    "too large to be shown".
+    """
     with pytest.raises(LocalStoreError, match="too large to be shown") as caught:
         call(10**5000)
     assert caught.value.code == "INVALID_INPUT"

@@ -71,7 +71,9 @@ async def test_put_validates_key_then_value_then_version(kv):
 
 
 async def test_a_ttl_ends_to_the_millisecond(kv, clock):
-    """An entry is live until exactly `ttl` seconds have passed."""
+    """An entry is put with a TTL of 0.29 seconds. It can still be read after 289 milliseconds, and
+    is gone after 290.
+    """
     await kv.put("k", b"v", ttl=0.29)
     clock.now += 289
     assert (await kv.get("k")).value == b"v"
@@ -130,7 +132,9 @@ async def test_reads_delete_expired_rows_and_scans_do_not(kv, clock, rows):
 
 
 async def test_if_absent_writes_only_a_missing_or_expired_key(kv, clock):
-    """`put(if_absent=True)` returns False for a live entry, and replaces an expired one."""
+    """`put(if_absent=True)` stores its value if the key is missing or has expired. If the key has
+    an unexpired entry, it returns False and changes nothing.
+    """
     assert await kv.put("k", b"1", if_absent=True, ttl=1) is True
     assert await kv.put("k", b"2", if_absent=True) is False
     assert (await kv.get("k")).value == b"1"
@@ -140,8 +144,8 @@ async def test_if_absent_writes_only_a_missing_or_expired_key(kv, clock):
 
 
 async def test_if_version_needs_the_current_version(kv, clock):
-    """`put(if_version=...)` returns False once the entry has expired or has been rewritten, even
-    with the same value.
+    """`put(if_version=...)` succeeds with an entry's current version. It returns False if the entry
+    has expired since that version was read, or has been written again, even with the same value.
     """
     await kv.put("k", b"1")
     first = (await kv.get("k")).version
@@ -181,8 +185,9 @@ async def test_if_absent_and_if_version_are_exclusive(kv):
 
 
 async def test_delete_checks_the_version_only_if_given(kv, clock):
-    """A plain `delete` always returns True. With `if_version`, it deletes only a live, unchanged
-    entry.
+    """Without `if_version`, `delete` returns True even for a missing key. With `if_version`, it
+    returns False if the entry has been rewritten or has expired since that version was read, and
+    otherwise deletes the entry.
     """
     assert await kv.delete("k") is True
     await kv.put("k", b"1")
@@ -269,7 +274,9 @@ async def test_expired_rows_do_not_count_for_a_page(kv, clock):
 
 
 async def test_a_cursor_belongs_to_its_prefix(kv):
-    """`scan_prefix` rejects another prefix's cursor and a malformed one, even with `limit=0`."""
+    """`scan_prefix` returns a cursor with which to fetch the next page of keys. It raises
+    INVALID_INPUT if it is given a cursor from a scan of a different prefix, or a malformed cursor.
+    """
     for number in range(3):
         await kv.put(f"k:{number}", b"v")
     cursor = (await kv.scan_prefix("k:", limit=1)).next_cursor
@@ -298,7 +305,9 @@ async def test_scan_prefix_limit_sets_the_page_size(kv):
 
 
 async def test_scan_iterates_over_all_pages(kv):
-    """`scan` yields every entry with the prefix, across several pages."""
+    """A store has 2,500 keys with one prefix, which is more than `scan` fetches in one query.
+    `scan` of that prefix yields all of them in order, and no other key.
+    """
     await asyncio.gather(*(kv.put(f"k:{n:04}", b"%d" % n) for n in range(2500)))
     await kv.put("l", b"")
     found = [entry async for entry in kv.scan("k:")]
@@ -317,8 +326,9 @@ async def test_scan_iterates_over_all_pages(kv):
     ],
 )
 async def test_a_row_with_a_wrong_column_type_is_an_error(kv, column, value, rows):
-    """If another program stored a value of the wrong type, reads raise until `put` replaces the
-    row.
+    """Another program writes a value of the wrong type into a column of an entry's row, such as
+    text for its expiry time. `get` and `scan_prefix` raise KV_OPERATION_FAILED. After `put`
+    overwrites the entry, it can be read again.
     """
     await kv.put("k", b"v")
     await rows(f"UPDATE kv SET {column} = ?", value)
@@ -353,8 +363,8 @@ def rows(kv):
 
 @pytest.mark.parametrize("ttl", [10**400, 10**5000], ids=["400", "5000"])
 async def test_integers_too_large_for_a_float_are_handled(kv, ttl):
-    """A TTL too large for a float is accepted. An equally large negative TTL or limit raises
-    INVALID_INPUT.
+    """`put` accepts a TTL such as 10**400, an integer too large for a float. The negative of that
+    number raises INVALID_INPUT, both as a TTL and as the `limit` of `scan_prefix`.
     """
     assert await kv.put("a", b"1", ttl=ttl) is True
     assert (await kv.get("a")).value == b"1"
@@ -365,7 +375,9 @@ async def test_integers_too_large_for_a_float_are_handled(kv, ttl):
 
 
 async def test_a_call_from_another_event_loop_is_rejected(kv):
-    """A `put` from another event loop raises KV_OPERATION_FAILED and writes nothing."""
+    """A store is opened in one event loop, and `put` is called on it from a second loop. The call
+    raises KV_OPERATION_FAILED and writes nothing.
+    """
 
     async def put():
         await kv.put("a", b"1")

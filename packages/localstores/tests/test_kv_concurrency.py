@@ -12,7 +12,9 @@ from alkstore_localstores._storage import probe
 
 
 async def test_one_of_many_conditional_writes_succeeds(tmp_path, driver):
-    """When 20 handles race on `if_absent` or on one version token, exactly one write succeeds."""
+    """Twenty `LocalKv` objects on one file make the same conditional write to one key at once.
+    Exactly one succeeds, whether the condition is `if_absent` or `if_version`.
+    """
     handles = [LocalKv(tmp_path, driver=driver) for _ in range(20)]
     await asyncio.gather(*(kv.open() for kv in handles))
     try:
@@ -41,8 +43,9 @@ def at_once(actors, *order):
 
 @pytest.mark.slow
 def test_conditional_writes_are_atomic_across_processes(tmp_path, driver, spawn):
-    """When four processes race, each `if_absent` key has one winner, and no compare-and-set
-    increment is lost.
+    """Four processes race to put the same 200 keys with `if_absent`, and exactly one put succeeds
+    for each key. They then each add 1 to a shared counter 25 times with `if_version`, and the
+    counter ends at 100.
     """
     actors = [spawn("actor.py", "kv", driver, tmp_path) for _ in range(4)]
     at_once(actors, "open")
@@ -95,7 +98,9 @@ async def test_a_concurrent_checkpoint_is_not_reported_as_damage(tmp_path, monke
 
 
 async def test_a_directory_locked_by_another_program_still_opens(tmp_path, monkeypatch):
-    """If another program holds `flock` on the directory, `open` waits briefly and then succeeds."""
+    """Something else holds an `flock` on a store's directory and never releases it. `LocalKv.open`
+    gives up waiting for that lock after a timeout, and opens the store anyway.
+    """
     monkeypatch.setattr("alkstore_localstores._storage.opening.BUSY_SECONDS", 0.05)
     descriptor = os.open(tmp_path, os.O_RDONLY)
     try:

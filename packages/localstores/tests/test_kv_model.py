@@ -147,8 +147,8 @@ class Run:
 @settings(max_examples=60, deadline=None, suppress_health_check=list(HealthCheck))
 @given(run=st.lists(calls, min_size=10, max_size=40))
 def test_random_calls_match_the_model(driver, run):
-    """For any sequence of calls, `LocalKv` returns the same results as a dictionary
-    with a clock.
+    """Random sequences of calls are made both on a `LocalKv` and on a simple model of it, a
+    dictionary whose entries can expire. The two give the same results.
     """
 
     async def play() -> None:

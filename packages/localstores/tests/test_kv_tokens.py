@@ -34,7 +34,9 @@ def decode(token) -> str:
 
 
 def test_a_version_token_has_the_documented_encoding():
-    """A version token is compact JSON with its fields in a fixed order, in unpadded base64url."""
+    """A version token is the string that identifies one version of an entry. `version_token`
+    encodes it as compact JSON with its fields in a fixed order, in base64url without padding.
+    """
     expected = '{"format":1,"key":"a:b","backendVersion":"0f","expiresAtMillis":null}'
     assert expected == decode(version_token("a:b", "0f", None))
     expected = '{"format":1,"key":"a:b","backendVersion":"0f","expiresAtMillis":12}'
@@ -60,14 +62,17 @@ def test_a_version_token_round_trips(key, backend, expires_at):
 
 @given(KEYS, KEYS)
 def test_a_cursor_round_trips(prefix, last_key):
-    """`read_cursor` returns the last key that a cursor was made from."""
+    """`cursor_after` packs a scan's prefix and the last key of a page into one string, from which
+    the scan can continue. For any prefix and key, `read_cursor` gets the same key back.
+    """
     assert prefix + last_key == read_cursor(cursor_after(prefix, prefix + last_key), prefix)
 
 
 @given(KEYS, st.integers(0), st.characters())
 def test_a_changed_token_is_refused_or_still_of_this_key(key, place, char):
-    """One character of an entry's encoded version token is replaced at random. `read_version`
-    either raises `LocalStoreError`, or accepts a token that still contains the original key.
+    """A version token encodes an entry's key and version. One character of a token is replaced at
+    random. `read_version` must raise `LocalStoreError`, unless the altered token still encodes the
+    original key.
     """
     token = version_token(key, "0f" * 16, None)
     place %= len(token)
@@ -135,8 +140,9 @@ GOOD = {"format": 1, "key": "k", "backendVersion": "v", "expiresAtMillis": None}
     ],
 )
 def test_a_malformed_version_token_is_rejected(token):
-    """`read_version` raises INVALID_INPUT for a version token that is not valid base64 or JSON, has
-    a missing or invalid field, or was made for a different key.
+    """A version token encodes an entry's key and version as JSON in base64url. `read_version`
+    raises INVALID_INPUT if the encoding is broken, if a required field is missing or invalid, or if
+    the token is for a different key.
     """
     with pytest.raises(LocalStoreError) as caught:
         read_version(token, "k")
@@ -158,7 +164,10 @@ def test_a_malformed_version_token_is_rejected(token):
     ],
 )
 def test_a_malformed_cursor_is_rejected(token):
-    """A cursor with a missing field, another version or another prefix raises INVALID_INPUT."""
+    """A cursor is an encoded string from which a key scan continues. `read_cursor` raises
+    INVALID_INPUT if the cursor is malformed, has an unsupported format version, or comes from a
+    scan of a different prefix.
+    """
     with pytest.raises(LocalStoreError) as caught:
         read_cursor(token, "a")
     assert caught.value.code == "INVALID_INPUT"
@@ -187,7 +196,9 @@ def test_non_canonical_base64_is_rejected():
     ],
 )
 def test_a_lone_surrogate_is_rejected(read, text):
-    """A token or cursor that contains a lone surrogate raises INVALID_INPUT."""
+    """The JSON inside an entry's version token, or inside a scan's paging cursor, contains half of
+    a Unicode surrogate pair. `read_version` and `read_cursor` raise INVALID_INPUT.
+    """
     with pytest.raises(LocalStoreError) as caught:
         read(encode(text))
     assert caught.value.code == "INVALID_INPUT"
@@ -195,6 +206,8 @@ def test_a_lone_surrogate_is_rejected(read, text):
 
 @pytest.mark.parametrize("last_key", ["", "a", "user", "zebra"])
 def test_a_cursor_outside_its_prefix_is_rejected(last_key):
-    """A cursor whose last key does not start with its prefix raises INVALID_INPUT."""
+    """A scan's paging cursor records the scanned prefix and the last key returned. If that key does
+    not start with that prefix, `read_cursor` raises INVALID_INPUT.
+    """
     with pytest.raises(LocalStoreError, match=r"INVALID_INPUT.*outside the prefix"):
         read_cursor(cursor_after("user:", last_key), "user:")

@@ -64,8 +64,8 @@ def refuses(state, snapshot):
 
 
 async def test_a_queue_is_moved_and_backed_up(state, snapshot):
-    """`migrate_legacy` moves every file unchanged to `queue-owned`, and keeps an
-    identical backup.
+    """An older release left a queue in `queue/jobs`. `migrate_legacy` moves its files unchanged to
+    `queue-owned/jobs`, and keeps an identical copy as a backup.
     """
     before = snapshot(state / "queue" / "jobs")
     done = migrate_legacy(state, "jobs")
@@ -79,14 +79,18 @@ async def test_a_queue_is_moved_and_backed_up(state, snapshot):
 
 
 def test_a_second_migration_is_rejected(state, refuses):
-    """Migrating the same queue again raises, because there is no queue left to move."""
+    """`migrate_legacy` has already moved an older release's queue to its new directory. A second
+    call for that queue raises a "no queue to move" error.
+    """
     migrate_legacy(state, "jobs")
     refuses(match="no queue to move")
 
 
 @pytest.mark.parametrize("kind", ["full", "empty", "file", "dangling link"])
 def test_an_existing_destination_is_refused(state, refuses, snapshot, kind):
-    """If anything exists at the destination, `migrate_legacy` raises and does not touch it."""
+    """`migrate_legacy` is asked to move a queue to `queue-owned/jobs`, where a directory, file or
+    symlink already exists. It raises an error and leaves what is there unchanged.
+    """
     destination = state / "queue-owned" / "jobs"
     destination.parent.mkdir()
     if kind == "file":
@@ -104,8 +108,9 @@ def test_an_existing_destination_is_refused(state, refuses, snapshot, kind):
 
 @pytest.mark.parametrize("engine", ["sqlite", "turso-single"])
 def test_a_queue_in_use_is_refused(state, refuses, spawn, engine):
-    """`migrate_legacy` raises while another process has the queue open. After that process is
-    killed, the queue is moved with its changes.
+    """Another process has a queue's file open and has deleted a message from it. `migrate_legacy`
+    raises an "in use" error. Once that process is killed, the migration succeeds, and the message
+    stays deleted.
     """
     path = state / "queue" / "jobs" / "localqueue.sqlite"
     other = spawn("actor.py", engine, path)
@@ -119,16 +124,16 @@ def test_a_queue_in_use_is_refused(state, refuses, spawn, engine):
 
 @pytest.mark.parametrize("suffix", ["-wal", "-shm"])
 def test_an_open_wal_or_shm_file_blocks_migration(state, refuses, suffix):
-    """`migrate_legacy` raises if a process has the `-wal` or `-shm` file open, even
-    without a lock.
+    """A process has a queue's `-wal` or `-shm` file open, without holding a lock. `migrate_legacy`
+    refuses to move the queue, and its error gives that process's id.
     """
     with (state / "queue" / "jobs" / f"localqueue.sqlite{suffix}").open("rb"):
         refuses(match=f"in use by process.*{os.getpid()}")
 
 
-def test_a_running_owner_is_refused(state, refuses):
-    """While a queue server holds the lock on its state directory, `migrate_legacy` on that
-    directory raises an "already owned" error.
+def test_migration_is_refused_while_a_queue_server_holds_the_directory(state, refuses):
+    """A queue server holds the lock on the directory that contains its queues. `migrate_legacy` on
+    that directory raises an "already owned" error.
     """
     with OwnerLock(StateDirectory(state)):
         refuses(match="already owned")
@@ -141,7 +146,9 @@ def test_an_invalid_queue_name_is_rejected(refuses, resource):
 
 
 def test_another_format_is_refused(state, refuses):
-    """`migrate_legacy` rejects a file with an unsupported format marker, and names both formats."""
+    """A queue's file records the unsupported format `localqueue.v0`. `migrate_legacy` raises an
+    error that names this format and the supported one, `localqueue.v1`.
+    """
     with contextlib.closing(
         sqlite3.connect(state / "queue" / "jobs" / "localqueue.sqlite")
     ) as connection:
@@ -151,7 +158,9 @@ def test_another_format_is_refused(state, refuses):
 
 
 def test_a_source_that_is_not_a_queue_is_rejected(state, refuses):
-    """`migrate_legacy` rejects a missing directory, one without a database, and a symlink."""
+    """`migrate_legacy` is asked to move a queue from an older release. It raises an error if the
+    queue's directory is missing, contains no database file, or is a symlink.
+    """
     refuses("other", match="not a directory")
     (state / "queue" / "other").mkdir()
     refuses("other", match=r"does not contain localqueue\.sqlite")
@@ -160,7 +169,9 @@ def test_a_source_that_is_not_a_queue_is_rejected(state, refuses):
 
 
 def test_a_mismatching_backup_stops_the_migration(state, refuses, monkeypatch):
-    """If the backup differs from the original, `migrate_legacy` raises and moves nothing."""
+    """`migrate_legacy` copies a queue as a backup before moving it. If a copied file differs from
+    its original, it raises an error and does not move the queue.
+    """
     copy = shutil.copytree
 
     def lossy(source, target, **options):
@@ -172,8 +183,8 @@ def test_a_mismatching_backup_stops_the_migration(state, refuses, monkeypatch):
 
 
 def test_the_backup_is_durable_before_anything_is_moved(state, refuses, synced, monkeypatch):
-    """Every file of the backup, and its parent directories, are fsynced before the queue is
-    renamed.
+    """`migrate_legacy` copies a queue as a backup before moving it. By the time it tries the move,
+    it has fsynced every file of the backup and the directories that contain them.
     """
     rename = Path.rename
 
@@ -196,8 +207,8 @@ def test_the_backup_is_durable_before_anything_is_moved(state, refuses, synced, 
 
 
 def test_a_failed_backup_is_removed(state, refuses, monkeypatch):
-    """If the disk fills during the backup, the partial copy is deleted and the queue is
-    not moved.
+    """`migrate_legacy` copies a queue as a backup before moving it, and the disk fills during that
+    copy. It deletes the partial copy, and raises an error that says the queue was not moved.
     """
 
     def full(source, target, **_):
@@ -212,8 +223,8 @@ def test_a_failed_backup_is_removed(state, refuses, monkeypatch):
 
 
 def test_a_failed_sync_after_the_move_reports_the_move(state, monkeypatch):
-    """If fsync fails after the rename, the error says that the queue was moved, and is not
-    retryable.
+    """`migrate_legacy` has moved a queue to its new directory, and the fsync that follows fails. It
+    raises an error that says where the queue was moved to, and that is marked as not retryable.
     """
     sync = migration.sync_directory
 

@@ -72,8 +72,8 @@ def refuses(home, driver, snapshot):
 
 
 async def test_open_creates_the_directory_and_file(tmp_path, driver):
-    """Opening a new store creates its directories and a WAL-mode file with tables and format
-    marker.
+    """`LocalKv` is opened on a directory that does not exist. It creates the directory and its
+    parents, and in it a SQLite file in WAL mode that records the format `localkv.v2`.
     """
     home = tmp_path / "a" / "b" / "c"
     async with LocalKv(home, driver=driver) as kv:
@@ -120,8 +120,8 @@ async def test_reopening_writes_nothing(home, path, driver):
 @pytest.mark.parametrize("marker", ["localkv.v1", "localkv.v3", "localqueue.v1", "other", ""])
 @pytest.mark.parametrize("mode", ["delete", "wal"])
 async def test_another_format_is_refused(path, refuses, marker, mode):
-    """`open` rejects a file with another format marker, and names the found and
-    supported formats.
+    """A database's `meta` table records a format other than the supported `localkv.v2`.
+    `LocalKv.open` raises an error that names both formats.
     """
     make(path, f"PRAGMA journal_mode={mode}", *marked(marker), "CREATE TABLE t (a)")
     error = await refuses()
@@ -131,8 +131,9 @@ async def test_another_format_is_refused(path, refuses, marker, mode):
 
 @pytest.mark.parametrize("index", [True, False], ids=["with its index", "alone"])
 async def test_another_format_in_the_wal_is_refused(home, path, refuses, index, tmp_path):
-    """`open` rejects a wrong format marker that is only in the write-ahead log, and
-    keeps the log.
+    """A database's unsupported format, `localkv.v1`, is recorded only in its write-ahead log and
+    not yet in the main file. `LocalKv.open` still rejects the database, and does not delete the
+    log.
     """
     make(tmp_path / "other" / "db", "PRAGMA journal_mode=wal")
     with contextlib.closing(
@@ -166,8 +167,9 @@ async def test_an_uncommitted_format_marker_is_ignored(path, refuses, tmp_path):
 
 
 async def test_open_rolls_back_a_hot_journal(home, path, driver, tmp_path):
-    """A file that crashed mid-transaction in rollback-journal mode opens with its
-    committed rows.
+    """A writer crashed in the middle of a transaction, leaving a half-changed database file and its
+    rollback journal. `LocalKv.open` rolls the transaction back, so the store has only the committed
+    entry.
     """
     source = tmp_path / "db"
     make(source, *marked("localkv.v2"), TABLE, "INSERT INTO kv VALUES ('k', x'01', NULL, 'v')")
@@ -204,7 +206,9 @@ async def test_a_directory_or_fifo_as_the_file_is_refused(path, refuses):
 
 @pytest.mark.parametrize("page", [0, 1, 2, 3, 4, 20])
 async def test_a_damaged_page_is_refused(path, refuses, page):
-    """`open` rejects a file with a corrupted schema, root or data page, and leaves it unchanged."""
+    """Part of one page in a store's database file is overwritten with random bytes. `LocalKv.open`
+    raises an error and leaves the file unchanged.
+    """
     make(path, *marked("localkv.v2"), TABLE, HUNDRED_ROWS)
     content = bytearray(path.read_bytes())
     start = page * 4096 + (100 if page == 0 else 0)
@@ -245,7 +249,9 @@ async def test_auto_vacuum_is_refused(path, refuses):
     ],
 )
 async def test_a_conflicting_schema_is_refused(path, refuses, statements):
-    """`open` rejects a database whose `meta` or `kv` table does not match the format."""
+    """A database already has a table named `meta` or `kv`, but with other columns or contents than
+    a key-value store needs. `LocalKv.open` raises an error.
+    """
     make(path, *statements)
     await refuses()
 
@@ -297,8 +303,8 @@ async def test_a_wal_without_its_database_is_refused(home, path, refuses, there)
 
 
 async def test_a_data_dir_below_a_file_is_a_filesystem_error(tmp_path, driver, snapshot):
-    """If a regular file is in the data directory's path, `open` raises a retryable
-    LOCAL_FILESYSTEM_ERROR.
+    """A store's data directory, or one of its parents, is in fact a regular file. `LocalKv.open`
+    raises a LOCAL_FILESYSTEM_ERROR that is marked as retryable.
     """
     (tmp_path / "file").write_text("x")
     before = snapshot(tmp_path)
@@ -345,7 +351,9 @@ async def test_many_stores_of_one_process_may_open_at_once(tmp_path, driver):
 
 
 async def test_one_process_cannot_open_a_file_on_both_drivers(tmp_path):
-    """While a file is open on one driver, opening it on the other in the same process raises."""
+    """A process has a store open with the sqlite3 driver, and opens the same file with Turso, or
+    the other way round. The second `open` raises an error that names the driver already in use.
+    """
     async with LocalKv(tmp_path, driver="sqlite3") as kv:
         await kv.put("k", b"v")
         with pytest.raises(LocalStoreError, match="sqlite3") as caught:
@@ -386,7 +394,9 @@ async def test_a_kv_store_and_a_queue_can_share_a_directory(tmp_path, driver):
 
 
 async def test_a_renamed_queue_file_is_refused(home, path, refuses, driver):
-    """`LocalKv` rejects a queue's file that was renamed to `localkv.sqlite`."""
+    """A queue's database file is renamed to `localkv.sqlite`, the file name of a key-value store.
+    `LocalKv.open` raises an error that names the file's real format, `localqueue.v1`.
+    """
     async with StoreFile(home, QUEUE, driver=driver):
         pass
     for entry in home.iterdir():
@@ -395,7 +405,9 @@ async def test_a_renamed_queue_file_is_refused(home, path, refuses, driver):
 
 
 async def test_a_symlinked_data_dir_is_followed(tmp_path, driver):
-    """A store that is opened through a symlink to its directory has the same entries."""
+    """An entry is put into a store, which is then reopened through a symlink to its directory.
+    `get` returns that entry.
+    """
     async with LocalKv(tmp_path / "real", driver=driver) as kv:
         await kv.put("k", b"v")
     (tmp_path / "link").symlink_to(tmp_path / "real")
@@ -417,7 +429,9 @@ def no_links(monkeypatch):
 
 
 async def test_a_store_is_created_without_hard_links(home, path, driver, no_links):
-    """On a file system without hard links, a new store can be created and reopened."""
+    """`LocalKv` normally uses a hard link to put a newly created database file in place. On a file
+    system without hard links, a store can still be created, written to and reopened.
+    """
     async with LocalKv(home, driver=driver) as kv:
         await kv.put("k", b"v")
     assert no_links
@@ -427,8 +441,9 @@ async def test_a_store_is_created_without_hard_links(home, path, driver, no_link
 
 
 async def test_the_wal_is_checked_without_hard_links(path, refuses, tmp_path, no_links):
-    """On a file system without hard links, a database's write-ahead log records the unsupported
-    format `localkv.v1`. `open` still finds that format and rejects the database.
+    """`LocalKv.open` normally uses hard links to check a write-ahead log without changing it. On a
+    file system without hard links, a log records the unsupported format `localkv.v1`. `open` still
+    finds that format and rejects the database.
     """
     source = tmp_path / "other" / "db"
     make(source, "PRAGMA journal_mode=wal")
@@ -442,8 +457,8 @@ async def test_the_wal_is_checked_without_hard_links(path, refuses, tmp_path, no
 
 
 async def test_open_times_out_on_an_exclusive_lock(home, path, driver, monkeypatch, spawn):
-    """While another process holds an exclusive lock, `open` raises after its timeout. It succeeds
-    once that process is killed.
+    """Another process holds an exclusive SQLite lock on a store's file. `LocalKv.open` times out
+    with BINDING_SETUP_FAILED, and succeeds once that process is killed.
     """
     monkeypatch.setattr("alkstore_localstores._storage.probe.BUSY_SECONDS", 0.2)
     monkeypatch.setattr("alkstore_localstores._storage.drivers.BUSY_SECONDS", 0.2)
@@ -461,7 +476,9 @@ async def test_open_times_out_on_an_exclusive_lock(home, path, driver, monkeypat
 
 
 def test_formats_have_the_documented_markers_and_file_names():
-    """The key-value and queue formats keep the markers and file names of their specifications."""
+    """A key-value store uses the file name `localkv.sqlite` and the format name `localkv.v2`. A
+    queue uses `localqueue.sqlite` and `localqueue.v1`.
+    """
     assert (KV.marker, KV.file) == ("localkv.v2", "localkv.sqlite")
     assert (QUEUE.marker, QUEUE.file) == ("localqueue.v1", "localqueue.sqlite")
 
@@ -477,9 +494,9 @@ async def test_the_directories_of_a_store_are_durable(tmp_path, driver, synced):
         assert tmp_path not in synced
 
 
-def test_the_directories_of_an_owner_are_durable(tmp_path, synced):
-    """When a queue server creates its state directory or its directory of bearer tokens, the parent
-    of each new directory is fsynced. The token directory gets the mode 700, but its parents do not.
+def test_the_directories_of_a_queue_server_are_durable(tmp_path, synced):
+    """A queue server creates the directories for its state and for its bearer tokens. It fsyncs the
+    parent of each new directory, so that a power cut loses none of them.
     """
     with OwnerLock(StateDirectory(tmp_path / "a" / "b")):
         assert synced == [tmp_path, tmp_path / "a"]
@@ -492,8 +509,8 @@ def test_the_directories_of_an_owner_are_durable(tmp_path, synced):
 
 
 def test_a_concurrently_created_directory_is_synced(tmp_path, synced, monkeypatch):
-    """`make_directory` fsyncs the parent even if another process created the directory first. It
-    raises if the path is a file.
+    """Another process creates a directory just before `make_directory` tries to. `make_directory`
+    succeeds, and still fsyncs the parent directory so that the new one survives a power cut.
     """
     mkdir = os.mkdir
 
@@ -510,7 +527,10 @@ def test_a_concurrently_created_directory_is_synced(tmp_path, synced, monkeypatc
 
 
 def test_revoke_syncs_even_if_the_token_file_is_gone(tmp_path, synced):
-    """`Tokens.revoke` fsyncs the directory even if the token's file was already deleted."""
+    """The file that holds a queue's bearer token has already been deleted when `Tokens.revoke` is
+    called. `revoke` still fsyncs the file's directory, so that a power cut cannot bring the token
+    back.
+    """
     tokens = Tokens(tmp_path)
     tokens.issue("jobs")
     (tmp_path / "jobs").unlink()

@@ -52,8 +52,8 @@ async def test_every_operation_answers_as_documented(served, clock):
 
 
 async def test_create_makes_the_queue_file_and_a_private_token(owner, tmp_path):
-    """`create` puts the queue in `queue-owned/<name>`, and its token in a file with the
-    mode 600.
+    """`QueueOwner.create` makes a new queue's database in `queue-owned/<name>`. It saves the
+    queue's bearer token in a separate file with the mode 600.
     """
     token = await owner.create("jobs-1_A")
     assert (tmp_path / "state" / "queue-owned" / "jobs-1_A" / "localqueue.sqlite").is_file()
@@ -77,8 +77,9 @@ async def test_an_invalid_queue_name_is_rejected(owner, tmp_path, snapshot, reso
 
 
 async def test_a_legacy_directory_blocks_its_queue(tmp_path, driver, snapshot):
-    """While `queue/<name>` from an older release exists, that queue cannot be created or used, and
-    its files stay unchanged.
+    """Older releases kept a queue in `queue/<name>`. While such a directory exists, `QueueOwner`
+    refuses to create or use a queue of that name. The error from `create` points to the
+    `migrate-legacy` command.
     """
     (tmp_path / "queue" / "new").mkdir(parents=True)
     async with QueueOwner(tmp_path, driver=driver) as owner:
@@ -97,7 +98,9 @@ async def test_a_legacy_directory_blocks_its_queue(tmp_path, driver, snapshot):
 
 
 async def test_a_dangling_legacy_symlink_blocks_its_queue(tmp_path):
-    """`create` raises if `queue/<name>` from an older release is a dangling symlink."""
+    """Older releases kept a queue in `queue/<name>`, and `QueueOwner.create` refuses a name for
+    which that path exists. It also refuses if the path is only a dangling symlink.
+    """
     (tmp_path / "queue").mkdir()
     (tmp_path / "queue" / "jobs").symlink_to(tmp_path / "gone")
     async with QueueOwner(tmp_path) as owner:
@@ -120,14 +123,16 @@ async def test_a_state_directory_has_one_owner(tmp_path):
 
 
 async def test_a_state_directory_below_a_file_is_an_error(tmp_path):
-    """`start` raises LOCAL_FILESYSTEM_ERROR if a regular file is in the state directory's path."""
+    """A `QueueOwner` is given a state directory whose parent is in fact a regular file. `start`
+    raises LOCAL_FILESYSTEM_ERROR.
+    """
     (tmp_path / "file").touch()
     assert "LOCAL_FILESYSTEM_ERROR" == await code_of(QueueOwner(tmp_path / "file" / "x").start())
 
 
 async def test_a_deleted_queue_is_gone(owner, tmp_path):
-    """`delete` removes a queue's directory and token. A new queue of that name is empty and has a
-    new token.
+    """`QueueOwner.delete` removes the directory and the bearer token of a queue that holds a
+    message. A queue that is then created with the same name is empty, and has a different token.
     """
     token = await owner.create("jobs")
     async with owner.use("jobs") as queue:
@@ -162,7 +167,9 @@ async def test_delete_waits_for_running_operations(owner, tmp_path):
 
 
 async def test_a_queue_that_is_being_deleted_gets_401(served):
-    """During and after a deletion, HTTP requests with the queue's own token get 401."""
+    """`QueueOwner.delete` has begun to delete a queue, and waits for a caller that still uses it.
+    HTTP requests with the queue's bearer token already get 401, as they do after the deletion.
+    """
     async with served.owner.use("jobs"):
         deletion = asyncio.create_task(served.owner.delete("jobs"))
         await turns()
@@ -174,9 +181,9 @@ async def test_a_queue_that_is_being_deleted_gets_401(served):
 
 
 async def test_start_finishes_an_interrupted_deletion(tmp_path):
-    """The deletion of a queue was interrupted just after its directory was renamed. When a
-    `QueueOwner` next starts, it removes that directory and the queue's token file, and keeps the
-    other queue.
+    """`QueueOwner.delete` first renames a queue's directory and then removes it, and was
+    interrupted between these steps. The next `QueueOwner` to start removes that directory and the
+    queue's bearer token. A second queue, which nobody deleted, is kept.
     """
     async with QueueOwner(tmp_path) as owner:
         await owner.create("jobs")
@@ -248,13 +255,17 @@ async def test_close_waits_for_running_operations(tmp_path, driver):
 
 
 async def test_concurrent_creations_make_one_queue(owner):
-    """Ten concurrent `create` calls for one name all return the same token."""
+    """Ten concurrent `QueueOwner.create` calls use the same queue name. All of them return the same
+    bearer token, since only one queue is created.
+    """
     tokens = await asyncio.gather(*(owner.create("jobs") for _ in range(10)))
     assert 1 == len(set(tokens))
 
 
 async def test_a_port_in_use_is_an_error(served, tmp_path):
-    """`serving` on a port that is in use raises an error that names the port."""
+    """`serving` is asked to start a queue server on a port where another server listens. It raises
+    an error that names the port.
+    """
     async with QueueOwner(tmp_path / "other") as other:
         with pytest.raises(LocalStoreError, match=str(served.port)) as caught:
             async with serving(other, port=served.port):
@@ -272,7 +283,9 @@ async def cancel_twice(task, reached) -> None:
 
 
 async def test_a_cancelled_deletion_is_not_left_half_done(tmp_path):
-    """A cancelled `delete` removes the queue and its token before it raises `CancelledError`."""
+    """`QueueOwner.delete` is cancelled while it waits for a caller that still uses the queue. It
+    removes the queue's directory and bearer token all the same, and raises `CancelledError`.
+    """
     before = runners()
     owner = QueueOwner(tmp_path)
     await owner.start()
@@ -320,7 +333,10 @@ async def test_a_cancelled_creation_is_not_left_half_done(owner, monkeypatch):
 
 
 async def test_a_cancelled_close_closes_every_queue(tmp_path):
-    """A cancelled `close` keeps the directory's lock until every queue is closed."""
+    """`QueueOwner.close` is cancelled while a caller still uses one of its two queues. It keeps the
+    state directory locked against other `QueueOwner` objects, closes both queues once that caller
+    is done, and raises `CancelledError`.
+    """
     before = runners()
     owner = QueueOwner(tmp_path)
     await owner.start()
@@ -364,8 +380,8 @@ async def test_a_cancelled_start_releases_the_directory(tmp_path, monkeypatch, l
 
 
 async def test_a_full_disk_lets_an_owner_start(tmp_path, monkeypatch):
-    """An owner starts and holds its lock even if it cannot write its process id to the
-    lock file.
+    """The disk is full, so a `QueueOwner` cannot write its process id to the lock file of its state
+    directory. It starts anyway, and still keeps a second `QueueOwner` from starting there.
     """
 
     def full(*_):
@@ -380,8 +396,8 @@ async def test_a_full_disk_lets_an_owner_start(tmp_path, monkeypatch):
 
 
 async def test_an_unreadable_queues_directory_is_an_error(tmp_path, monkeypatch):
-    """If the queues' directory cannot be listed, `start`, `create` and `delete` raise instead of
-    assuming that it is empty.
+    """Listing the directory that contains a `QueueOwner`'s queues fails with an I/O error. `start`,
+    `create` and `delete` raise LOCAL_FILESYSTEM_ERROR instead of assuming that there are no queues.
     """
 
     def refuse(path):

@@ -76,9 +76,9 @@ async def test_jobs_run_alone_after_two_crashes_or_before_their_last_attempt(
 
 
 async def test_jobs_that_crashed_twice_run_alone_across_queues(store, runs, work, crash):
-    """Two jobs were running in two worker crashes, so each must now run alone in the process. They
-    wait for another queue's running job to finish, and newer jobs of both queues wait until both
-    have run.
+    """Jobs A and B were both running in each of two worker crashes, so each must now run alone in
+    the process. They wait until a running job of another queue has finished. Newer jobs of both
+    queues wait until A and B have run.
     """
     await crash("ab", 2)
     await store.queue("other").enqueue("x")
@@ -96,7 +96,7 @@ async def test_jobs_that_crashed_twice_run_alone_across_queues(store, runs, work
 async def test_a_job_that_must_run_alone_waits_for_one_about_to_start(
     store, runs, work, crash, monkeypatch
 ):
-    """Job A was running in two worker crashes, so it must now run alone in the process. Another
+    """A worker crashed twice while running job A, so A must now run alone in the process. Another
     worker in the process has claimed job X but not yet started it. A starts only after X has
     finished.
     """
@@ -120,9 +120,9 @@ async def test_a_job_that_must_run_alone_waits_for_one_about_to_start(
 
 
 async def test_long_jobs_do_not_stall_the_process(store, runs, work, crash, monkeypatch):
-    """Jobs that were running in two worker crashes normally run alone in the process. After a time
-    limit, such a job and ordinary jobs stop waiting for each other and run together. Two jobs from
-    the crashes still never run at once.
+    """Jobs A and B were both running in each of two worker crashes, so each should now run alone in
+    the process. When jobs take too long, ordinary jobs and these two stop waiting for each other. A
+    and B still never run at the same time.
     """
     monkeypatch.setattr(_isolation, "DRAIN_S", 0.01)
     monkeypatch.setattr(_isolation, "PAUSE_S", 0.02)
@@ -154,9 +154,9 @@ async def test_a_stopped_worker_passes_its_turn_on(store, runs, work, crash):
 
 
 async def test_isolation_resumes_after_a_failed_claim(engine, work, crash):
-    """A worker is running jobs one at a time because they were running in two crashes. When its
-    claim of the next job fails with a database error, it claims again and still runs that job
-    alone.
+    """A worker runs three jobs one at a time, because all three were running in each of two earlier
+    crashes. Its claim of the second job fails with a database error. It claims again, and still
+    runs that job alone.
     """
     await crash("abc", 2)
     work(handler := Gated())
@@ -166,9 +166,9 @@ async def test_isolation_resumes_after_a_failed_claim(engine, work, crash):
 
 
 @pytest.mark.parametrize(("error", "wait"), [("failed", 5), ("failed", 5000), (None, 5)])
-async def test_ordinary_retries_are_not_isolated(store, work, clock, error, wait):
-    """Jobs that were retried twice with `handle.retry` are not suspected of crashing, so a worker
-    runs them together.
+async def test_jobs_that_were_only_retried_run_together(store, work, clock, error, wait):
+    """A worker runs jobs one at a time if it suspects them of causing crashes. Three jobs were each
+    retried twice with `handle.retry`, without any crash. The worker runs all three together.
     """
     await store.queue("q").enqueue_many(list("abc"))
     for _ in range(2):
@@ -179,12 +179,12 @@ async def test_ordinary_retries_are_not_isolated(store, work, clock, error, wait
     await handler.after("", "abc")
 
 
-async def test_retries_without_a_reason_do_not_serialize_a_backlog(
+async def test_retries_without_a_reason_are_not_mistaken_for_crashes(
     engine, work, store, clock, caplog
 ):
-    """A handler keeps raising `Retry` without a reason, so its jobs use up attempts and store no
-    error, as they would in a crash. The worker does not treat them as crashed jobs, which it would
-    run one at a time.
+    """A handler keeps raising `Retry` without a reason. Its jobs use up attempts and store no
+    error, just as if their worker had crashed. The worker does not mistake this for a crash, so it
+    does not switch to running them one at a time.
     """
     await store.queue("q", QueueOpts(max_attempts=9)).enqueue_many(list("abc"))
     calls = []
@@ -202,8 +202,9 @@ async def test_retries_without_a_reason_do_not_serialize_a_backlog(
 
 
 async def test_a_job_on_its_last_attempt_waits_for_another_from_the_same_crash(store, work, crash):
-    """Jobs A and P were running when their worker crashed. A had also failed once before, so it has
-    only one attempt left. A new worker runs P first, and claims A only after P has finished.
+    """Jobs A and P were running when their worker crashed, and either may have caused the crash. A
+    has only one attempt left, which a second crash would use up. A new worker therefore runs P
+    first, and claims A only after P has finished.
     """
     await store.queue("q").enqueue("a")
     await (await store.queue("q").claim_one("w")).retry("failed", 0)

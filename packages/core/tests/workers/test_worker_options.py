@@ -31,8 +31,8 @@ def test_a_sync_store_is_rejected_with_advice(store):
     ],
 )
 def test_options_out_of_range_are_rejected(store, options, error):
-    """`Worker(...)` raises for a concurrency or timeout of 0, a negative grace period or an empty
-    worker id.
+    """`Worker(...)` raises an error for each of these options: `concurrency=0`, `timeout=0`,
+    `grace=-1` and `worker_id=""`.
     """
 
     async def handler(_):
@@ -53,8 +53,8 @@ NUMBERS = {
 @pytest.mark.parametrize("value", [b"5", True, False, object(), [], Decimal(5), 5j])
 @pytest.mark.parametrize("option", NUMBERS)
 def test_options_of_the_wrong_type_are_rejected(store, kind, option, value):
-    """A worker's numeric option of the wrong type, including bool, raises a `TypeError` that names
-    the option, the expected type and the value.
+    """A numeric option of `Worker` or `OutboxWorker` is given a value of the wrong type, such as
+    bytes or a bool. The `TypeError` names the option, the expected type and the value.
     """
     expected = f"{option} must be {NUMBERS[option]}, not {value!r}"
     with pytest.raises(TypeError, match=re.escape(expected)):
@@ -89,8 +89,8 @@ def test_option_errors_state_the_rule(store, kind, options, error, message):
 
 
 def test_extreme_valid_options_are_accepted(store):
-    """`Worker(...)` accepts the smallest and largest valid options, including infinite times, and
-    an iterator of middlewares.
+    """`Worker(...)` accepts options at the edges of their valid ranges, such as a grace period of
+    zero or an infinite timeout.
     """
     for options in (
         {"concurrency": 1, "timeout": 1e-9, "grace": 0},
@@ -116,8 +116,8 @@ def test_a_middleware_outside_a_list_is_rejected():
 
 
 def test_a_source_of_the_wrong_kind_is_rejected(store):
-    """`Worker` raises `TypeError` for an outbox or a stream, and `OutboxWorker` for a queue, each
-    saying what to use instead.
+    """`Worker` is given an outbox or a stream in place of a queue, or `OutboxWorker` is given a
+    queue in place of an outbox. Each raises a `TypeError` that says what to use instead.
     """
     with pytest.raises(TypeError, match="'o' is an outbox; use an OutboxWorker"):
         Worker(store, store.outbox("o"), returned_coroutine)
@@ -128,8 +128,8 @@ def test_a_source_of_the_wrong_kind_is_rejected(store):
 
 
 def test_a_source_of_another_store_is_rejected(engine, store):
-    """`Worker`, `OutboxWorker` and `Consumer` raise `ValueError` for a queue, outbox or stream that
-    belongs to another store.
+    """A `Worker` is given one store, and a queue that belongs to a different store. It raises
+    `ValueError`. So do `OutboxWorker` and `Consumer` for another store's outbox or stream.
     """
     other = Store(engine)
     with pytest.raises(ValueError, match="queue 'q' belongs to another store"):
@@ -141,8 +141,8 @@ def test_a_source_of_another_store_is_rejected(engine, store):
 
 
 def test_decorators_without_a_name_are_rejected():
-    """When `app.handler`, `app.outbox` or `app.consumer` gets the function in place of a name, the
-    `TypeError` shows the correct usage.
+    """`@app.handler`, `@app.outbox` and `@app.consumer` need a name, as in `@app.handler("queue")`.
+    If the name is left out, a `TypeError` shows how to write the decorator.
     """
     app = App()
     with pytest.raises(TypeError, match=r'write @app.handler\("queue"\)'):

@@ -13,9 +13,9 @@ from alkstore_core import (
 )
 
 
-async def test_a_cancelled_engine_call_fails_the_worker(engine, store, work):
-    """When a claim raises `CancelledError` although nobody stopped the worker, `Worker.run` raises
-    `RuntimeError` instead of returning.
+async def test_an_unexpectedly_cancelled_claim_fails_the_worker(engine, store, work):
+    """A worker's database call to claim jobs raises `CancelledError`, although nobody stopped the
+    worker. `Worker.run` raises `RuntimeError` instead of returning normally.
     """
     engine.faults["claim"] += [asyncio.CancelledError()]
 
@@ -43,8 +43,9 @@ async def test_a_failed_claim_is_retried(engine, store, work, caplog):
 
 @pytest.mark.parametrize("call", ["ack", "requeue"])
 async def test_a_failed_ack_or_retry_is_saved_again(engine, store, work, caplog, call):
-    """When saving a job's outcome fails once, the worker logs it and saves it again, without
-    rerunning the handler.
+    """A handler has finished, and the worker's first try to save the job's ack or retry fails with
+    a database error. The worker logs the error and tries the save again, without running the
+    handler again.
     """
     await store.queue("q", QueueOpts(backoff_base_s=10)).enqueue(1)
     engine.faults[call] += [DatabaseError("away")]
@@ -65,8 +66,8 @@ async def test_a_failed_ack_or_retry_is_saved_again(engine, store, work, caplog,
 async def test_a_failed_subscription_to_notifications_is_retried(
     engine, store, work, caplog, monkeypatch
 ):
-    """When subscribing to a queue's notifications fails, the worker logs the error, handles the job
-    and subscribes again.
+    """A queue holds one job, and a worker's first try to subscribe to the queue's notifications
+    fails. The worker logs the error and subscribes again, and the job is still processed.
     """
     await store.queue("q").enqueue(1)
     subscribe, tries = engine.signals.subscribe, []
@@ -89,7 +90,9 @@ async def test_a_failed_subscription_to_notifications_is_retried(
 
 
 async def test_closing_the_store_makes_run_raise_closed(engine, store, work):
-    """When the store is closed, `Worker.run` cancels the running handler and raises `Closed`."""
+    """A worker's store is closed while a handler is running. `Worker.run` cancels the handler and
+    raises `Closed`.
+    """
     await store.queue("q").enqueue(1)
     ends = []
     begun = asyncio.Event()
@@ -111,9 +114,9 @@ async def test_closing_the_store_makes_run_raise_closed(engine, store, work):
     assert [1] == ends
 
 
-async def test_an_engine_bug_ends_the_worker(engine, store, work):
-    """When a claim raises something other than a database error, `Worker.run` raises it instead of
-    retrying.
+async def test_an_unexpected_error_in_a_claim_ends_the_worker(engine, store, work):
+    """A worker's call to claim jobs raises `ZeroDivisionError`, as a bug in the engine might. Since
+    this is not a database error, `Worker.run` raises it instead of retrying.
     """
     engine.faults["claim"] += [ZeroDivisionError("a bug")]
 

@@ -31,7 +31,9 @@ def endless():
 
 
 async def test_stop_finishes_running_jobs_and_claims_no_more(engine, store, work, endless):
-    """A stopped worker finishes and acks its running job, and leaves the waiting job unclaimed."""
+    """A worker is stopped while it runs one job and a second job waits in the queue. It finishes
+    and acks the first job, and never claims the second.
+    """
     await store.queue("q").enqueue_many([1, 2])
 
     running = work(endless, concurrency=1)
@@ -49,8 +51,8 @@ async def test_stop_finishes_running_jobs_and_claims_no_more(engine, store, work
 async def test_running_jobs_are_released_after_the_grace_period(
     engine, store, work, clock, endless
 ):
-    """When the grace period ends, the worker cancels its handlers and releases their jobs with the
-    attempt refunded.
+    """A worker is stopped, and two handlers are still running when its grace period ends. It
+    cancels them, and their jobs become pending again with no attempt used.
     """
     await store.queue("q").enqueue_many([1, 2])
 
@@ -96,9 +98,9 @@ async def test_a_handler_that_swallows_the_shutdown_cancellation_is_released(
 
 
 async def test_abort_ends_the_grace_period(engine, store, work, endless):
-    """A stopping worker is waiting for a running job. When the `StopToken` passed as `abort` is
-    stopped too, the worker puts the job back to pending at once, without waiting out the grace
-    period.
+    """`Worker.run` takes two tokens: `stop` gives running jobs a grace period, and `abort` gives
+    them none. Both are triggered while a job is running. The job becomes pending again at once,
+    with no attempt used.
     """
     await store.queue("q").enqueue(1)
 
@@ -112,8 +114,8 @@ async def test_abort_ends_the_grace_period(engine, store, work, endless):
 
 
 async def test_heartbeats_continue_during_the_grace_period(engine, store, work, clock, endless):
-    """A stopping worker keeps extending the claim of its running job, which is acked when the
-    handler returns.
+    """A worker is stopped while it runs a job. During the grace period it keeps renewing its claim
+    on the job, and it acks the job when the handler returns.
     """
     await store.queue("q").enqueue(1)
 
@@ -180,8 +182,9 @@ async def test_a_claim_that_returns_after_the_worker_has_ended_is_released(
 
 
 async def test_a_failed_release_at_shutdown_is_not_retried(engine, store, work, endless, caplog):
-    """When releasing a job at shutdown fails, the worker logs it and lets the claim expire, since
-    another worker may already have the job.
+    """A worker that is shutting down tries to put its running job back to pending, and gets a
+    database error. It logs the error and does not try again, because the first try may have worked
+    and another worker may have the job by now.
     """
     await store.queue("q").enqueue(1)
     running = work(endless)
@@ -216,8 +219,8 @@ async def test_jobs_claimed_during_the_stop_are_released(engine, store, work, en
 
 
 async def test_a_job_cancelled_before_its_handler_starts_is_released(engine, store, work, endless):
-    """When a worker aborts after dispatching a job but before the handler has started, the job is
-    released with its attempt refunded.
+    """A worker has claimed a job, and is aborted just before it calls the job's handler. The
+    handler never starts, and the job becomes pending again with no attempt used.
     """
     await store.queue("q").enqueue(1)
     gate = engine.hold("after", "claim")
@@ -240,8 +243,9 @@ async def test_a_job_cancelled_before_its_handler_starts_is_released(engine, sto
 
 
 async def test_a_job_still_running_in_a_thread_is_not_released(engine, store, work, caplog):
-    """When a synchronous handler outlasts the grace period, the worker logs that and ends, leaving
-    the job claimed.
+    """A worker is stopped, and a synchronous handler is still running in its thread when the grace
+    period ends. The worker logs this and ends. The job stays claimed, so that no other worker
+    starts it yet.
     """
     await store.queue("q").enqueue(1)
     begun, go = threading.Event(), threading.Event()
@@ -342,8 +346,8 @@ async def test_a_worker_leaves_no_task_and_no_thread(engine, store, work):
 
 
 async def test_a_hanging_claim_does_not_block_shutdown(engine, store, work, clock, endless, caplog):
-    """When a claim never returns, a stopped worker logs that and returns six seconds after its
-    grace period.
+    """A worker is stopped while its call to claim jobs hangs in the database. Six seconds after the
+    grace period, `Worker.run` returns anyway and logs that the database was not responding.
     """
     gate = engine.hold("before", "claim")
 
