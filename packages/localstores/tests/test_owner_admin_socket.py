@@ -13,8 +13,9 @@ from alkstore_localstores.owner.server import serving
 
 
 async def test_admin_commands_work_with_and_without_a_server(tmp_path, driver):
-    """The admin commands `create` and `stats` work whether or not a queue server is running. With a
-    server they use its private Unix socket, and without one they open its state directory directly.
+    """The queue server's admin commands `create` and `stats` work whether or not a server is
+    running. They go through a running server's private Unix socket, and otherwise open the queues'
+    files directly.
     """
     state = tmp_path / "state"
     made = await asyncio.to_thread(ask, state, {"command": "create", "resource": "before"})
@@ -39,8 +40,9 @@ async def test_admin_commands_work_with_and_without_a_server(tmp_path, driver):
 
 
 async def test_endpoints_use_the_public_url(tmp_path):
-    """With `serving(url=...)`, a new queue's endpoint has that URL instead of the listening
-    address.
+    """A queue server is started with a public URL, by `serving(url=...)`. When the `create` command
+    makes a queue, the endpoint that it returns has that URL instead of the address that the server
+    listens on.
     """
     async with (
         QueueOwner(tmp_path) as owner,
@@ -51,8 +53,10 @@ async def test_endpoints_use_the_public_url(tmp_path):
     assert "http://queues.internal:8071/queues/jobs" == made["endpoint"]
 
 
-async def test_a_long_path_of_the_socket_works(tmp_path):
-    """The admin socket works in a state directory whose path exceeds the limit for socket paths."""
+async def test_admin_commands_work_in_a_directory_with_a_long_path(tmp_path):
+    """A queue server takes admin commands on a Unix socket in its data directory. The `create`
+    command reaches the server even if that directory's path is longer than a socket path may be.
+    """
     state = tmp_path / ("d" * 100) / ("e" * 100)
     async with QueueOwner(state) as owner, serving(owner):
         made = await asyncio.to_thread(ask, state, {"command": "create", "resource": "jobs"})
@@ -60,8 +64,9 @@ async def test_a_long_path_of_the_socket_works(tmp_path):
 
 
 async def test_a_stale_admin_socket_is_ignored(tmp_path):
-    """A socket file that a killed server left behind blocks neither commands nor the
-    next server.
+    """A queue server takes admin commands on a Unix socket, and a killed server leaves the socket's
+    file behind. With such a file present, the `create` command still works, and a new server can
+    start and take commands.
     """
     async with QueueOwner(tmp_path) as owner, serving(owner):
         os.link(tmp_path / "owner.sock", tmp_path / "left")
@@ -74,8 +79,8 @@ async def test_a_stale_admin_socket_is_ignored(tmp_path):
 
 
 async def test_stats_and_delete_do_not_create_a_state_directory(tmp_path):
-    """The `stats` and `delete` commands raise for a missing state directory, and do not
-    create it.
+    """The admin commands `stats` and `delete` are given a path for the queue server's data (its
+    state directory) that does not exist. Each raises an error, and does not create the directory.
     """
     for request in ({"command": "stats"}, {"command": "delete", "resource": "jobs"}):
         with pytest.raises(LocalStoreError, match="not a state directory"):
@@ -84,8 +89,9 @@ async def test_stats_and_delete_do_not_create_a_state_directory(tmp_path):
 
 
 async def test_the_admin_socket_reports_an_unexpected_exception(served, monkeypatch, caplog):
-    """If a command raises unexpectedly, the caller gets an internal error, and the next command
-    works.
+    """A `create` command is sent to a queue server's admin socket, and the server hits an
+    unexpected exception while running it. The caller gets an error that is marked as internal, and
+    the server runs the next command normally.
     """
 
     async def fail(*_):
@@ -103,7 +109,9 @@ async def test_the_admin_socket_reports_an_unexpected_exception(served, monkeypa
 
 @pytest.mark.parametrize("line", [b"[" * 100_000, b"\xff", b"{"], ids=["deep", "bytes", "half"])
 async def test_the_admin_socket_rejects_malformed_json(served, line):
-    """A line of malformed JSON on the admin socket is answered with INVALID_INPUT."""
+    """A client sends a line of malformed JSON to the Unix socket on which a queue server takes
+    admin commands. The server answers with the error code INVALID_INPUT.
+    """
     reader, writer = await asyncio.open_unix_connection(str(served.owner.state.socket))
     writer.write(line + b"\n")
     answer = await reader.read()

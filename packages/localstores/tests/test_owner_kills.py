@@ -104,8 +104,9 @@ async def consume(queue, ledger, chance) -> None:
     ids=["sqlite3", "turso", "in turn"],
 )
 async def test_a_killed_server_loses_no_confirmed_operation(tmp_path, drivers, spawn):
-    """When the server is repeatedly killed under load, no confirmed send is lost, no acked message
-    returns, and no message has two receivers at once.
+    """A queue server is killed and restarted several times while clients send, receive and
+    acknowledge messages. Every message whose `send` succeeded is delivered, and no message is
+    delivered again after its `ack` succeeded.
     """
     turns = itertools.cycle(drivers)
     chance = random.Random()
@@ -144,9 +145,10 @@ async def test_a_killed_server_loses_no_confirmed_operation(tmp_path, drivers, s
     assert len(ledger.acked) > 20 * ROUNDS
 
 
-async def test_a_full_disk_loses_nothing_that_was_acknowledged(tmp_path, driver, spawn):
-    """On a full disk the server fails sends with 502. Once there is space, it delivers every
-    confirmed message in order.
+async def test_a_full_disk_loses_no_successfully_sent_message(tmp_path, driver, spawn):
+    """A client sends messages to a queue server until the server's disk is full and a `send` fails
+    with HTTP 502. Once there is space again, every message whose `send` succeeded is delivered, in
+    order.
     """
     made = await asyncio.to_thread(ask, tmp_path, {"command": "create", "resource": "jobs"})
     actor = spawn("owner.py", tmp_path, 0, driver, 0)

@@ -15,7 +15,10 @@ from alkstore_localstores.owner.server import serving
 
 
 async def test_a_token_survives_restarts(tmp_path, driver):
-    """After the owner restarts, a queue has the same token and still has its message."""
+    """A `QueueOwner`, which manages a server's queues, creates a queue with a bearer token, and one
+    message is sent. A new `QueueOwner` on the same directory accepts the same token, and the
+    message is still there.
+    """
     async with QueueOwner(tmp_path, driver=driver) as owner:
         token = await owner.create("jobs")
         async with owner.use("jobs") as queue:
@@ -28,7 +31,9 @@ async def test_a_token_survives_restarts(tmp_path, driver):
 
 
 async def test_a_token_is_valid_only_for_its_own_queue(owner):
-    """Each queue gets a different token, which no other queue accepts."""
+    """Two queues are created on one queue server. Each gets its own bearer token, which is accepted
+    for that queue and rejected for the other.
+    """
     first, second = await owner.create("a"), await owner.create("b")
     assert first != second
     assert 43 == len(first)
@@ -44,7 +49,9 @@ async def test_a_token_is_valid_only_for_its_own_queue(owner):
 
 @pytest.mark.parametrize("content", ["", "short\n", "x" * 200, "\x00" * 43])
 def test_a_damaged_token_file_is_an_error(tmp_path, content):
-    """An empty or malformed token file raises LOCAL_FILESYSTEM_ERROR instead of being used."""
+    """Each queue's bearer token is kept in a file. If that file is empty or malformed,
+    `Tokens.issue` raises LOCAL_FILESYSTEM_ERROR instead of returning the contents as a token.
+    """
     path = tmp_path / "jobs"
     path.touch(0o600)
     path.write_text(content)
@@ -54,7 +61,9 @@ def test_a_damaged_token_file_is_an_error(tmp_path, content):
 
 
 def test_a_token_file_that_others_can_read_is_an_error(tmp_path):
-    """A group-readable token file raises an error that shows its mode, but not the token."""
+    """The file that holds a queue's bearer token is made group-readable (mode 640). `Tokens.issue`
+    then raises an error whose message shows the file's mode and does not reveal the token.
+    """
     token = Tokens(tmp_path).issue("jobs")
     (tmp_path / "jobs").chmod(0o640)
     with pytest.raises(LocalStoreError, match="640") as caught:
@@ -63,7 +72,9 @@ def test_a_token_file_that_others_can_read_is_an_error(tmp_path):
 
 
 def test_a_symlinked_token_file_is_an_error(tmp_path):
-    """`Tokens.issue` raises if a queue's token file is a symlink."""
+    """Each queue's bearer token is kept in a file. If the file for a queue is a symlink,
+    `Tokens.issue` raises instead of following the link.
+    """
     Tokens(tmp_path).issue("jobs")
     (tmp_path / "other").symlink_to(tmp_path / "jobs")
     with pytest.raises(LocalStoreError):
@@ -100,8 +111,9 @@ async def test_an_unusable_token_blocks_only_http_access_to_its_queue(tmp_path, 
 
 
 async def test_a_queue_without_a_token_gets_one(tmp_path):
-    """A queue directory without a token, such as a migrated one, gets a token and keeps its
-    messages.
+    """A queue with one message is placed in a queue server's data directory, without a bearer
+    token. When a `QueueOwner` opens that directory, the queue gets a working token and keeps its
+    message.
     """
     async with LocalQueue(tmp_path / "queue-owned" / "moved") as queue:
         await queue.send("kept")
@@ -112,8 +124,9 @@ async def test_a_queue_without_a_token_gets_one(tmp_path):
 
 
 async def test_an_unrevoked_token_is_not_reused_after_a_restart(tmp_path, monkeypatch):
-    """If `delete` fails to revoke a token, a new queue of that name does not accept the old token,
-    even after a restart.
+    """Deleting a queue fails halfway: its data is removed, but its bearer token cannot be revoked.
+    After the `QueueOwner` that manages the queues restarts, the old token is rejected, and a new
+    queue of the same name gets a different token.
     """
 
     def refuse(_, resource) -> None:
@@ -140,7 +153,10 @@ async def test_an_unrevoked_token_is_not_reused_after_a_restart(tmp_path, monkey
 
 
 async def test_a_new_queue_after_a_failed_revocation_has_a_new_token(tmp_path, monkeypatch):
-    """If `delete` fails to revoke a token, the same owner recreates the queue with a new token."""
+    """Deleting a queue fails because its bearer token cannot be revoked. A queue of the same name
+    is then created, without a restart in between. The new queue gets a different token, and the old
+    token is rejected.
+    """
 
     def refuse(*_) -> None:
         raise LocalStoreError("LOCAL_FILESYSTEM_ERROR", "it stays")
@@ -178,7 +194,9 @@ def descriptors() -> int:
 
 
 async def test_a_failed_create_leaks_no_descriptors(owner):
-    """If `create` fails because the token cannot be read, it closes the queue that it opened."""
+    """`QueueOwner.create` fails three times because it cannot read the file for the new queue's
+    bearer token. Afterwards the process has no more open file descriptors than before.
+    """
     owner.state.tokens.mkdir(mode=0o700, exist_ok=True)
     token = owner.state.tokens / "jobs"
     token.mkdir()
@@ -191,7 +209,9 @@ async def test_a_failed_create_leaks_no_descriptors(owner):
 
 
 async def test_a_binary_token_file_affects_only_its_queue(tmp_path, driver):
-    """If one token file is not text, the owner still starts and accepts other queues' tokens."""
+    """Of two queues, one has bytes that are not UTF-8 in the file for its bearer token. A
+    `QueueOwner` still opens both queues, and accepts the token of the undamaged one.
+    """
     async with QueueOwner(tmp_path, driver=driver) as owner:
         token = await owner.create("good")
         await owner.create("odd")

@@ -55,7 +55,9 @@ def nested(depth):
 @pytest.mark.slow
 @given(payloads, st.lists(payloads, max_size=10))
 def test_send_requests_round_trip(payload, many):
-    """Any payload in a `send` or `sendBatch` request is read back with the same stored text."""
+    """A `send` or `sendBatch` request with arbitrary payloads is encoded by `write_request`.
+    `read_request` decodes it to the same operation and the same payloads.
+    """
     assert Request("send", (payload,)) == read_request(write_request("send", message=payload))
     assert Request("sendBatch", (many,)) == read_request(write_request("sendBatch", messages=many))
 
@@ -81,7 +83,9 @@ def test_other_requests_round_trip(receipt, receipts, count, seconds):
 @given(st.lists(st.builds(QueueMessage, st.just("json"), values, texts, st.integers(1, 2**63))))
 @pytest.mark.slow
 def test_received_messages_round_trip(messages):
-    """Messages in a `receive` response are read back with the same payload, receipt and attempt."""
+    """Arbitrary messages are encoded as the response to a `receive` request, and decoded again.
+    Each message keeps its payload, its receipt and its attempt number.
+    """
     found = read_messages(parse(write_messages(messages)))
     assert [(m.payload_type, m.receipt_handle, m.attempt) for m in messages] == [
         (m.payload_type, m.receipt_handle, m.attempt) for m in found
@@ -102,7 +106,9 @@ def test_a_message_at_the_depth_limit_round_trips():
 
 
 def test_batch_outcomes_and_stats_round_trip():
-    """Batch outcomes, with their error codes, and queue statistics are read back unchanged."""
+    """The per-message outcomes of a batch send or batch ack are encoded as a response and decoded
+    again. They come back unchanged, error codes included. So do a queue's statistics.
+    """
     sent = [SENT, SendOutcome("rejected", "C", "m"), SendOutcome("unknown", "C", "m")]
     assert sent == read_sent(parse(write_outcomes(sent)))
     acked = [ACKNOWLEDGED, AckOutcome("failed", "C", "m")]
@@ -145,19 +151,26 @@ def test_batch_outcomes_and_stats_round_trip():
     ],
 )
 def test_a_malformed_response_is_rejected(read, answer):
-    """Reading a response with a missing field or a wrong type raises `ValueError`."""
+    """The client decodes a queue server's response in which a field is missing or a value has the
+    wrong type. Decoding raises `ValueError`.
+    """
     with pytest.raises(ValueError, match=r"^expected "):
         read(answer)
 
 
-def test_ten_of_the_largest_messages_fit_under_the_cap():
-    """A `sendBatch` request with ten maximum-size, fully escaped messages is below `BODY_LIMIT`."""
+def test_ten_of_the_largest_messages_fit_in_one_request():
+    """A `sendBatch` request holds ten messages of the maximum size, made only of characters that
+    JSON must escape. The encoded request is still smaller than `BODY_LIMIT`, the largest body that
+    the queue server accepts.
+    """
     payload = text_payload("\x01" * 65_536)
     assert len(write_request("sendBatch", messages=[payload] * 10)) < BODY_LIMIT
 
 
 def test_the_openapi_document_lists_every_operation():
-    """The OpenAPI document describes exactly the protocol's nine operations."""
+    """The queue server's OpenAPI document describes all nine operations that a client can request,
+    such as `send`, `receive` and `ack`, and no others.
+    """
     schemas = document()["components"]["schemas"]
     described = {
         option["properties"]["operation"]["const"] for option in schemas["Request"]["oneOf"]

@@ -17,7 +17,9 @@ pytestmark = pytest.mark.oldest
 
 
 async def test_a_value_comes_back_as_it_was_sent(queue):
-    """`receive` returns JSON and text messages with their payload types, as attempt 1."""
+    """One message is sent as JSON with `send`, and one as text with `send_text`. `receive` returns
+    both payloads unchanged, with the payload types "json" and "text", and with attempt number 1.
+    """
     value = {"b": [1, 2.5, None, True], "a": "é\x00😀"}
     await queue.send(value)
     await queue.send_text("null")
@@ -60,7 +62,9 @@ async def test_messages_come_in_the_order_they_were_sent(queue, clock):
 
 
 async def test_send_time_takes_precedence_over_id(queue, clock):
-    """If the clock is set back between two sends, the message with the earlier time comes first."""
+    """A message is sent, the clock is set back, and a second message is sent. `receive` returns the
+    second message first, because its timestamp is earlier.
+    """
     await queue.send("later")
     clock.now -= 1000
     await queue.send("earlier")
@@ -79,7 +83,9 @@ async def test_a_redelivered_message_keeps_its_place(queue, clock):
 
 
 async def test_a_leased_message_is_hidden_for_thirty_seconds(queue, clock):
-    """A received message is delivered again after exactly 30 seconds, with a new receipt."""
+    """A message is received and not acknowledged. `receive` does not return it again until exactly
+    30 seconds have passed, and then returns it with a new receipt.
+    """
     await queue.send("x")
     (first,) = await queue.receive()
     clock.now += LEASE - 1
@@ -133,7 +139,9 @@ async def test_ack_is_idempotent(queue):
 
 
 async def test_a_late_ack_succeeds_until_redelivery(queue, clock):
-    """`ack` still deletes a message after its lease has expired, if it was not delivered again."""
+    """A message is received, and its 30-second lease expires. As long as nobody has received the
+    message again, `ack` with the original receipt still deletes it.
+    """
     await queue.send("x")
     (message,) = await queue.receive()
     clock.now += 10 * LEASE
@@ -143,8 +151,8 @@ async def test_a_late_ack_succeeds_until_redelivery(queue, clock):
 
 @pytest.mark.parametrize("operation", ["ack", "nack"])
 async def test_a_stale_receipt_is_refused(queue, clock, operation):
-    """After a redelivery, `ack` and `nack` with the old receipt raise and leave the new lease
-    alone.
+    """A message is received, its lease expires, and it is received again with a new receipt. `ack`
+    or `nack` with the first receipt raises, and the message stays leased to the second receiver.
     """
     await queue.send("x")
     (old,) = await queue.receive()
@@ -157,8 +165,8 @@ async def test_a_stale_receipt_is_refused(queue, clock, operation):
 
 @pytest.mark.parametrize("operation", ["ack", "nack"])
 async def test_a_receipt_with_a_wrong_uuid_is_refused(queue, operation):
-    """`ack` and `nack` raise for an existing id with a wrong UUID, whether or not it
-    was delivered.
+    """A receipt consists of a message's id and a UUID. `ack` and `nack` raise for a receipt that
+    has a real id and a made-up UUID, both before and after that message is received.
     """
     await queue.send("x")
     handle = f"1:{uuid.uuid4()}"
@@ -224,7 +232,9 @@ async def test_nack_makes_a_message_visible_at_once(queue):
 
 
 async def test_renew_counts_from_now(queue, clock):
-    """`renew` sets the lease to end that many seconds from now, which can also shorten it."""
+    """`renew(receipt, seconds)` makes a received message's lease end `seconds` after the call. A
+    renewal for 1 second therefore shortens a lease that had longer to run.
+    """
     await queue.send("x")
     (message,) = await queue.receive()
     clock.now += LEASE - 1
@@ -239,8 +249,9 @@ async def test_renew_counts_from_now(queue, clock):
 
 
 async def test_renew_needs_a_lease(queue, clock):
-    """`renew` raises for an unknown or stale receipt, an expired lease, and after
-    `nack` or `ack`.
+    """`renew` raises QUEUE_OPERATION_FAILED unless its receipt belongs to a lease that is still
+    running. For example, it raises after the lease has expired, and after `ack` or `nack` of the
+    message.
     """
     await queue.send("x")
     assert "QUEUE_OPERATION_FAILED" == await code_of(queue.renew(f"1:{uuid.uuid4()}", 1))
@@ -335,7 +346,9 @@ async def test_send_text_accepts_an_empty_string(queue):
 
 
 async def test_a_failed_receive_leases_nothing(queue):
-    """If leasing one message fails, `receive` raises and all messages stay visible."""
+    """A queue has three messages, and a trigger makes the database reject the update that leases
+    the second. `receive(10)` raises and leases none of them, so all three can still be received.
+    """
     await queue.send_batch(range(3))
     await change(
         queue,
@@ -349,7 +362,9 @@ async def test_a_failed_receive_leases_nothing(queue):
 
 
 async def test_a_failed_send_does_not_affect_concurrent_sends(queue):
-    """If one of several sends that share a transaction fails, the others are stored."""
+    """Six concurrent `send` calls are written in one transaction, and a trigger rejects one of
+    their messages. Only that call raises, and the other five messages are stored.
+    """
     await change(
         queue,
         "CREATE TRIGGER refuse BEFORE INSERT ON messages WHEN new.payload_data = '3'"
@@ -376,8 +391,8 @@ async def test_messages_and_leases_survive_reopening(tmp_path, driver, clock):
 
 
 async def test_a_queue_can_switch_drivers(tmp_path, driver, clock):
-    """Messages, leases, receipts and ids stay valid when a queue is reopened on the
-    other driver.
+    """A queue's file is written with the sqlite3 driver and reopened with Turso, or the other way
+    round. Its messages are still there, and receipts from before the switch still work.
     """
     other = {"sqlite3": "turso", "turso": "sqlite3"}[driver]
     async with LocalQueue(tmp_path, driver=driver, clock=clock) as queue:
@@ -398,7 +413,9 @@ async def test_a_queue_can_switch_drivers(tmp_path, driver, clock):
 
 
 async def test_a_closed_queue_rejects_calls(tmp_path, driver):
-    """Calls on a closed queue raise QUEUE_OPERATION_FAILED, but a second `close` does not."""
+    """After a queue is closed, `send`, `receive`, `ack` and `stats` raise QUEUE_OPERATION_FAILED.
+    Closing the queue a second time raises no error.
+    """
     queue = LocalQueue(tmp_path, driver=driver)
     async with queue:
         await queue.send(1)
@@ -470,7 +487,10 @@ async def test_unprintable_integers_raise_the_usual_errors(queue, huge):
 
 
 async def test_a_stale_receipt_is_a_retryable_failure(queue):
-    """`ack`, `nack` and `renew` with a stale receipt raise a retryable QUEUE_OPERATION_FAILED."""
+    """A message is received twice, which makes the receipt from the first delivery stale. Given
+    that receipt, `ack`, `nack` and `renew` each raise QUEUE_OPERATION_FAILED with `retryable` set
+    to true.
+    """
     await queue.send(1)
     [first] = await queue.receive()
     await queue.nack(first.receipt_handle)

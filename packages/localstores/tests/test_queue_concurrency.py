@@ -42,8 +42,8 @@ async def fill(directory, driver="sqlite3") -> None:
 
 
 async def test_processes_on_one_file_share_its_messages(tmp_path, spawn):
-    """When six processes receive from one file on sqlite3, each message is delivered
-    exactly once.
+    """Six processes open the same queue file with the sqlite3 driver, and all receive from it at
+    once. Each message is delivered exactly once.
     """
     await fill(tmp_path)
     actors = [spawn("taker.py", "file", tmp_path) for _ in range(PROCESSES)]
@@ -77,8 +77,8 @@ async def test_a_queue_on_sqlite_keeps_turso_away(tmp_path, spawn):
 
 
 async def test_turso_keeps_a_queue_on_sqlite_away(tmp_path, spawn):
-    """While Turso has a queue's file open, `LocalQueue` on sqlite3 is rejected and no message is
-    lost.
+    """Another process has a queue's file open with Turso. Opening that file as a `LocalQueue` with
+    the sqlite3 driver raises, and the other process still sees all the messages.
     """
     await fill(tmp_path)
     raw = spawn("actor.py", "turso-single", tmp_path / "localqueue.sqlite")
@@ -91,7 +91,9 @@ async def test_turso_keeps_a_queue_on_sqlite_away(tmp_path, spawn):
 
 
 async def test_processes_share_messages_over_http(tmp_path, driver, spawn):
-    """When six processes receive from one server, each message is delivered exactly once."""
+    """Six processes receive from the same queue at once, through one HTTP queue server. Each
+    message is delivered exactly once.
+    """
     made = await asyncio.to_thread(ask, tmp_path, {"command": "create", "resource": "jobs"})
     await fill(tmp_path / "queue-owned" / "jobs", driver)
     address = await asyncio.to_thread(spawn("owner.py", tmp_path, 0, driver, 0).answer)

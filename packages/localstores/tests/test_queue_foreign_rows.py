@@ -27,8 +27,9 @@ FOREIGN = [
 
 @pytest.mark.parametrize(("kind", "data"), FOREIGN)
 async def test_a_row_that_cannot_be_decoded_blocks_nothing(queue, caplog, kind, data):
-    """`receive` skips rows that it cannot decode, leaves them unchanged, logs each once, and
-    delivers the other messages.
+    """Three rows whose payloads cannot be decoded are inserted into a queue's table, ahead of two
+    valid messages. `receive` delivers the valid messages. It leaves the three rows unchanged, and
+    logs one warning for each.
     """
     insert = (
         "INSERT INTO messages (payload_type, payload_data, enqueued_at, visible_at)"
@@ -117,9 +118,9 @@ class Growing(set):
 
 
 async def test_concurrently_found_broken_rows_hide_no_message(queue):
-    """Five undecodable rows precede one valid message. While `receive` runs, those rows are added
-    to the set of rows to skip, as a concurrent call would do. `receive` still returns the valid
-    message.
+    """A queue remembers the ids of rows that it cannot decode, so that `receive` can skip them.
+    Five such rows precede one valid message, and their ids are recorded in the middle of a
+    `receive`, as a concurrent call would do. That `receive` still returns the valid message.
     """
     await queue.send_batch(range(6))
     await change(queue, "UPDATE messages SET payload_type = 'odd' WHERE id < 6")

@@ -27,8 +27,8 @@ def connection(tmp_path):
 
 
 def test_a_cached_statement_can_be_reused(connection):
-    """A prepared statement works again with other parameters, after an error and a
-    schema change.
+    """A Turso connection caches its prepared statements. A cached SELECT returns the right rows
+    when it is run again with other parameters, even after a failed INSERT or an ALTER TABLE.
     """
     insert, find = "INSERT INTO t VALUES (?, ?)", "SELECT b FROM t WHERE a = ?"
     for number in range(5):
@@ -47,7 +47,9 @@ def test_a_cached_statement_can_be_reused(connection):
 
 
 def test_commit_and_rollback_end_the_transaction(connection):
-    """COMMIT and ROLLBACK take effect and leave no transaction open, also as cached statements."""
+    """Three transactions in a row on one Turso connection end with COMMIT, ROLLBACK and COMMIT.
+    Only the committed rows are kept, and no transaction stays open after any of the three.
+    """
     for ends, count in (("COMMIT", 1), ("ROLLBACK", 1), ("COMMIT", 2)):
         connection.execute("BEGIN IMMEDIATE")
         assert connection.in_transaction
@@ -89,7 +91,9 @@ def test_a_retained_exception_holds_no_lock(tmp_path):
 
 
 def test_a_panic_becomes_a_connection_error(connection, monkeypatch):
-    """A panic in Turso is raised as `TursoError`, and classified as a broken connection."""
+    """Turso's Rust code panics while it runs a statement. The driver raises `TursoError` in place
+    of the panic, and classifies that error as a broken connection.
+    """
 
     class Statement:
         def columns(self):
@@ -120,8 +124,8 @@ def test_a_panic_becomes_a_connection_error(connection, monkeypatch):
 
 
 async def test_a_store_recovers_from_a_panic(tmp_path, monkeypatch):
-    """A panic in Turso fails the current `put` with KV_OPERATION_FAILED, and later
-    calls succeed.
+    """Turso's Rust code panics during a `put` on a key-value store. That `put` raises
+    KV_OPERATION_FAILED, and the next `put` and `get` on the store succeed.
     """
     async with LocalKv(tmp_path, driver="turso") as kv:
         await kv.put("k", b"1")

@@ -61,8 +61,9 @@ async def test_assert_enqueued_returns_the_matching_jobs(store):
 
 
 async def test_payloads_are_compared_as_json(store):
-    """`assert_enqueued` finds a job with a dataclass payload when given an equal dataclass, or a
-    dict of its fields with `ANYTHING` as a value. An expected `None` matches a JSON null.
+    """`assert_enqueued` compares payloads as JSON. A job that was enqueued with a dataclass
+    therefore matches an equal dataclass, and also a dict with the same fields. A job whose payload
+    is null matches `None`.
     """
     await store.queue("mails").enqueue(Mail("ada"))
 
@@ -100,8 +101,8 @@ class Letter:
 
 @pytest.mark.parametrize("part", ["id", "sent", "label", "sizes", "to", "kind"])
 async def test_anything_matches_a_field_of_any_type(store, part):
-    """`ANYTHING` in one dataclass field matches any value, and the other fields are
-    still compared.
+    """`assert_enqueued` is given a dataclass with the wildcard `ANYTHING` in one field. That field
+    matches the job's value whatever its type, and the other fields must still be equal.
     """
     await store.queue("parcels").enqueue(PARCEL)
 
@@ -112,7 +113,10 @@ async def test_anything_matches_a_field_of_any_type(store, part):
 
 
 async def test_anything_matches_nested_values(store):
-    """`ANYTHING` works inside lists, dicts, dataclasses and attrs classes at any depth."""
+    """In the payload that `assert_enqueued` expects, the wildcard `ANYTHING` may be nested inside
+    lists, dicts, dataclasses and attrs classes. It matches the value at that place, and the rest of
+    the payload must still be equal.
+    """
     await store.queue("q").enqueue([Letter(Mail("ada"), ["dear"]), {"m": Mail("bob")}, PARCEL])
 
     for letter in (Letter(Mail(ANYTHING), ["dear"]), Letter(Mail("ada"), [ANYTHING]), ANYTHING):
@@ -127,8 +131,9 @@ async def test_anything_matches_nested_values(store):
     "other", [{"paid": 1}, {"paid": 1.0}, {"paid": True, "x": 1}, {"paid": "true"}, [True], {}]
 )
 async def test_payloads_with_different_json_do_not_match(store, other):
-    """For a job with the payload `{"paid": True}`, `assert_enqueued` does not match `{"paid": 1}`
-    or `{"paid": 1.0}`, although Python considers them equal. Other payloads do not match either.
+    """A job has the payload `{"paid": True}`. `assert_enqueued` does not match it with an expected
+    payload whose JSON differs. That includes `{"paid": 1}` and `{"paid": 1.0}`, which Python
+    considers equal to it.
     """
     await store.queue("q").enqueue({"paid": True})
 
@@ -137,7 +142,9 @@ async def test_payloads_with_different_json_do_not_match(store, other):
 
 
 async def test_numbers_match_only_if_their_json_is_equal(store):
-    """In a payload, 1 does not match 1.0 and 0.0 does not match -0.0. Key order is ignored."""
+    """When `assert_enqueued` compares a job's payload with the expected one, 1 does not match 1.0,
+    and 0.0 does not match -0.0. The order of a dict's keys makes no difference.
+    """
     await store.queue("q").enqueue({"a": 1, "b": [1.0, -0.0]})
 
     await assert_enqueued(store, "q", {"b": [1.0, -0.0], "a": 1}, count=1)
@@ -150,8 +157,8 @@ async def test_numbers_match_only_if_their_json_is_equal(store):
 
 
 async def test_options_are_compared_strictly(store):
-    """For a job with priority 0, `assert_enqueued` matches an `IntEnum` whose value is 0, but not
-    `priority=False`. An expected header value may be `ANYTHING`.
+    """A job has priority 0. `assert_enqueued(priority=False)` does not match it, although `False ==
+    0` in Python. An `IntEnum` member whose value is 0 does match.
     """
     await store.queue("q").enqueue(1, EnqueueOpts(headers={"tenant": "17", "at": "now"}))
 
@@ -188,8 +195,9 @@ def cyclic():
     ],
 )
 async def test_an_unencodable_expected_payload_is_rejected(store, payload, what):
-    """An expected payload that JSON cannot hold raises `CodecError`, so `count=0` cannot pass by
-    mistake.
+    """`assert_enqueued` or `assert_published` is told to expect a payload that JSON cannot hold,
+    such as a set. It raises `CodecError`. Otherwise an assertion with `count=0` would always pass,
+    because such a payload matches nothing.
     """
     with pytest.raises(CodecError, match=what):
         await assert_enqueued(store, "q", payload, count=0)
@@ -198,8 +206,8 @@ async def test_an_unencodable_expected_payload_is_rejected(store, payload, what)
 
 
 async def test_delay_still_matches_after_a_claim_or_release(store, clock):
-    """`assert_enqueued` matches a job's `delay` and `run_at` after the job is claimed
-    or released.
+    """A job is enqueued with `delay=60`, claimed once it is due, and then released. After the claim
+    and after the release, `assert_enqueued` still matches the job's original `delay` and `run_at`.
     """
     queue = store.queue("q")
     await queue.enqueue("tea", EnqueueOpts(delay=60))
@@ -274,8 +282,8 @@ async def test_a_failure_on_an_empty_queue_names_nonempty_ones(store):
 
 
 async def test_a_wrong_count_fails(store):
-    """`assert_enqueued` fails if the number of matches differs from `count`, and lists at most 20
-    jobs.
+    """A queue has 25 matching jobs, and `assert_enqueued` is called with `count=2`. It fails with a
+    message that gives both numbers, lists 20 of the jobs, and ends with "and 5 more".
     """
     await store.queue("mails").enqueue_many([1] * 25)
 
@@ -313,8 +321,8 @@ async def test_assert_enqueued_searches_an_outbox(store):
 
 @pytest.mark.parametrize("how", [{}, {"queue": "q", "outbox": "o"}, {"queue": "q", "prio": 1}])
 def test_invalid_arguments_raise_type_error(store, how):
-    """`assert_enqueued` rejects an unknown option, and needs exactly one of a queue and
-    an outbox.
+    """`assert_enqueued` raises `TypeError` if it is given an unknown option. It also does so if it
+    is given both a queue and an outbox, or neither.
     """
     with pytest.raises(TypeError, match=r"takes the name of a queue or outbox=.*priority, delay"):
         assert_enqueued(store, **how)
@@ -331,8 +339,8 @@ def test_an_invalid_count_is_rejected(store, look, count, error):
 
 
 async def test_assert_published_returns_the_matching_events(store):
-    """`assert_published` matches by payload, key and headers, and lists the stream's events if it
-    fails.
+    """`assert_published` returns the events in a stream that have the given payload, key or
+    headers. If no event matches, it fails with a message that lists the stream's events.
     """
     stream = store.stream("orders")
     await stream.publish({"placed": "tea"}, {"h": "1"})
@@ -354,7 +362,10 @@ async def test_assert_published_returns_the_matching_events(store):
 
 
 def test_assertions_are_synchronous_on_a_sync_store():
-    """With a `SyncStore`, both assertions return their matches or raise without being awaited."""
+    """Given a `SyncStore`, `assert_enqueued` and `assert_published` are called without `await`, and
+    return the matching jobs or events directly. An `assert_enqueued` that finds no match raises
+    `AssertionError` at once.
+    """
     with SyncStore(MemStore()) as store:
         store.queue("q").enqueue(1)
         store.stream("s").publish(2)

@@ -65,8 +65,9 @@ class ShopStore(MemStore):
 
 
 async def test_handlers_may_ask_for_a_store_of_their_own_class(clock):
-    """If a handler's parameter is annotated with a custom store subclass, `drain` passes it the
-    store of that class, even when the store is wrapped in a `SyncStore`.
+    """A handler has a parameter that is annotated with a subclass of `MemStore`, and `drain` runs
+    on a store of that subclass. The handler receives that store. If the store is wrapped in a
+    `SyncStore`, the handler receives it unwrapped.
     """
 
     async def handler(_: int, given: ShopStore) -> ShopStore:
@@ -83,8 +84,8 @@ async def test_handlers_may_ask_for_a_store_of_their_own_class(clock):
 
 
 async def test_a_handler_that_needs_another_store_class_is_rejected(store):
-    """`drain` raises `TypeError` if the handler asks for a store class that the store does not
-    have.
+    """A handler has a parameter that is annotated with a subclass of `MemStore`, but `drain` is
+    given a plain `MemStore`. `drain` raises a `TypeError` that names both classes.
     """
 
     async def handler(_: int, given: ShopStore) -> None:
@@ -104,7 +105,9 @@ async def test_drain_needs_one_source_and_a_handler(store, where):
 
 
 async def test_an_invalid_handler_signature_is_rejected(store):
-    """`drain` raises `TypeError` for a handler with two payloads, even if the queue is empty."""
+    """A handler has two unannotated parameters, so both would have to receive the job's payload.
+    `drain` rejects the handler with `TypeError`, even though the queue is empty.
+    """
 
     def handler(one, another):
         raise AssertionError("never called")
@@ -160,8 +163,8 @@ async def test_collect_errors_continues_after_a_failure(store):
 
 
 async def test_retry_and_fail_are_outcomes_not_errors(store):
-    """If a handler raises `Retry` or `Fail`, `drain` retries or dead-letters the job, and does not
-    raise.
+    """A handler raises `Retry` for one job and `Fail` for another. `drain` raises neither
+    exception, and reports the outcomes "retried" and "dead" for the two jobs.
     """
     queue = store.queue("q")
     later, never = await queue.enqueue_many(["later", "never"])
@@ -195,7 +198,10 @@ async def test_an_undecodable_payload_is_dead_lettered_and_raised(store):
 
 
 async def test_a_job_that_the_handler_settled_is_left_alone(store):
-    """If the handler calls `handle.fail` itself, `drain` reports the outcome "settled"."""
+    """A handler ends its job itself, by calling `fail` on its `JobHandle`, and then returns.
+    `drain` reports the outcome "settled", which means that the handler has already decided the
+    job's state.
+    """
     queue = store.queue("q")
     await queue.enqueue(1)
 
@@ -216,8 +222,9 @@ async def test_an_expired_claim_is_reported_as_lost(store, clock):
 
 
 async def test_delayed_jobs_wait_unless_time_is_moved(store, clock):
-    """`drain` skips delayed jobs by default. With `advance=True`, it moves the clock to each
-    delayed job and retry.
+    """By default, `drain` does not run jobs whose delay has not ended. With `advance=True`, it
+    moves the store's manual clock forward to the time of each delayed job or retry, and runs that
+    job.
     """
     queue = store.queue("q")
     await queue.enqueue("a", EnqueueOpts(delay=60))
@@ -312,7 +319,9 @@ async def test_a_retry_without_delay_is_made_at_once(store):
 
 
 async def test_a_job_that_expires_during_drain_is_not_run(store, clock):
-    """If the second job expires while the first one runs, `drain` runs only the first."""
+    """Two jobs both expire in 60 seconds. `drain` starts the first, whose handler takes 61 seconds
+    on a manual clock. `drain` does not run the second, which has expired by then.
+    """
     queue = store.queue("q")
     slow, late = await queue.enqueue_many(["slow", "late"], EnqueueOpts(expires=60))
 
@@ -340,7 +349,9 @@ async def test_other_queues_are_left_alone(store):
 
 
 async def test_drain_inside_a_transaction_is_rejected(store):
-    """Inside the store's open transaction, `drain` raises instead of deadlocking."""
+    """`drain` is called inside an open transaction on the store that it should drain. It could
+    claim no job until that transaction ended, so it raises `DatabaseError` instead of hanging.
+    """
     await store.queue("q").enqueue(1)
 
     async with store.transaction() as tx:
@@ -353,7 +364,10 @@ async def test_drain_inside_a_transaction_is_rejected(store):
 
 @pytest.mark.parametrize("handler", [lambda n: n, pytest.param("async", id="async")])
 def test_drain_inside_a_sync_transaction_is_rejected(clock, handler):
-    """Inside a `SyncStore` transaction, `drain` raises instead of deadlocking, with any handler."""
+    """`drain` is called on a `SyncStore` inside one of that store's open transactions. It could
+    claim no job until the transaction ended, so it raises `DatabaseError` instead of hanging,
+    whether the handler is synchronous or async.
+    """
 
     async def asynchronous(n: int) -> int:
         return n
@@ -417,8 +431,8 @@ def test_drain_is_synchronous_on_a_sync_store(clock):
 
 
 def test_sync_drain_raises_a_handler_error(clock):
-    """With a `SyncStore`, `drain` schedules the failed job's retry and raises the
-    handler's error.
+    """A handler raises `ZeroDivisionError` while `drain` runs it on a `SyncStore`. `drain`
+    schedules a retry of the job, and raises the same error to its caller.
     """
     with SyncStore(MemStore(clock=clock)) as store:
         store.queue("q").enqueue(0)
@@ -429,8 +443,9 @@ def test_sync_drain_raises_a_handler_error(clock):
 
 @pytest.mark.parametrize("raised", [asyncio.CancelledError, SystemExit])
 def test_sync_drain_raises_a_handlers_base_exception(clock, raised):
-    """A handler's `CancelledError` or `SystemExit` reaches the test, and the `SyncStore` keeps
-    working.
+    """An async handler raises `CancelledError` or `SystemExit` while `drain` runs it on a
+    `SyncStore`. `drain` raises that exception to its caller, and the store can still be used
+    afterwards.
     """
 
     async def handler(_: int) -> None:

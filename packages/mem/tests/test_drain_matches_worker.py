@@ -310,7 +310,10 @@ def _with_what_it_learns_later(case, rounds):
 @pytest.mark.parametrize("attempts", [1, 2])
 @pytest.mark.parametrize("case", CASES)
 async def test_drain_matches_a_worker(case, attempts):
-    """For each kind of handler, `drain` and a `Worker` give the same outcomes and stored jobs."""
+    """The same job and handler are run once by the test helper `drain` and once by a real `Worker`.
+    Both report the same outcomes and leave the job in the same state, whether the handler returns,
+    raises or ends the job itself.
+    """
     rounds = await drained(*CASES[case], attempts)
 
     by_worker = await worked(*CASES[case], attempts, [len(outcomes) for outcomes, _ in rounds])
@@ -321,7 +324,9 @@ async def test_drain_matches_a_worker(case, attempts):
 
 @pytest.mark.parametrize("case", CASES)
 def test_sync_drain_matches_a_worker(case):
-    """On a `SyncStore` too, `drain` gives the same outcomes and stored jobs as a `Worker`."""
+    """The same job and handler are run once by the test helper `drain` on a `SyncStore`, and once
+    by a real `Worker`. Both report the same outcomes and leave the job in the same state.
+    """
     rounds = drained_blocking(*CASES[case], 2)
 
     calls = [len(outcomes) for outcomes, _ in rounds]

@@ -27,7 +27,9 @@ async def use(store):
 
 
 async def test_schema_and_statements_are_built_once_per_process():
-    """Further stores reuse the schema and the compiled statements of the first."""
+    """After one `MemStore` has been used, 20 more are opened and used in the same process. They
+    reuse the first store's schema and compiled SQL statements instead of building their own.
+    """
     await use(MemStore())
     compiled = len(_compiler._done)
     for _ in range(20):
@@ -43,7 +45,9 @@ def held():
 
 
 async def test_a_store_has_no_file_and_no_thread():
-    """Open stores take neither descriptors nor threads."""
+    """Opening 20 `MemStore`s and enqueuing a job in each does not increase the number of open file
+    descriptors or threads in the process.
+    """
     await use(MemStore())
     before = held()
     stores = [MemStore() for _ in range(20)]
@@ -96,7 +100,9 @@ async def test_a_shared_database_outlives_its_stores(database):
 
 
 async def test_ids_are_not_reused_by_the_next_store(database):
-    """A new store on a `MemDatabase` continues the job ids, even if all earlier jobs are gone."""
+    """A store on a `MemDatabase` enqueues jobs 1 to 3, acknowledges them, which deletes them, and
+    is closed. The first job of a new store on that database gets id 4, not id 1.
+    """
     async with MemStore(database=database) as store:
         await store.queue("q").enqueue_many([1, 2, 3])
         handles = await store.queue("q").claim_batch("w", 3)
@@ -125,8 +131,8 @@ async def test_an_unreferenced_database_is_closed():
 
 
 async def test_an_open_store_keeps_its_database():
-    """A store keeps working after garbage collection if it has the only reference to
-    its database.
+    """A `MemStore` is given a `MemDatabase` that nothing else refers to. After a garbage
+    collection, the store can still enqueue a job.
     """
     async with MemStore(database=MemDatabase()) as store:
         gc.collect()
@@ -165,7 +171,8 @@ def test_database_must_be_a_memdatabase():
 
 
 def test_memstore_has_no_join():
-    """`MemStore` is a `Store` without `join`, since applications have no connection to its
+    """On other engines, `join` lets a store write in a transaction on the application's own
+    connection. `MemStore` has no `join` method, because an application cannot connect to its
     database.
     """
     assert issubclass(MemStore, Store)
@@ -193,8 +200,10 @@ async def test_notify_has_no_limit(store):
     await store.notify("c", "x" * 100_000)
 
 
-async def test_sqlite_without_serialization(monkeypatch):
-    """A store works on a build of SQLite that cannot serialize a database."""
+async def test_a_store_works_on_sqlite_without_serialization(monkeypatch):
+    """A `MemStore` normally gets its tables by copying a serialized empty database. On a build of
+    SQLite that cannot serialize databases, a store still opens and can enqueue a job.
+    """
     monkeypatch.setattr(sqlite3, "Connection", object)
     _image.cache_clear()
     async with MemStore() as store:

@@ -153,13 +153,16 @@ def test_a_loop_of_ones_own(alk_store):
 
 @pytest.mark.parametrize("beside", [(), (*ASYNCIO, "-o", "asyncio_mode=auto", *ANYIO)])
 def test_sync_tests_need_no_async_plugin(suite, beside):
-    """Synchronous tests can use the store fixtures with or without an async plugin loaded."""
+    """Synchronous tests that use alkstore's pytest fixtures pass when no async plugin is loaded.
+    They also pass when pytest-asyncio and AnyIO are both loaded.
+    """
     suite(BLOCKING_TESTS, *OURS, *beside, passed=3)
 
 
 def test_the_plugin_loads_automatically(suite):
-    """With all installed plugins loaded, the fixtures work without configuration or
-    extra output.
+    """Pytest is run with its default plugin discovery, on a test that uses the `alk_sync_store`
+    fixture. The test passes without any alkstore configuration, and alkstore's plugin adds nothing
+    to pytest's output.
     """
     done = suite("def test_it(alk_sync_store): alk_sync_store.queues()", *ASYNCIO[2:], passed=1)
     assert "alk" not in done.stdout.str()
@@ -226,7 +229,9 @@ print(sorted(heavy & sys.modules.keys()))
 
 
 def test_importing_the_plugin_loads_no_heavy_module():
-    """Importing the pytest plugin loads neither core, the engine, SQLAlchemy nor attrs."""
+    """Pytest imports `alkstore_mem.pytest_plugin` on every run, so that import must be cheap. It
+    does not load `alkstore_core`, the `MemStore` code, SQLAlchemy or attrs.
+    """
     done = subprocess.run(
         [sys.executable, "-c", LOADED], check=True, capture_output=True, text=True
     )
@@ -241,8 +246,8 @@ def test_the_package_needs_no_pytest():
 
 
 def test_lazy_exports_are_listed_and_importable():
-    """Every name in `alkstore_mem.__all__` is in `dir()` and resolves, and an unknown
-    name raises.
+    """`alkstore_mem` imports its public names on first use. Each name in its `__all__` is listed by
+    `dir(alkstore_mem)` and can be accessed. Accessing an unknown name raises `AttributeError`.
     """
     import alkstore_mem  # noqa: PLC0415 - what is under test
 

@@ -26,7 +26,9 @@ async def soon(awaitable):
 
 
 async def test_stores_share_what_is_committed(store, other):
-    """A job that one store enqueues is claimed, and acked, by another."""
+    """Two stores share one `MemDatabase`, and the first enqueues a job. The second can claim and
+    acknowledge that job, after which the first no longer sees it.
+    """
     await store.queue("q").enqueue("tea")
     handle = await other.queue("q").claim_one("w")
 
@@ -61,8 +63,9 @@ async def test_without_a_database_stores_share_nothing():
 
 
 async def test_a_commit_wakes_the_receivers_of_all_stores(store, other):
-    """Another store's channel, queue and stream receivers wake when a transaction commits, not
-    before.
+    """Two stores share one `MemDatabase`. The first is waiting for a notification, a job and a
+    stream event, and the second writes all three in one transaction. The three waits end when that
+    transaction commits, and not before.
     """
     async with (
         other.listen("c") as channel,
@@ -111,8 +114,9 @@ async def test_a_cancelled_enqueue_stores_nothing_and_wakes_no_receiver(store, o
 
 
 async def test_waiting_writers_run_in_order_across_stores(store, other):
-    """Writers of all stores wait for an open transaction, and then run in the order
-    they arrived.
+    """While a transaction is open on a `MemDatabase`, three writes are started from two stores that
+    share the database. They wait until the transaction commits, and then run in the order in which
+    they were started.
     """
     order = []
 
@@ -186,8 +190,9 @@ async def test_a_blocked_writer_times_out(impatient, write):
 
 
 async def test_a_task_that_blocks_itself_gets_an_error(impatient):
-    """A task that holds a transaction and writes outside it, on either store, raises instead of
-    hanging.
+    """An asyncio task has a transaction open on a `MemDatabase`, and calls `enqueue` outside that
+    transaction. The call would wait for its own task forever, so it raises `DatabaseError`. This
+    also holds if it uses a second store on the same database.
     """
     database = MemDatabase()
     async with MemStore(database=database) as one, MemStore(database=database) as two:
@@ -203,8 +208,9 @@ async def test_a_task_that_blocks_itself_gets_an_error(impatient):
 
 
 async def test_heartbeats_go_before_transactions_that_wait(store, other, database, clock):
-    """When an open transaction ends, a waiting heartbeat runs before a transaction that waited
-    longer.
+    """While a transaction is open on a `MemDatabase`, a second transaction starts waiting to write,
+    and after it a job's heartbeat. When the first transaction ends, the heartbeat runs ahead of the
+    second transaction.
     """
     done = []
     async with MemStore(clock=clock, database=database) as third:
@@ -236,8 +242,9 @@ async def test_an_abandoned_transaction_frees_the_database(store, other):
 
 
 async def test_closing_one_store_leaves_the_others_alone(database, store):
-    """Closing a store rolls back its transaction and ends its receivers. Another store keeps
-    working.
+    """Two stores share one `MemDatabase`, and each listens on a channel. Closing the first store
+    rolls back its open transaction and stops its listener. The second store can still send and
+    receive notifications.
     """
     another = MemStore(database=database)
     await another.open()
@@ -270,7 +277,9 @@ async def test_a_call_that_waits_when_its_store_closes_does_nothing(database, st
 
 
 async def test_every_call_yields_to_the_event_loop(store):
-    """A loop of store calls lets other tasks run, although the memory engine does no I/O."""
+    """A coroutine awaits 50 `MemStore` calls in a row. Each call lets other asyncio tasks run,
+    although the memory engine has no I/O to wait for.
+    """
     ran = []
 
     async def background():
@@ -287,7 +296,9 @@ async def test_every_call_yields_to_the_event_loop(store):
 
 
 def test_two_loops_do_not_share_a_database():
-    """While a store is open on a `MemDatabase`, opening one from another event loop raises."""
+    """A store is open on a `MemDatabase` in one event loop. Opening a second store on that database
+    from another thread's event loop raises `DatabaseError`.
+    """
     database = MemDatabase()
     refusals = []
 

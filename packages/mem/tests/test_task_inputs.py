@@ -59,8 +59,9 @@ async def test_wrong_call_is_rejected(args, kwargs):
 
 @pytest.mark.parametrize(("delay", "expires"), [(60, 90), (1, 2), (0, 1), (5, 6), (1.5, 9.5)])
 async def test_assert_enqueued_matches_requested_times_on_a_real_clock(delay, expires):
-    """On the real clock, `assert_enqueued` matches the requested `delay` and `expires` despite
-    rounding.
+    """A task is enqueued with `delay` and `expires` on a store that uses the system clock, so the
+    stored times are rounded to whole seconds. `assert_enqueued` still matches the values that were
+    passed, and rejects a delay that is one second longer.
     """
     async with MemStore() as store:
         task = App(store).task(mail)

@@ -20,8 +20,8 @@ def pay(alk_store):
 
 
 async def test_an_enqueue_that_is_never_awaited_is_logged(pay, caplog):
-    """An `enqueue` that is never awaited is logged, and an awaited one is not. `inspect` still sees
-    `enqueue` as a coroutine function.
+    """A task's `enqueue` is called without `await`, so no job is stored. A log message says that
+    the task was not enqueued, and suggests `enqueue_sync`. An awaited call logs no such message.
     """
     assert inspect.iscoroutinefunction(pay.enqueue)
     assert inspect.iscoroutinefunction(functools.partial(pay.enqueue, 1))
@@ -35,8 +35,9 @@ async def test_an_enqueue_that_is_never_awaited_is_logged(pay, caplog):
 
 
 async def test_common_mistakes_get_hints(pay):
-    """Calling Celery's `delay`, or passing a `Decimal` to an unannotated parameter, raises an error
-    that says what to write instead.
+    """Using Celery's `delay` or `apply_async` on a task raises an error that suggests
+    `enqueue_sync`. Enqueuing a `Decimal` for a parameter without a type annotation raises an error
+    that says to annotate the parameter.
     """
     for name in ("delay", "apply_async"):
         with pytest.raises(AttributeError, match="enqueue_sync"):

@@ -20,8 +20,9 @@ def app(alk_store):
 
 
 async def test_helpers_match_task_arguments_and_store_results(app, alk_store):
-    """`assert_enqueued` matches a task's arguments by name, and `drain` stores its result and
-    progress.
+    """A task is enqueued with positional arguments, and `assert_enqueued` finds its job from a dict
+    of parameter names and values. After `drain` has run the job, the task's return value and
+    progress message can be read from the job's ref.
     """
 
     @app.task(keep_result=60)
@@ -44,8 +45,9 @@ async def test_helpers_match_task_arguments_and_store_results(app, alk_store):
 
 
 def test_sync_drain_runs_a_whole_app(alk_sync_store):
-    """Given a `SyncStore` and an App, `drain` runs the App's tasks and outbox handlers inside its
-    lifespan and middlewares. Synchronous handlers run in the test's own thread.
+    """`drain` is given a `SyncStore` and an App. It enters the App's lifespan, runs a task's job
+    and then the outbox message that the task enqueued, each through the App's middleware, and exits
+    the lifespan. The outbox's synchronous handler runs in the calling thread.
     """
     log = []
 
@@ -78,9 +80,10 @@ def test_sync_drain_runs_a_whole_app(alk_sync_store):
     assert ["up", "around", "around", ("hi", threading.current_thread()), "down"] == log
 
 
-async def test_retries_and_snooze(app, alk_clock):
-    """Under `drain`, a task with two attempts first raises `Snooze`, which uses no attempt, and
-    then fails twice. `drain` raises the task's error, and the job's status lists both failures.
+async def test_a_snooze_under_drain_uses_no_attempt(app, alk_clock):
+    """A task that is allowed two attempts is run with `drain`. It first raises `Snooze` to postpone
+    itself, which does not count as an attempt. It then fails twice before the job is dead, and the
+    job's status lists those failures as attempts 1 and 2.
     """
     start = alk_clock.now()
 
@@ -99,9 +102,10 @@ async def test_retries_and_snooze(app, alk_clock):
         await ref.result()
 
 
-async def test_periodic_tasks(app, alk_clock):
-    """`drain` runs each occurrence of a cron task once, whether the test or `drain` moves the
-    clock.
+async def test_drain_runs_a_cron_task_once_per_scheduled_time(app, alk_clock):
+    """A task is scheduled daily with `cron`. The test moves a manual clock forward by one day, and
+    `drain(advance=...)` moves it by two more. `drain` runs the task exactly once for each of the
+    three days.
     """
     start = alk_clock.now()
 
@@ -118,7 +122,9 @@ async def test_periodic_tasks(app, alk_clock):
 
 
 def test_helpers_default_to_the_apps_store():
-    """Without a store argument, `assert_enqueued` and `drain` use the App's own store."""
+    """`assert_enqueued` is given only a task and its arguments, and `drain` only an App. Neither is
+    given a store, so both use the store that the App was configured with.
+    """
     app = App("mem:")
     double = app.task(lambda n: 2 * n, name="double", keep_result=9)
     ref = double.enqueue_sync(4)
@@ -128,9 +134,10 @@ def test_helpers_default_to_the_apps_store():
     app.close_sync()
 
 
-async def test_times_of_a_replaced_job(app, alk_clock):
-    """When a job is replaced with `replace=True`, `assert_enqueued` matches the `delay` and
-    `expires` that were given in the latest enqueue.
+async def test_assert_enqueued_matches_the_latest_times_of_a_replaced_job(app, alk_clock):
+    """A task is enqueued three times with the same `unique_key` and `replace=True`, so each call
+    replaces the pending job. After each call, `assert_enqueued` finds one job, with the `delay` and
+    `expires` of that call.
     """
     task = app.task(lambda: None, name="index").using(unique_key=1, replace=True)
     for options in {"delay": 30}, {"delay": 30, "expires": timedelta(minutes=1)}, {}:

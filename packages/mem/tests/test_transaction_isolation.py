@@ -39,8 +39,8 @@ async def test_nothing_is_seen_before_the_commit(store, other):
 
 
 async def test_a_transaction_sees_its_own_writes(store):
-    """A transaction reads its own job, both before and after a read from outside the
-    transaction.
+    """A transaction enqueues a job and can read it back. A read from outside the transaction does
+    not find the job. After that outside read, the transaction can still read the job.
     """
     async with store.begin_tx() as tx:
         job_id = await tx.enqueue_tx("q", 1)
@@ -50,7 +50,9 @@ async def test_a_transaction_sees_its_own_writes(store):
 
 
 async def test_a_rollback_leaves_nothing(store):
-    """A rolled-back transaction leaves no job, whether or not an outside read interrupted it."""
+    """A transaction enqueues a job and is rolled back, and the queue is then empty. This also holds
+    if the queue was read from outside the transaction while it was open.
+    """
     for look in (False, True):
         async with store.begin_tx() as tx:
             await tx.enqueue_tx("q", 1)
@@ -85,7 +87,10 @@ async def test_a_replayed_transaction_keeps_its_ids_and_times(store, clock):
 
 
 async def test_a_transaction_is_not_replayed_without_outside_reads(store, statements):
-    """Without reads from outside, each statement of a transaction is executed once."""
+    """The memory engine undoes an open transaction and replays its writes only to serve a read from
+    outside it. A transaction that enqueues 100 jobs, with no such read, executes one BEGIN and
+    exactly 100 INSERTs.
+    """
     async with store.transaction() as tx:
         for number in range(100):
             await tx.enqueue_tx("q", number)
@@ -109,8 +114,9 @@ async def test_consecutive_outside_reads_cause_one_replay(store, statements):
 
 
 async def test_a_replay_repeats_only_effective_writes(store, statements):
-    """When the memory engine replays a transaction that an outside read interrupted, it repeats
-    only the writes that changed something, and none of the reads.
+    """The memory engine rolls an open transaction back to serve a read from outside it, and later
+    replays it. The replay repeats only the writes that changed a row. It skips the transaction's
+    reads, and its writes that had no effect.
     """
     await store.stream("s").save_offset("c", 9)
     async with store.transaction() as tx:
@@ -127,7 +133,10 @@ async def test_a_replay_repeats_only_effective_writes(store, statements):
 
 
 async def test_a_transaction_without_writes_is_not_replayed(store, statements):
-    """After an outside read, committing a transaction that has only read executes no statement."""
+    """The memory engine rolls an open transaction back to serve a read from outside it, and
+    normally replays it before the commit. If the transaction has written nothing, its commit
+    executes no SQL at all.
+    """
     async with store.transaction() as tx:
         assert [] == await tx.read_since_tx("s", 0, 10)
         await store.queue("q").stats()
@@ -137,8 +146,9 @@ async def test_a_transaction_without_writes_is_not_replayed(store, statements):
 
 
 async def test_a_long_transaction_that_is_looked_at_often(store, statements):
-    """A transaction with 3,000 writes is interrupted 20 times by a read from outside it. The memory
-    engine undoes and replays the writes once per interruption, and all of them commit.
+    """The memory engine rolls an open transaction back to serve a read from outside it, and replays
+    its writes when it is next used. A transaction with 3,000 writes is interrupted in this way 20
+    times. Its writes are replayed exactly 20 times, and all of them are committed.
     """
     async with store.transaction() as tx:
         for number in range(1_500):
@@ -167,8 +177,9 @@ async def test_a_long_transaction_that_is_looked_at_often(store, statements):
 
 @pytest.mark.parametrize("then", ["commit", "go on"])
 async def test_a_replay_with_different_results_is_rejected(store, database, then):
-    """While a transaction is rolled back to serve an outside read, raw SQL inserts a job. Replaying
-    the transaction would now give its own job a different id, so it raises and commits nothing.
+    """A transaction enqueues a job. The memory engine rolls the transaction back to serve a read
+    from outside it, and will replay it later. Meanwhile, raw SQL inserts another job. The replay
+    would give the first job a different id, so the transaction raises and commits nothing.
     """
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", "ours")
@@ -187,8 +198,9 @@ async def test_a_replay_with_different_results_is_rejected(store, database, then
 
 @pytest.mark.parametrize("undone", ["ABORT", "ROLLBACK"])
 async def test_a_failed_statement_leaves_no_transaction(store, database, undone):
-    """When an INSERT fails in a transaction, the call raises `DatabaseError` and the transaction
-    cannot commit. The store stays usable, even if the failure made SQLite roll back by itself.
+    """A trigger makes an enqueue fail inside a transaction that has already published an event. The
+    enqueue raises `DatabaseError`, the commit raises too, and the event is not stored. The store
+    can enqueue again once the trigger is dropped.
     """
     database.connection.execute(
         "CREATE TEMP TRIGGER refuse BEFORE INSERT ON __alkstore_jobs"

@@ -35,8 +35,9 @@ async def fail():
 
 @pytest.mark.parametrize("how", ["gather", "group", "wait", "as_completed", "task", "semaphore"])
 async def test_parent_waits_with_its_branches(app, how):
-    """A workflow starts branches that sleep, and awaits them with `gather`, a `TaskGroup` or
-    another asyncio tool. The code after that await runs exactly once.
+    """A workflow starts concurrent coroutines (branches) that call `current_job().sleep`, which
+    suspends the job. It waits for them with `gather`, a `TaskGroup` or another asyncio function.
+    The job succeeds, and the code after that wait runs exactly once.
     """
     ends, limit = [], asyncio.Semaphore(1 if how == "semaphore" else 2)
 
@@ -66,9 +67,10 @@ async def test_parent_waits_with_its_branches(app, how):
 
 
 @pytest.mark.parametrize("how", ["gather", "group"])
-async def test_compensation_beside_a_waiting_branch(app, how):
-    """One branch of a workflow fails while a second runs a "charge" step and a third waits for a
-    signal. The charge still finishes, and the workflow's "refund" step then runs exactly once.
+async def test_a_workflow_can_handle_a_failed_branch_while_another_waits(app, how):
+    """A workflow runs three branches at once: one fails, one runs a "charge" step, and one waits
+    for a signal that never comes. The workflow catches the failure and runs a "refund" step. The
+    charge finishes before the refund, and each runs exactly once.
     """
     effects, failed = [], asyncio.Event()
 
@@ -101,9 +103,9 @@ async def test_compensation_beside_a_waiting_branch(app, how):
 
 
 async def test_redrive_reruns_a_step_whose_failure_was_awaited_late(app):
-    """A step fails in a background asyncio task. The workflow completes another step before it
-    awaits that task and dies. After a redrive, the failed step runs again and the workflow
-    succeeds.
+    """A workflow starts step "a" in a background asyncio task, where it fails. The workflow
+    completes step "b" and only then awaits that task, whose error makes the job dead. When step "a"
+    is fixed and the job is redriven, "a" runs again and the workflow succeeds.
     """
     steps = [int, fail]
 
@@ -125,8 +127,9 @@ async def test_redrive_reruns_a_step_whose_failure_was_awaited_late(app):
 
 @pytest.mark.parametrize("how", ["timeout", "wait_for"])
 async def test_an_asyncio_timeout_around_a_wait_fails_the_job(app, how):
-    """`asyncio.timeout` or `asyncio.wait_for` around `current_job().wait_for` fails the job with an
-    explanation.
+    """A workflow waits for a signal with `current_job().wait_for`, and wraps that wait in
+    `asyncio.timeout` or `asyncio.wait_for`, which is not supported. The job fails with an error
+    that names the asyncio timeout as the cause.
     """
 
     @app.task
@@ -141,8 +144,9 @@ async def test_an_asyncio_timeout_around_a_wait_fails_the_job(app, how):
 
 @pytest.mark.parametrize("how", ["wait", "watchdog", "shield", "as_completed"])
 async def test_expired_timeout_is_replayed(app, how):
-    """A workflow waits for a slow step with an asyncio timeout, which expires. When the workflow is
-    replayed, the timeout expires again, although the step's result is saved by then.
+    """A workflow waits for a slow step with an asyncio timeout, and the timeout expires first. The
+    workflow is later replayed from the top, when the step's result is already saved. The wait times
+    out in the replay too, so the workflow takes the same path.
     """
     late, seen = asyncio.Event(), []
 
@@ -173,8 +177,9 @@ async def test_expired_timeout_is_replayed(app, how):
 
 @pytest.mark.parametrize("is_plain", [False, True])
 async def test_suspension_cancels_a_branch_blocked_on_an_asyncio_queue(app, monkeypatch, is_plain):
-    """When a job is suspended, a branch that waits on an `asyncio.Queue` is cancelled, and the job
-    stays pending without an error.
+    """One branch of a workflow waits for a signal, which suspends the job. A second branch is
+    blocked on an empty `asyncio.Queue`. The second branch is cancelled, and the job stays pending
+    without an error.
     """
     monkeypatch.setattr(branches, "GRACE_S", 0)
     consumers = []

@@ -82,9 +82,9 @@ async def test_traced_calls_share_commits(store, sql):
 
 
 async def test_statements_are_bounded_by_bytes(store, sql, inserts, monkeypatch):
-    """When the payloads of an `enqueue_many` or `publish_many` exceed the byte limit of one
-    statement, they are sent as several statements with one commit. Concurrent single calls are
-    divided by the same limit.
+    """One INSERT may carry only a limited number of payload bytes. An `enqueue_many` or
+    `publish_many` that exceeds the limit is sent as several INSERTs with one commit. Concurrent
+    `enqueue` or `publish` calls, which are merged into shared INSERTs, obey the same limit.
     """
     monkeypatch.setattr(coalescing, "MAX_BYTES", 25_000)
     monkeypatch.setattr(session, "MAX_BYTES", 25_000)
@@ -105,8 +105,9 @@ async def test_statements_are_bounded_by_bytes(store, sql, inserts, monkeypatch)
 
 @pytest.mark.usefixtures("store")
 async def test_statement_timeouts_do_not_add_up(postgres_url, sql, inserts, monkeypatch):
-    """When the jobs table is locked, 30 concurrent enqueues all fail with the first statement
-    timeout, instead of each batch waiting for its own.
+    """Thirty concurrent enqueues are merged into batches of three, while another transaction has
+    locked the jobs table. When the first batches hit the statement timeout, all 30 calls fail. The
+    remaining batches are not sent, so they do not each wait for a timeout too.
     """
     monkeypatch.setattr(coalescing, "MOST", 3)
     async with PostgresStore(postgres_url, opts=PostgresOpts(statement_timeout=0.5)) as store:
@@ -120,8 +121,9 @@ async def test_statement_timeouts_do_not_add_up(postgres_url, sql, inserts, monk
 
 
 async def test_pool_timeouts_do_not_add_up(postgres_url, monkeypatch):
-    """When the pool is exhausted, concurrent publishes wait for a connection at the same time, so
-    all fail after a single `pool_timeout`.
+    """Thirty concurrent `publish` calls are made while a store's only pooled connection is in use.
+    They wait for a connection at the same time rather than in turn, so all of them fail after one
+    `pool_timeout`.
     """
     events, take = [], Connections.take
 
@@ -145,8 +147,9 @@ async def test_pool_timeouts_do_not_add_up(postgres_url, monkeypatch):
 
 @pytest.mark.usefixtures("store")
 async def test_a_locked_job_fails_only_its_own_ack(postgres_url, sql):
-    """When a batch of concurrent acks times out on one locked job, only that job's ack raises and
-    the others succeed.
+    """Three concurrent acks are merged into one statement, which times out because another
+    transaction has locked one of the three jobs. Only the locked job's ack raises, and the other
+    two succeed.
     """
     async with PostgresStore(postgres_url, opts=PostgresOpts(statement_timeout=0.7)) as store:
         ids = await store.queue("q").enqueue_many(range(3))

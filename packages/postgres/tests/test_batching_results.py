@@ -57,7 +57,9 @@ async def test_fifty_calls_are_a_few_statements(store, sql):
 
 
 async def test_ids_belong_to_their_callers(store):
-    """Each concurrent caller gets the id of its own job, and the offset of its own event."""
+    """Concurrent `enqueue` or `publish` calls are merged into shared statements. Each call still
+    returns the id of the job, or the offset of the event, that holds its own payload.
+    """
     ids = await asyncio.gather(*(store.queue("q").enqueue(n) for n in range(100)))
     many = await asyncio.gather(*(store.queue("q").enqueue_many([n, -n]) for n in range(1, 20)))
     jobs = {job.id: int(job.payload) for job in await store.queue("q").jobs(limit=1000)}
@@ -102,8 +104,9 @@ async def test_a_statement_notifies_once_and_only_if_it_did_something(store, sql
 
 
 async def test_acks_in_different_orders_do_not_deadlock(store):
-    """Concurrent `ack_batch` calls for the same jobs in different orders, beside sweeps, raise no
-    error and count each job once.
+    """Nine concurrent `ack_batch` calls list the same 200 jobs in different orders, while
+    `sweep_expired` also runs. No call deadlocks or raises, and the numbers of acknowledged jobs
+    that the calls return add up to 200.
     """
     queue = store.queue("q")
     ids = await queue.enqueue_many(range(200))

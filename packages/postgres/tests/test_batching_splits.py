@@ -103,9 +103,10 @@ async def test_calls_share_one_statement_after_a_slow_batch(server):
 
 
 async def test_a_split_batch_is_timed_over_the_calls_of_both_halves(server):
-    """Concurrent calls are split over two statements only if the previous batch took little time
-    per call. When a batch ran as two statements, its time per call counts the calls of both, so a
-    fast split batch leads to another split.
+    """Concurrent calls are merged into batches, and a batch is split into two statements if the
+    previous one took little time per call. The time per call of a split batch is its duration
+    divided by the calls in both statements. So after a split batch that is just fast enough by that
+    measure, the next batch is split too.
     """
     second = await after(server, SWIFT / 2)
     assert [MANY / 2, MANY / 2] == await server.sizes()
@@ -123,8 +124,9 @@ async def test_a_split_batch_is_timed_over_the_calls_of_both_halves(server):
 
 
 async def test_few_calls_are_one_statement(server):
-    """When fewer than 20 (`SHARED`) concurrent calls are waiting, they are sent as one statement,
-    even if the previous batch was fast enough for a split over two.
+    """Concurrent calls are merged into batches, and a batch that follows a fast one is normally
+    split into two statements. A batch of fewer than 20 calls is not split, and is sent as one
+    statement.
     """
     first = await after(server, SWIFT / 2)
     await server.sizes()
@@ -137,8 +139,9 @@ async def test_few_calls_are_one_statement(server):
 
 
 async def test_calls_are_not_split_while_other_calls_are_waiting(server):
-    """When two sets of concurrent calls that cannot be merged with each other are waiting, each set
-    is sent as one statement, even if the previous batch was fast enough for a split over two.
+    """Concurrent calls of one kind are merged into a batch, and a batch that follows a fast one is
+    normally split into two statements. If a batch of another kind is also waiting, neither is
+    split, and each is sent as one statement.
     """
     second = await after(server, SWIFT / 2)
     others = server.call(MANY, "other")

@@ -23,8 +23,8 @@ def _workloads(engine):
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("also_on_sqlite", [False, pytest.param(True, marks=pytest.mark.repeat)])
 def test_every_workload_is_measured(tmp_path, server_url, monkeypatch, also_on_sqlite):
-    """When the benchmark script runs on Postgres at a tiny scale, every workload reports a figure
-    above zero. The workload named `contract` is left out.
+    """The benchmark script is run on Postgres at a tiny scale, with every workload except the one
+    named `contract`. Each of those workloads reports a measurement above zero.
     """
     monkeypatch.setenv("ALKSTORE_TEST_POSTGRES", server_url)
     shared = _workloads("sqlite")

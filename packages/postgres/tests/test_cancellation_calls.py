@@ -43,9 +43,9 @@ def calls(store):
 
 @pytest.mark.slow
 async def test_cancelled_calls_leak_no_sessions_or_claims(postgres_url, sql):
-    """After 300 store calls are cancelled at random moments, no transaction is left open and the
-    store has no extra connections. Jobs that a cancelled call had claimed are ready again, without
-    having used an attempt.
+    """On a store with a pool of five connections, 300 calls are cancelled at random moments. No
+    transaction is left open, and no connection is leaked. Any job that a cancelled call had claimed
+    becomes ready again, and that claim does not count as an attempt.
     """
     chance = random.Random(3)
     async with PostgresStore(postgres_url, opts=PostgresOpts(pool_size=5)) as store:
@@ -81,8 +81,9 @@ async def test_cancelled_calls_leak_no_sessions_or_claims(postgres_url, sql):
 
 
 async def test_an_enqueue_cancelled_while_waiting_for_the_pool_stores_nothing(postgres_url, sql):
-    """An enqueue that is cancelled while the pool is exhausted is never sent, and the other waiting
-    enqueues succeed.
+    """Four enqueues wait because a store's only pooled connection is in use, and the last of them
+    is cancelled. When the connection becomes free, the other three store their jobs, and the
+    cancelled one stores nothing.
     """
     async with PostgresStore(postgres_url, opts=PostgresOpts(pool_size=1)) as store:
         async with store.begin_tx():

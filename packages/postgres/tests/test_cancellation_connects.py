@@ -12,8 +12,9 @@ from alkstore_postgres._connection.pool import own_engine
 
 
 async def test_a_cancelled_setup_closes_the_connection(postgres_url):
-    """When a task is cancelled while it opens a connection and SQLAlchemy's "connect" event handler
-    is still running, the half-opened connection is closed.
+    """An asyncio task is opening a database connection, and is cancelled while SQLAlchemy's
+    "connect" event handler is still setting the connection up. The underlying driver connection is
+    closed rather than leaked.
     """
     engine, opened = own_engine(postgres_url, PostgresOpts()), asyncio.Queue()
 

@@ -41,8 +41,9 @@ async def store(request, postgres_url):
 
 @pytest.mark.parametrize("how", ["once", "twice", "longer than the rollback waits"])
 async def test_cancelling_consecutive_transactions_leaks_no_lock(store, sql, how, monkeypatch):
-    """When two transactions on a pool of one connection are each cancelled during a statement, both
-    roll back and release their locks.
+    """Two asyncio tasks take turns on a pool of one connection. Each opens a transaction, updates a
+    row, and is cancelled during a slow statement. Both updates are rolled back, and no lock stays
+    held.
     """
     await sql.execute("CREATE TABLE bank AS SELECT 0 AS balance")
     started = []
@@ -79,9 +80,9 @@ async def test_cancelling_consecutive_transactions_leaks_no_lock(store, sql, how
 
 
 async def test_a_lost_connection_does_not_reconnect(store, sql):
-    """A statement on `tx.connection` is cancelled, which invalidates the connection, and the
-    application rolls back. A further statement raises instead of reconnecting, so no lock is left
-    behind.
+    """A statement on a transaction's `tx.connection` is cancelled, which makes SQLAlchemy discard
+    the underlying connection. The application calls `tx.connection.rollback()` and then tries an
+    UPDATE on it. The UPDATE raises instead of running on a new connection.
     """
     await sql.execute("CREATE TABLE bank AS SELECT 0 AS balance")
     tx = await store.begin_tx()
@@ -98,8 +99,9 @@ async def test_a_lost_connection_does_not_reconnect(store, sql):
 
 @pytest.mark.realtime
 async def test_a_call_that_times_out_releases_its_locks(postgres_url, sql, monkeypatch):
-    """When `enqueue_tx` times out behind a table lock, the row locks that its transaction held are
-    released.
+    """A transaction updates a row, which locks it. Its `enqueue_tx` then times out, because another
+    session has locked the jobs table. The update is undone and the row is unlocked, even before the
+    application calls `rollback`.
     """
     monkeypatch.setattr("alkstore_postgres._transactions.GRACE", 0)
     await sql.execute("CREATE TABLE bank AS SELECT 0 AS balance")

@@ -62,8 +62,9 @@ async def claimed(queue, n=1):
 
 
 async def test_later_claims_resume_from_the_cursor(always, behind, store):
-    """After a slow claim, the store remembers the last job claimed (the cursor). The following
-    claims search from that job instead of from the start of the queue, and return jobs in order.
+    """When a claim is slow, the store remembers the position of the last job that it claimed (the
+    cursor). The next claims search from that position instead of from the start of the queue, and
+    still return the jobs in order.
     """
     queue = store.queue("q")
     await queue.enqueue_many(range(6))
@@ -297,8 +298,9 @@ async def test_a_claim_from_the_cursor_reads_few_pages(store, sql, postgres_url)
 async def test_a_job_rescheduled_during_the_claim_does_not_set_the_cursor(
     always, store, sql, postgres_url
 ):
-    """The claim statement returns a position with each job, from which later claims can resume (the
-    cursor). For a job whose run time changed while the statement ran, it returns no position.
+    """The SQL statement that claims jobs returns a marker with each job, which lets later claims
+    resume from that job's place in the queue (the cursor). If a job's run time changes while the
+    statement runs, its place is unreliable, so its marker is NULL.
     """
     queue = store.queue("q")
     await queue.enqueue_many(range(4))
@@ -317,8 +319,9 @@ async def test_a_job_rescheduled_during_the_claim_does_not_set_the_cursor(
 
 
 async def test_the_cursor_is_the_last_job_that_has_a_position(store):
-    """`ClaimCursors.put` records where the next claim resumes. Given claimed jobs of which only
-    some have a position, it records the last job that has one. If none has one, it changes nothing.
+    """`ClaimCursors.put` is given the jobs of a claim, and records the place in the queue where the
+    next claim resumes (the cursor). Some jobs come without a position, because resuming from them
+    is unsafe. It records the last job that has a position, or changes nothing if none has one.
     """
     queue = store.queue("q")
     await queue.enqueue_many(range(3))

@@ -59,10 +59,12 @@ async def claim(store, shares):
 
 
 @shapes
-async def test_a_burst_is_promoted_in_steps_and_sorted_once(store, sql, clock, shares, used):
-    """When 120 delayed jobs come due at once, successive claims return them in order. The claims
-    move only a few jobs at a time to the ready state, and the expensive sort of all due jobs runs
-    once.
+async def test_many_due_jobs_become_ready_in_steps_and_are_sorted_once(
+    store, sql, clock, shares, used
+):
+    """When 120 delayed jobs come due at once, repeated claims return them in order. Claims change
+    due jobs to the state "ready" a few at a time, not all together. The costly statement that sorts
+    all due jobs runs only once while the first 90 are claimed.
     """
     ids = await store.queue("a").enqueue_many([1] * 120, EnqueueOpts(delay=1))
     await clock.advance(1)
@@ -110,9 +112,10 @@ async def test_locked_jobs_hide_no_others(store, sql, clock):
         assert await claim(store, SHAPES["one queue"]) == ids[50:53]
 
 
-async def test_a_claim_that_waited_for_a_promotion_keeps_priority_order(store, sql, clock):
-    """A claim waits while another transaction moves 50 old, due jobs to the ready state. It then
-    returns a due job of higher priority that was not moved, instead of one of those 50.
+async def test_a_claim_that_waited_for_another_transaction_keeps_priority_order(store, sql, clock):
+    """Fifty low-priority and four high-priority delayed jobs are due. Another transaction is
+    changing only the 50 to the state "ready", and a claim has to wait for it. After the wait, the
+    claim returns a high-priority job, not one of the 50.
     """
     oldest = await store.queue("a").enqueue_many([1] * 50, EnqueueOpts(delay=1))
     urgent = await store.queue("a").enqueue_many([1] * 4, EnqueueOpts(delay=2, priority=1))
@@ -136,9 +139,10 @@ async def spread(store, queues, count):
     return ids, [Share(dict.fromkeys(names, 30), 30)]
 
 
-async def test_many_queues_are_promoted_together(store, clock, used):
-    """When a delayed job comes due in each of 100 queues, the first claim across all the queues
-    needs only three statements. Each later claim needs one.
+async def test_due_jobs_of_many_queues_are_made_ready_together(store, clock, used):
+    """A delayed job comes due in each of 100 queues, and must be marked ready before it can be
+    claimed. The first claim across all the queues needs only three SQL statements, not one per
+    queue. Each later claim needs one statement.
     """
     ids, shares = await spread(store, 100, 100)
     await clock.advance(1)
@@ -148,10 +152,10 @@ async def test_many_queues_are_promoted_together(store, clock, used):
         assert used.total() == (1 if start else 3)
 
 
-async def test_a_burst_among_many_queues_keeps_the_order(store, sql, clock, monkeypatch):
-    """Delayed jobs come due in eight queues, which is more than one statement may make ready, and
-    one queue has 200 extra. A claim across the queues returns the highest-priority job first and
-    then the oldest ones, skipping a locked job.
+async def test_claim_order_holds_when_jobs_come_due_in_many_queues(store, sql, clock, monkeypatch):
+    """Delayed jobs come due in eight queues, but one statement may mark jobs as ready in only three
+    queues. One queue has over 200 due jobs, and its newest has a higher priority than all others. A
+    claim across the eight queues returns that job first, and then the oldest unlocked jobs.
     """
     monkeypatch.setattr(promotion, "MOST_QUEUES", 3)
     (held, *ids), shares = await spread(store, 8, 30)
@@ -164,10 +168,12 @@ async def test_a_burst_among_many_queues_keeps_the_order(store, sql, clock, monk
 
 
 @pytest.mark.parametrize("promotes", [True, False])
-async def test_a_claim_holds_no_queue_while_it_waits_for_one(store, sql, clock, used, promotes):
-    """A claim across 20 queues has to wait because another transaction holds the advisory locks of
-    some of them. While it waits, the claim holds no queue's lock. Afterwards it returns every due
-    job.
+async def test_a_claim_holds_no_queue_lock_while_it_waits_for_another(
+    store, sql, clock, used, promotes
+):
+    """A claim takes a queue's advisory lock in order to mark its due jobs as ready. A claim across
+    20 queues must wait, because another transaction holds ten of those locks. It holds none of the
+    other ten locks while it waits, and afterwards returns every due job.
     """
     ids, shares = await spread(store, 20, 30)
     await clock.advance(1)

@@ -96,8 +96,9 @@ async def test_a_queue_whose_jobs_are_all_locked_is_reported_empty(store, sql, s
 @shapes
 @pytest.mark.parametrize("state", ["due", "lapsed", "expired"])
 async def test_an_open_transaction_delays_only_its_own_job(store, sql, clock, shares, state):
-    """When another transaction has locked a job that is due, expired or has an expired claim,
-    `claim_many` skips that job and returns the other one.
+    """Another transaction has locked a job whose state a claim would normally update, such as a
+    delayed job that is now due. `claim_many` does not wait for that lock. It skips the locked job,
+    and returns a second job from the same queue.
     """
     queue = store.queue("a")
     opts = {"due": EnqueueOpts(delay=1), "expired": EnqueueOpts(expires=1)}.get(state)
@@ -113,8 +114,9 @@ async def test_an_open_transaction_delays_only_its_own_job(store, sql, clock, sh
 
 @shapes
 async def test_a_claim_waits_for_one_that_makes_jobs_ready(store, sql, clock, shares):
-    """While another transaction is marking a due job as ready, `claim_many` waits for it and
-    returns the job instead of reporting an empty queue.
+    """A delayed job has come due, and another transaction is changing its state to "ready".
+    `claim_many` waits for that transaction to commit and then returns the job, instead of reporting
+    the queue as empty.
     """
     await store.queue("a").enqueue("due", EnqueueOpts(delay=1))
     await clock.advance(1)
@@ -130,8 +132,9 @@ async def test_a_claim_waits_for_one_that_makes_jobs_ready(store, sql, clock, sh
 @pytest.mark.parametrize("merged", [False, True])
 @pytest.mark.parametrize("resumed", [False, True])
 async def test_concurrent_workers_claim_every_job_once(request, store, clock, merged, resumed):
-    """Five workers that stop asking a queue once `claim_many` reports it empty still claim every
-    job exactly once.
+    """Five concurrent workers take jobs from six queues with `claim_many`. Each worker stops asking
+    for jobs from a queue as soon as `claim_many` reports that queue as empty. Together they still
+    claim every job exactly once.
     """
     if resumed:
         request.getfixturevalue("cursors")
@@ -158,8 +161,9 @@ async def test_concurrent_workers_claim_every_job_once(request, store, clock, me
 
 @shapes
 async def test_the_byte_limit_wakes_other_workers(store, monkeypatch, shares):
-    """When `claim_many` reaches its limit on payload bytes and leaves a job unclaimed, it schedules
-    a wake for that queue. Other workers may have skipped the job while the claim had it locked.
+    """A queue has two jobs, and `claim_many` takes only one because of its `max_bytes` limit on
+    payloads. It briefly locked both, so other workers may have skipped the second. It therefore
+    schedules a notification that wakes the queue's workers.
     """
     await store.queue("a").enqueue_many(["xxxx"] * 2)
     deferred = []
@@ -181,8 +185,9 @@ async def test_a_job_out_of_attempts_is_dead_lettered_and_replaced(store, sql, s
 
 
 async def test_claimed_jobs_survive_a_later_failure(store, sql, monkeypatch):
-    """If a later statement of `claim_many` fails, the jobs claimed so far are returned and their
-    queue is not reported empty. If none were claimed, the error is raised.
+    """`claim_many` claims two jobs, and then its next SQL statement fails. It returns the two jobs
+    instead of raising, and does not report their queue as empty. If the same failure happens when
+    it has claimed no job, it raises.
     """
     spent, *_ = await store.queue("a").enqueue_many(list("0123"))
     await sql.execute(f"UPDATE {JOBS} SET attempts = max_attempts WHERE id = $1", spent)
@@ -260,8 +265,8 @@ def test_statements_fit_the_cache_of_asyncpg():
 
 
 async def test_claim_many_works_through_pgbouncer(cursors, pgbouncer_url, postgres_url):
-    """Through PgBouncer in transaction mode, `claim_many` with cursors returns all jobs
-    in order.
+    """A store connects through PgBouncer in transaction mode. Repeated `claim_many` calls return a
+    queue's nine jobs in order, three at a time, and then return none.
     """
     opts = PostgresOpts(pgbouncer=True, listen_url=postgres_url)
     async with PostgresStore(pgbouncer_url, opts=opts) as store:
@@ -276,8 +281,9 @@ async def test_claim_many_works_through_pgbouncer(cursors, pgbouncer_url, postgr
 async def test_claim_many_works_on_a_joined_connection(
     store, postgres_url, clock, monkeypatch, kind
 ):
-    """`claim_many` returns the right jobs on a joined connection of each driver, even with the
-    application's own codecs and row factories installed.
+    """An application passes its own driver connection to `store.join`, after customizing how that
+    connection decodes values and builds rows. With each supported Postgres driver, `claim_many` on
+    that connection still returns a queue's four jobs in order.
     """
     await store.queue("a").enqueue_many(list("0123"), EnqueueOpts(delay=1))
     await clock.advance(1)

@@ -39,9 +39,9 @@ async def claim(store, queues):
 async def test_claims_do_not_rescan_the_deadlines_of_finished_jobs(
     store, sql, postgres_url, queues
 ):
-    """An open snapshot keeps the index entries of 500 finished jobs whose claim deadlines have
-    passed. The first claim reads those entries while it looks for expired claims, and the next
-    three do not read them all again.
+    """An old open transaction keeps Postgres from removing the index entries of 500 finished jobs.
+    The first claim reads all those entries while it searches for jobs whose claims have expired.
+    The next three claims together read fewer than 500 entries.
     """
 
     async def entries_read():
@@ -66,9 +66,9 @@ async def test_claims_do_not_rescan_the_deadlines_of_finished_jobs(
 
 
 async def test_a_claim_that_expires_later_is_found(store, queues):
-    """A search for expired claims runs in the very second of a job's claim deadline, when that
-    claim is still valid. The next search, which resumes where that one stopped, finds the job and
-    claims it again.
+    """Each claim also searches for jobs whose claims have expired, resuming where the previous
+    search stopped. One search runs in the last second in which a job's claim is valid, and leaves
+    that job alone. The search one second later still finds the job, and claims it again.
     """
     clock = store._runtime.engine.clock
     await store.queue("a", OPTS).enqueue_many(range(5))
@@ -85,9 +85,9 @@ async def test_a_claim_that_expires_later_is_found(store, queues):
 def test_a_cursor_lives_longer_after_a_slow_scan_up_to_a_limit(
     queues, monkeypatch, scan, age, expired
 ):
-    """A remembered claim position (a cursor) normally expires after `LIFE_SECONDS`. If the scan
-    that found the position was slow, it lasts longer, but has always expired after eleven times
-    that long.
+    """A store remembers where in a queue its next claim should resume (a cursor), and normally
+    forgets that after `LIFE_SECONDS`. If the scan that found the position was slow, the cursor is
+    kept longer. However slow the scan, the cursor is gone after 11 times `LIFE_SECONDS`.
     """
     monkeypatch.setattr(claim_cursor, "LIFE_SECONDS", 1000)
     cursors, found_at = claim_cursor.ClaimCursors(), time.monotonic() - 1000 * age

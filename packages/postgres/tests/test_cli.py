@@ -35,8 +35,9 @@ def run(postgres_url, monkeypatch, capsys):
 
 
 def test_check_and_current_report_the_schema_before_and_after_upgrade(run):
-    """On an empty database `check` exits with 1 and `current` reports no schema. After `upgrade`,
-    both report the newest revision and `check` exits with 0.
+    """On an empty database, `alkstore-postgres check` exits with 1, and `current` says that the
+    schema does not exist. After `upgrade`, `check` exits with 0, and `current` prints the newest
+    schema revision.
     """
     before = run("check")
     assert (1, "schema 'alkstore' is at no revision, the newest is 0004\n") == (
@@ -55,9 +56,9 @@ def test_check_and_current_report_the_schema_before_and_after_upgrade(run):
 
 
 @pytest.mark.slow
-def test_installed_command(postgres_url):
-    """The installed `alkstore-postgres check` script exits with 1 on an empty database, and prints
-    nothing to stderr.
+def test_the_installed_check_command_exits_with_1_on_an_empty_database(postgres_url):
+    """The installed `alkstore-postgres` script is run as a subprocess, with the command `check`, on
+    a database that has no alkstore schema. It exits with 1, and prints nothing to stderr.
     """
     command = [Path(sys.executable).with_name("alkstore-postgres"), "check", "--url", postgres_url]
     done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=60)
@@ -146,8 +147,9 @@ async def test_sql_prints_a_script_that_creates_the_schema(run, postgres_url):
     ],
 )
 def test_errors_exit_with_2_and_hide_the_password(run, arguments, url, told):
-    """With a missing or invalid URL, revision or schema name, the command exits with 2 and prints
-    the reason, without a traceback or the password.
+    """`alkstore-postgres` is run with a bad argument, such as an invalid database URL that contains
+    a password. It exits with 2 and prints the reason. The output contains neither a traceback nor
+    the password.
     """
     result = run(*arguments, url=url)
     assert 2 == result.returncode
