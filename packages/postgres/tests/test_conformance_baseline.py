@@ -15,9 +15,9 @@ BY_NAME = {workload.name: workload for workload in WORKLOADS}
 
 @pytest.mark.slow
 @pytest.mark.parametrize("workload", get_args(RawWorkload))
-def test_plain_asyncpg_does_every_workload(workload, postgres_url, monkeypatch):
-    """The conformance suite compares the engine's speed with a baseline written in plain asyncpg.
-    At a tiny scale, each workload measures a rate above zero for both.
+def test_each_workload_runs_on_the_store_and_on_plain_asyncpg(workload, postgres_url, monkeypatch):
+    """The conformance suite times each workload twice: on a Postgres store, and on a baseline
+    written in plain asyncpg. In a tiny run of any workload, both measured rates are above zero.
     """
     monkeypatch.setenv(SERVER, postgres_url)
     found = sample(PostgresHarness(), BY_NAME[workload], TINY)

@@ -34,8 +34,9 @@ class Recorder(Proxy):
 @pytest.mark.slow
 @pytest.mark.usefixtures("store")
 async def test_jobs_need_no_set_config(postgres_url):
-    """In pooler mode, running jobs and looking up types never sends `set_config`, which would pin a
-    session in RDS Proxy.
+    """A store with `pgbouncer=True` runs two jobs, and then a query that makes asyncpg look up an
+    array type. The store never sends `set_config`, because RDS Proxy would then stop sharing that
+    server session between clients.
     """
     async with Recorder(postgres_url) as proxy, PostgresStore(proxy.url, opts=POOLED) as store:
         app, stop = App(store), StopToken()

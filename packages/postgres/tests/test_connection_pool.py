@@ -64,8 +64,8 @@ async def burst(store):
 
 
 async def test_idle_connections_close(store, has_sessions, monkeypatch):
-    """After a burst of calls, the store closes all idle connections but one, and `close` ends that
-    one.
+    """A burst of concurrent calls makes a store open several connections. Once they have been idle
+    for a while, only one stays open. Closing the store closes that last connection.
     """
     monkeypatch.setattr(own_pool, "IDLE_SECONDS", 0.05)
     async with store.begin_tx(), store.begin_tx():
@@ -76,8 +76,8 @@ async def test_idle_connections_close(store, has_sessions, monkeypatch):
 
 
 async def test_light_load_shares_one_connection(postgres_url, proxy_to, monkeypatch):
-    """Nine concurrent short calls use a single connection, even if another waiting caller is
-    cancelled.
+    """Ten short calls start on a store at the same time, and one is cancelled while it waits for a
+    connection. The other nine take turns on a single connection instead of opening more.
     """
     monkeypatch.setattr(own_pool, "WAIT_SECONDS", 600)
     monkeypatch.setattr(own_pool, "DISTANT_SECONDS", 600)
@@ -114,7 +114,9 @@ def test_invalid_pool_size_in_the_url_is_rejected(size):
 
 
 async def test_a_blocked_call_does_not_block_others(store, sql):
-    """While one call waits for a lock, the next one gets another connection."""
+    """A `publish` call is blocked because another session has locked the events table. Enqueues on
+    the same store still finish meanwhile, and the publish finishes once the table is unlocked.
+    """
     async with sql.transaction():
         await sql.execute("LOCK alkstore.__alkstore_events")
         blocked = asyncio.ensure_future(store.stream("s").publish(1))
@@ -124,8 +126,9 @@ async def test_a_blocked_call_does_not_block_others(store, sql):
 
 
 async def test_a_worker_limited_to_one_connection_polls(limited_to, postgres_url, caplog):
-    """When its role may open only one connection, a worker still runs jobs and periodic tasks, and
-    logs once that it polls instead of listening.
+    """A worker logs in as a database role that may open only one connection, so it has none to
+    spare for LISTEN. The worker still runs enqueued jobs and periodic tasks, and logs once that it
+    polls instead.
     """
     async with PostgresStore(await limited_to(1)) as limited:
         app, stop, ran = App(limited), StopToken(), set()
@@ -157,8 +160,9 @@ async def test_transactions_leave_a_connection_for_heartbeats(limited_to):
 
 
 async def test_the_listener_gives_up_its_connection_for_heartbeats(limited_to, caplog):
-    """With a limit of two connections and an open transaction, the listener closes its connection
-    and polls, so that a heartbeat succeeds.
+    """A store's database role may open two connections. One is used for LISTEN, and an open
+    transaction holds the other. When a claimed job needs a heartbeat, the store gives up the LISTEN
+    connection and polls instead, so the heartbeat succeeds.
     """
     async with PostgresStore(await limited_to(2), opts=PostgresOpts(pool_timeout=60)) as store:
         queue = store.queue("q")
@@ -182,8 +186,8 @@ async def test_own_transactions_use_the_spare_connection(limited_to):
 
 
 async def test_an_applications_engine_works_at_the_connection_limit(limited_to):
-    """On an application's engine whose role may open only two connections, 20 concurrent
-    transactions and claims all succeed.
+    """A store uses the application's SQLAlchemy engine, whose database role may open only two
+    connections. A burst of 20 concurrent transactions and claims still succeeds.
     """
     engine = create_async_engine(sqlalchemy_url(await limited_to(2)))
     async with PostgresStore(engine) as store:
@@ -197,8 +201,9 @@ async def test_an_applications_engine_works_at_the_connection_limit(limited_to):
     ids=["refuses clients", "keeps clients waiting"],
 )
 async def test_calls_succeed_when_the_pooler_is_full(postgres_url, settings):
-    """When PgBouncer rejects or queues further clients, 20 concurrent transactions and claims
-    succeed on the connections that the store already has.
+    """PgBouncer has room for only a few clients, and either rejects further ones or keeps them
+    waiting. A store's burst of 20 concurrent transactions and claims still succeeds, on the
+    connections that it could get.
     """
     with PgBouncer(postgres_url, settings) as pooler:
         async with PostgresStore(f"{pooler.url}?pgbouncer=true") as store:

@@ -20,8 +20,9 @@ async def engine(postgres_url):
 
 
 async def test_concurrent_calls_reuse_a_connection(engine, monkeypatch):
-    """On an application's engine, bursts of short calls open no overflow connection, even if a
-    waiting caller is cancelled.
+    """A store uses the application's SQLAlchemy pool, which may open temporary overflow
+    connections. Bursts of short calls take turns on the pooled connection and open no new one, even
+    if one call is cancelled while it waits.
     """
     monkeypatch.setattr(overflow, "WAIT_SECONDS", 600)
     opened = []
@@ -38,7 +39,10 @@ async def test_concurrent_calls_reuse_a_connection(engine, monkeypatch):
 
 
 async def test_blocked_call_does_not_block_others(engine, sql):
-    """While one call waits for a lock, the next one gets an overflow connection."""
+    """A store uses the application's SQLAlchemy pool of one connection, and a `publish` is blocked
+    on that connection by a table lock. An enqueue still finishes meanwhile, on a temporary overflow
+    connection.
+    """
     async with PostgresStore(engine) as store:
         async with sql.transaction():
             await sql.execute("LOCK alkstore.__alkstore_events")
@@ -49,8 +53,9 @@ async def test_blocked_call_does_not_block_others(engine, sql):
         assert 1 == await blocked
 
 
-async def test_reconnecting_is_reported_once(engine, monkeypatch, caplog):
-    """When the application's pool is so small that overflow connections keep being opened, the
+async def test_repeated_overflow_connections_log_one_warning(engine, monkeypatch, caplog):
+    """A store shares a SQLAlchemy pool of one connection with the application. The application
+    keeps taking that connection, so the store has to open a temporary one again and again. The
     store logs one warning that suggests a larger `pool_size`.
     """
     monkeypatch.setattr(overflow, "CHURN", 6)

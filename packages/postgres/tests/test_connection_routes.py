@@ -40,9 +40,9 @@ def no_defaults(monkeypatch):
     ],
 )
 def test_a_url_matches_only_if_every_connection_parameter_does(url, is_same):
-    """When deciding whether an open connection leads to the database of a URL, the answer is yes
-    only if host, port, database, user and options all agree. Different spellings of the same values
-    still match.
+    """An open connection is compared with a URL, to find out whether both lead to the same
+    database. They match only if host, port, database, user and options all agree. Another spelling
+    of a value, such as a host name in capitals, still matches.
     """
     assert any(is_same_name(ROUTE, host) for host in hosts_for(ROUTE, url)) is is_same
 

@@ -16,8 +16,9 @@ WHERE datname = current_database() AND application_name LIKE 'alkstore%'
 
 
 async def test_scheduler_runs_while_transactions_hold_the_whole_pool(postgres_url, sql):
-    """With every pooled connection in an open transaction, `run_schedules` still fires schedules on
-    a connection of its own, and leaves no lock or session behind.
+    """Open transactions hold every connection in a store's pool. `run_schedules` still enqueues
+    scheduled jobs, because it opens a separate connection. After `run_schedules` is stopped, the
+    lock that made it the active scheduler is released.
     """
     opts = PostgresOpts(pool_size=2, pool_timeout=0.2)
     stop = StopToken()

@@ -71,8 +71,9 @@ async def run_command(*arguments):
 
 
 async def test_open_rejects_a_database_that_is_read_only_by_default(postgres_url, store_on, sql):
-    """With `default_transaction_read_only` on, opening raises an error that says so, whether or not
-    the tables exist.
+    """A database has `default_transaction_read_only` turned on. Opening a store on it raises an
+    error that says the database is read-only by default, whether or not alkstore's tables already
+    exist.
     """
     database = await sql.fetchval("SELECT current_database()")
     switch = f"ALTER DATABASE {database} SET default_transaction_read_only ="

@@ -45,8 +45,9 @@ async def engine(postgres_url):
 
 
 async def test_an_enqueue_commits_after_a_connect_handler_began_a_transaction(engine, sql):
-    """When the application's "connect" handler has run SET on a new connection, an enqueue on it is
-    committed, and the setting is kept.
+    """The application's SQLAlchemy "connect" handler runs SET on each new connection, which
+    implicitly begins a transaction. A store's enqueue on such a connection is still committed, and
+    the value that was set stays in effect.
     """
     async with PostgresStore(engine) as store, store.begin_tx(), store.begin_tx():
         assert 1 == await store.queue("q").enqueue(1)
@@ -57,8 +58,9 @@ async def test_an_enqueue_commits_after_a_connect_handler_began_a_transaction(en
 
 
 async def test_a_transaction_left_open_in_the_pool_is_rolled_back(engine, sql):
-    """When the application leaves raw transactions open on pooled connections, the store's enqueues
-    are committed and the application's rows are not.
+    """The application inserts rows in transactions that it begins directly on asyncpg, and returns
+    the connections to its SQLAlchemy pool without committing. A store then enqueues through that
+    pool. The jobs are committed, but the application's rows are not.
     """
     await sql.execute("CREATE TABLE theirs (value int)")
     async with PostgresStore(engine) as store:
@@ -107,8 +109,9 @@ async def test_a_failing_checkin_handler_does_not_fail_the_call(engine, sql, cap
 async def test_a_failing_invalidate_handler_does_not_hide_the_outcome(
     postgres_url, store, sql, caplog
 ):
-    """When the application's "invalidate" handler raises, an enqueue on a lost connection still
-    reports an unknown outcome, and no connection stays checked out.
+    """A store's connection is cut during an enqueue, and the application's SQLAlchemy "invalidate"
+    handler then raises. The enqueue still raises the store's own error, which says that the outcome
+    is unknown. No connection stays checked out of the pool.
     """
     async with Cutting(postgres_url) as proxy:
         engine = create_async_engine(sqlalchemy_url(proxy.url), pool_size=1, max_overflow=0)
@@ -181,9 +184,10 @@ async def test_an_autocommit_engine_migrates_in_a_transaction(postgres_url, sql,
     assert [] == await sql.fetch("SELECT tablename FROM pg_tables WHERE schemaname = 'alkstore'")
 
 
-async def test_an_engine_with_an_isolation_level_option(engine):
-    """On a SERIALIZABLE engine, the store's transaction is READ COMMITTED, and the application's
-    transactions keep their own level.
+async def test_the_store_uses_read_committed_on_a_serializable_engine(engine):
+    """A store uses an application's SQLAlchemy engine that is set to SERIALIZABLE.
+    `store.transaction` still runs at READ COMMITTED. Transactions that the application later begins
+    on that engine are still SERIALIZABLE.
     """
     strict = engine.execution_options(isolation_level="SERIALIZABLE")
     level = text("SHOW transaction_isolation")
@@ -195,8 +199,9 @@ async def test_an_engine_with_an_isolation_level_option(engine):
 
 
 async def test_a_store_works_on_the_applications_engine_and_leaves_it_usable(postgres_url, sql):
-    """A store on an `AsyncEngine` enqueues directly, in joined sessions and in transactions. After
-    it closes, the engine works and no connection is checked out.
+    """A store is opened on the application's SQLAlchemy `AsyncEngine`, enqueues three jobs, and is
+    closed. The application can still query through the engine and finds the jobs. No connection
+    stays checked out of the pool.
     """
     engine = create_async_engine(sqlalchemy_url(postgres_url), pool_size=2, max_overflow=0)
     async with PostgresStore(engine) as store:

@@ -121,8 +121,9 @@ async def test_a_read_that_times_out_is_not_retried(hasty, store, postgres_url):
 
 
 async def test_an_engine_keeps_no_silent_connection(hasty, store, postgres_url):
-    """When `open` times out on an application's engine, the stalled connection is removed, so the
-    application's next query succeeds.
+    """A store is opened on the application's SQLAlchemy engine, and times out because the server
+    stops answering on the pool's only connection. That connection is discarded, so the
+    application's next query succeeds on a new one.
     """
     async with Deaf(postgres_url) as proxy:
         engine = create_async_engine(sqlalchemy_url(proxy.url), pool_size=1, max_overflow=0)

@@ -9,8 +9,9 @@ from alkstore_postgres import PostgresOpts, PostgresStore
 
 
 async def test_calls_time_out_when_transactions_hold_the_whole_pool(postgres_url):
-    """When open transactions hold every connection, each call raises a DatabaseError that mentions
-    `pool_size`, and calls work again afterwards.
+    """Open transactions hold every connection in a store's pool. Any further call waits for
+    `pool_timeout` and then raises a DatabaseError that mentions `pool_size`. Calls work again once
+    the transactions have ended.
     """
     opts = PostgresOpts(pool_size=2, pool_timeout=0.3)
     async with PostgresStore(postgres_url, opts=opts) as store:

@@ -54,8 +54,8 @@ async def use(url):
 
 @pytest.mark.parametrize("query", ["", "?sslmode=prefer", "?sslmode=require"])
 async def test_tls_is_used_by_default_and_on_request(secured, query):
-    """With no `sslmode`, `prefer` or `require`, the store can enqueue and listen on a server that
-    accepts only TLS.
+    """A server accepts only TLS connections. A store can enqueue and listen on it when the URL
+    omits `sslmode`, and also when `sslmode` is `prefer` or `require`.
     """
     await use(secured + query)
 
@@ -77,8 +77,8 @@ async def test_sslmode_disable_fails_on_a_server_that_requires_tls(secured):
 
 
 async def test_an_untrusted_certificate_is_rejected(secured, tmp_path):
-    """With `verify-ca` and a different `sslrootcert`, connecting raises "certificate verify
-    failed".
+    """A URL has `sslmode=verify-ca`, and its `sslrootcert` is a certificate that did not sign the
+    server's certificate. Connecting raises "certificate verify failed".
     """
     another = self_signed(tmp_path)
     with pytest.raises(DatabaseError, match="certificate verify failed"):
@@ -103,8 +103,13 @@ async def test_sslmode_require_fails_on_a_server_without_tls(postgres_url):
 
 
 @pytest.mark.parametrize("store_kind", ["bundle", "directory"])
-async def test_system_certificates(secured, certificate, store_kind, tmp_path, monkeypatch):
-    """`sslrootcert=system` checks the certificate and host name against the system's CAs."""
+async def test_sslrootcert_system_verifies_against_the_systems_certificates(
+    secured, certificate, store_kind, tmp_path, monkeypatch
+):
+    """With `sslrootcert=system` in the URL, a store connects only once the server's certificate is
+    among those that the operating system trusts. Even then, the store refuses to connect under a
+    host name that the certificate does not cover.
+    """
     url = f"{secured}?sslrootcert=system"
     monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / "bundle"))
     monkeypatch.setenv("SSL_CERT_DIR", str(tmp_path))

@@ -29,9 +29,10 @@ async def setting(url, name):
         await connection.close()
 
 
-async def test_provider_url(postgres_url):
-    """A URL with another driver's scheme and a hosting provider's extra parameters gives a store
-    that enqueues and listens.
+async def test_a_url_with_parameters_meant_for_other_clients_works(postgres_url):
+    """A URL has the scheme `postgres+psycopg2`, and query parameters that hosting providers add for
+    other clients, such as `supa`. A store opens with this URL, enqueues a job and receives the
+    queue's wake.
     """
     url = postgres_url.replace("postgresql:", "postgres+psycopg2:") + (
         "?connect_timeout=30&keepalives=1&channel_binding=prefer&gssencmode=disable&schema=public"
@@ -65,21 +66,24 @@ async def test_common_url_schemes_connect(server_url, scheme):
     ],
 )
 async def test_url_parameters_become_session_settings(server_url, query, name, expected):
-    """Server settings, `options`, `schema` and application names in the URL are applied to the
-    session, but the client encoding stays UTF8.
+    """A URL's query parameters, such as `work_mem`, `options` or `application_name`, become
+    settings of the Postgres session. `client_encoding` is an exception: it stays UTF8 whatever the
+    URL says.
     """
     assert expected == await setting(f"{server_url}?{query}", name)
 
 
-async def test_libpq_defaults(server_url):
-    """A URL that lists every parameter of the installed libpq with its default value connects."""
+async def test_a_url_with_every_libpq_default_connects(server_url):
+    """A URL spells out every connection parameter for which the installed libpq has a built-in
+    default, each with that default value. Connecting with this URL succeeds.
+    """
     defaults = [option for option in pq.Conninfo.get_defaults() if option.compiled]
     query = b"&".join(option.keyword + b"=" + option.compiled for option in defaults).decode()
     assert "sslsni=1" in query
     assert "UTF8" == await setting(f"{server_url}?{query}", "client_encoding")
 
 
-async def test_keepalives(server_url):
+async def test_keepalive_parameters_are_set_on_the_socket(server_url):
     """`keepalives_interval` and `keepalives_count` in the URL are set on the client's socket."""
     url = f"{server_url}?keepalives_interval=7&keepalives_count=4"
     connection = await Servers(url, timeout=30).connect()
@@ -92,7 +96,7 @@ async def test_keepalives(server_url):
         await connection.close()
 
 
-async def test_connect_timeout():
+async def test_open_raises_after_the_urls_connect_timeout():
     """When the server never answers, `open` raises after the `connect_timeout` given in the URL."""
     with socket.create_server(("127.0.0.1", 0)) as silent:
         query = f"hostaddr=127.0.0.1&port={silent.getsockname()[1]}&connect_timeout=0.05"
@@ -100,9 +104,10 @@ async def test_connect_timeout():
             await PostgresStore(f"postgresql://me@/shop?{query}").open()
 
 
-def test_polling_and_listening_options():
-    """`poll_interval` and `listen_url` in the URL become the store's options. If `PostgresOpts`
-    already sets either option, both URL parameters are ignored.
+def test_poll_interval_and_listen_url_are_read_from_the_url():
+    """A URL has the query parameters `poll_interval` and `listen_url`, and they become the store's
+    options of the same names. If the caller has set either of these options in `PostgresOpts`, both
+    query parameters are ignored.
     """
     url = f"{UNOPENED}?poll_interval=0.1&listen_url=postgres%3A%2F%2Fdirect%2Fd%3Fsslmode%3Dallow"
     expected = PostgresOpts(poll_interval=0.1, listen_url="postgres://direct/d?sslmode=allow")
@@ -112,7 +117,7 @@ def test_polling_and_listening_options():
 
 
 @pytest.mark.parametrize("value", ["0", "-1", "nan", "inf", "1M"])
-def test_invalid_poll_interval(value):
+def test_an_invalid_poll_interval_in_the_url_is_rejected(value):
     """A `poll_interval` in the URL that is not a positive, finite duration raises InvalidArgument,
     which quotes the value.
     """
@@ -171,7 +176,10 @@ def test_a_password_with_special_characters_is_passed_on_but_not_shown(password)
     ],
 )
 async def test_no_fallback_to_plain_text(server_url, query, message, tmp_path, monkeypatch):
-    """Every way to ask for TLS fails on a server without it, and the error names the cause."""
+    """A URL asks for TLS, for example with `ssl=true` or `sslmode=verify-full`, and the server does
+    not offer TLS. Opening a store raises an error that gives a reason, instead of connecting
+    without encryption.
+    """
     monkeypatch.setenv("HOME", str(tmp_path))
     with pytest.raises(DatabaseError, match=message):
         await PostgresStore(f"{server_url}?{query}").open()
@@ -207,7 +215,7 @@ def test_unsupported_url_parameters_are_rejected(query, message):
 
 
 @pytest.mark.parametrize("password", ["secret/secret", "secret?secret"])
-def test_unescaped_password(password):
+def test_an_unescaped_password_is_rejected_without_being_quoted(password):
     """A password with an unescaped `/` or `?` raises an error that explains the escaping and does
     not quote the password.
     """
@@ -228,7 +236,7 @@ def test_ineffective_settings_are_logged(monkeypatch, tmp_path, caplog):
         assert part in caplog.text
 
 
-async def test_invalid_listen_url(postgres_url, caplog):
+async def test_an_invalid_listen_url_is_logged_and_fails_only_listen(postgres_url, caplog):
     """An invalid `listen_url` is logged when the store opens. Enqueueing still works, and `listen`
     raises.
     """
@@ -243,9 +251,10 @@ async def test_invalid_listen_url(postgres_url, caplog):
 @pytest.mark.parametrize(
     "rest", ["db/a&password=MARK", "db/a?user=me?password=MARK", "/a?host=postgres://me:MARK@db"]
 )
-def test_a_misplaced_password(rest):
-    """A URL with a password inside its database name, user or host raises InvalidArgument before a
-    server or driver could quote it.
+def test_a_password_in_the_wrong_part_of_the_url_is_rejected(rest):
+    """A typing mistake has made a URL's password part of its database name, user name or host.
+    `PostgresStore` raises InvalidArgument before it connects, because the server or driver would
+    show that value in an error message.
     """
     with pytest.raises(InvalidArgument, match="has a password or another URL in its"):
         PostgresStore(f"postgres://{rest}")
@@ -261,8 +270,8 @@ def test_messages_name_the_port(host, shown):
 
 @pytest.mark.parametrize("target", ["mysql://x", "postgres:x", "nonsense", 7, None])
 def test_a_target_that_is_not_a_postgres_url_is_rejected(target):
-    """`PostgresStore` raises DatabaseError at once for another scheme, a malformed URL or a value
-    that is not a string.
+    """`PostgresStore` is given something other than a Postgres URL, such as a MySQL URL, malformed
+    text or a number. The constructor raises a DatabaseError that asks for a Postgres URL.
     """
     with pytest.raises(DatabaseError, match=r"postgresql://|Postgres URL"):
         PostgresStore(target)

@@ -4,8 +4,9 @@ from alkstore_postgres import _diagnosis as diagnosis
 
 
 async def test_diagnose_names_the_open_transaction_that_blocks_a_stream(store, sql, monkeypatch):
-    """While a transaction that has published stays open, `diagnose` reports `postgres.stream.held`
-    with the stream and the backend to terminate.
+    """A transaction publishes to a stream and stays open, which holds back that stream's readers.
+    `diagnose` reports `postgres.stream.held`, with the stream's name and the SQL that would
+    terminate the transaction's session.
     """
     assert [] == await store.diagnose()
     monkeypatch.setattr(diagnosis, "NOTES", _at_once(diagnosis.NOTES))

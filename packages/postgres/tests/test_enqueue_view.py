@@ -36,8 +36,9 @@ async def role(sql):
 
 
 async def test_psql_enqueues_by_insert_trigger_and_copy(store, postgres_url):
-    """From psql, an INSERT, a trigger with json or jsonb arguments, and COPY each enqueue jobs
-    through the view, and the returned ref finds its job.
+    """A psql script writes to the `__alkstore_enqueue` view in three ways: by INSERT, from a
+    trigger on another table, and by COPY. Each written row becomes a job. The ref id that the
+    INSERT returns identifies a pending job.
     """
     script = f"""
         CREATE TABLE orders (id integer);
@@ -56,8 +57,9 @@ async def test_psql_enqueues_by_insert_trigger_and_copy(store, postgres_url):
 
 
 async def test_enqueueing_through_the_view_needs_an_explicit_grant(postgres_url, sql, role):
-    """Default privileges do not let a role insert into the enqueue view. Once granted INSERT, the
-    role can enqueue and get a ref, but cannot read jobs.
+    """Default privileges give a role access to all new tables, and an upgrade then creates the view
+    through which SQL enqueues jobs. The role cannot insert into this view until it is explicitly
+    granted INSERT. Even then, the role cannot read the jobs table.
     """
     await old_postgres(postgres_url, to="0003")
     await sql.execute(f"""
@@ -80,9 +82,9 @@ async def test_enqueueing_through_the_view_needs_an_explicit_grant(postgres_url,
 async def test_adding_the_view_waits_for_no_writer_and_uses_the_tables_owner(
     postgres_url, sql, role
 ):
-    """The upgrade that adds the enqueue view completes while another write transaction is open. The
-    view's trigger function runs as the role that owns the tables, and an insert raises if the view
-    is later given to another role.
+    """A schema upgrade adds the view through which SQL enqueues jobs, without waiting for another
+    session's open write transaction. Inserts into the view run with the rights of the role that
+    owns alkstore's tables. If the view is given to another owner, inserts raise.
     """
     await old_postgres(postgres_url, to="0003")
     for table in "jobs", "records":
@@ -105,8 +107,9 @@ async def test_adding_the_view_waits_for_no_writer_and_uses_the_tables_owner(
 
 @pytest.mark.usefixtures("store")
 async def test_the_view_rejects_a_given_ref_and_replica_sessions(sql):
-    """An insert into the enqueue view raises if it sets the generated `ref` column. It also raises
-    when `session_replication_role` is `replica`, a mode that disables ordinary triggers.
+    """SQL enqueues jobs by inserting into the `__alkstore_enqueue` view. Such an insert raises if
+    it supplies a value for `ref`, which the view generates. It also raises when
+    `session_replication_role` is `replica`, a mode that disables ordinary triggers.
     """
     with pytest.raises(asyncpg.DataError, match="ref is generated"):
         await sql.execute(f"INSERT INTO {VIEW} (task, ref) VALUES ('t', 'mine')")
@@ -117,9 +120,10 @@ async def test_the_view_rejects_a_given_ref_and_replica_sessions(sql):
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("store")
-async def test_dump_restore_and_rename(postgres_url, sql):
-    """Restoring a `pg_dump` does not enqueue a job again, and the enqueue view works in both the
-    restored and a renamed schema.
+async def test_the_view_works_in_a_restored_and_in_a_renamed_schema(postgres_url, sql):
+    """A schema with one job is dumped and renamed, and the dump is restored under the original
+    name. In each of the two schemas, an insert into the `__alkstore_enqueue` view then adds a
+    second job. The restore itself has duplicated no job.
     """
     await sql.execute(INSERT)
     dump = run("pg_dump", "--schema=alkstore", postgres_url)
@@ -130,9 +134,9 @@ async def test_dump_restore_and_rename(postgres_url, sql):
 
 
 async def test_a_late_commit_is_claimed_first(store, sql, monkeypatch):
-    """A transaction inserts a job into the enqueue view inside a savepoint, and stays open while a
-    newer job is claimed. After the commit its job is claimed next, although claims resume from a
-    remembered position beyond it.
+    """A transaction enqueues a job by inserting into the `__alkstore_enqueue` view, and stays open.
+    Meanwhile three newer jobs are enqueued, and one of them is claimed. Once the transaction
+    commits, the next claim returns the job from the view, ahead of the two newer ones that remain.
     """
     monkeypatch.setattr("alkstore_postgres._ops.claims.SLOW_SECONDS", -1)
     queue = store.queue("t")

@@ -42,9 +42,9 @@ CALLS = {
 
 @pytest.mark.parametrize("call", CALLS)
 async def test_a_lost_claim_changes_nothing(reissued, call):
-    """A failover loses a claimed job, and a new job is claimed with the same id and attempt number.
-    Calls with the lost job's handle fail and leave the new job unchanged, while calls with the new
-    job's handle succeed.
+    """A failover loses a job that a worker had claimed. A new job is then claimed with the same id
+    and attempt number. Calls such as `ack` fail with the lost job's handle, and leave the new job
+    unchanged. The same calls succeed with the new job's handle.
     """
     store, lost, current = reissued
     queue = store.queue("q")

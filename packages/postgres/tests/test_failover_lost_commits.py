@@ -49,8 +49,9 @@ async def consuming(store, handler):
 async def test_a_subscriber_gets_events_with_reused_offsets(
     store, postgres_url, sql, caplog, new, poll_interval
 ):
-    """After a restore has lost recent events and their offsets are reused, a running subscriber
-    logs the loss, goes back to its saved offset and gets every new event.
+    """A subscriber has read three events when a database restore loses the last two. New events
+    then reuse the lost offsets. The subscriber logs the loss, reads again from its saved offset,
+    and so receives every new event.
     """
     await store.stream("s").publish_many(list("abc"))
     async with (

@@ -76,8 +76,9 @@ async def transact(store):
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", ["url", "sqlalchemy-url", "engine"])
 async def test_the_store_continues_on_the_promoted_standby(pair, kind):
-    """When the primary crashes under load and its standby is promoted, writes, subscribers and
-    listeners continue there, and no confirmed job or event is lost.
+    """A store's URL lists a primary and a standby. The primary crashes while the store is writing,
+    and the standby is promoted. The same store goes on writing and receiving events on the promoted
+    server, which has every job and event whose write had succeeded.
     """
     primary, standby = pair
     engine = create_async_engine(as_sqlalchemy(standby, primary))
@@ -142,8 +143,9 @@ async def test_the_store_continues_on_the_promoted_standby(pair, kind):
 
 @pytest.mark.slow
 async def test_the_store_never_uses_a_standby(own_server):
-    """With a standby listed first in the URL, the store connects to the primary. If an
-    application's engine falls back to the standby, calls raise.
+    """When a URL lists a standby before the primary, a store connects to the primary. An
+    application's own SQLAlchemy engine may still connect to the standby after the primary stops. A
+    store on that engine then raises DatabaseError, even for reads.
     """
     standby = own_server.standby()
     try:
@@ -256,7 +258,10 @@ def test_malformed_host_lists_are_rejected(hosts):
 
 
 def test_pghost_and_pgport_supply_multiple_hosts(monkeypatch):
-    """`places` reads the host list from PGHOST and PGPORT only if the URL names no host."""
+    """PGHOST and PGPORT list two hosts and two ports. For a URL without a host, `places` returns
+    those two addresses as the servers to try. For a URL that names a host, it ignores the two
+    variables.
+    """
     monkeypatch.setenv("PGHOST", "a,b")
     monkeypatch.setenv("PGPORT", "1,2")
     assert TWO == places("postgresql:///d")

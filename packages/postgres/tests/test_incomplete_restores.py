@@ -60,8 +60,9 @@ async def test_a_consumer_reports_a_sequence_that_is_behind(store, sql, caplog, 
 
 
 async def test_reading_after_a_distant_offset_is_no_error(store, caplog):
-    """`read_since` with an offset far beyond the stream's end returns no events. It logs nothing,
-    because such an offset is no evidence of an incomplete restore.
+    """A stream has one event, and `read_since` is called with the offset one billion. It returns no
+    events. It also logs no warning about an incompletely restored database, because a caller may
+    pass any offset.
     """
     await store.stream("orders").publish(1)
     assert ([], "") == (await store.stream("orders").read_since(10**9, 10), caplog.text)
@@ -83,9 +84,9 @@ async def test_diagnose_reports_job_ids_that_are_behind(store, sql):
 
 @pytest.mark.parametrize("migrate", [True, False])
 async def test_a_restore_without_rows_names_the_remedies(postgres_url, sql, capsys, migrate):
-    """When the tables that record the schema's revision are empty, as after a restore without data,
-    `open` and `alkstore-postgres upgrade` fail and say to copy the rows. Once the rows are copied,
-    the store opens.
+    """The tables that record a schema's revision are empty, as after restoring a backup without its
+    data. `open` and `alkstore-postgres upgrade` both fail, with advice to copy the missing rows
+    from the original database. Once those rows are back, the store opens.
     """
     async with PostgresStore(postgres_url):
         pass

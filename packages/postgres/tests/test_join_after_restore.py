@@ -28,8 +28,9 @@ async def test_join_works_after_a_restore(store, postgres_url):
 
 
 async def test_join_and_listen_after_a_restore_and_restart(own_server):
-    """After the tables are recreated and the server restarts, stores that stayed open can still
-    join async and sync connections, and listen.
+    """While several stores stay open, alkstore's tables are dropped and recreated, as by a restore,
+    and the server restarts. The stores can still write in the application's transactions through
+    `join`, and can still receive notifications.
     """
     url = own_server.url
     async with contextlib.AsyncExitStack() as stack:

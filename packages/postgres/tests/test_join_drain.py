@@ -13,8 +13,10 @@ from alkstore_sqlite import SqliteStore
 
 
 def test_drain_a_blocking_join_with_an_async_handler(tmp_path):
-    """Given a joined sqlite3 transaction with a delayed job, `drain` advances the clock and runs an
-    async handler on the job. Given the bare connection instead, `assert_enqueued` raises TypeError.
+    """A job with a 60-second delay is enqueued in a sqlite3 transaction through `store.join`. The
+    test helper `drain`, given that joined transaction and `advance=True`, moves the clock forward
+    and runs the job with an async handler. The helper `assert_enqueued` raises TypeError if given
+    the sqlite3 connection itself.
     """
 
     async def handler(number: int, store: SqliteStore):

@@ -108,10 +108,10 @@ def app(kind, stores, monkeypatch):
 
 
 @kinds()
-async def test_commit_shows_everything_and_wakes(app):
-    """On each driver, a joined transaction's jobs and notifications cannot be seen from outside
-    before it commits. After the commit, all its writes are visible, and channel and queue receivers
-    wake.
+async def test_writes_become_visible_and_wake_receivers_on_commit(app):
+    """The application enqueues and notifies inside its own transaction, through `store.join`. Until
+    it commits, other connections see no job and get no notification. After the commit every write
+    is visible, and receivers waiting on the channel and the queue wake.
     """
     queue = app.store.queue(app.name)
     async with (
@@ -131,9 +131,10 @@ async def test_commit_shows_everything_and_wakes(app):
 
 
 @kinds()
-async def test_rollback_and_savepoints(app):
-    """On each driver, joined writes are undone by a rollback of their savepoint or of the outer
-    transaction, and the rest commit.
+async def test_a_rollback_undoes_the_writes_of_its_transaction_or_savepoint(app):
+    """The application makes store calls inside its own transactions, through `store.join`. Rolling
+    back a transaction undoes all the calls in it. Rolling back a savepoint undoes only the calls
+    inside the savepoint, and earlier ones still commit.
     """
     async with app.connect() as client:
         with contextlib.suppress(AbortError):
@@ -154,8 +155,9 @@ async def test_rollback_and_savepoints(app):
 
 @kinds()
 async def test_autocommit_calls_are_atomic(app):
-    """On a joined autocommit connection, each call commits at once, and a call that fails after its
-    first write stores nothing.
+    """`store.join` is given a connection in autocommit mode. Each store call on that connection
+    commits at once. A call that fails halfway, after it has already written something, stores
+    nothing.
     """
     async with app.connect(autocommit=True) as client:
         tx = app.store.join(client.subject)
@@ -171,9 +173,10 @@ async def test_autocommit_calls_are_atomic(app):
 
 
 @kinds()
-async def test_row_factories_and_codecs(app, monkeypatch):
-    """Joined calls work on a connection with the application's own row factories and codecs, and
-    leave those in place.
+async def test_custom_row_factories_and_codecs_work_and_are_kept(app, monkeypatch):
+    """The application has installed its own row factories or type codecs on a connection. Store
+    calls made on that connection through `store.join` still work, and the application's
+    customizations remain installed.
     """
     async with app.connect() as client, client.transaction():
         check_still_customized = await customize(await client.driver(), monkeypatch)
@@ -183,9 +186,10 @@ async def test_row_factories_and_codecs(app, monkeypatch):
 
 
 @kinds()
-async def test_helpers_in_a_rolled_back_transaction(app):
-    """`assert_enqueued`, `assert_published` and `drain` see a joined transaction's uncommitted
-    work, and commit none of it.
+async def test_the_testing_helpers_see_uncommitted_work_and_commit_nothing(app):
+    """Jobs and an event are written in an application's open transaction, through `store.join`. The
+    test helpers `assert_enqueued`, `assert_published` and `drain` find them when given that
+    transaction. After a rollback, nothing is stored.
     """
 
     def invert(number: int, job: Job):
@@ -212,8 +216,8 @@ async def test_helpers_in_a_rolled_back_transaction(app):
 
 @kinds("raw", "django")
 async def test_other_databases_are_rejected(app, stores, server_url, tmp_path):
-    """A call on a joined connection to another database or another engine
-    raises InvalidArgument.
+    """`store.join` is given a connection to a database other than the store's own. An enqueue on
+    that connection raises InvalidArgument, whether the store is on SQLite or on Postgres.
     """
     elsewhere = str(tmp_path / "other.db") if "sqlite" in app.kind else server_url
     async with connect(app.kind, elsewhere) as client:
@@ -237,8 +241,9 @@ async def test_a_closed_connection_raises_database_error(app):
 
 @kinds("connection-psycopg", "connection-asyncpg", "django-psycopg")
 async def test_a_lost_connection_is_reported_to_its_framework(app):
-    """When a joined connection is lost, the DatabaseError is caused by SQLAlchemy's or Django's own
-    exception, and the framework can reconnect and commit.
+    """The server terminates a SQLAlchemy or Django connection, and the application then enqueues on
+    it through `store.join`. The enqueue raises a DatabaseError whose cause is that framework's own
+    exception. The framework can then reconnect and commit a new transaction.
     """
     async with app.connect() as client, connect("raw-asyncpg", app.address) as admin:
         raw = await client.driver()
@@ -272,9 +277,10 @@ async def test_tasks_share_an_autocommit_connection(app):
 
 
 @kinds("connection-a", "connection-psycopg_async")
-async def test_sync_code_inside_run_sync(app):
-    """Inside SQLAlchemy's `run_sync`, joining the synchronous connection of an async driver
-    enqueues a job without `await`.
+async def test_an_enqueue_inside_run_sync_needs_no_await(app):
+    """SQLAlchemy's `run_sync` gives a plain function a synchronous view of an async connection. The
+    function passes that view to `store.join` and enqueues a job without `await`. It gets the job's
+    id, and the job is committed.
     """
     async with app.connect() as client, client.transaction():
         job_id = await client.subject.run_sync(lambda c: app.store.join(c).enqueue_tx(app.name, 1))
@@ -309,8 +315,9 @@ async def test_an_asyncpg_codec_that_changes_values_is_rejected(app):
 
 @kinds("raw-sqlite3", "connection-sqlite3", "django-sqlite3", "pool")
 async def test_joining_again_runs_no_extra_statement(app):
-    """After the first join of a connection, ten more joins with one enqueue each send exactly ten
-    statements.
+    """A connection has already been used once with `store.join`. Calling `store.join` on it ten
+    more times, with one enqueue each time, sends exactly ten SQL statements. So the repeated `join`
+    calls send none of their own.
     """
     statements = []
     async with app.connect() as client, client.transaction():
@@ -329,9 +336,9 @@ UNPREPARED = ("connection-sqlite3", "connection-aiosqlite", "scoped-sqlite3", "s
 
 @kinds(*UNPREPARED)
 async def test_a_savepoint_before_begin_is_rejected(app):
-    """On a SQLite engine without `prepare_engine`, a savepoint can begin before the driver has sent
-    BEGIN, and releasing it would commit. A joined enqueue inside such a savepoint raises. Inside a
-    savepoint after BEGIN, joined calls work.
+    """With SQLAlchemy's default SQLite settings, a savepoint can start before the driver has sent
+    BEGIN, and releasing that savepoint would commit. An enqueue through `store.join` inside such a
+    savepoint raises DatabaseError. Store calls work in a savepoint that starts after BEGIN.
     """
     async with app.connect() as client, client.transaction():
         async with client.savepoint(), client.savepoint():
@@ -345,8 +352,9 @@ async def test_a_savepoint_before_begin_is_rejected(app):
 
 @kinds(*UNPREPARED, "raw-sqlite3", "raw-aiosqlite")
 async def test_only_consumer_reads_take_the_write_lock(app):
-    """In a joined SQLite transaction, `get_job_tx` and `read_since_tx` leave the write lock free,
-    but `read_from_consumer_tx` takes it.
+    """The application reads through `store.join` in its own SQLite transaction. After `get_job_tx`
+    and `read_since_tx`, another connection can still take SQLite's write lock. After
+    `read_from_consumer_tx` it cannot, because that call takes the write lock.
     """
     with contextlib.closing(sqlite3.connect(app.address, timeout=10)) as other:
         async with app.connect() as client, client.transaction():
@@ -361,8 +369,9 @@ async def test_only_consumer_reads_take_the_write_lock(app):
 
 @kinds(*UNPREPARED, "django-sqlite3")
 async def test_no_write_after_sqlite_rolled_back(app):
-    """After SQLite has rolled back the application's transaction by itself, a joined enqueue raises
-    and nothing is committed.
+    """An `INSERT OR ROLLBACK` fails, so SQLite rolls back the application's transaction while the
+    application still considers it open. A later enqueue in that transaction through `store.join`
+    raises DatabaseError, and nothing is committed.
     """
     async with app.connect() as client, client.transaction():
         await app.use_every_call(client)

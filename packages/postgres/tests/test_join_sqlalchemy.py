@@ -13,8 +13,8 @@ from alkstore_postgres import PostgresStore
 
 
 async def test_joining_a_connection_to_another_database_raises(store, databases):
-    """A call on a joined connection raises DatabaseError if the connection leads to another
-    Postgres database or to SQLite.
+    """A Postgres store's `join` is given a SQLAlchemy connection to a different Postgres database,
+    or to a SQLite database. In both cases, an enqueue on that connection raises DatabaseError.
     """
     with databases.empty() as elsewhere:
         engine = create_async_engine(sqlalchemy_url(elsewhere))

@@ -81,8 +81,9 @@ async def test_every_commit_after_a_subscription_wakes_it(signals_on, sql, postg
 
 
 async def test_no_commit_before_a_subscription_wakes_it(signals_on, sql, postgres_url, proxy_to):
-    """A notification committed before `subscribe` does not wake the new subscription, even if it is
-    still in transit to an older one for the same topic.
+    """A notification is committed, but a slow network delays it on its way to an existing
+    subscription. A second subscription to the same channel starts before it arrives. The
+    notification wakes only the existing subscription.
     """
     proxy = await proxy_to(postgres_url)
     signals = signals_on(proxy.url)
@@ -134,9 +135,9 @@ async def test_a_notification_reaches_only_the_channel_with_its_exact_name(
 
 
 async def test_topics_with_the_same_name_do_not_wake_each_other(signals_on, sql, postgres_url):
-    """When a channel, a queue, a stream and a schedule subscription all use one name, a
-    notification for one wakes none of the others. A subscriber in another schema is woken only by
-    the channel's notification.
+    """A listener has four subscriptions named "x": to a channel, a queue, a stream and schedule
+    changes. A notification for one of them wakes none of the other three. A listener for another
+    schema gets only the channel's notification, since schemas share channels.
     """
     here, there = signals_on(postgres_url), signals_on(postgres_url, schema="other")
     topics = [Topic(kind, "x") for kind in ("channel", "queue", "stream", "schedules")]
@@ -208,8 +209,9 @@ async def test_the_listener_unlistens_and_disconnects_when_subscribers_leave(
 
 
 async def test_a_cancelled_subscription_leaves_nothing(signals_on, sql, postgres_url):
-    """Cancelling `subscribe` at any moment leaves its topic unregistered, and existing
-    subscriptions still wake.
+    """Sixty `subscribe` calls on a listener are cancelled, each after a different delay. None of
+    them leaves a subscription registered in the listener. A subscription made before them still
+    gets its notifications.
     """
     signals = signals_on(postgres_url)
     kept = await signals.subscribe(X)
@@ -259,8 +261,9 @@ async def test_listening_works_while_transactions_hold_the_whole_pool(postgres_u
 
 
 async def test_the_listener_connects_outside_the_applications_pool(postgres_url, sql):
-    """On an application's engine, the listener takes no pooled connection, and is left in no
-    transaction by the engine's "connect" event handler.
+    """A store listens while it uses the application's SQLAlchemy pool of one connection. It
+    receives notifications on a separate connection, so the pooled one stays free. The listening
+    connection is in no transaction, although the application's "connect" handler ran a query on it.
     """
     engine = create_async_engine(
         sqlalchemy_url(postgres_url),
@@ -356,7 +359,9 @@ async def test_listen_raises_behind_a_pooler_without_listen_url(postgres_url):
 @pytest.mark.alone
 @pytest.mark.realtime
 async def test_another_processes_commit_wakes_within_two_milliseconds(postgres_url, spawn):
-    """The median round trip of a notification to another process and back takes less than 4 ms."""
+    """Two processes exchange 300 pairs of notifications, one in each direction. The median round
+    trip takes less than 4 ms, which is 2 ms for each notification to wake its receiver.
+    """
     async with PostgresStore(postgres_url) as store:
         child = await spawn("echo.py", postgres_url)
         async with store.listen("pong") as receiver:

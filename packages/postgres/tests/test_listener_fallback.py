@@ -28,8 +28,9 @@ def receive(receiver):
 
 
 async def test_polling_until_listening_works(store, postgres_url, proxy_to, caplog, monkeypatch):
-    """While `listen_url` is unreachable, jobs and events arrive by polling. When it is back, a
-    channel receiver gets a RECONNECTED wake and polling stops.
+    """A store's `listen_url`, the address that it uses for LISTEN, becomes unreachable. The store
+    polls instead, and so still notices new jobs and events. When the address works again, polling
+    stops and a `store.listen` receiver gets a RECONNECTED wake.
     """
     monkeypatch.setattr("alkstore_postgres._notify.listener.RECONNECT_S", 0)
     proxy = await proxy_to(postgres_url)
@@ -103,7 +104,9 @@ async def moves(store, port):
     return arrived
 
 
-async def test_a_read_only_server_behind_a_pooler(own_server, postgres_url, store):
+async def test_a_pooler_that_leads_to_a_read_only_database_is_skipped(
+    own_server, postgres_url, store
+):
     """When a URL lists two poolers and the first leads to a read-only database, the store enqueues
     through the second.
     """

@@ -63,8 +63,9 @@ async def soon(subscription, within=30.0):
 
 
 async def test_receivers_survive_a_terminated_listener_session(store, sql, postgres_url):
-    """Each time the listener's session is terminated, channel and queue receivers get a RECONNECTED
-    wake, a stream subscriber misses no event, and no transaction stays open.
+    """The session that a store uses for LISTEN is terminated five times, and an event is published
+    after each termination. Receivers waiting on a channel and on a queue get a RECONNECTED wake
+    each time. A stream subscriber gets all five events.
     """
     receiver = await store.listen("x")
     wakes = await store.queue("q").wakes()
@@ -106,8 +107,9 @@ async def test_a_restarted_server_is_listened_to_again(own_server, how):
 
 
 async def test_listening_comes_before_the_reconnect_wake(signals_on, sql, proxy_to, postgres_url):
-    """After a lost connection, the listener listens on all 50 channels again before it sends
-    RECONNECTED wakes, so the next notifications are not missed.
+    """A listener with subscriptions to 50 channels loses its connection. It runs LISTEN for all the
+    channels again before it tells the subscribers RECONNECTED. Notifications sent right after that
+    message therefore reach every subscriber.
     """
     proxy = await proxy_to(postgres_url)
     signals = signals_on(proxy.url)
@@ -124,8 +126,9 @@ async def test_listening_comes_before_the_reconnect_wake(signals_on, sql, proxy_
 async def test_the_listener_reconnects_when_the_server_stops_answering(
     signals_on, sql, proxy_to, postgres_url
 ):
-    """When the network stalls without closing the connection, the listener times out, reconnects
-    and sends a RECONNECTED wake. The default timeouts total under a minute.
+    """The network stalls, but a listener's connection is not closed. The listener notices that the
+    server no longer answers, and reconnects. Once the network is back, its subscriber gets a
+    RECONNECTED wake and then new notifications.
     """
     assert 60 > listener.LIVENESS + listener.REPLY_TIMEOUT
     proxy = await proxy_to(postgres_url)
@@ -145,8 +148,9 @@ async def test_the_listener_reconnects_when_the_server_stops_answering(
 
 
 async def test_work_committed_during_a_network_stall_is_delivered(proxy_to, postgres_url):
-    """Events and jobs committed while the listener's connection is stalled reach the subscriber and
-    wake the queue's receiver.
+    """The connection that a store uses for LISTEN stalls for a second. Meanwhile another store
+    publishes ten events and enqueues a job. The first store's stream subscriber still gets all ten
+    events, and its receiver waiting on the queue still wakes.
     """
     proxy = await proxy_to(postgres_url)
     opts = PostgresOpts(listen_url=proxy.url)
@@ -255,8 +259,9 @@ async def test_no_password_is_logged(impatient, lines, own_server, signals_on):
 
 
 async def test_subscribing_during_an_outage_fails_at_once(impatient, signals_on, own_server):
-    """While the server is down, `subscribe` raises DatabaseError instead of hanging, and an
-    existing subscription gets a RECONNECTED wake when it is back.
+    """A listener has one subscription when its server stops. A further `subscribe` call raises
+    DatabaseError instead of hanging. When the server is running again, the existing subscription
+    gets a RECONNECTED wake.
     """
     signals = signals_on(own_server.url)
     subscription = await signals.subscribe(X)

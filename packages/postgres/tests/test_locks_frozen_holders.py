@@ -47,8 +47,9 @@ async def begin_under(store, lock):
 
 
 async def test_a_frozen_scheduler_is_replaced(store, postgres_url, sql, spawn):
-    """When a scheduler process is stopped just before it commits a run, another takes over after
-    the lease expires, and the run is enqueued once.
+    """A scheduler process freezes just before it commits the job for a scheduled run. Once the lock
+    that makes it the active scheduler has expired, a second scheduler takes over and enqueues that
+    job. After the first process resumes, there is still only one job.
     """
     await store.schedule("daily", "@every 1d", "q", None)
     await sql.execute(
@@ -66,8 +67,9 @@ async def test_a_frozen_scheduler_is_replaced(store, postgres_url, sql, spawn):
 
 
 async def test_a_frozen_consumer_is_replaced(store, postgres_url, sql, spawn, caplog):
-    """When a consumer process is stopped inside its transaction, its successor terminates that
-    session, and each event takes effect once.
+    """A stream consumer's process freezes inside a transaction, and the lock that makes it the
+    active consumer expires. A second consumer takes over and terminates the frozen one's database
+    session. Each event's write is committed once, even after the first process resumes.
     """
 
     async def count(tx: TxHandle):
@@ -88,8 +90,9 @@ async def test_a_frozen_consumer_is_replaced(store, postgres_url, sql, spawn, ca
 
 
 async def test_a_call_frozen_before_its_commit_is_aborted(store, postgres_url, spawn):
-    """In pooler mode, a process that is stopped before the COMMIT of its `try_lock` does not keep
-    another process from taking the lock.
+    """A process with `pgbouncer=True` calls `try_lock`, and freezes just before that call sends
+    COMMIT. Another process can still take the same lock, because the frozen call's transaction is
+    aborted.
     """
     await spawn("freezing.py", postgres_url, "call")
     assert await store.try_lock("frozen", "parent", 60) is not None
@@ -111,8 +114,9 @@ async def test_waiting_for_one_lock_delays_no_other(store, sql):
 
 
 async def test_only_transactions_of_the_expired_lease_are_aborted(store, sql):
-    """Taking over an expired lock aborts only transactions that were begun under that lock. A
-    transaction that the same holder began under a second, still valid lock can commit.
+    """One holder has two locks: one has expired and one is still valid. The holder begins a
+    transaction that is tied to the valid lock. When someone else takes over the expired lock, that
+    transaction is not aborted and still commits.
     """
     await store.try_lock("expired", "first", 60)
     await sql.execute(EXPIRE)

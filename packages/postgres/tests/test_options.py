@@ -32,8 +32,8 @@ def test_invalid_values_are_rejected(name, value, told):
 
 
 def test_poll_interval_defaults_to_none():
-    """`PostgresOpts.poll_interval` is None by default and accepts None, which means that the store
-    listens.
+    """`PostgresOpts.poll_interval` is None by default, and None can also be passed explicitly. None
+    means that a store waits for notifications with LISTEN instead of polling.
     """
     assert None is PostgresOpts().poll_interval
     assert None is PostgresOpts(poll_interval=None).poll_interval

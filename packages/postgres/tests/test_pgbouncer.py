@@ -86,7 +86,7 @@ async def test_workers_share_few_connections(postgres_url, pooled_url, opts):
     assert sorted(done) == sorted(event.payload_as(dict)["n"] for event in events)
 
 
-async def test_wakes_go_past_the_pooler(pooled_url, opts):
+async def test_notifications_arrive_through_a_direct_listen_url(pooled_url, opts):
     """A store connects through PgBouncer, and its `listen_url` leads directly to the server. It
     receives the notifications and stream events that another store commits through PgBouncer.
     """
@@ -105,8 +105,9 @@ async def test_wakes_go_past_the_pooler(pooled_url, opts):
 
 
 async def test_polling_wakes_a_queue_without_a_listen_url(pooled_url):
-    """Behind PgBouncer with `poll_interval` and no `listen_url`, another store's enqueue wakes the
-    queue's receiver.
+    """A store behind PgBouncer has a `poll_interval` but no `listen_url`, so it polls instead of
+    using LISTEN. When another store enqueues a job, the first store's receiver waiting on that
+    queue wakes.
     """
     opts = PostgresOpts(pgbouncer=True, poll_interval=0.05)
     async with (
@@ -136,8 +137,9 @@ async def test_schedules_fire_through_the_pooler(pooled_url, opts):
 
 
 async def test_an_applications_engine_works_through_the_pooler(pooled_url, opts):
-    """Through PgBouncer, a store on an application's engine without prepared statement caches
-    commits jobs in joined sessions.
+    """The application's SQLAlchemy engine connects through PgBouncer, with its prepared statement
+    caches turned off. A store on that engine enqueues jobs in the application's sessions through
+    `store.join`, and all of them are committed.
     """
     engine = create_async_engine(sqlalchemy_url(pooled_url), connect_args=NO_STATEMENTS)
     async with PostgresStore(engine, opts=opts) as store:
@@ -197,9 +199,9 @@ async def leftovers(pooled_url):
 
 @pytest.mark.parametrize("settings", UNDECLARED.values(), ids=UNDECLARED)
 async def test_an_undeclared_transaction_pooler_is_detected(postgres_url, settings, caplog):
-    """A store connects through PgBouncer in transaction mode without `pgbouncer=True`. It detects
-    the pooler and polls for new jobs without a warning, and `listen` raises NotSupported. No
-    settings or locks remain in PgBouncer's sessions.
+    """A store connects through PgBouncer in transaction mode, where LISTEN cannot work, and is not
+    told so with `pgbouncer=True`. The store detects the pooler and polls for new jobs, without
+    logging a warning. `store.listen` raises NotSupported.
     """
     with PgBouncer(postgres_url, settings) as pooler:
         async with PostgresStore(pooler.url) as store:
@@ -215,9 +217,9 @@ async def test_an_undeclared_transaction_pooler_is_detected(postgres_url, settin
 async def test_queue_wakes_arrive_when_pooler_detection_fails(
     postgres_url, pooled_url, monkeypatch
 ):
-    """A store connects through PgBouncer in transaction mode and fails to detect the pooler. An
-    enqueue still wakes the queue's receiver, and no settings or locks remain in PgBouncer's
-    sessions.
+    """A store connects through PgBouncer in transaction mode, where LISTEN cannot work, and its
+    check for a pooler is made to miss PgBouncer. When a job is enqueued, the store's receiver
+    waiting on that queue still wakes.
     """
     monkeypatch.setattr(probe, "ROUNDS", 0)
     monkeypatch.setattr(probe, "ARRIVAL_TIMEOUT", 0.05)
@@ -244,9 +246,10 @@ class RdsProxy(Proxy):
         raise ConnectionResetError
 
 
-async def test_rejected_startup_parameters(postgres_url, sql):
-    """When a proxy rejects startup parameters as RDS Proxy does, the store opens without them, and
-    still uses READ COMMITTED, its statement timeout and LISTEN.
+async def test_the_store_works_when_a_proxy_rejects_startup_parameters(postgres_url, sql):
+    """A proxy refuses logins that carry server settings as startup parameters, as RDS Proxy does. A
+    store still opens through it and receives notifications. Its enqueue still runs at READ
+    COMMITTED and with the usual statement timeout.
     """
     database = await sql.fetchval("SELECT current_database()")
     await sql.execute(f"ALTER DATABASE {database} SET default_transaction_isolation = serializable")
@@ -264,10 +267,11 @@ async def test_rejected_startup_parameters(postgres_url, sql):
         assert "cache" == (await asyncio.wait_for(wakes.recv(), 10)).channel
 
 
-async def test_undeclared_pooler_of_an_applications_engine(postgres_url, pooled_url):
-    """A store uses an application's engine that connects through PgBouncer, without
-    `pgbouncer=True`. An enqueue still wakes the queue's receiver, `listen` raises NotSupported, and
-    no settings or locks remain in PgBouncer's sessions.
+async def test_an_undeclared_pooler_is_detected_on_an_applications_engine(postgres_url, pooled_url):
+    """A store uses the application's SQLAlchemy engine, which connects through PgBouncer in
+    transaction mode, and `pgbouncer=True` is not set. The store detects the pooler, so
+    `store.listen` raises NotSupported. A receiver waiting on a queue still wakes when a job is
+    enqueued.
     """
     engine = create_async_engine(sqlalchemy_url(pooled_url), connect_args=NO_STATEMENTS)
     async with PostgresStore(engine) as store:
@@ -278,9 +282,9 @@ async def test_undeclared_pooler_of_an_applications_engine(postgres_url, pooled_
     assert [] == await leftovers(pooled_url)
 
 
-async def test_undeclared_session_pooler(postgres_url, caplog):
-    """Behind an undeclared PgBouncer in session mode, channel notifications and stream events
-    arrive without a warning.
+async def test_notifications_arrive_through_an_undeclared_session_pooler(postgres_url, caplog):
+    """A store connects through PgBouncer in session mode, and `pgbouncer=True` is not set. It
+    receives another store's notifications and stream events, and logs no warning.
     """
     with PgBouncer(postgres_url, {"pool_mode": "session", "default_pool_size": "9"}) as pooler:
         async with (
@@ -296,9 +300,12 @@ async def test_undeclared_session_pooler(postgres_url, caplog):
     assert "" == caplog.text
 
 
-async def test_listen_url_of_a_transaction_pooler(postgres_url, pooled_url, caplog):
-    """When `listen_url` leads to a pooler in transaction mode, the store logs one warning and gets
-    its wakes by polling.
+async def test_a_listen_url_to_a_transaction_pooler_falls_back_to_polling(
+    postgres_url, pooled_url, caplog
+):
+    """A store's `listen_url` leads to PgBouncer in transaction mode, where LISTEN cannot work. The
+    store logs one warning and polls instead, so a receiver waiting on a queue still wakes when a
+    job is enqueued.
     """
     async with PostgresStore(pooled_url, opts=PostgresOpts(listen_url=pooled_url)) as store:
         for _ in range(2):
@@ -308,9 +315,9 @@ async def test_listen_url_of_a_transaction_pooler(postgres_url, pooled_url, capl
     assert [] == await leftovers(pooled_url)
 
 
-async def test_listen_url_in_the_url(postgres_url, pooled_url):
-    """With `listen_url` as a query parameter of the pooler's URL, the store listens directly and
-    receives notifications.
+async def test_listen_url_can_be_a_query_parameter(postgres_url, pooled_url):
+    """A store's URL leads to PgBouncer, and has a `listen_url` query parameter that leads directly
+    to the Postgres server. The store receives a notification that another store sends.
     """
     url = f"{pooled_url}?{urlencode({'listen_url': postgres_url})}"
     async with (
@@ -347,8 +354,9 @@ async def test_upgrade_through_the_pooler(postgres_url, pooled_url, by, caplog):
 
 
 def test_missing_pooler_is_no_silent_skip(monkeypatch, tmp_path):
-    """If PgBouncer is not installed and `ALKSTORE_TEST_PGBOUNCER` is not `off`, the test rig raises
-    instead of skipping.
+    """The test suite looks for the PgBouncer program, which is not installed. The lookup raises
+    LookupError, so that the PgBouncer tests fail instead of being skipped silently. The message
+    says that `ALKSTORE_TEST_PGBOUNCER=off` turns them off.
     """
     monkeypatch.setenv("ALKSTORE_TEST_PGBOUNCER", "")
     monkeypatch.setenv("PATH", str(tmp_path))

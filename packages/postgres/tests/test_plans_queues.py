@@ -205,9 +205,9 @@ async def plans(sql, statement):
 
 @pytest.mark.parametrize("planned", [believed_empty, known, believed_ready, tiny], indirect=True)
 async def test_worker_statements_use_only_their_expected_indexes(planned):
-    """Whether the table statistics are accurate or misleading, Postgres plans each queue and stream
-    statement with only the indexes listed for it, and never with a sequential scan of jobs or
-    events.
+    """This module lists, for each queue and stream statement, the indexes that the statement may
+    use. Whether the table statistics are accurate or misleading, Postgres's plan uses no other
+    index, and never scans the whole jobs or events table.
     """
     wrong = []
     for name, (statement, expected) in PLANS.items():

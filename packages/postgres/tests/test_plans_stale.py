@@ -75,9 +75,9 @@ def flusher(store):
 async def test_stale_plans_are_replaced_on_an_applications_engine(
     postgres_url, scenario, isolation
 ):
-    """On an application's engine, Postgres caches plans for claims and acks while the jobs table is
-    tiny, and they scan the whole table after many jobs arrive. Once the store sees one slow
-    statement, the scans stop.
+    """A store uses the application's SQLAlchemy engine. Postgres caches plans for claims and acks
+    while the jobs table is tiny, so they scan the whole table even after many jobs arrive. After
+    one statement is slow, the store discards the cached plans and the scans stop.
     """
     settings = {"server_settings": {"default_transaction_isolation": isolation}}
     engine = create_async_engine(
@@ -95,9 +95,9 @@ async def test_stale_plans_are_replaced_on_an_applications_engine(
 
 
 async def test_stale_plans_are_replaced_in_the_stores_transactions(postgres_url, scenario):
-    """Postgres caches a plan for `get_job_tx` in `store.transaction` while the jobs table is tiny,
-    and it scans the whole table after many jobs arrive. Once the store sees one slow statement, the
-    scans stop.
+    """`get_job_tx` runs in `store.transaction` while the jobs table is tiny. Postgres caches a plan
+    that scans the whole table, and keeps it after many jobs arrive. After one statement is slow,
+    the store discards the cached plan and the scans stop.
     """
     async with PostgresStore(postgres_url, opts=OPTS) as store:
 
@@ -112,9 +112,9 @@ async def test_stale_plans_are_replaced_in_the_stores_transactions(postgres_url,
 async def test_stale_plans_are_replaced_in_joined_transactions(
     postgres_url, scenario, kind, monkeypatch
 ):
-    """On each driver, `get_job_tx` runs in joined transactions while the jobs table is tiny, and
-    then many jobs arrive. Once the store has seen one slow statement, the call does not scan the
-    whole table, and every transaction still commits.
+    """`get_job_tx` runs in the application's transactions while the jobs table is tiny, so Postgres
+    may cache a plan that scans the whole table. Many jobs then arrive. After one statement is slow,
+    the store discards any such plan, and the application's transactions still commit.
     """
     monkeypatch.setenv("DJANGO_ALLOW_ASYNC_UNSAFE", "1")
     async with PostgresStore(postgres_url, opts=OPTS) as store, connect(kind, postgres_url) as app:
@@ -138,8 +138,9 @@ async def test_stale_plans_are_replaced_in_joined_transactions(
 
 
 async def test_plans_are_discarded_only_if_the_table_has_grown(postgres_url, scenario, sql):
-    """After a slow read on a joined connection, the store discards that connection's cached query
-    plans only if the jobs table has grown. A lock on the events table does not block the check.
+    """A read through `store.join` is slow, which can mean that the connection's cached query plans
+    are out of date. The store keeps those plans while the jobs table has not grown. After many jobs
+    are added, the next slow read makes it discard them.
     """
     async with (
         PostgresStore(postgres_url, opts=OPTS) as store,

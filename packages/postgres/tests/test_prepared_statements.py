@@ -12,8 +12,9 @@ from alkstore_postgres import PostgresOpts, PostgresStore
 
 @pytest.mark.parametrize("transactional", [False, True])
 async def test_deallocated_statements_are_prepared_anew(postgres_url, transactional):
-    """After DEALLOCATE ALL on a pooled connection, a plain enqueue succeeds at once, and a
-    transaction fails once and then succeeds.
+    """The application runs DEALLOCATE ALL on a store's only connection, which removes the store's
+    prepared statements. The next enqueue still succeeds if it runs outside a transaction. Inside a
+    transaction, that enqueue fails, and repeating the transaction succeeds.
     """
     async with PostgresStore(postgres_url, opts=PostgresOpts(pool_size=1)) as store:
         async with store.transaction() as tx:
@@ -58,8 +59,9 @@ async def test_workers_keep_running_while_columns_are_added(store, sql):
 
 
 async def test_a_committed_write_with_an_unreadable_result_is_not_repeated(store, sql):
-    """When a write commits but its result cannot be decoded after a table change, the call reports
-    an unknown outcome and the row is inserted once.
+    """A table gains a column, so asyncpg can no longer decode the result of a prepared INSERT into
+    it. The INSERT commits before the decoding fails. The store raises an error that says the
+    outcome is unknown, and does not run the INSERT again.
     """
     await sql.execute("CREATE TABLE alkstore.log (n int)")
     log = Table("log", MetaData(), Column("n", Integer))

@@ -46,9 +46,9 @@ async def pages_read(records, sql):
 
 @pytest.mark.parametrize(("rate", "concurrency"), [(None, 5), (Rate(50, 3600), None)])
 async def test_a_limit_skips_its_old_versions(records, sql, rate, concurrency):
-    """A task's rate or concurrency limit is kept in one row, and an open snapshot keeps 200 pages
-    of that row's old versions. Admitting ten jobs under the limit does not read all those pages
-    each time.
+    """A task's rate or concurrency limit is tracked in one database row. A long transaction keeps
+    Postgres from removing 200 pages of that row's old versions. Checking the limit for ten jobs in
+    turn does not read all those pages ten times.
     """
     limits = Limits("t", "limit/t", rate, concurrency)
 

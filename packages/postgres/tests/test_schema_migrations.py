@@ -113,14 +113,17 @@ def later_versions(path, body, revision="0005", down=HEAD):
 
 
 def test_the_newest_revision_is_the_expected_one():
-    """The newest migration script is the revision `HEAD` that these tests expect."""
+    """The constant `HEAD` names the schema revision that these tests take to be the newest. It
+    equals the revision of the newest migration script.
+    """
     assert HEAD == head(scripts())
 
 
 @pytest.mark.parametrize("name", NAMES)
 async def test_the_schema_is_created_under_any_name(engine, name):
-    """`ensure_schema` creates a working schema in an empty database, even with quotes or Unicode in
-    its name, and a later call finds it.
+    """`ensure_schema` creates alkstore's schema in an empty database, even if the schema's name has
+    quotes or non-ASCII characters. A second call with `migrate=False` accepts that schema, and a
+    job can be enqueued in it.
     """
     assert None is await revision_of(engine, name)
 
@@ -145,8 +148,8 @@ async def test_eight_processes_make_one_schema(engine, postgres_url):
 
 
 async def test_threads_migrate_several_schemas_concurrently(engine, postgres_url):
-    """Six threads that create three schemas at the same time all succeed, and each schema reaches
-    the newest revision.
+    """Six threads call `ensure_schema` at the same time, two threads for each of three new schemas.
+    No call fails, and all three schemas end at the newest revision.
     """
     failures = []
 
@@ -174,8 +177,9 @@ async def test_threads_migrate_several_schemas_concurrently(engine, postgres_url
 
 
 async def test_a_current_schema_opens_in_a_read_only_session(engine, postgres_url):
-    """At the newest revision `ensure_schema` writes nothing, so it succeeds in a read-only session,
-    where creating a schema fails.
+    """In a read-only session, `ensure_schema` succeeds for a schema that is already at the newest
+    revision, because it has nothing to write. For a schema that does not exist yet, it raises
+    DatabaseError.
     """
     await ensure_schema(engine, "alkstore", migrate=True)
     readers = create_async_engine(
@@ -190,8 +194,11 @@ async def test_a_current_schema_opens_in_a_read_only_session(engine, postgres_ur
         await readers.dispose()
 
 
-async def test_serializable_default_makes_one_schema(engine, postgres_url):
-    """Eight concurrent migrations on a SERIALIZABLE engine all succeed and record one revision."""
+async def test_concurrent_migrations_succeed_on_a_serializable_engine(engine, postgres_url):
+    """Eight `ensure_schema` calls create the same schema at once, on a SQLAlchemy engine that is
+    set to SERIALIZABLE. All succeed, and the schema's revision table has a single row, with the
+    newest revision.
+    """
     strict = create_async_engine(
         sqlalchemy_url(postgres_url), isolation_level="SERIALIZABLE", pool_size=8
     )
@@ -211,17 +218,20 @@ async def test_a_missing_schema_is_refused_without_migrate(engine):
     assert None is await revision_of(engine, "alkstore")
 
 
-async def test_older_is_kept_without_migrate(engine, tmp_path):
-    """With `migrate=False`, a schema at an older revision opens and is not upgraded."""
+async def test_an_older_schema_is_not_upgraded_without_migrate(engine, tmp_path):
+    """A schema is one revision behind the newest migration script. With `migrate=False`,
+    `ensure_schema` accepts the schema and leaves it at its revision.
+    """
     await ensure_schema(engine, "alkstore", migrate=True)
     newer = later_versions(tmp_path / "versions", "pass")
     assert HEAD == await ensure_schema(engine, "alkstore", migrate=False, known=newer)
     assert HEAD == await revision_of(engine, "alkstore")
 
 
-async def test_newer_is_refused_only_if_incompatible(engine, postgres_url, tmp_path):
-    """A schema at a later revision opens and passes `check`, unless it declares that older releases
-    cannot use it.
+async def test_a_newer_schema_is_refused_only_if_incompatible(engine, postgres_url, tmp_path):
+    """A future release has upgraded a schema to a revision that this code does not know.
+    `ensure_schema` and `alkstore-postgres check` accept the schema. Once the schema is marked as
+    unusable by older releases, both reject it.
     """
     newer = later_versions(tmp_path / "versions", "pass")
     await ensure_schema(engine, "alkstore", migrate=True, known=newer)
@@ -322,9 +332,10 @@ async def test_migrations_create_the_declared_indexes(engine):
 
 
 @pytest.mark.parametrize("options", [{}, {"include_schemas": True, "include_name": leave_out()}])
-async def test_an_applications_alembic_sees_nothing(engine, options):
-    """The application's Alembic autogenerate proposes only its own table, and no change to
-    alkstore's.
+async def test_an_applications_alembic_ignores_the_stores_tables(engine, options):
+    """An application declares a new `orders` table, and runs Alembic's autogenerate on a database
+    that also has alkstore's tables. Alembic proposes to create `orders`, and proposes no change to
+    alkstore's tables.
     """
     await ensure_schema(engine, "alkstore", migrate=True)
     application = MetaData()

@@ -175,9 +175,10 @@ async def look(store):
     assert [] == await store.diagnose()
 
 
-async def test_application_role_does_everything(roles):
-    """With the grants in the manual, the application's role can use queues, streams, locks,
-    schedules, outboxes, transactions and inspection calls.
+async def test_a_role_with_the_documented_grants_can_use_every_feature(roles):
+    """One database role owns alkstore's tables, and the application logs in as a second role with
+    only the grants that the manual lists. The second role can use each feature of a store, such as
+    queues, streams, locks and schedules.
     """
     await migrate(roles.owner)
     async with PostgresStore(roles.app, opts=UNMIGRATED) as store:
@@ -190,8 +191,9 @@ async def test_application_role_does_everything(roles):
 
 
 async def test_owner_runs_the_printed_script(roles, capsys):
-    """The owner role can run the script from `alkstore-postgres sql`, and the application's role
-    can then use queues.
+    """`alkstore-postgres sql` prints a script that creates alkstore's tables. The database role
+    that owns the schema can run this script. The application's separate, less privileged role can
+    then use queues.
     """
     assert 0 == main(["sql"])
     owner = await asyncpg.connect(roles.owner)
@@ -203,8 +205,9 @@ async def test_owner_runs_the_printed_script(roles, capsys):
 
 
 async def test_application_role_opens_a_current_schema_with_migrate_on(roles):
-    """When the schema is at the newest revision, the application's role can open a store with the
-    default `migrate=True` and enqueue.
+    """The application's database role may use alkstore's tables but not change their definitions.
+    If the schema is already at the newest revision, this role can open a store with the default
+    `migrate=True`, and enqueue a job.
     """
     await migrate(roles.owner)
     async with PostgresStore(roles.app) as store:
@@ -212,8 +215,9 @@ async def test_application_role_opens_a_current_schema_with_migrate_on(roles):
 
 
 async def test_application_role_cannot_create_the_tables(roles):
-    """Opening an unmigrated database as the application's role raises, with or without `migrate`,
-    and creates no tables.
+    """A database has no alkstore tables yet, and the application's database role may not create
+    tables. Opening a store as that role raises DatabaseError, with either value of `migrate`, and
+    creates no table.
     """
     with pytest.raises(DatabaseError, match="permission denied"):
         await migrate(roles.app)
@@ -234,8 +238,10 @@ async def test_application_role_cannot_create_the_tables(roles):
         "TRUNCATE alkstore.__alkstore_jobs",
     ],
 )
-async def test_application_role_changes_no_table(roles, statement):
-    """The application's role cannot create, alter, drop or truncate a table in the schema."""
+async def test_application_role_cannot_run_ddl_in_the_schema(roles, statement):
+    """The application's database role has only the grants that the manual lists. Postgres refuses
+    its CREATE TABLE, ALTER TABLE, DROP TABLE and TRUNCATE statements in alkstore's schema.
+    """
     await migrate(roles.owner)
     engine = create_async_engine(sqlalchemy_url(roles.app))
     with pytest.raises(Exception, match=r"permission denied|must be owner"):
@@ -245,8 +251,8 @@ async def test_application_role_changes_no_table(roles, statement):
 
 
 async def test_owner_migrates_without_create_on_the_database(roles):
-    """The owner role migrates its existing schema to the newest revision, although it may not
-    create schemas.
+    """A database role owns an empty schema for alkstore, but lacks the privilege to create schemas.
+    The role can still migrate that schema to the newest revision.
     """
     dba = await asyncpg.connect(roles.dba)
     owner = urlsplit(roles.owner).username
@@ -261,8 +267,9 @@ async def test_owner_migrates_without_create_on_the_database(roles):
 
 
 async def test_grants_come_with_later_tables(roles):
-    """The application's role can insert into a table that the owner creates later, as a future
-    revision would.
+    """The application's database role has the grants that the manual lists. The role that owns
+    alkstore's schema then creates a further table, as a future upgrade would. The application's
+    role can insert into that table without a new grant.
     """
     await migrate(roles.owner)
     owner = await asyncpg.connect(roles.owner)

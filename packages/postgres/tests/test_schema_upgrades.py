@@ -67,7 +67,9 @@ def query(path, sql):
 
 
 @pytest.mark.parametrize("kind", KINDS)
-async def test_records_before_and_after_the_upgrade(kind, request, tmp_path, monkeypatch):
+async def test_calls_that_need_the_records_table_work_only_after_the_upgrade(
+    kind, request, tmp_path, monkeypatch
+):
     """The schema of release 0.1 has no table for internal key-value records. On every driver, calls
     that need that table raise NotSupported and leave the transaction usable. They work once another
     store has upgraded the schema.
@@ -103,9 +105,9 @@ async def test_records_before_and_after_the_upgrade(kind, request, tmp_path, mon
 
 
 async def test_postgres_concurrent_upgrades(postgres_url, sql):
-    """When eight stores open a schema from release 0.1 at once, all succeed and the schema is
-    upgraded without rewriting the jobs table. The version number that release 0.1 checks stays the
-    same.
+    """Eight stores open a schema from release 0.1 at the same time. All succeed, and the schema is
+    upgraded without rewriting the jobs table. The version number that release 0.1 checks on opening
+    is unchanged, so that release can still use the schema.
     """
     await old_postgres(postgres_url)
     file = "SELECT pg_relation_filenode('alkstore.__alkstore_jobs')"
@@ -122,10 +124,13 @@ async def test_postgres_concurrent_upgrades(postgres_url, sql):
 
 
 @pytest.mark.parametrize("ending", ["commit", "kill", "close"])
-async def test_postgres_behind_a_long_transaction(postgres_url, sql, monkeypatch, ending):
-    """A long transaction blocks the index build of a schema upgrade. The store still opens and runs
-    jobs, and `diagnose` reports that the schema is behind. Afterwards `upgrade` completes the
-    build, even if it was interrupted.
+async def test_postgres_store_works_while_a_long_transaction_blocks_an_index_build(
+    postgres_url, sql, monkeypatch, ending
+):
+    """Opening a store starts a schema upgrade, whose index build is blocked by another session's
+    long transaction. The store still runs jobs, and `diagnose` reports that the schema is behind.
+    After that transaction ends, `alkstore-postgres upgrade` succeeds, even if the build was
+    interrupted.
     """
     monkeypatch.setattr(_engine, "OPEN_WAIT_S", 0)
     monkeypatch.setattr(cli, "LOCK_TIMEOUT", 0.1)
@@ -165,9 +170,12 @@ async def test_postgres_behind_a_long_transaction(postgres_url, sql, monkeypatch
         ("BEGIN; LOCK {} IN SHARE UPDATE EXCLUSIVE MODE", 70),
     ],
 )
-async def test_postgres_fillfactor(postgres_url, sql, monkeypatch, before, expected):
-    """The upgrade lowers the jobs table's fillfactor to 50, unless an administrator has set it or a
-    vacuum holds a lock on the table.
+async def test_postgres_upgrade_lowers_the_default_fillfactor(
+    postgres_url, sql, monkeypatch, before, expected
+):
+    """Upgrading a schema from release 0.1 lowers the jobs table's fillfactor from 70 to 50. A
+    fillfactor that an administrator has chosen is kept. If the table is locked as by a vacuum, the
+    upgrade goes ahead and leaves the fillfactor at 70.
     """
     monkeypatch.setattr(_engine, "OPEN_WAIT_S", 0)
     monkeypatch.setattr(_schema, "OPTIONAL_TIMEOUT", 0.1)
@@ -198,9 +206,9 @@ async def test_postgres_waiting_upgrade_lets_others_work(postgres_url, sql):
         assert await (await queue.claim_one("w")).ack()
 
 
-async def test_postgres_upgrade_script(postgres_url, sql):
-    """Running the SQL script for an upgrade from revision 0001 gives a schema that
-    passes `check`.
+async def test_postgres_upgrade_by_sql_script_gives_a_current_schema(postgres_url, sql):
+    """A schema upgrade can be generated as a plain SQL script. After that script is run on a schema
+    from release 0.1, `alkstore-postgres check` reports the schema as up to date.
     """
     await old_postgres(postgres_url)
     for statement in as_sql("alkstore", scripts(), since="0001").split(";\n\n")[:-1]:
@@ -231,7 +239,9 @@ async def test_sqlite_killed_then_concurrent_upgrades(tmp_path):
 
 
 async def test_sqlite_newer_revision_opens(tmp_path):
-    """A SQLite file with a later, compatible revision opens and keeps that revision."""
+    """A SQLite file records a schema revision that is newer than this code knows, as if a future
+    release had upgraded it. A store opens the file and leaves the recorded revision unchanged.
+    """
     path, row = tmp_path / "app.db", "WHERE key = 'schema_revision'"
     await upgrade(SqliteStore(path))
     query(path, f"UPDATE __alkstore_meta SET value = '10' {row}")
@@ -240,8 +250,8 @@ async def test_sqlite_newer_revision_opens(tmp_path):
 
 
 async def test_sqlite_locked_file_opens(tmp_path, caplog):
-    """While another connection holds the write lock, a SQLite file with an old schema opens, and
-    the store logs that it cannot upgrade it.
+    """A SQLite file has the schema of release 0.1, and another connection holds its write lock. A
+    store still opens the file and can read from it, and logs that it cannot upgrade the schema.
     """
     path = await old_sqlite(tmp_path / "app.db")
     with contextlib.closing(sqlite3.connect(path)) as other:
@@ -252,8 +262,9 @@ async def test_sqlite_locked_file_opens(tmp_path, caplog):
 
 
 async def test_sqlite_locked_file_with_statistics_opens(tmp_path):
-    """A locked SQLite file with ANALYZE statistics opens, and a later open deletes
-    the statistics.
+    """A SQLite file has ANALYZE statistics, which a store normally deletes when it opens. While
+    another connection holds the write lock, a store still opens the file and can read from it. The
+    next store to open the unlocked file deletes the statistics.
     """
     path = tmp_path / "app.db"
     await upgrade(SqliteStore(path))
@@ -273,9 +284,10 @@ async def test_sqlite_without_migrate_creates_no_tables(tmp_path):
         await SqliteStore(tmp_path / "app.db", opts=SqliteOpts(migrate=False)).open()
 
 
-async def test_postgres_role_that_may_not_upgrade(postgres_url, sql, caplog):
-    """A role that does not own the tables opens an old schema and logs "must be owner", without
-    waiting for a table lock that would block other sessions.
+async def test_postgres_role_that_may_not_upgrade_still_opens_the_store(postgres_url, sql, caplog):
+    """A database role that does not own alkstore's tables opens a store on an outdated schema,
+    while another transaction is reading the jobs table. The store opens without waiting for that
+    transaction, and logs that the upgrade failed with "must be owner".
     """
     await old_postgres(postgres_url, to="0002")
     role, parts = f"app_{secrets.token_hex(4)}", urlsplit(postgres_url)

@@ -13,8 +13,8 @@ def one(url, statement):
 
 
 def test_databases_are_empty_and_durable(postgres_url):
-    """`postgres_url` is an empty UTF-8 database on a server with `fsync` and `synchronous_commit`
-    on.
+    """The `postgres_url` fixture gives a test an empty UTF-8 database. Its server has `fsync` and
+    `synchronous_commit` on, so that commits are durable.
     """
     tables = "SELECT count(*) FROM pg_class WHERE relnamespace = 'public'::regnamespace"
     assert 0 == one(postgres_url, tables)
@@ -24,7 +24,9 @@ def test_databases_are_empty_and_durable(postgres_url):
 
 
 def test_own_servers_survive_a_restart(own_server):
-    """After `own_server.restart`, committed data is still there at the same URL."""
+    """The `own_server` fixture gives a test a private Postgres server. After the test restarts that
+    server, a table created before the restart is still there, at the same URL.
+    """
     with psycopg.connect(own_server.url, autocommit=True) as connection:
         connection.execute("CREATE TABLE kept AS SELECT 7 AS value")
     own_server.restart()

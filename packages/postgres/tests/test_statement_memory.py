@@ -8,10 +8,10 @@ from alkstore_postgres._ops.settling import Shape, statement
 PARTS = ("endings", "records", "deletions", "follow_ups", "finished", "copies")
 
 
-def test_shapes_share_their_parts():
-    """The statement that saves job outcomes is built from six optional parts, and is cached for
-    each combination. The combinations share their parts, so each keeps fewer than 200 further
-    Python objects alive on average.
+def test_cached_statement_variants_share_their_parts():
+    """The SQL statement that saves job outcomes has six optional parts, and one variant is cached
+    for each combination of them. The variants share the objects for these parts. Building a variant
+    therefore adds fewer than 200 Python objects on average.
     """
     shapes = [
         Shape(**dict(zip(PARTS, chosen, strict=True)))

@@ -29,9 +29,9 @@ def offsets(events):
 
 
 async def test_repeated_joins_take_one_lock_per_stream(store, connection):
-    """A joined transaction that publishes twice to each of 70 streams holds only one advisory lock
-    per stream. An event from the connection's next transaction is still hidden from readers while
-    it is uncommitted.
+    """A transaction that publishes takes an advisory lock, which hides its uncommitted offsets from
+    readers. Publishing twice to each of 70 streams, with a new `store.join` each time, takes only
+    70 such locks. In the connection's next transaction, an uncommitted event is still hidden.
     """
     streams = [f"s{n}" for n in range(70)]  # More than there are settings.
     async with connection.begin():
@@ -43,9 +43,9 @@ async def test_repeated_joins_take_one_lock_per_stream(store, connection):
 
 
 async def test_a_joined_read_sees_only_its_own_events_after_an_uncommitted_one(store, connection):
-    """Another transaction has an uncommitted event in a stream. Of the events published after it, a
-    joined transaction reads those that it published itself, except in a rolled-back savepoint. It
-    does not read one that someone else committed.
+    """Transaction A has an uncommitted event in a stream, which hides all later events from
+    ordinary readers. Transaction B, used through `store.join`, then publishes to the stream and
+    reads it. B gets its own events, but not one that a third party committed after A's.
     """
     async with store.begin_tx() as slow, connection.begin():
         await slow.publish_tx("s", "uncommitted")
@@ -87,8 +87,9 @@ async def test_a_joined_reader_waits_for_the_consumer(store, connection, sql, by
 
 
 async def test_a_read_only_transaction_does_not_wait(store):
-    """`get_offset_tx` in a READ ONLY transaction returns at once, although another transaction has
-    locked that consumer.
+    """One open transaction has read a stream consumer's offset with `get_offset_tx`, which locks
+    that consumer. A READ ONLY transaction can still read the same offset with `get_offset_tx`,
+    without waiting for the lock.
     """
     async with store.begin_tx() as working, store.begin_tx() as report:
         await working.get_offset_tx("s", "c")

@@ -100,8 +100,9 @@ async def test_readers_see_every_event_once(postgres_url):
 
 
 async def test_a_held_back_event_is_delivered_after_the_earlier_publisher_rolls_back(store):
-    """An event is hidden while a transaction with a lower offset is open. When that rolls back, a
-    waiting subscriber gets the event without a new notification.
+    """A transaction publishes to a stream and stays open, which hides a later, committed event from
+    readers. When the transaction rolls back, a waiting subscriber gets the later event, although
+    nothing further is published.
     """
     async with store.stream("s").subscribe("me") as events:
         tx = await store.begin_tx()

@@ -56,8 +56,9 @@ async def test_commit_after_a_manual_commit_or_rollback_raises(store, sql, end):
 
 
 async def test_a_deferred_constraint_violation_is_a_definite_failure(store, sql):
-    """When a deferred constraint fails the commit, no job is stored and the error does not call the
-    outcome unknown.
+    """A transaction enqueues a job and violates a deferred constraint, so `tx.commit` raises. The
+    job is not stored. Because the rollback is certain, the error does not say that the outcome is
+    unknown.
     """
     await sql.execute("CREATE TABLE business (n int UNIQUE DEFERRABLE INITIALLY DEFERRED)")
     tx = await store.begin_tx()
@@ -155,8 +156,9 @@ async def test_cancelling_a_statement_on_tx_connection_rolls_back(store, sql):
 
 
 async def test_a_dropped_transaction_rolls_back_and_frees_its_connection(postgres_url, sql):
-    """A transaction handle that is garbage-collected while open is rolled back, and its connection
-    returns to a pool of one.
+    """A store has a pool of one connection. A transaction from `begin_tx` enqueues a job, and is
+    garbage-collected without a commit. The job is rolled back, and the connection is free for the
+    next transaction.
     """
     async with PostgresStore(postgres_url, opts=PostgresOpts(pool_size=1)) as store:
         for _ in range(5):

@@ -80,8 +80,9 @@ async def store(proxy, request):
 
 
 async def test_a_committed_enqueue_is_not_repeated(store, proxy, sql, request):
-    """When the server sends an error after a successful commit, enqueues report an unknown outcome
-    and each job is stored once, whether alone, batched or in a transaction.
+    """The server commits an enqueue but answers with an error. The call raises an error that says
+    the outcome is unknown, and is not retried, so the job is stored once. This holds for single
+    enqueues, concurrent ones and those inside `with_tx`.
     """
     await on_commit(sql, f"INSERT ON {JOBS}")
     queue = store.queue("q")
@@ -96,8 +97,9 @@ async def test_a_committed_enqueue_is_not_repeated(store, proxy, sql, request):
 
 
 async def test_committed_acks_are_not_sent_again(store, sql):
-    """When the server sends an error after committing a batch of acks, each ack reports an unknown
-    outcome instead of being retried and returning False.
+    """The server commits three concurrent acks but answers with an error. Each ack raises an error
+    that says the outcome is unknown. The store does not retry them, since a retry would find the
+    jobs gone and wrongly return False.
     """
     await on_commit(sql, f"DELETE ON {JOBS}")
     await store.queue("q").enqueue_many(range(3))
@@ -128,8 +130,9 @@ async def test_a_workflow_finds_its_committed_transaction(store, sql):
 
 @pytest.mark.parametrize("store", ["implicit"], indirect=True)
 async def test_transactions_and_joined_connections_report_an_unknown_outcome(store, proxy, sql):
-    """An error after a successful commit is reported as an unknown outcome by `tx.commit` and by
-    joined asyncpg and psycopg connections, and the jobs are stored.
+    """The server commits a job but answers with an error. The caller gets an error that says the
+    outcome is unknown, and the job is stored. This holds for `tx.commit`, and for an enqueue
+    through `store.join` on an asyncpg or psycopg autocommit connection.
     """
     await on_commit(sql, f"INSERT ON {JOBS}")
     tx = await store.begin_tx()
@@ -154,9 +157,10 @@ async def test_transactions_and_joined_connections_report_an_unknown_outcome(sto
 @pytest.mark.parametrize(
     "action", [None, "PERFORM pg_cancel_backend(pg_backend_pid()), pg_sleep(30)"]
 )
-async def test_a_proven_rollback_is_not_written(store, sql, action):
-    """When the commit of an enqueue fails because of a deferred constraint or a cancelled trigger,
-    the rollback is certain. No job is stored, and the DatabaseError has `not_written` set.
+async def test_a_certain_rollback_sets_not_written(store, sql, action):
+    """An enqueue fails while it commits, because a deferred constraint is violated or because it is
+    cancelled inside a deferred trigger. Either error proves a rollback. No job is stored, and the
+    DatabaseError has `not_written` set to True.
     """
     if action:
         await on_commit(sql, f"INSERT ON {JOBS}", action)
@@ -168,9 +172,10 @@ async def test_a_proven_rollback_is_not_written(store, sql, action):
 
 
 @pytest.mark.parametrize("setting", ["statement_timeout", "lock_timeout"])
-async def test_a_timeout_behind_a_table_lock_is_not_written(direct, sql, setting):
-    """When an enqueue and a job's release time out waiting for a table lock, both raise errors with
-    `not_written` set. Repeating the release afterwards succeeds, and the job has used no attempt.
+async def test_a_timeout_behind_a_table_lock_sets_not_written(direct, sql, setting):
+    """Another session has locked the jobs table, so an enqueue and the `release` of a claimed job
+    both time out. Both errors have `not_written` set, which says that nothing was stored. Once the
+    table is unlocked, the same `release` succeeds.
     """
     queue = direct.queue("q")
     await queue.enqueue(0)
@@ -185,9 +190,9 @@ async def test_a_timeout_behind_a_table_lock_is_not_written(direct, sql, setting
 
 
 async def test_the_second_waiter_for_a_row_fails_only_its_own_ack(direct, postgres_url, sql):
-    """One job's row is locked, and a second session is already waiting for it. When concurrent acks
-    of that job and two others time out as one batch, only the locked job's ack raises, with
-    `not_written` set.
+    """One session has locked a claimed job's row, and a second session is waiting for that row. A
+    store acks this job and two others concurrently, in one batch that times out. Only the locked
+    job's ack raises, with `not_written` set, and the other two succeed.
     """
     ids = await direct.queue("q").enqueue_many(range(3))
     handles = await direct.queue("q").claim_batch("w", 3)
@@ -209,8 +214,9 @@ async def test_the_second_waiter_for_a_row_fails_only_its_own_ack(direct, postgr
 async def test_a_job_stored_despite_a_cancel_request_is_not_reported_as_not_written(
     direct, sql, listen
 ):
-    """When the backend is cancelled while it commits an enqueue, the call never raises with
-    `not_written` set if the job was stored.
+    """Another session calls `pg_cancel_backend` while an enqueue is committing, so the job may be
+    stored anyway. If the job is stored, the enqueue never raises an error with `not_written` set,
+    which would wrongly say that a retry is safe.
     """
     await on_commit(sql, f"INSERT ON {JOBS}", "NOTIFY own")
     await configure(direct, "SET commit_delay = 100000", "SET commit_siblings = 0")

@@ -41,8 +41,9 @@ async def stored(store, sql):
 
 @pytest.mark.parametrize("how", ["session", "connection", "failed flush"])
 async def test_a_rollback_undoes_everything(store, sql, stored, how):
-    """After a rollback on `tx.connection` or on an ORM session bound to it, `tx.commit` raises, and
-    no write from before or after the rollback is stored.
+    """Inside a store's transaction, the application rolls back `tx.connection` or an ORM session
+    bound to that connection, and then writes another row. `tx.commit` raises. Nothing written
+    before or after the rollback is stored.
     """
     async with store.begin_tx() as tx, AsyncSession(tx.connection) as session:
         await tx.enqueue_tx("q", 1)
@@ -66,8 +67,9 @@ async def test_a_rollback_undoes_everything(store, sql, stored, how):
 
 @pytest.mark.parametrize("end", ["flush", "commit"])
 async def test_a_closed_session_commits_with_the_block(store, stored, end):
-    """Rows that an ORM session on `tx.connection` flushes or commits survive closing the session,
-    and become visible only when the store's transaction commits.
+    """Inside a `store.transaction` block, an ORM session on `tx.connection` adds a row, flushes or
+    commits, and is closed. Other connections do not see the row yet. It is committed when the block
+    ends, together with a job enqueued in the block.
     """
     async with store.transaction() as tx:
         async with AsyncSession(tx.connection) as session:
@@ -92,8 +94,9 @@ async def test_begin_on_the_connection_is_a_savepoint(store, stored):
 
 
 async def test_closing_the_connection_keeps_its_transaction_out_of_the_pool(store, stored):
-    """After the application closes `tx.connection`, its rows are not committed, `tx.commit` raises,
-    and a plain enqueue commits normally.
+    """The application inserts a row on `tx.connection` and then closes that connection. An enqueue
+    outside the transaction commits its own job, but not the application's row. `tx.commit` raises
+    DatabaseError.
     """
     async with store.begin_tx() as tx:
         await tx.connection.execute(text("INSERT INTO orders VALUES (1)"))

@@ -46,8 +46,9 @@ async def test_workers_drain_a_queue_on_a_serializable_database(serializable):
 
 
 async def test_an_applications_engine_works_on_a_serializable_database(serializable):
-    """On an application's engines that default to SERIALIZABLE, concurrent claims and publishes
-    succeed, and the engines keep that isolation level.
+    """A database defaults to SERIALIZABLE, and two stores use it through SQLAlchemy engines that
+    the application created. Their concurrent claims and publishes all succeed. Afterwards, the
+    engines' connections are still SERIALIZABLE.
     """
     url = sqlalchemy_url(serializable)
     engines = [create_async_engine(url), create_async_engine(url)]

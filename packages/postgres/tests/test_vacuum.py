@@ -108,9 +108,10 @@ async def none_running(sql):
 
 
 @pytest.mark.parametrize("schema", ["alkstore", 'My "jobs" 100%'])
-async def test_space_is_reused(postgres_url, sql, schema):
-    """Three times over, many rows are deleted from the jobs table and a job is run. The store
-    vacuums each time, and the table's file neither shrinks nor grows to 2.5 times its first size.
+async def test_vacuums_let_the_jobs_table_reuse_its_space(postgres_url, sql, schema):
+    """In each of three rounds, many rows are added to the jobs table and deleted, and a store then
+    runs a job. The store vacuums the table in each round, so the space is reused. The table ends at
+    least as large as after the first round, but under 2.5 times that size.
     """
     table, sizes = qualified(schema, "__alkstore_jobs"), []
     async with PostgresStore(postgres_url, opts=PostgresOpts(schema=schema, pool_size=1)) as store:
@@ -135,9 +136,9 @@ async def test_trimming_a_stream_vacuums_its_large_values(store, sql):
     assert await vacuums(sql) == 0
 
 
-async def test_empty_claims_start_no_check(store, sql, monkeypatch):
-    """A claim that finds no job sends one statement and starts no vacuum, even though the table
-    needs one.
+async def test_a_claim_that_finds_no_job_starts_no_vacuum(store, sql, monkeypatch):
+    """The jobs table has enough deleted rows to need a vacuum, and a queue is empty. A claim on
+    that queue sends only one SQL statement, and the store does not vacuum.
     """
     await leave_dead_rows(sql)
     monkeypatch.setattr(driver, "execute", execute := Mock(wraps=driver.execute))
@@ -168,8 +169,9 @@ def test_an_invalid_url_value_is_named():
 
 
 async def test_a_backlog_raises_the_threshold(store, sql):
-    """With a backlog of live jobs, the store waits for more dead rows than usual before
-    it vacuums.
+    """The jobs table has enough deleted rows to trigger a vacuum, but it also has five times as
+    many pending jobs. The store does not vacuum yet, because its threshold grows with the number of
+    jobs. It vacuums once the number of deleted rows has doubled.
     """
     await add_jobs(sql, 5 * DEAD)
     await leave_dead_rows(sql)
@@ -212,9 +214,9 @@ async def test_an_old_snapshot_suspends_vacuums(store, sql, postgres_url):
 
 
 async def test_a_futile_vacuum_is_followed_by_a_long_pause(store, sql, postgres_url, monkeypatch):
-    """When a vacuum frees nothing because another transaction holds an old snapshot, the store
-    takes a long pause from vacuuming. It keeps pausing even if that transaction ends and another
-    one takes its place.
+    """A store's vacuum frees nothing, because an open REPEATABLE READ transaction can still see the
+    deleted rows. That transaction ends, a new one like it begins, and more rows are deleted. The
+    store does not vacuum again, because it pauses for a long time after a useless vacuum.
     """
     monkeypatch.setattr(_vacuum, "FUTILE_REST", 1e9)
     await leave_dead_rows(sql)
@@ -275,8 +277,9 @@ async def test_close_cancels_a_vacuum_and_the_next_store_restarts_it(postgres_ur
 
 
 async def test_a_locked_table_is_skipped(store, sql, postgres_url):
-    """The store skips the vacuum while the table has a SHARE UPDATE EXCLUSIVE lock, as during
-    autovacuum or an index build.
+    """The jobs table needs a vacuum, but another session holds a SHARE UPDATE EXCLUSIVE lock on it,
+    as autovacuum or an index build would. A store runs a job and skips the vacuum instead of
+    waiting for the lock.
     """
     await leave_dead_rows(sql)
     async with sql.transaction():
@@ -286,8 +289,9 @@ async def test_a_locked_table_is_skipped(store, sql, postgres_url):
 
 
 async def test_vacuum_works_through_a_pooler(store, sql, postgres_url):
-    """Through PgBouncer, the store vacuums the table and leaves no pooled session with the vacuum's
-    `application_name`.
+    """A store connects through PgBouncer and runs a job while the jobs table needs a vacuum. The
+    store vacuums the table. Afterwards, none of PgBouncer's server sessions is left with the
+    `application_name` "alkstore vacuum".
     """
     await leave_dead_rows(sql)
     with PgBouncer(postgres_url) as pooler:
@@ -299,8 +303,9 @@ async def test_vacuum_works_through_a_pooler(store, sql, postgres_url):
 
 
 async def test_vacuum_works_on_an_applications_engine(postgres_url, sql):
-    """The store vacuums on an application's engine that has one pooled connection and a "connect"
-    handler that leaves a transaction open.
+    """A store uses the application's SQLAlchemy engine, whose pool has one connection. The engine's
+    "connect" handler leaves a transaction open, and VACUUM cannot run inside one. The store still
+    vacuums the jobs table when that is needed.
     """
     engine = create_async_engine(sqlalchemy_url(postgres_url), pool_size=1, max_overflow=0)
 
@@ -337,8 +342,8 @@ async def test_a_role_that_may_not_vacuum_warns_once(store, sql, postgres_url, c
 
 
 async def test_a_failure_is_logged_and_not_repeated_at_once(store, sql, monkeypatch, caplog):
-    """When the vacuum's connection cannot be set up, jobs still run, and the failure is logged only
-    once.
+    """The jobs table needs a vacuum, but setting up a connection for the vacuum fails with "too
+    many clients". A store still runs two jobs, one after the other, and logs the failure only once.
     """
     refuse = Mock(side_effect=asyncpg.TooManyConnectionsError("too many clients"))
     monkeypatch.setattr(_vacuum, "configure_long_lived", refuse)

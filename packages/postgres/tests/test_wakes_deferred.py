@@ -68,10 +68,12 @@ async def joined(store, url):
 
 
 @pytest.mark.usefixtures("dead_notifier")
-async def test_only_the_gate_holder_notifies(store, postgres_url, gate_holder, heard):
-    """Only the transaction that holds a certain advisory lock (the notify gate) runs NOTIFY for its
-    jobs and events. While one holds it, other enqueues and publishes run no NOTIFY themselves, but
-    an explicit `notify_tx` still does.
+async def test_only_one_transaction_at_a_time_runs_notify_for_its_writes(
+    store, postgres_url, gate_holder, heard
+):
+    """A transaction runs NOTIFY for its jobs and events only if it gets a database-wide advisory
+    lock. While one transaction holds that lock, other enqueues and publishes run no NOTIFY
+    themselves. An explicit `notify_tx` call is still delivered.
     """
     await store.queue("q").enqueue(1)
     await asyncio.gather(store.queue("q").enqueue(1), store.queue("r").enqueue(1))
@@ -115,9 +117,9 @@ async def test_deferred_wakes_reach_a_plain_listener(store, postgres_url, heard)
 
 @pytest.mark.usefixtures("gate_holder")
 async def test_open_and_rolled_back_transactions_wake_nobody(store, heard):
-    """When a transaction's notification is left to be sent in the background, it is sent only after
-    that transaction commits, and never after a rollback. While the transaction is open,
-    notifications of other commits still arrive.
+    """Another session holds the advisory lock that permits NOTIFY, so a store sends its writes'
+    notifications later, in the background. A write's notification is not sent while its transaction
+    is open, only after the commit. For a rolled-back write it is never sent.
     """
     async with store.begin_tx() as slow:
         await slow.enqueue_tx("q", 1)
@@ -196,9 +198,9 @@ async def test_lost_wakes_are_recovered(store, postgres_url, monkeypatch):
 
 
 async def test_the_poll_reports_each_commit_once(store, poll):
-    """The listener polls for writes whose notification was lost. A poll reports a queue or stream
-    once after a commit adds work to it, even if that transaction began before one that an earlier
-    poll reported.
+    """A store polls for writes whose notification was lost. After a commit adds work to a watched
+    queue or stream, the next poll reports that queue or stream, and later polls do not. This also
+    holds for a transaction that stayed open during earlier polls.
     """
     await poll()
     async with store.transaction() as slow:
@@ -216,9 +218,9 @@ async def test_the_poll_reports_each_commit_once(store, poll):
 
 
 async def test_the_poll_survives_a_locked_or_missing_table(store, postgres_url, poll):
-    """The listener polls for writes whose notification was lost. While the events table is locked,
-    a poll reports nothing, and the next one reports the missed job. If the table is missing, a poll
-    reports every watched queue and stream.
+    """A store polls the jobs and events tables for writes whose notification was lost. While the
+    events table is locked, a poll reports nothing, and a new job is reported by the first poll
+    after the unlock. If that table is dropped, a poll reports every watched queue and stream.
     """
     await poll()
     await store.queue("q").enqueue(1)
