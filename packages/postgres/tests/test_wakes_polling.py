@@ -69,8 +69,10 @@ async def looked(tables, times=3):
             await asyncio.sleep(0.001)
 
 
-async def test_jobs_wake(polling, other):
-    """A job that another store enqueues wakes the queue's receiver on a polling store."""
+async def test_a_job_from_another_store_wakes_a_polling_store(polling, other):
+    """A store polls the database instead of using LISTEN, and waits on `queue.wakes`. When a second
+    store enqueues a job on that queue, the first store is woken and can claim the job.
+    """
     async with polling.queue("q").wakes() as wakes:
         await other.queue("q").enqueue(1)
         async with asyncio.timeout(10):
@@ -78,8 +80,10 @@ async def test_jobs_wake(polling, other):
         assert 1 == (await polling.queue("q").claim_one("w")).job.payload_as(int)
 
 
-async def test_events_wake(polling, other):
-    """A subscriber on a polling store gets another store's events in order, each once."""
+async def test_a_polling_subscriber_gets_every_event_in_order(polling, other):
+    """A store polls the database instead of using LISTEN, and subscribes to a stream. When a second
+    store publishes 20 events to that stream, the subscriber gets each one once, in order.
+    """
     async with polling.stream("s").subscribe("c") as events:
         for number in range(20):
             await other.stream("s").publish(number)
@@ -107,9 +111,9 @@ async def test_late_commits_are_seen(polling, other, ends):
             assert expected == [(await events.recv()).payload_as(str) for _ in expected]
 
 
-async def test_schedules_wake(polling, other):
-    """When another store adds or removes a schedule, a polling store's subscription to schedule
-    changes wakes.
+async def test_a_schedule_change_wakes_a_polling_store(polling, other):
+    """A store polls the database instead of using LISTEN, and waits for changes to the schedules.
+    It is woken when a second store adds a schedule, and again when that schedule is removed.
     """
     subscription = await polling._runtime.engine.signals.subscribe(SCHEDULES)
     await other.schedule("s", "@every 1h", "q", 1)
@@ -122,7 +126,9 @@ async def test_schedules_wake(polling, other):
 
 
 async def test_schedules_are_run(polling, other):
-    """A scheduler on a polling store fires a schedule that another store adds."""
+    """A store polls the database instead of using LISTEN, and runs the scheduler. When a second
+    store adds a schedule that is due every second, the scheduler enqueues that schedule's job.
+    """
     stop = StopToken()
     async with polling.queue("q").wakes() as wakes:
         running = asyncio.create_task(polling.run_schedules(stop))
@@ -135,8 +141,8 @@ async def test_schedules_are_run(polling, other):
 
 
 async def test_listen_raises_on_a_polling_store(polling):
-    """On a polling store, `listen` raises an error that asks for `listen_url`, and `notify` still
-    works.
+    """A store is set to poll the database instead of using LISTEN. Calling `store.listen` raises an
+    error that asks for the `listen_url` option. Sending with `store.notify` still works.
     """
     with pytest.raises(DatabaseError, match="give listen_url"):
         await polling.listen("x")
@@ -145,8 +151,8 @@ async def test_listen_raises_on_a_polling_store(polling):
 
 
 async def test_core_channels_wake_after_a_commit(polling, other):
-    """On a store that polls instead of listening, a subscription to one of alkstore's internal
-    channels wakes each time another store signals that channel.
+    """A store polls the database instead of using LISTEN, and subscribes to a channel that alkstore
+    uses internally. The subscription is woken each time a second store sends on that channel.
     """
     async with Records(polling).listen(channel("anything")) as wakes:
         for _ in range(2):
@@ -155,8 +161,8 @@ async def test_core_channels_wake_after_a_commit(polling, other):
 
 
 def test_idle_poll_is_one_statement():
-    """When no transaction has ended since the last poll, the poll sends one statement and reports
-    no changes.
+    """A store that cannot use LISTEN polls the database for changes. If no transaction has ended
+    since the previous poll, a poll of 100 queues sends one SQL statement and reports no change.
     """
     steps = poll([channel("cancel"), *(Topic("queue", str(n)) for n in range(100))], "5:5:")
     next(steps)
@@ -166,7 +172,9 @@ def test_idle_poll_is_one_statement():
 
 
 async def test_a_polling_store_opens_no_listener_session(polling, sql):
-    """While a receiver waits on a polling store, the server has no listener session."""
+    """A store is set to poll the database instead of using LISTEN. While it waits on `queue.wakes`,
+    Postgres shows no session named "alkstore listener".
+    """
     async with polling.queue("q").wakes():
         await asyncio.sleep(0.1)
         who = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'alkstore listener'"
@@ -189,7 +197,9 @@ async def test_only_changes_after_subscribe_wake_a_polling_subscriber(tables):
 
 
 async def test_polling_stops_without_subscribers(tables):
-    """The poller stops querying when its last subscription closes, and resumes for a new one."""
+    """A store that cannot use LISTEN polls the database for changes on behalf of its subscriptions.
+    Polling stops when the last subscription closes, and resumes when a new one opens.
+    """
     subscription = await tables.signals.subscribe(S)
     await looked(tables)
     subscription.close()
@@ -203,8 +213,9 @@ async def test_polling_stops_without_subscribers(tables):
 
 
 async def test_an_outage_ends_in_a_reconnect_wake(tables, monkeypatch):
-    """While polls fail, `subscribe` raises and existing subscriptions stay open. They get a
-    RECONNECTED wake when a poll succeeds.
+    """A store polls the database for changes, and its polls start to fail. During the outage,
+    opening a new subscription raises, but an existing subscription stays open. Once a poll
+    succeeds, the existing subscription gets a RECONNECTED wake.
     """
     monkeypatch.setattr("alkstore_postgres._notify.polling.MAX_DELAY", 0.005)
     subscription = await tables.signals.subscribe(S)
@@ -218,9 +229,10 @@ async def test_an_outage_ends_in_a_reconnect_wake(tables, monkeypatch):
         assert Fired.RECONNECTED is await subscription.wait()
 
 
-async def test_a_long_outage_does_not_delay_the_next_poll(tables, monkeypatch):
-    """After 40 polls in a row have failed, the delay before the next poll is still short. Added to
-    a worker's longest wait after an error, it is under five seconds.
+async def test_the_delay_between_polls_stays_short_in_a_long_outage(tables, monkeypatch):
+    """A store polls the database for changes, and 40 polls in a row fail. The delay between polls
+    stays short, so that workers recover quickly after the outage. That delay and a worker's own
+    longest pause after an error add up to less than five seconds.
     """
     pauses, sleep = [], asyncio.sleep
     subscription = await tables.signals.subscribe(S)
@@ -233,8 +245,9 @@ async def test_a_long_outage_does_not_delay_the_next_poll(tables, monkeypatch):
 
 
 async def test_polling_resumes_after_a_server_restart(own_server):
-    """After the server restarts, a polling store's queue receiver gets a RECONNECTED wake, and its
-    subscriber gets the event published meanwhile.
+    """A store polls the database instead of using LISTEN. It waits on a queue and subscribes to a
+    stream. Postgres restarts, and a second store then publishes an event. The wait on the queue
+    returns a RECONNECTED wake, and the subscriber gets the event.
     """
     async with PostgresStore(own_server.url, opts=POLLING) as store:
         wakes = await store.queue("q").wakes()
@@ -250,8 +263,9 @@ async def test_polling_resumes_after_a_server_restart(own_server):
 
 
 async def test_ending_the_poller_closes_every_subscription(tables):
-    """After a store's polling is shut down with `signals.end`, both existing and new subscriptions
-    report CLOSED, and no more polls run in the background.
+    """A store polls the database for changes, and `signals.end` shuts that polling down. Waiting on
+    a subscription then returns CLOSED, whether it was opened before or after the shutdown. No more
+    polls run in the background.
     """
     subscription = await tables.signals.subscribe(S)
     await tables.signals.end()

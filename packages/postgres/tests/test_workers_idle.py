@@ -33,8 +33,9 @@ def cooling(monkeypatch):
 
 
 async def test_notifications_are_merged_after_repeated_empty_claims(cooling):
-    """When claims keep finding a queue empty, only its first few notifications wake receivers at
-    once. The next ten are merged into a single delayed wake.
+    """An idle worker is repeatedly notified of new jobs on a queue, but each claim finds nothing.
+    The first few notifications wake the worker at once. To avoid more useless claims, the next ten
+    are merged into one delayed wake.
     """
     hub, wakes = cooling
     for _ in range(cooldown.FREE_MISSES + 10):
@@ -44,9 +45,10 @@ async def test_notifications_are_merged_after_repeated_empty_claims(cooling):
     await until(lambda: len(hub.fired) == cooldown.FREE_MISSES + 1)
 
 
-async def test_a_successful_claim_ends_the_cooldown(cooling):
-    """After many claims have found a queue empty, its notifications are delayed. When a claim then
-    finds a job, a delayed notification is delivered at once, and so is the next new one.
+async def test_a_successful_claim_stops_the_delaying_of_notifications(cooling):
+    """After 100 claims have found a queue empty, a notification of new jobs is held back to avoid
+    more useless claims. When a claim then finds a job, the held notification is delivered at once.
+    The next notification is not held back either.
     """
     hub, wakes = cooling
     for _ in range(100):

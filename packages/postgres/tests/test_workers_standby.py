@@ -121,9 +121,9 @@ def allow_timeouts(monkeypatch):
 @pytest.mark.realtime
 @pytest.mark.parametrize("kind", ["handler", "tasks"])
 async def test_only_the_worker_on_duty_claims(fleet, store, monkeypatch, kind):
-    """When many idle workers serve the same queues, one of them (the worker on duty) watches for
-    jobs and the rest wait on standby. Jobs that arrive one at a time are all claimed by that
-    worker, and the rest send no claims.
+    """Many idle workers serve the same queues. They choose one worker to be "on duty" and watch for
+    jobs on behalf of the rest. When jobs arrive one at a time, only the worker on duty tries to
+    claim them.
     """
     monkeypatch.setattr(standby, "BUSY_S", NEVER)
     monkeypatch.setattr(standby, "BUSY_ROUNDS", 1000)
@@ -153,8 +153,9 @@ async def test_only_the_worker_on_duty_claims(fleet, store, monkeypatch, kind):
 
 
 async def test_a_few_workers_do_not_take_turns(fleet, store):
-    """Many idle workers take turns to watch for jobs, but a few do not. With only a few, a new job
-    runs, and the workers send each other nothing but their initial hello messages.
+    """In a large group of idle workers, the workers exchange messages to take turns at watching for
+    jobs. A small group skips this. Its workers send each other only an initial "hello", and a newly
+    enqueued job still runs.
     """
     await fleet.add(rotation.FEW)
     await until(lambda: all(len(m._rotation.others) == rotation.FEW - 1 for m in fleet.members))
@@ -166,9 +167,9 @@ async def test_a_few_workers_do_not_take_turns(fleet, store):
 
 @pytest.mark.parametrize("together", [False, True])
 async def test_long_jobs_reach_every_worker(fleet, store, together):
-    """Many idle workers take turns to watch for jobs. When as many long-running jobs arrive as
-    there are workers, one by one or together, every worker starts one job without waiting for a
-    timeout.
+    """Among many idle workers with one slot each, only one at a time watches for jobs. As many
+    long-running jobs arrive as there are workers, one by one or together. The jobs spread out so
+    that every worker runs exactly one.
     """
     await fleet.add(CROWD)
     await fleet.settled()
@@ -237,9 +238,9 @@ def test_unknown_messages_are_ignored(text):
 
 
 async def test_a_worker_that_was_on_duty_does_its_next_check(store):
-    """Among many idle workers, one is on duty to watch for jobs, and the rest may skip their
-    periodic database checks. `can_skip_check` still returns False for a worker that has itself been
-    on duty within the check's interval.
+    """Idle workers take turns "on duty" to poll the database, and the others may skip their
+    periodic checks. A worker goes on duty and then off again. `can_skip_check` returns False for
+    that worker until a full check interval has passed, so that not all workers skip the same check.
     """
     records, wakes = Records(store), store._runtime.queue_wakes
     wakes.stand_by(print, ["q"])

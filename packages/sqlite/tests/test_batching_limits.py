@@ -59,9 +59,9 @@ async def test_different_options_share_one_statement(store, writes):
 
 @pytest.mark.parametrize("kind", ["jobs", "events"])
 async def test_statements_and_commits_are_bounded_by_bytes(store, writes, monkeypatch, kind):
-    """When concurrent enqueues or publishes have large payloads, they are divided over several
-    statements and commits by size. A payload above the size limit commits alone, and ids follow the
-    order of the calls.
+    """Concurrent enqueues or publishes normally share SQL statements and commits. When their
+    payloads together exceed a size limit, they are divided over several statements and commits. The
+    ids that they return still follow the order of the calls.
     """
     monkeypatch.setattr(runner, "MERGE_BYTES", 25_000)
     monkeypatch.setattr(runner, "GROUP_BYTES", 50_000)
@@ -74,8 +74,9 @@ async def test_statements_and_commits_are_bounded_by_bytes(store, writes, monkey
 
 
 async def test_purge_searches_without_the_write_lock(store, clock, path, sql, monkeypatch):
-    """`purge_dead` can search while another connection holds the write lock, and deletes only the
-    old dead jobs of its own queue.
+    """`purge_dead` first searches for old dead jobs and then deletes them. The search succeeds even
+    while another connection holds SQLite's write lock. Only old dead jobs of the requested queue
+    are deleted.
     """
     monkeypatch.setattr(_cleanup, "WINDOW", 4)
     for name in ("q", "other"):
@@ -105,8 +106,9 @@ async def test_purge_searches_without_the_write_lock(store, clock, path, sql, mo
 
 
 async def test_bulk_deletes_are_bounded_by_bytes(store, clock, writes, monkeypatch):
-    """When five large rows exceed the byte limit of one delete, `sweep_expired`, `purge_dead` and
-    `trim_to` each remove them in three transactions.
+    """A bulk delete removes only a limited number of bytes in each transaction. With five large
+    rows of which only two fit that limit, `sweep_expired`, `purge_dead` and `trim_to` each use
+    three transactions to delete all five.
     """
     monkeypatch.setattr(_cleanup, "BATCH_BYTES", 25_000)
     monkeypatch.setattr(_cleanup, "MAX_DEFERRALS", 0)

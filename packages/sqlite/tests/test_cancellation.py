@@ -85,8 +85,8 @@ async def test_a_cancelled_claim_releases_its_jobs(store, form):
 
 
 async def test_a_claim_cancelled_as_its_result_arrives_releases_its_job(store):
-    """When a task is cancelled after `claim_one` has claimed a job but before the task resumes, the
-    job returns to pending.
+    """An asyncio task calls `claim_one` and is cancelled just as the database hands back a job. The
+    caller never receives the job, so the job returns to pending with no attempt used.
     """
     queue = store.queue("x")
     await queue.enqueue("tea")
@@ -104,8 +104,9 @@ async def test_a_claim_cancelled_as_its_result_arrives_releases_its_job(store):
 
 
 async def test_close_releases_the_jobs_of_cancelled_claims(path):
-    """When a store closes right after a claim was cancelled, the job is pending with no attempt
-    used when the file is reopened.
+    """A `claim_one` call is cancelled while it runs, and the store is closed right afterwards. When
+    the database is reopened, any job that the call had claimed is pending again, with no attempt
+    used.
     """
     from alkstore_sqlite import SqliteStore  # noqa: PLC0415
 
@@ -151,8 +152,8 @@ async def test_a_cancelled_ack_can_be_repeated(store):
 
 
 async def test_cancelled_transactions_are_atomic(store):
-    """A transaction that is cancelled at any point, including its commit, stores both its job and
-    its event or neither.
+    """A transaction enqueues a job and publishes an event. It is cancelled at a random moment,
+    which may be during its commit. Either both the job and the event are stored, or neither is.
     """
     dice = random.Random(9)
     queue, stream = store.queue("x"), store.stream("x")
@@ -231,9 +232,9 @@ async def test_a_started_commit_finishes_despite_cancellation(store, descriptors
 
 @pytest.mark.parametrize("kind", ["AsyncSession", "AsyncConnection"])
 async def test_a_joined_transaction_can_commit_after_a_cancelled_call(store, path, ways, kind):
-    """A joined transaction enqueues a job, and its next call, `publish_many_tx`, is cancelled. The
-    application can still commit, which stores the job and either all of the cancelled call's events
-    or none.
+    """An application enqueues a job in its own transaction through `store.join`. It then calls
+    `publish_many_tx`, and that call is cancelled. The application can still commit. The job is
+    stored, with either all of the cancelled call's events or none.
     """
     dice = random.Random(13)
     for number in range(30):
@@ -251,8 +252,9 @@ async def test_a_joined_transaction_can_commit_after_a_cancelled_call(store, pat
 
 
 async def test_cancelled_joined_transactions_leave_no_lock(store, path, ways):
-    """After joined transactions are cancelled at random moments, each is stored completely or not
-    at all, and the next writer gets the write lock.
+    """An application's transactions each write a job and an event through `store.join`, and are
+    cancelled at random moments. Each one stores both writes or neither. None keeps SQLite's write
+    lock, so later writes succeed.
     """
     dice = random.Random(11)
 

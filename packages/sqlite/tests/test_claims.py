@@ -36,8 +36,9 @@ async def test_batches_come_in_claim_order(store):
 
 
 async def test_ack_batch_skips_expired_claims(store, clock):
-    """`ack_batch` acknowledges and counts only the handles whose claims are still valid, and the
-    other jobs remain.
+    """A worker claims three jobs, and two of the claims expire. When it passes all three to
+    `ack_batch`, the call acknowledges only the job with the valid claim and returns 1. The other
+    two jobs stay in the queue.
     """
     queue = store.queue("x", QueueOpts(visibility_timeout_s=60))
     await queue.enqueue_many([1, 2, 3])
@@ -49,9 +50,9 @@ async def test_ack_batch_skips_expired_claims(store, clock):
     assert [b"1", b"3"] == [job.payload for job in await queue.jobs()]
 
 
-async def test_an_expired_claim_without_attempts_is_dead_lettered_by_the_next_claim(store, clock):
-    """When the claim of a job's last attempt expires, the next `claim_one` dead-letters the job
-    instead of returning it.
+async def test_a_job_whose_last_attempt_times_out_is_made_dead_by_the_next_claim(store, clock):
+    """A worker claims a job for its last allowed attempt, and the claim expires. The next
+    `claim_one` marks the job as dead instead of returning it.
     """
     queue = store.queue("x", QueueOpts(visibility_timeout_s=60, max_attempts=2))
     job_id = await queue.enqueue("tea")
@@ -68,8 +69,9 @@ async def test_an_expired_claim_without_attempts_is_dead_lettered_by_the_next_cl
 
 
 async def test_an_expired_job_with_an_expired_claim_waits_for_the_sweep(store, clock):
-    """When both a job and its claim have expired, `claim_one` does not return it, and only
-    `sweep_expired` dead-letters it.
+    """A worker claims a job. Then the job passes its `expires` time, and the claim times out too.
+    `claim_one` neither returns the job nor marks it as dead. The job becomes dead when
+    `sweep_expired` runs.
     """
     queue = store.queue("x", QueueOpts(visibility_timeout_s=60))
     job_id = await queue.enqueue("tea", EnqueueOpts(expires=30))
@@ -100,8 +102,9 @@ async def test_a_live_claim_outlives_its_jobs_expiry(store, clock):
 
 
 async def test_a_claim_lasts_the_seconds_it_was_given(store, clock):
-    """A claim is still valid at its deadline. One second later its heartbeat and ack fail, and
-    another worker can claim the job.
+    """A job is claimed with a visibility timeout of 60 s. After exactly 60 s, a heartbeat can still
+    extend the claim by another 60 s. One second past the new deadline, heartbeats and acks fail,
+    and another worker can claim the job.
     """
     queue = store.queue("x", QueueOpts(visibility_timeout_s=60))
     await queue.enqueue("tea")
@@ -118,8 +121,9 @@ async def test_a_claim_lasts_the_seconds_it_was_given(store, clock):
 
 @pytest.mark.parametrize("call", ["ack", "retry", "fail", "heartbeat", "release", "ack_batch"])
 async def test_a_stale_handle_of_the_same_worker_does_nothing(store, clock, call):
-    """After a worker claims a job again, every call on its handle from the expired claim fails and
-    leaves the job unchanged.
+    """A worker's claim on a job expires, and the same worker claims the job again. The job handle
+    from the first claim is now useless: calls such as `ack` and `retry` report failure and leave
+    the job unchanged.
     """
     queue = store.queue("x", QueueOpts(visibility_timeout_s=60))
     job_id = await queue.enqueue("tea")
@@ -141,8 +145,9 @@ async def test_a_stale_handle_of_the_same_worker_does_nothing(store, clock, call
 
 
 async def test_an_expired_claim_stays_processing_until_the_next_claim(store, clock):
-    """When a job's claim expires and no worker claims it again, `queue.wakes` fires and `stats`
-    counts the job as `lapsed`. `get_job` still shows the state `processing`.
+    """A job's claim expires, and no worker claims the job again. `get_job` still shows the state
+    `processing`, but `queue.stats` counts the job as `lapsed` (claim expired). Code that waits on
+    `queue.wakes` is woken.
     """
     queue = store.queue("x", QueueOpts(visibility_timeout_s=60))
     job_id = await queue.enqueue(1)
@@ -157,8 +162,9 @@ async def test_an_expired_claim_stays_processing_until_the_next_claim(store, clo
 
 
 async def test_acks_in_opposite_orders_do_not_deadlock(path, clock):
-    """When two stores acknowledge the same 3,000 jobs in opposite orders while both sweep, all
-    calls finish and each job is counted once.
+    """Two stores call `ack_batch` at the same time for the same 3,000 jobs, in opposite orders.
+    Both also run `sweep_expired`. All four calls finish without a deadlock, and the two `ack_batch`
+    results add up to 3,000.
     """
     async with SqliteStore(path, clock=clock) as one, SqliteStore(path, clock=clock) as two:
         queue = one.queue("x")

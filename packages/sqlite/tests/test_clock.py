@@ -25,8 +25,9 @@ async def test_each_call_in_a_transaction_reads_the_clock(store, clock):
 
 @pytest.mark.parametrize("kind", ["AsyncSession", "AsyncConnection", "Session", "Connection"])
 async def test_each_call_in_a_joined_transaction_reads_the_clock(store, clock, path, ways, kind):
-    """Jobs enqueued in one joined transaction get the time of their own call, not the time at which
-    the transaction began.
+    """An application enqueues two jobs 10 s apart in one transaction of its own, through
+    `store.join`. Each job's `created_at` is the time of its enqueue call, not the time at which the
+    transaction began.
     """
     async with ways.owner_of(kind, path) as owner:
         await ways.settled(owner.begin())

@@ -54,8 +54,9 @@ def run(connection):
 
 
 async def test_operations_work_on_an_async_sqlalchemy_connection(run):
-    """The engine's SQL operations for queues, dead letters, streams and locks return correct
-    results when they run on a SQLAlchemy `AsyncConnection` with aiosqlite.
+    """The low-level SQL functions of alkstore for queues, dead jobs, streams and locks run on a
+    SQLAlchemy `AsyncConnection` with aiosqlite. Each returns the expected result, such as the ids
+    of the jobs that it inserted.
     """
     payloads = [b"1", '"\\u0000 😀"'.encode(), b"3"]
     assert [1, 2, 3] == await run(queues.insert_jobs, "q", payloads, SPEC)
@@ -79,8 +80,9 @@ async def test_operations_work_on_an_async_sqlalchemy_connection(run):
 
 
 async def test_a_cancelled_operation_runs_to_its_end(connection, run):
-    """When an insert of 5,000 jobs is cancelled, it completes before CancelledError is raised, and
-    the transaction stays usable.
+    """An asyncio task is cancelled while it inserts 5,000 jobs on a SQLAlchemy `AsyncConnection`.
+    The insert completes before CancelledError is raised, so all 5,000 jobs can then be claimed on
+    that connection.
     """
     task = asyncio.create_task(run(queues.insert_jobs, "q", [b"1"] * 5_000, SPEC))
     await asyncio.sleep(0)
@@ -102,9 +104,10 @@ async def test_a_driver_error_is_wrapped_in_database_error(connection, run):
     assert "OperationalError" == type(caught.value.__cause__).__name__
 
 
-async def test_joined_engines_leave_no_compiler(store, path, ways):
-    """Joining and dropping many SQLAlchemy engines does not accumulate cached
-    statement compilers.
+async def test_discarded_sqlalchemy_engines_leak_no_statement_compilers(store, path, ways):
+    """A store keeps `Compiler` objects that cache the SQL for connections passed to `store.join`.
+    When an application repeatedly creates a SQLAlchemy engine, enqueues through it and discards it,
+    the number of those objects does not grow.
     """
 
     def compilers() -> int:

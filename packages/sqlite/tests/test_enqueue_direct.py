@@ -45,8 +45,9 @@ def connection_of(store):
 
 
 def test_job_is_committed_durably_in_the_calling_thread(store):
-    """A synchronous enqueue stores the job and its options with one statement in the caller's
-    thread, at `synchronous=FULL`.
+    """A synchronous `queue.enqueue` stores a job with one SQL statement, which runs in the caller's
+    own thread. Its connection has `PRAGMA synchronous=FULL`, so the commit is durable. The job has
+    the requested delay and priority.
     """
     assert (2,) == connection_of(store).execute("PRAGMA synchronous").fetchone()
     threads, queue = [], store.queue("q")
@@ -83,9 +84,9 @@ def test_locked_database_is_waited_for(path, store):
 
 @pytest.mark.parametrize("through_task", [False, True])
 def test_interruption_never_leaves_a_lock_held(path, store, task, through_task):
-    """A synchronous enqueue is interrupted at each possible point by a handler that enqueues
-    another job and raises KeyboardInterrupt. Each time the write lock is free afterwards, and no
-    job is stored twice.
+    """A synchronous enqueue is interrupted at each possible point in turn, as if by a signal
+    handler. The interrupting code enqueues a job of its own and raises KeyboardInterrupt. Each
+    time, SQLite's write lock is free afterwards, and the interrupted job is stored at most once.
     """
     queue, before = store.queue("q"), sys.gettrace()
     enqueue = task.enqueue_sync if through_task else queue.enqueue
@@ -117,8 +118,8 @@ def test_interruption_never_leaves_a_lock_held(path, store, task, through_task):
 
 @pytest.mark.parametrize("action", ["IGNORE", "ABORT, 'no'"])
 def test_rejected_insert_raises(store, sql, action):
-    """When a trigger ignores or aborts the insert, a synchronous enqueue raises DatabaseError
-    instead of returning an earlier job's id.
+    """A database trigger ignores or aborts every insert into the jobs table. A synchronous enqueue
+    then raises DatabaseError instead of returning an id for a job that was not stored.
     """
     sql(f"CREATE TRIGGER t BEFORE INSERT ON __alkstore_jobs BEGIN SELECT RAISE({action}); END")
     with pytest.raises(DatabaseError):
@@ -133,8 +134,9 @@ def test_deleted_file_is_detected(path, store):
 
 
 def test_log_is_checkpointed_and_removed_on_close(path, store, monkeypatch):
-    """Large synchronous enqueues keep the write-ahead log under 10 MB. After `close` the log is
-    gone, and an enqueue raises Closed.
+    """After 14 synchronous enqueues of 1 MB each, SQLite's write-ahead log is still under 10 MB,
+    because it is checkpointed along the way. Closing the store removes the log file, and a further
+    enqueue raises Closed.
     """
     monkeypatch.setattr(sqlite_wal, "_CHECK_SECONDS", 0)
     queue, log = store.queue("q"), Path(f"{path}-wal")
@@ -163,15 +165,17 @@ def test_task_is_committed_in_the_calling_thread(store, task):
     assert ref.cancel_sync()
 
 
-def test_task_keeps_its_unique_key(task):
-    """A second `enqueue_sync` with the same `unique_key` is reported as a duplicate."""
+def test_a_repeated_unique_key_is_reported_as_a_duplicate(task):
+    """A task is enqueued twice with `enqueue_sync` and the same `unique_key`. Only the ref returned
+    by the second call has `duplicate` set to True.
+    """
     refs = [task.using(unique_key="k").enqueue_sync(n) for n in range(2)]
     assert [False, True] == [ref.duplicate for ref in refs]
 
 
 def test_task_is_traced(store, task):
-    """On an instrumented store, `task.enqueue_sync` stores the trace context in the
-    job's headers.
+    """When a store is instrumented with OpenTelemetry, a job enqueued with `task.enqueue_sync` has
+    a `traceparent` header.
     """
     instrument(store, tracer_provider=TracerProvider())
     task.enqueue_sync(1)
@@ -179,8 +183,8 @@ def test_task_is_traced(store, task):
 
 
 def test_task_in_a_transaction_needs_tx(store, task):
-    """Inside the thread's own transaction, `task.enqueue_sync` without `tx` raises an error that
-    suggests `using(tx=...)`.
+    """A thread opens `store.transaction()` and, inside it, calls `task.enqueue_sync` without
+    passing that transaction. The call raises an error that suggests `using(tx=...)`.
     """
     with store.transaction(), pytest.raises(DatabaseError) as raised:
         task.enqueue_sync(1)
@@ -188,8 +192,9 @@ def test_task_in_a_transaction_needs_tx(store, task):
 
 
 def test_task_on_a_joined_store_rolls_back(path, store):
-    """For an App on a joined connection, a job from `enqueue_sync` is discarded when the
-    application rolls back.
+    """An App is created from `store.join(connection)`, so it writes in that sqlite3 connection's
+    open transaction. A job enqueued with `enqueue_sync` is discarded when the connection rolls
+    back.
     """
     with closing(sqlite3.connect(path)) as connection:
         connection.execute("BEGIN")

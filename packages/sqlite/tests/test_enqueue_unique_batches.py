@@ -15,8 +15,9 @@ from alkstore_core.sql.session import SqlSession
 def test_a_batch_writes_before_it_reads(
     owner: type[Session], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """In the application's transaction, the first statement of `enqueue_many_sync` on the table of
-    unique keys is a write. If it were a read, SQLite could not wait for the write lock afterwards.
+    """An application calls `enqueue_many_sync` with unique keys in its own transaction. The call's
+    first statement on the table that holds unique keys is a write. This matters because SQLite does
+    not wait for the write lock in a transaction that has already read.
     """
     monkeypatch.setattr(SqlSession, "add_or_lock_records", owner.add_or_lock_records)
     app = App(f"sqlite:///{tmp_path / 'jobs.db'}")

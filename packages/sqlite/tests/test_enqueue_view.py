@@ -36,9 +36,9 @@ def stored(client, column):
 
 @pytest.mark.skipif(SHELL == "off", reason="ALKSTORE_TEST_SQLITE3 is off")
 def test_the_sqlite3_shell_enqueues_through_the_view(tmp_path):
-    """The sqlite3 command-line shell can create jobs by inserting into the `__alkstore_enqueue`
-    view, both from a trigger on an application's table and when the store's file is attached to
-    another database.
+    """The sqlite3 command-line shell creates jobs by inserting into the `__alkstore_enqueue` view.
+    This works when a trigger on an application's table does the insert. It also works when the
+    shell opens another database and attaches the store's file.
     """
     attached = "ATTACH 'a.db' AS jobs; INSERT INTO jobs.__alkstore_enqueue (task) VALUES ('t')"
     # The shell needs its own library, also when Python runs on the oldest one.
@@ -60,9 +60,10 @@ def test_the_sqlite3_shell_enqueues_through_the_view(tmp_path):
         ("arguments", b'{"a": 1}', b'{"a":1}'),
     ],
 )
-def test_values_as_drivers_bind_them(client, column, value, expected):
-    """The enqueue view accepts numbers as text or floats, run times as dates, and JSON as bytes,
-    and stores the normalized value.
+def test_the_enqueue_view_converts_values_to_their_stored_types(client, column, value, expected):
+    """A SQL client inserts into the `__alkstore_enqueue` view with a value of a loose type, such as
+    a priority as text, a run time as a date string, or JSON arguments as bytes. The job is stored
+    with the equivalent integer or compact JSON.
     """
     client.execute(f"INSERT INTO __alkstore_enqueue (task, {column}) VALUES ('t', ?)", [value])
     assert [expected] == stored(client, column.replace("arguments", "payload"))
@@ -70,8 +71,9 @@ def test_values_as_drivers_bind_them(client, column, value, expected):
 
 @pytest.mark.parametrize("conflict", ["ABORT", "IGNORE", "REPLACE", "FAIL"])
 def test_an_invalid_value_fails_the_whole_insert(client, conflict):
-    """When the second row of an insert into the enqueue view has an invalid value, the insert
-    raises and neither row is stored, even with OR IGNORE, OR REPLACE or OR FAIL.
+    """One INSERT adds two rows to the `__alkstore_enqueue` view, and the second row has an invalid
+    value. The statement raises and creates no job for either row, even with OR IGNORE, OR REPLACE
+    or OR FAIL.
     """
     not_text = [f"CAST(x'{each}' AS TEXT)" for each in ("61e9", "80", "c080", "eda080", "610062")]
     client.execute("BEGIN")
@@ -95,10 +97,12 @@ def test_an_invalid_value_fails_the_whole_insert(client, conflict):
 
 
 @pytest.mark.parametrize("dropped", [False, True])
-def test_upgrade_from_revision_4(tmp_path, monkeypatch, dropped):
-    """A file at schema revision 4 has an application's trigger that inserts into the enqueue view.
-    After a store upgrades the file, the trigger still enqueues jobs, even if the view had been
-    dropped before the upgrade.
+def test_an_applications_trigger_still_enqueues_after_a_schema_upgrade(
+    tmp_path, monkeypatch, dropped
+):
+    """A database has alkstore's older schema revision 4, and an application's trigger that inserts
+    into the `__alkstore_enqueue` view. After opening a store upgrades the schema, the trigger
+    enqueues jobs. This holds even if someone had dropped the view before the upgrade.
     """
     with monkeypatch.context() as patch:
         patch.setattr(_schema, "REVISION", 4)
@@ -113,9 +117,10 @@ def test_upgrade_from_revision_4(tmp_path, monkeypatch, dropped):
         assert [b'{"order":7}', b"{}"] == stored(client, "payload")
 
 
-def test_application_changes_its_tables(client):
-    """With a trigger that uses the enqueue view, the application can rename and drop columns,
-    rename its table and VACUUM, and the trigger still enqueues.
+def test_a_table_with_an_enqueuing_trigger_can_be_altered(client):
+    """An application's table has a trigger that inserts into the `__alkstore_enqueue` view. The
+    application alters the table's columns, renames the table and runs VACUUM. All of that succeeds,
+    and inserting a row into the table still enqueues a job.
     """
     client.executescript(f"""{ORDERS}
         PRAGMA trusted_schema = OFF;
@@ -132,8 +137,9 @@ def test_application_changes_its_tables(client):
 
 
 def test_an_upgrade_keeps_the_order_of_the_views_triggers(tmp_path, monkeypatch):
-    """After an upgrade, an application's own trigger on the enqueue view still runs before
-    alkstore's, so it can skip rows.
+    """An application adds its own trigger to the `__alkstore_enqueue` view to discard certain rows.
+    After a schema upgrade, that trigger still runs before alkstore's trigger that creates jobs, so
+    the discarded rows create no job.
     """
     guard = """CREATE TRIGGER "my guard" INSTEAD OF INSERT ON __alkstore_enqueue
         WHEN new.task = 'skip' BEGIN SELECT RAISE(IGNORE); END"""

@@ -10,8 +10,9 @@ from alkstore_sqlite import prepare_engine
 
 
 async def test_join_rejects_a_hard_link_to_the_file(store, path):
-    """A joined enqueue raises if the connection opened a hard link to the store's file, because
-    SQLite keeps a separate log for each link.
+    """An application connects to the store's database file through a hard link, and passes the
+    connection to `store.join`. Enqueueing on it raises an error that names the link. SQLite would
+    keep a separate write-ahead log for each link, which is unsafe.
     """
     other = path.with_name("link.db")
     other.hardlink_to(path)
@@ -23,7 +24,9 @@ async def test_join_rejects_a_hard_link_to_the_file(store, path):
 
 
 async def test_join_accepts_a_symbolic_link_to_the_file(store, path):
-    """A joined enqueue succeeds if the connection opened a symbolic link to the store's file."""
+    """An application connects to the store's database file through a symbolic link, and passes the
+    connection to `store.join`. Enqueueing on that connection succeeds.
+    """
     other = path.with_name("link.db")
     other.symlink_to(path)
     engine = prepare_engine(create_async_engine(f"sqlite+aiosqlite:///{other}"))
@@ -35,8 +38,8 @@ async def test_join_accepts_a_symbolic_link_to_the_file(store, path):
 
 
 async def test_diagnose_warns_about_hard_links(store, path):
-    """While the database file has a second hard link, `diagnose` reports `sqlite.file.names` and
-    says to remove the other links.
+    """While the database file has a second hard link, `store.diagnose` returns a warning that says
+    to remove the extra links. Once the second link is deleted, it returns no warning.
     """
     other = path.with_name("link.db")
     os.link(path, other)

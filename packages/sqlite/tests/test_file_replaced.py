@@ -47,8 +47,9 @@ async def test_commit_raises_after_the_file_is_replaced(store, path, tmp_path):
 
 @pytest.mark.parametrize("kind", ["AsyncSession", "AsyncConnection", "Session", "Connection"])
 async def test_a_joined_commit_raises_after_the_file_is_replaced(store, path, tmp_path, ways, kind):
-    """If the database file is replaced during a joined transaction, the application's commit raises
-    "deleted or replaced".
+    """An application enqueues a job in its own transaction through `store.join`. The database file
+    is then replaced by another file. The application's commit raises an error that says "deleted or
+    replaced".
     """
     async with ways.owner_of(kind, path) as owner:
         await ways.settled(owner.begin())
@@ -67,8 +68,9 @@ async def test_a_joined_commit_raises_after_the_file_is_replaced(store, path, tm
 async def test_own_and_joined_writes_raise_after_the_file_is_deleted_or_replaced(
     store, path, tmp_path, ways, fate
 ):
-    """After the database file is deleted or replaced, enqueues, claims, transactions and joined
-    calls all raise DatabaseError.
+    """The database file of an open store is deleted, or replaced by another database. Every attempt
+    to write then raises DatabaseError, whether it uses the store directly or an application's
+    session passed to `store.join`.
     """
     async with SqliteStore(tmp_path / "another.db") as another:
         await another.notify("x", 1)

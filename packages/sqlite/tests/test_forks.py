@@ -10,8 +10,9 @@ WAYS = ("store", "symbolic link", "hard link", "engine", "sync engine")
 
 @pytest.mark.interpreter
 async def test_a_child_cannot_open_a_file_that_was_open_at_the_fork(path, spawn, integrity):
-    """A process forks while it has a store open. In the child, opening the same file with a new
-    store or a prepared engine raises, even through a link. The parent's store keeps working.
+    """A process forks while it has a store open on a SQLite file. The child's attempts to open that
+    file raise an error, whether it uses a new store, a SQLAlchemy engine set up with
+    `prepare_engine`, or a link to the file. The parent's store keeps working.
     """
     process = spawn("fork_opener.py", path, "store", *WAYS)
 
@@ -25,8 +26,9 @@ async def test_a_child_cannot_open_a_file_that_was_open_at_the_fork(path, spawn,
 @pytest.mark.interpreter
 @pytest.mark.parametrize("who", ["engine", "sync engine"])
 async def test_a_file_that_an_engine_had_open_is_refused(path, spawn, who):
-    """If a prepared engine had a pooled connection to a file at the fork, a store or engine in the
-    child raises when it opens that file.
+    """A process forks while a SQLAlchemy engine set up with `prepare_engine` has a pooled
+    connection to a SQLite file. When the child opens that file with a new store or a new engine, it
+    gets an error.
     """
     process = spawn("fork_opener.py", path, who, "store", "engine")
 

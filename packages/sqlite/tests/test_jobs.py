@@ -90,8 +90,8 @@ async def test_headers_stay_with_a_job(store, clock, way):
 
 @pytest.mark.parametrize("state", ["live", "dead"])
 async def test_a_job_is_seen_by_its_own_queue_only(store, state):
-    """`get_job` and `get_job_tx` find a live or dead job in its own queue, and return None for its
-    id in another queue.
+    """A pending or dead job belongs to queue `x`. `get_job` and `get_job_tx` find the job when they
+    are asked for its id in queue `x`, and return None when asked for the same id in queue `y`.
     """
     queue, other = store.queue("x"), store.queue("y")
     job_id = await queue.enqueue("tea")

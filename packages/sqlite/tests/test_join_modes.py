@@ -16,9 +16,12 @@ if sys.version_info >= (3, 12):
 
 @pytest.mark.parametrize("driver", [sqlite3, aiosqlite])
 @pytest.mark.parametrize(("options", "commits"), MODES)
-async def test_a_call_commits_when_an_insert_would(store, path, ways, driver, options, commits):
-    """On a joined sqlite3 or aiosqlite connection in autocommit mode, an enqueue commits at once.
-    In the other transaction modes, closing the connection without a commit discards the job.
+async def test_a_joined_enqueue_commits_at_once_only_in_autocommit_mode(
+    store, path, ways, driver, options, commits
+):
+    """An application passes a sqlite3 or aiosqlite connection to `store.join` and enqueues a job.
+    If the connection is in autocommit mode, the job is committed at once. Otherwise, closing the
+    connection without a commit discards the job.
     """
     connection = await ways.settled(driver.connect(path, **options))
     try:
@@ -31,8 +34,9 @@ async def test_a_call_commits_when_an_insert_would(store, path, ways, driver, op
 
 
 async def test_an_interrupted_begin_leaves_no_transaction(store, path):
-    """When KeyboardInterrupt follows the BEGIN of a joined enqueue, the application's autocommit
-    connection is left in no transaction.
+    """An application enqueues through `store.join` on a connection in autocommit mode, so alkstore
+    sends a BEGIN of its own. KeyboardInterrupt is raised right after that BEGIN. The interrupt
+    propagates, and the connection is left with no open transaction.
     """
 
     class Cursor(sqlite3.Cursor):

@@ -23,8 +23,9 @@ async def leave(lock, error=None) -> None:
 
 
 async def test_leaving_a_lock_block_inside_a_transaction_raises(patient):
-    """Leaving `async with lock` while the task has an open transaction raises at once instead of
-    waiting for the write lock, and the lock stays held.
+    """An asyncio task leaves an `async with lock` block while it still has a transaction open.
+    Releasing the named lock is a write, which would wait for that very transaction. So leaving the
+    block raises at once, and the named lock stays held.
     """
     lock = await patient.try_lock("l", "me", 60)
     async with asyncio.timeout(10), patient.begin_tx():
@@ -34,8 +35,9 @@ async def test_leaving_a_lock_block_inside_a_transaction_raises(patient):
 
 
 async def test_an_exception_in_a_lock_block_inside_a_transaction_propagates(patient):
-    """When `async with lock` raises while the task has an open transaction, the exception
-    propagates at once, and the lock stays held.
+    """The body of an `async with lock` block raises KeyError while the same asyncio task has a
+    transaction open. The named lock cannot be released during that transaction, so it stays held.
+    The KeyError propagates without delay.
     """
     lock = await patient.try_lock("l", "me", 60)
     async with asyncio.timeout(10), patient.begin_tx():
@@ -45,8 +47,8 @@ async def test_an_exception_in_a_lock_block_inside_a_transaction_propagates(pati
 
 
 async def test_a_stale_lock_does_nothing(store, clock):
-    """A lock expires, and the same owner takes it again. The handle from the first time can neither
-    renew nor release the lock.
+    """A named lock expires, and the same caller acquires it again with `try_lock`. The object
+    returned by the first `try_lock` can neither renew nor release the lock, which stays held.
     """
     stale = await store.try_lock("x", "me", 60)
     await clock.advance(61)

@@ -33,8 +33,8 @@ def runner_level(runner) -> int:
 
 @pytest.mark.parametrize("level", [None, "FULL", "NORMAL"])
 async def test_synchronous_reaches_the_stores_connections(path, level):
-    """The store's writer, reader and transaction connections use the `synchronous` level from the
-    options, FULL by default.
+    """A store opens separate connections for writes, reads and transactions. On all three, SQLite's
+    `PRAGMA synchronous` has the value given in `SqliteOpts`, or FULL if none is given.
     """
     opts = SqliteOpts() if level is None else SqliteOpts(synchronous=level)
     async with SqliteStore(path, opts=opts) as store:

@@ -28,8 +28,9 @@ def engine(path):
 
 @pytest.mark.parametrize("of", ["engine", "connection"])
 def test_autocommit_commits_each_statement(engine, sql, of):
-    """With AUTOCOMMIT on a prepared engine or its connection, each statement commits at once and
-    VACUUM works.
+    """A SQLAlchemy engine is set up with `prepare_engine`, and the AUTOCOMMIT isolation level is
+    set on the engine or on one connection. An insert is then committed at once, and VACUUM, which
+    cannot run in a transaction, succeeds.
     """
     found = engine(**(AUTOCOMMIT if of == "engine" else {}))
     with found.begin() as connection:
@@ -44,9 +45,9 @@ def test_autocommit_commits_each_statement(engine, sql, of):
 
 
 def test_autocommit_waits_for_the_lock(engine, path, sql):
-    """On a prepared engine, an AUTOCOMMIT connection has SQLite's `busy_timeout` set to 5 s, so its
-    statements wait for the write lock. After the connection switches to SERIALIZABLE,
-    `busy_timeout` is 0 and an insert can be rolled back.
+    """On a SQLAlchemy engine set up with `prepare_engine`, an AUTOCOMMIT connection has a
+    `busy_timeout` of 5 s, so SQLite waits for the write lock. Switching to SERIALIZABLE sets the
+    timeout to 0, since alkstore then does the waiting, and an insert can be rolled back.
     """
     sql("CREATE TABLE t (x)")
     found = engine(**AUTOCOMMIT)
@@ -62,9 +63,9 @@ def test_autocommit_waits_for_the_lock(engine, path, sql):
 
 @pytest.mark.parametrize("level", ["SERIALIZABLE", "READ UNCOMMITTED", "AUTOCOMMIT"])
 def test_the_drivers_own_transactions_stay_off(engine, sql, level):
-    """A connection of a prepared engine is given an isolation level and returned to the pool. On
-    its next use, sqlite3's implicit transactions are still off, so a rollback also undoes the
-    writes of a released savepoint.
+    """`prepare_engine` turns off the implicit transactions of the sqlite3 module. They stay off
+    after a connection is given an isolation level, returned to the pool and reused. A rollback on
+    that connection therefore also undoes an insert made in a released savepoint.
     """
     sql("CREATE TABLE t (x)")
     found = engine()
@@ -95,7 +96,9 @@ def test_preparing_twice_is_preparing_once(make, path):
 
 
 async def test_an_engine_prepared_twice_can_be_joined(store, path, ways):
-    """An engine that was passed to `prepare_engine` twice can be joined, and commits the job."""
+    """A SQLAlchemy engine is passed to `prepare_engine` twice. One of its connections can still be
+    passed to `store.join`, and a job enqueued that way is stored when the connection commits.
+    """
     engine = prepare_engine(ways.make_engine("AsyncConnection", path))
     async with engine.begin() as connection:
         await store.join(connection).enqueue_tx("x", 1)
@@ -119,8 +122,9 @@ def test_an_engine_of_another_database_is_refused():
 
 
 async def test_busy_timeout_reaches_prepared_engines(path, ways, sql):
-    """An engine prepared with a short `busy_timeout` raises "database is locked" while another
-    connection holds the write lock.
+    """A SQLAlchemy engine is set up with `prepare_engine(busy_timeout=0.05)`. While another
+    connection holds SQLite's write lock, beginning a transaction on that engine gives up with
+    "database is locked".
     """
     sql("CREATE TABLE t (x)")
     engine = ways.make_engine("AsyncConnection", path, prepared=False)

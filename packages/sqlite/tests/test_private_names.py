@@ -8,8 +8,11 @@ import aiosqlite.core
 import sqlalchemy.util
 
 
-async def test_private_names_exist():
-    """The installed aiosqlite and SQLAlchemy have the internals that the engine relies on."""
+async def test_the_undocumented_library_features_that_alkstore_uses_exist():
+    """The SQLite package of alkstore relies on a few undocumented features of aiosqlite and
+    SQLAlchemy, such as `sqlalchemy.util.await_only`. The installed versions of both libraries still
+    have those features.
+    """
     assert callable(sqlalchemy.util.await_only)
     # Under gevent, core replaces this class in aiosqlite's module.
     assert any(each is queue.SimpleQueue for each in vars(aiosqlite.core).values())

@@ -61,8 +61,9 @@ async def kill_in_full_flight(spawn, path, first, instant, *, after=None):
 @pytest.mark.slow
 @pytest.mark.realtime
 async def test_a_kill_loses_no_acknowledged_write(path, sql, spawn, integrity, scaled, seed):
-    """After a writing process is killed at random moments, every confirmed write is stored, no
-    transaction is partial, and the next writer succeeds within 2 s.
+    """A process that writes continuously is killed at a random moment, several times over. After
+    each kill, every write that had returned successfully is in the database, and no transaction is
+    half applied. Another process can write within 2 s of the kill.
     """
     sql("CREATE TABLE orders (number INTEGER NOT NULL)")
     dice = random.Random(seed)

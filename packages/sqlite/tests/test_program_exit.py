@@ -42,8 +42,8 @@ async def test_a_program_that_forgets_to_close_ends(path, spawn, how, status, co
 @pytest.mark.parametrize("how", ["waits", "waits_inside", "writes"])
 @pytest.mark.realtime
 async def test_an_interrupted_program_ends(path, spawn, how):
-    """A script with an open store exits with KeyboardInterrupt within 5 s of SIGINT, and its file
-    can be written afterwards.
+    """A script with an open store receives SIGINT, and exits with KeyboardInterrupt within 5 s.
+    Another store can then write to the same database file.
     """
     child = spawn("endings.py", path, how)
     await child.expect("ending")
@@ -61,8 +61,9 @@ async def test_an_interrupted_program_ends(path, spawn, how):
 
 @pytest.mark.parametrize("how", ["closes", "closes_at_once"])
 async def test_a_proper_close_leaves_nothing(path, spawn, how):
-    """After `close`, only the main thread is left, and the script prints no warning under `-X dev
-    -W error`.
+    """A script opens a store and closes it, with Python's warnings turned into errors (`-X dev -W
+    error`). After `close`, only the main thread is running. The script exits successfully and
+    prints nothing to stderr.
     """
     child = spawn("endings.py", path, how, flags=["-X", "dev", "-W", "error"])
     await child.expect("ending")

@@ -56,9 +56,9 @@ async def starter(spawn, path, time):
 
 
 async def test_two_processes_fire_each_scheduled_run_once(path, spawn, shared_clock):
-    """Two processes run the scheduler for a schedule that is due every 10 s. While the clock
-    advances 390 s, sometimes by more than the scheduler's lease at once, exactly 39 jobs are
-    enqueued.
+    """Two processes run schedulers on one database, which has a schedule that is due every 10 s. A
+    fake clock advances 390 s in uneven jumps, some long enough for the leading scheduler's lease to
+    expire. Exactly 39 jobs are enqueued, one for each due time.
     """
     start = shared_clock.now()
     handled = []
@@ -118,8 +118,9 @@ async def _jobs(store, count) -> bool:
 async def test_a_nearer_schedule_of_another_process_wakes_the_leader(
     store, path, clock, run, spawn
 ):
-    """The leading scheduler is asleep for 20 seconds when another process adds a schedule that is
-    due in one second. The scheduler wakes and enqueues the job on time.
+    """A scheduler has nothing due, so it goes to sleep for 20 seconds. Another process then adds a
+    schedule that is due in one second. The scheduler wakes early and enqueues that schedule's job
+    on time.
     """
     other = await starter(spawn, path, 1_000_000)
     run()
@@ -135,8 +136,9 @@ async def test_a_nearer_schedule_of_another_process_wakes_the_leader(
 async def test_a_released_leadership_of_another_process_wakes_a_standby(
     store, path, clock, run, spawn
 ):
-    """When the leading scheduler in another process stops, a standby takes over without waiting for
-    the lease to expire.
+    """Two processes run schedulers. One holds the lease that makes it the leader, and the other
+    waits. When the leader stops cleanly, the waiting scheduler takes over without waiting for the
+    lease to expire.
     """
     other = await starter(spawn, path, 1_000_000)
     other.tell("run")
@@ -152,8 +154,9 @@ async def test_a_released_leadership_of_another_process_wakes_a_standby(
 
 
 async def test_renewals_do_not_wake_the_leader(store, path, clock, run, monkeypatch):
-    """With no schedule due, the leading scheduler renews its lease and reads the schedules once
-    every 20 seconds. The commit of a renewal does not wake the scheduler for an extra read.
+    """With no schedule due, a scheduler wakes every 20 seconds to renew its leadership lease and
+    read the schedules. A renewal is a database write, but the scheduler does not mistake it for a
+    schedule change. It reads the schedules only once for each renewal.
     """
     calls = collections.Counter()
     session = store._runtime.engine.auto
@@ -200,9 +203,12 @@ def _counted(calls, name, method):
         "max_attempts = 'many'",
     ],
 )
-async def test_a_broken_row_stops_no_other(store, clock, run, sql, damage, caplog):
-    """When one schedule's row holds an invalid value, the scheduler logs its name, and another
-    schedule still fires and is listed.
+async def test_a_damaged_schedule_does_not_stop_other_schedules(
+    store, clock, run, sql, damage, caplog
+):
+    """There are two schedules, and the database row of one holds an invalid value. The scheduler
+    logs the damaged schedule's name and keeps running. The intact schedule still enqueues its job
+    and appears in `store.schedules()`.
     """
     await store.schedule("bad", "@every 10s", "bad", 1)
     await store.schedule("good", "@every 10s", "q", 1)
@@ -218,8 +224,9 @@ async def test_a_broken_row_stops_no_other(store, clock, run, sql, damage, caplo
 
 
 async def test_a_scheduler_cancelled_while_taking_the_lease_releases_it(store, monkeypatch):
-    """When `run_schedules` is cancelled just after it has taken the leadership lease, it releases
-    the lease before it ends.
+    """A scheduler must take a lease to become the one that fires schedules. When `run_schedules` is
+    cancelled just after the database has granted that lease, it releases the lease before it raises
+    CancelledError.
     """
     session = store._runtime.engine.auto
     acquire = session.acquire

@@ -9,8 +9,8 @@ from alkstore_sqlite import SqliteStore
 
 
 async def test_a_closed_store_stays_closed(path):
-    """`close` can be called repeatedly, `open` then raises Closed, and a new store finds the data
-    in the file.
+    """A store enqueues a job and is then closed several times, without an error. Opening the same
+    store object again raises Closed. A new store on the same file finds the job.
     """
     store = SqliteStore(path)
     await store.open()

@@ -45,8 +45,8 @@ CALLS = {
 
 @pytest.mark.parametrize("call", CALLS)
 async def test_another_event_loop_is_refused(store, call):
-    """A call from another event loop raises an error that mentions the event loop, and the store
-    keeps working on its own loop.
+    """A store is opened on one event loop and then called from a second. The call raises an error
+    that contains "event loop". The store keeps working on the first loop.
     """
     error = await asyncio.to_thread(in_another_loop, lambda: CALLS[call](store))
 
@@ -59,8 +59,8 @@ async def test_another_event_loop_is_refused(store, call):
 
 
 async def test_a_handle_of_another_event_loop_is_refused(store):
-    """Using a transaction or a job handle from another event loop raises, and both still work on
-    their own loop.
+    """A transaction and a claimed job's handle are created on one event loop. Calling their methods
+    from a second event loop raises an error. Both objects still work on the first loop afterwards.
     """
     await store.queue("x").enqueue("tea")
     handle = await store.queue("x").claim_one("me")
@@ -77,8 +77,8 @@ async def test_a_handle_of_another_event_loop_is_refused(store):
 
 
 async def test_threads_may_share_a_file_with_stores_of_their_own(store, path):
-    """Another thread can open its own store on the same file, and its enqueue wakes the first
-    store's receiver.
+    """A store waits on `queue.wakes`. A second thread opens its own store on the same file and
+    enqueues a job on that queue. The first store is woken and sees the job.
     """
 
     async def elsewhere() -> None:

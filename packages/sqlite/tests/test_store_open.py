@@ -48,8 +48,10 @@ async def test_many_processes_open_one_new_file_at_once(tmp_path, spawn):
         assert 8 == (await store.queue("work").stats()).ready
 
 
-async def test_tasks_open_one_new_file_at_once(path):
-    """Eight stores of one process open the same new file together and share it."""
+async def test_many_stores_of_one_process_open_one_new_file_at_once(path):
+    """Eight stores in one process concurrently open a database file that does not exist yet. All
+    succeed, and the jobs that they then enqueue get eight different ids.
+    """
     stores = [SqliteStore(path) for _ in range(8)]
     await asyncio.gather(*(store.open() for store in stores))
     ids = await asyncio.gather(*(store.queue("work").enqueue("tea") for store in stores))
@@ -112,8 +114,9 @@ async def test_a_newer_schema_is_refused_untouched(path, sql):
 
 
 async def test_a_restore_without_rows_names_the_remedy(path, sql):
-    """When the `__alkstore_meta` table is empty, as after a restore without data, opening the file
-    raises an error that says to copy that table's rows.
+    """A database has alkstore's tables, but `__alkstore_meta` is empty, as after restoring only the
+    schema from a backup. Opening a store raises an error that tells the user to copy that table's
+    rows too.
     """
     await enqueue_once(path)
     sql("DELETE FROM __alkstore_meta")
@@ -238,8 +241,9 @@ async def test_a_readonly_directory_is_an_error_until_it_can_be_written(tmp_path
 
 
 async def test_a_full_disk_loses_nothing_that_was_acknowledged(path, spawn, integrity):
-    """When the disk is full, enqueues raise and reads work. Once there is space, writes succeed,
-    and exactly the confirmed jobs are stored.
+    """A process keeps enqueuing while the disk fills up. Once the disk is full, enqueues raise, but
+    reading jobs still works. When there is space again, enqueues succeed. In the end, the database
+    holds exactly the jobs whose enqueue returned without an error.
     """
     child = spawn("faults.py", "full", path)
     lines = [line.split() for line in await child.succeed(60)]
@@ -337,8 +341,9 @@ async def test_a_cancelled_open_leaves_nothing_open(path):
 
 
 async def test_open_deletes_the_analyze_statistics_of_its_own_tables(path):
-    """Opening a store deletes the ANALYZE statistics of alkstore's tables and keeps the
-    application's, so jobs are still looked up by primary key.
+    """An application runs ANALYZE, whose statistics can make SQLite scan alkstore's tables instead
+    of using their keys. Opening a store deletes the statistics for alkstore's tables, and keeps
+    those for the application's table. A delete of jobs by id then uses the primary key.
     """
     async with SqliteStore(path) as store:
         await store.queue("work").enqueue_many(range(60))

@@ -44,8 +44,9 @@ async def test_without_threads_a_store_does_not_open(path, no_threads):
 
 @pytest.mark.parametrize("kind", ["listen", "subscribe", "wakes"])
 async def test_without_threads_a_receiver_does_not_attach(store, no_threads, kind):
-    """`listen`, `subscribe` and `wakes` raise DatabaseError when the watcher thread cannot start,
-    and work on the next attempt.
+    """`listen`, `subscribe` and `wakes` need a background thread that watches the database for
+    commits. When that thread cannot be started, each call raises DatabaseError. The same call
+    succeeds once threads can be started again.
     """
     attach = {
         "listen": lambda: store.listen("x"),
@@ -60,8 +61,9 @@ async def test_without_threads_a_receiver_does_not_attach(store, no_threads, kin
 
 
 async def test_without_threads_no_transaction_begins(store, no_threads):
-    """`begin_tx` raises DatabaseError when the driver's thread cannot start, and later writes get
-    the write lock.
+    """`begin_tx` needs a new thread for its database connection, and raises DatabaseError when no
+    thread can be started. The failed call leaves nothing locked, so writes succeed once threads can
+    be started again.
     """
     with no_threads(), pytest.raises(DatabaseError):
         await soon(store.begin_tx())

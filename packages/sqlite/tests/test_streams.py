@@ -9,8 +9,9 @@ from alkstore_sqlite import SqliteStore
 
 
 async def test_large_events_are_read_a_few_at_a_time(tmp_path):
-    """A subscriber buffers only a few multi-megabyte events at a time, and gets all of them in
-    order, including one larger than a page.
+    """A stream holds five events, three of them several megabytes in size. A subscriber fetches
+    them at most two at a time, to limit its memory use. It gets all five in order, including a 9 MB
+    event that alone exceeds the size limit of one fetch.
     """
     async with SqliteStore(tmp_path / "app.db") as store, asyncio.timeout(60):
         stream = store.stream("s")
@@ -21,8 +22,8 @@ async def test_large_events_are_read_a_few_at_a_time(tmp_path):
 
 
 async def test_first_saves_in_parallel_end_at_the_maximum(path):
-    """When two stores concurrently save the first offsets of one consumer, the highest offset is
-    kept.
+    """A stream consumer has no saved offset yet. Two stores concurrently save six different offsets
+    for it. The highest of the six is the one that is kept.
     """
     async with SqliteStore(path) as one, SqliteStore(path) as two:
         saves = [3, 9, 1, 7, 5, 8]
@@ -36,9 +37,10 @@ async def test_first_saves_in_parallel_end_at_the_maximum(path):
         assert 9 == await one.stream("x").get_offset("me")
 
 
-async def test_a_gap_wider_than_a_page_is_not_the_end(store):
-    """Reads and subscriptions continue past thousands of offsets that belong to another stream or
-    were trimmed.
+async def test_reading_a_stream_continues_past_a_large_gap_in_its_offsets(store):
+    """All streams share one sequence of offsets. One stream has gaps of 2,500 offsets between its
+    events, because a second stream was written to in between. Reading or subscribing to the first
+    stream continues past the gaps and returns all of its remaining events.
     """
     stream, other = store.stream("x"), store.stream("y")
     await stream.publish("first")

@@ -110,8 +110,8 @@ async def test_a_commit_shows_every_write_to_another_process(way, ways, store, p
 
 @pytest.mark.parametrize("way", HANDLES + JOINED)
 async def test_a_rollback_discards_every_write(way, ways, store, path, witness):
-    """After a rollback, another process sees none of the transaction's row, job, event,
-    notification or saved offset.
+    """A transaction writes an application's row, a job, an event, a notification and a consumer's
+    offset, and then rolls back. Another process sees none of these five writes.
     """
 
     async def inside(owner) -> bool:
@@ -184,7 +184,9 @@ async def test_a_kill_before_the_commit_discards_every_write(way, store, path, w
 
 
 async def test_with_tx_returns_what_its_function_returns(store):
-    """`with_tx` returns its function's result, here the id of a job that is committed by then."""
+    """`with_tx` runs a function that enqueues a job and returns the job's id. `with_tx` returns
+    that id, and the job can then be read outside the transaction.
+    """
     job_id = await store.with_tx(lambda tx: tx.enqueue_tx("mail", "tea"))
 
     assert b'"tea"' == (await store.queue("mail").get_job(job_id)).payload
@@ -192,8 +194,9 @@ async def test_with_tx_returns_what_its_function_returns(store):
 
 @pytest.mark.parametrize("kind", JOINED)
 async def test_a_released_savepoint_goes_with_the_outer_rollback(kind, ways, store, path, witness):
-    """When a joined transaction writes inside a savepoint, releases the savepoint and then rolls
-    back, none of the writes are stored.
+    """An application opens a savepoint in its own transaction, and writes inside it through
+    `store.join`. It releases the savepoint and then rolls back the whole transaction. None of the
+    writes are stored.
     """
     async with ways.owner_of(kind, path) as owner:
         await ways.settled(owner.begin())
@@ -240,8 +243,9 @@ async def test_a_joined_transaction_may_begin_by_itself(kind, ways, store, path,
 
 @pytest.mark.parametrize("kind", JOINED)
 async def test_a_joined_transaction_reads_its_own_writes(kind, ways, store, path):
-    """Reads in a joined transaction see its uncommitted job, event and offset, while a read outside
-    it does not see the job.
+    """An application writes a job, an event and a consumer's offset in its own transaction, through
+    `store.join`. Before the commit, reads in that transaction see all three. A read outside the
+    transaction does not find the job.
     """
     async with ways.owner_of(kind, path) as owner:
         await ways.settled(owner.begin())
@@ -280,8 +284,9 @@ async def test_a_joined_object_has_no_commit(kind, ways, store, path):
 
 @pytest.mark.parametrize("kind", JOINED)
 async def test_a_transaction_on_another_file_is_refused(kind, ways, store, path, tmp_path):
-    """Enqueueing in a joined transaction on another file raises an error that names the file, even
-    if that file has alkstore's tables.
+    """An application passes `store.join` a transaction on a different SQLite file from the store's.
+    Enqueueing in it raises an error that names the wrong file, even though that file also has
+    alkstore's tables.
     """
     other = tmp_path / "other.db"
     async with SqliteStore(other):
@@ -326,7 +331,9 @@ async def test_a_joined_object_raises_after_its_transaction_ends(
 
 
 async def test_join_accepts_a_relative_path_or_symlink_to_the_file(ways, store, path, monkeypatch):
-    """An engine that reaches the store's file by a relative path or a link can be joined."""
+    """An application connects to the store's database file by a relative path or through a symbolic
+    link. `store.join` accepts the connection, and a job enqueued on it is stored.
+    """
     monkeypatch.chdir(path.parent)
     (path.parent / "link.db").symlink_to(path)
 

@@ -112,8 +112,9 @@ LATER = {
 async def test_calls_raise_after_sqlite_rolled_the_transaction_back(
     store, sql, begun, kind, cause, later
 ):
-    """After SQLite has rolled a transaction back by itself, further `*_tx` calls and statements
-    raise "no longer active", and nothing is stored.
+    """A statement fails in a way that makes SQLite roll back the whole transaction, as a trigger
+    with RAISE(ROLLBACK) does. Any further call in that transaction raises an error that says "no
+    longer active". Nothing is stored.
     """
     async with begun(kind) as tx:
         await tx.vanish(cause)
@@ -165,9 +166,12 @@ ENDINGS = {
 
 
 @pytest.mark.parametrize("ending", [*ENDINGS, "commit", "COMMIT"])
-async def test_nothing_is_written_after_the_connection_ended_it(store, sql, ending):
-    """After the application commits, rolls back or closes `tx.connection` itself, `enqueue_tx`
-    raises and stores nothing.
+async def test_enqueue_tx_raises_after_the_application_ends_the_underlying_transaction(
+    store, sql, ending
+):
+    """An application starts a transaction `tx` with `begin_tx`. It then ends the transaction
+    directly on the underlying `tx.connection`, by a commit, rollback or close. A later
+    `tx.enqueue_tx` raises and stores nothing.
     """
     endings = {
         **ENDINGS,
@@ -200,8 +204,9 @@ async def test_a_commit_after_the_connection_ended_it_is_an_error(store, sql, en
 
 @pytest.mark.parametrize("ending", [*ENDINGS, "a trigger"])
 async def test_the_next_writer_need_not_wait(store, begun, ending):
-    """After a trigger or the application has ended a transaction early, the next enqueue and
-    transaction get the write lock and succeed.
+    """A transaction in `with_tx` ends early, because a trigger rolls it back or the application
+    rolls back or closes `tx.connection`. `with_tx` raises and frees SQLite's write lock, so a later
+    enqueue and a later transaction both succeed.
     """
 
     async def work(tx) -> None:

@@ -50,8 +50,9 @@ async def test_a_writer_that_waits_gets_its_turn_when_the_holder_is_cancelled(pa
 
 
 async def test_a_transaction_whose_connection_is_lost_says_so(path):
-    """After `tx.connection` is invalidated, the same task can enqueue at once, and `tx.commit`
-    raises "lost with its connection".
+    """A transaction enqueues a job, and then loses its connection through
+    `tx.connection.invalidate()`. The write lock is freed, so an enqueue outside the transaction
+    succeeds. `tx.commit` raises "lost with its connection", and the first job is not stored.
     """
     async with SqliteStore(path) as store:
         tx = await store.begin_tx()
@@ -65,8 +66,9 @@ async def test_a_transaction_whose_connection_is_lost_says_so(path):
 
 
 async def test_a_cancelled_statement_of_a_prepared_engine_leaves_no_lock(path):
-    """When the application's statement is cancelled in a joined transaction, its job is rolled back
-    and the store can write.
+    """On a SQLAlchemy engine set up with `prepare_engine`, a transaction enqueues a job through
+    `store.join`. It is then cancelled during a slow SQL statement. The job is rolled back and
+    SQLite's write lock is freed, so the store can enqueue another job.
     """
     begun = asyncio.Event()
     engine = prepare_engine(create_async_engine(f"sqlite+aiosqlite:///{path}"))
@@ -86,8 +88,8 @@ async def test_a_cancelled_statement_of_a_prepared_engine_leaves_no_lock(path):
 
 
 async def test_a_waiting_transaction_commits_after_the_previous_one_is_cancelled(path):
-    """A transaction that starts while the previous one is being cancelled during a statement
-    commits its job.
+    """One transaction holds SQLite's write lock and runs a slow statement, while a second waits to
+    begin. When the first is cancelled, the second goes ahead and commits the job that it enqueues.
     """
 
     async def hold(store, begun):
@@ -137,8 +139,9 @@ async def test_cancelling_a_statement_logs_no_cleanup_error(path, caplog):
 
 @pytest.mark.parametrize("kind", ["transaction", "connection", "async connection"])
 async def test_a_commit_that_fails_on_a_moved_file_frees_the_lock(path, sql, kind):
-    """A commit raises if the database file was moved away. Once the file is back, the write lock is
-    free and the failed job is absent.
+    """A transaction enqueues a job, and the database file is moved away before the commit. The
+    commit raises. After the file is moved back, other connections can take SQLite's write lock, and
+    that job is not in the queue.
     """
     away = path.with_name("away.db")
     blocking = prepare_engine(create_engine(f"sqlite:///{path}"))

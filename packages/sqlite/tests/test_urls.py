@@ -103,8 +103,9 @@ ODD = ["app.db", "my app.db", "50%25.db", "a?mode=ro.db", "a#b.db", "ä☃.db", 
 @pytest.mark.parametrize("name", ODD)
 @pytest.mark.parametrize("make", [engine_from_url, open_store])
 async def test_a_url_holds_a_path_verbatim(tmp_path, monkeypatch, make, name):
-    """The text after `sqlite:///` is used as the file name unchanged, including spaces, `%`, `?`
-    and `#`.
+    """The path after `sqlite:///` contains unusual characters, as in `my app.db`, `50%25.db` or
+    `a#b.db`. The store creates a file of exactly that name, without decoding or removing any part
+    of it.
     """
     monkeypatch.chdir(tmp_path)
     async with make(f"sqlite:///{name}") as store:
@@ -149,6 +150,9 @@ async def test_a_url_takes_a_clock(path, clock):
     ],
 )
 def test_a_url_of_another_shape_is_refused(url):
-    """A URL with no path, a host or another scheme raises an error that shows a valid example."""
+    """`engine_from_url` is given a URL that does not have the form `sqlite:///path`. For example,
+    the URL lacks a path, names a host, or starts with `postgresql:`. The call raises an error that
+    shows an example of a valid URL.
+    """
     with pytest.raises(DatabaseError, match=r"sqlite:///app\.db"):
         engine_from_url(url)

@@ -52,8 +52,8 @@ OPTIONAL = {"delay", "run_at", "max_attempts", "expires", "delay_tx", "purge_dea
 
 @pytest.mark.parametrize("call", NUMBERS)
 async def test_a_value_that_is_not_a_64_bit_integer_is_rejected(store, everything, call):
-    """Every integer argument raises DatabaseError for an out-of-range number, bool, float, text or
-    bytes, and nothing is written.
+    """Each store method that takes an integer is given a bool, float, string, bytes or a number
+    outside the signed 64-bit range. The call raises DatabaseError, and the database is unchanged.
     """
     before = everything()
     for value in (2**63, FIRST - 1, 10**400, True, 1.0, "1", b"", None):
@@ -68,9 +68,9 @@ async def test_a_value_that_is_not_a_64_bit_integer_is_rejected(store, everythin
 
 @pytest.mark.parametrize("call", NUMBERS)
 async def test_every_64_bit_integer_is_accepted(store, everything, call):
-    """Every integer argument accepts the smallest and largest 64-bit values, -1, 0 and 1, and
-    nothing is stored as a float through overflow. The exception is `try_lock`, which rejects a
-    duration of 0 or less.
+    """Each store method that takes an integer accepts -2**63, -1, 0, 1 and 2**63-1, except that
+    `try_lock` rejects a duration of 0 or less. Afterwards no table holds a float, which is what
+    SQLite would store after an integer overflow.
     """
     for value in (FIRST, -1, 0, 1, LAST):
         await store.queue("x").enqueue(1)
@@ -114,8 +114,9 @@ async def test_the_largest_limit_returns_everything(store):
 
 
 async def test_trim_to_and_save_offset_accept_extreme_offsets(store):
-    """`trim_to` deletes no events for a negative offset, and all events for 2**63-1. `save_offset`
-    ignores a negative offset, and once 2**63-1 is saved, a lower offset does not replace it.
+    """Stream methods are given the extreme 64-bit offsets. With a negative offset, `trim_to`
+    deletes no event and `save_offset` changes nothing. With 2**63-1, `trim_to` deletes every event
+    and `save_offset` stores that value.
     """
     stream = store.stream("x")
     await stream.publish_many([1, 2, 3])
@@ -130,10 +131,10 @@ async def test_trim_to_and_save_offset_accept_extreme_offsets(store):
     assert 3 == await stream.trim_to(LAST)
 
 
-async def test_times_saturate(store, clock):
-    """When a delay, expiry, visibility timeout or lock duration is 2**63-1 seconds, the resulting
-    time is capped at 2**63-1 instead of overflowing. Decades later, the job is not due and the
-    claim and lock still hold.
+async def test_huge_durations_are_capped_instead_of_overflowing(store, clock):
+    """A job's delay, a claim's timeout and a lock's duration are each set to 2**63-1 seconds. The
+    resulting timestamps are capped at 2**63-1 instead of overflowing. Decades later, the delayed
+    job is still not due, and the claim and the lock are still held.
     """
     queue = store.queue("x", QueueOpts(visibility_timeout_s=LAST))
     never = await queue.enqueue(1, EnqueueOpts(delay=LAST))
@@ -158,8 +159,9 @@ async def test_times_saturate(store, clock):
 
 @pytest.mark.parametrize("seconds", [0, -1, FIRST])
 async def test_durations_of_zero_or_less_are_rejected(store, seconds):
-    """A lock duration, renewal, heartbeat or visibility timeout of 0 s or less raises, and the
-    existing lock and claim stay valid.
+    """A caller holds a lock and a claimed job. `try_lock`, `lock.renew`, `heartbeat` and a queue's
+    visibility timeout each reject a duration of 0 seconds or less with an error. The caller's lock
+    and claim stay valid.
     """
     await store.queue("x").enqueue(1)
     handle = await store.queue("x").claim_one("me")
@@ -198,8 +200,9 @@ async def test_max_attempts_is_at_least_one(store, asked, stored):
     [(FIRST, 0, 0), (0, 0, 0), (1, 0, 1), (5, 2, 5), (3600, 1800, 3600), (LAST, 1800, 3600)],
 )
 async def test_backoff_stays_in_its_range(store, base, least, most):
-    """A job's first retry is delayed by between half of `backoff_base_s` and all of it, up to one
-    hour. With a `backoff_base_s` of 0 or less, there is no delay.
+    """A job is retried for the first time, with no explicit delay. It is delayed by 50% to 100% of
+    the queue's `backoff_base_s`, where a base above one hour is treated as one hour. With a base of
+    0 or less, the job is due at once.
     """
     queue = store.queue("x", QueueOpts(backoff_base_s=base))
     job_id = await queue.enqueue(1)
@@ -210,8 +213,9 @@ async def test_backoff_stays_in_its_range(store, base, least, most):
 
 
 async def test_forty_thousand_acks_in_one_call(store, clock):
-    """`ack_batch` accepts 40,000 ids or handles, and does not count duplicates, unknown ids or jobs
-    of another queue or worker.
+    """One `ack_batch` call can take 40,000 or more job ids or handles. It returns the number of
+    jobs that it acknowledged. That number leaves out repeated ids, unknown ids, jobs in another
+    queue, and jobs claimed by another worker.
     """
     queue = store.queue("x")
     ids = await queue.enqueue_many(list(range(40_000)))
@@ -233,8 +237,9 @@ async def test_forty_thousand_acks_in_one_call(store, clock):
 @pytest.mark.alone
 @pytest.mark.realtime
 async def test_long_work_does_not_hold_heartbeats_up(store, clock):
-    """While a sweep, a trim and an `ack_batch` of 40,000 rows each are running, every heartbeat
-    takes less than half a second.
+    """`sweep_expired`, `trim_to` and `ack_batch` run at the same time, each on 40,000 rows.
+    Meanwhile a worker keeps sending heartbeats for another job. Every heartbeat succeeds in less
+    than half a second.
     """
     queue, stream, other = store.queue("x"), store.stream("x"), store.queue("y")
     await queue.enqueue_many([0] * 40_000, EnqueueOpts(expires=1))
@@ -280,8 +285,9 @@ async def test_numbers_are_never_given_twice(path, clock):
 
 
 async def test_a_dead_jobs_id_is_not_given_again(path, clock):
-    """After the store is reopened, redriven and new jobs get higher ids than a dead job and a
-    cancelled one had.
+    """A job dies, and the store is closed and reopened. The job is redriven, which gives it a new
+    id, and is then cancelled. Finally a new job is enqueued. Each of the three ids is higher than
+    the one before, so none is reused.
     """
     async with SqliteStore(path, clock=clock) as store:
         queue = store.queue("x")

@@ -37,9 +37,10 @@ async def test_payloads_are_kept_byte_for_byte(store, sql, kind):
     assert value == job.payload_as(Any)
 
 
-async def test_payloads_are_kept_in_bulk_and_in_groups(store, sql):
-    """Whether payloads are written by `enqueue_many` and `publish_many`, by concurrent single calls
-    or in a transaction, each is stored as a BLOB with exactly the expected JSON bytes.
+async def test_payloads_are_stored_exactly_by_bulk_and_concurrent_writes(store, sql):
+    """The same payloads are enqueued and published in three ways: in bulk, by concurrent single
+    calls, and in a transaction. Each way stores every payload as a BLOB with exactly the expected
+    JSON bytes.
     """
     values = [value for value, _ in PAYLOADS.values()]
     expected = [bytes_ for _, bytes_ in PAYLOADS.values()]
@@ -79,8 +80,9 @@ async def test_a_large_payload_is_kept(store):
     ids=["surrogate", "key", "nan", "inf", "int-key", "tuple", "bytes", "set", "digits"],
 )
 async def test_a_payload_that_json_cannot_represent_is_rejected(store, everything, value):
-    """Every write raises CodecError for a payload that JSON cannot represent exactly, stores
-    nothing, and leaves its transaction usable.
+    """Every method that takes a payload raises CodecError for a value that JSON cannot represent
+    exactly, such as NaN or a tuple. The failed call stores nothing. If it was made in a
+    transaction, that transaction can continue and commit.
     """
     before = everything()
     for call in (
@@ -138,8 +140,9 @@ GOOD = [" x ", "'; DROP TABLE __alkstore_jobs; --", "x" * 255, "☃" * 85, "%_\\
 
 @pytest.mark.parametrize("call", NAMES | IDENTIFIERS)
 async def test_bad_names_are_refused_before_any_row(store, everything, call):
-    """Every call raises InvalidName and writes nothing for a name that is blank, over 255 bytes,
-    not a string, or contains NUL or a lone surrogate.
+    """Every method that takes a name, such as a queue's or a lock's, raises InvalidName and writes
+    nothing if the name is invalid. Invalid names include blank strings, strings over 255 bytes,
+    strings with a NUL character, and values that are not strings.
     """
     before = everything()
     for name in ("", " \t\n", "\u3000", "a\0b", "\ud800", "x" * 256, "☃" * 86, None, b"x", 1):

@@ -43,9 +43,9 @@ WRITES = {
 
 
 @pytest.mark.parametrize("write", WRITES)
-async def test_own_commits_wake(store, write, receiver_for):
-    """When two receivers wait on the same channel, queue or stream, a notify, enqueue or publish
-    through their own store wakes both.
+async def test_a_write_wakes_every_waiting_receiver_of_the_same_store(store, write, receiver_for):
+    """Two receivers of one store wait on the same channel, queue or stream. When that store writes
+    to it, with a notify, an enqueue or a publish, both receivers are woken.
     """
     async with receiver_for(write, store) as one, receiver_for(write, store) as two:
         await WRITES[write](store)
@@ -68,8 +68,9 @@ async def test_commits_of_another_process_wake(store, path, receiving_process, w
 
 @pytest.mark.parametrize("kind", ["AsyncSession", "AsyncConnection", "Session", "Connection"])
 async def test_a_joined_commit_wakes_the_own_process(store, path, ways, kind):
-    """The application's commit of a joined transaction wakes channel, queue and stream receivers in
-    the same process, even from another thread.
+    """A process waits on a channel, a queue and a stream. The application in that process writes to
+    all three in one transaction, through `store.join`. The commit ends all three waits, even if the
+    transaction runs in another thread.
     """
 
     async def join_and_write() -> None:
@@ -141,8 +142,10 @@ async def test_a_rollback_wakes_nobody(store):
         assert await nothing(x, fence)
 
 
-async def test_a_receiver_starts_from_now(store, path):
-    """A notify that was committed before the receiver attached never reaches it."""
+async def test_a_listener_gets_no_notification_sent_before_it_started(store, path):
+    """Notifications are sent on a channel before `store.listen` is called for that channel. The new
+    listener does not receive them.
+    """
     async with SqliteStore(path) as other:
         await other.notify("x", 1)
         await store.notify("x", 1)
@@ -168,7 +171,9 @@ async def test_unread_notifications_merge_into_one_wake(store):
 
 
 async def test_a_delayed_job_wakes_when_it_comes_due(store, clock):
-    """`queue.wakes` fires when the nearest delayed job is ready, not while it is delayed."""
+    """A queue has two jobs, delayed by 100 s and 500 s. Code that waits on `queue.wakes` is not
+    woken after 99 s. It is woken after 100 s, and can then claim the job that is due.
+    """
     queue = store.queue("x")
     await queue.enqueue("later", EnqueueOpts(delay=500))
     await queue.enqueue("sooner", EnqueueOpts(delay=100))
@@ -218,7 +223,9 @@ async def test_an_expiring_claim_wakes_the_queue(store, clock):
 
 @pytest.mark.parametrize("where", ["here", "elsewhere"])
 async def test_a_retry_wakes(store, path, where):
-    """A `retry` without a delay wakes the queue's receiver, on the same store or on another."""
+    """A claimed job is put back with `retry` and a delay of 0. Code that waits on `queue.wakes` for
+    that queue is woken, whether it uses the same store or a second store on the same file.
+    """
     async with SqliteStore(path, clock=None) as other:
         queue = store.queue("x")
         await queue.enqueue("tea")
@@ -232,9 +239,12 @@ async def test_a_retry_wakes(store, path, where):
 
 @pytest.mark.parametrize("kind", ["listen", "subscribe", "wakes"])
 @pytest.mark.parametrize("end", ["store", "receiver", "token", "delete", "replace"])
-async def test_receivers_end(path, tmp_path, kind, end):
-    """A waiting receiver ends when it or its store is closed, its stop token is set, or the
-    database file is deleted or replaced.
+async def test_a_waiting_receiver_ends_when_it_is_stopped_or_loses_its_store(
+    path, tmp_path, kind, end
+):
+    """An `async for` loop waits on `listen`, `subscribe` or `wakes`. The loop ends without an error
+    when the receiver is closed or its `StopToken` is stopped. It also ends when the store is
+    closed, or when the database file is deleted or replaced.
     """
     stop = StopToken()
     store = SqliteStore(path)

@@ -24,8 +24,9 @@ def live_objects() -> int:
 
 @pytest.mark.alone
 async def test_an_idle_store_takes_no_lock_and_writes_nothing(store, path, spawn):
-    """While a hundred receivers are idle, another process never finds the write lock taken or the
-    file changed.
+    """A store waits on about a hundred channels, queues and streams, and nothing is sent to them. A
+    second process checks the database repeatedly. It never finds SQLite's write lock taken, and
+    never sees a change to the data.
     """
     async with contextlib.AsyncExitStack() as stack:
         queue, stream = store.queue("x"), store.stream("x")
@@ -88,8 +89,9 @@ async def test_short_lived_receivers_leak_nothing(store, descriptors, receiver_f
 
 @pytest.mark.alone
 async def test_an_unread_receiver_costs_constant_memory(store, sql, scaled):
-    """After tens of thousands of notifications that no receiver reads, memory use has not grown,
-    and the channel has one row in the file.
+    """A channel has two listeners that do not read, and tens of thousands of notifications are sent
+    on it. The process's memory grows by less than 4 MB, and the database keeps only one row for the
+    channel.
     """
     notifies = scaled(40_000, 200_000)
 
@@ -141,8 +143,9 @@ async def test_unread_receivers_do_not_slow_a_writer(path):
 @pytest.mark.alone
 @pytest.mark.realtime
 async def test_other_processes_commits_are_noticed_in_milliseconds(path, spawn):
-    """With the default poll interval, the median delay from another process's commit to the wake is
-    under 25 ms.
+    """A store listens on a channel with the default poll interval, and another process sends 60
+    notifications on it. The median time from a notification's commit until the listener receives it
+    is under 25 ms.
     """
     async with SqliteStore(path) as store, store.listen("x") as receiver:
         child = spawn("notifier.py", path)

@@ -11,8 +11,9 @@ from alkstore_sqlite import SqliteStore, _log_monitor
 
 @pytest.mark.skipif(sys.platform != "linux", reason="inotify exists only on Linux")
 def test_write_ends_an_idle_sleep(tmp_path, monkeypatch):
-    """While nothing writes to the database, `LogMonitor.sleep` keeps sleeping beyond the poll
-    interval. It returns when the write-ahead log is written to.
+    """The thread that watches a database for commits calls `LogMonitor.sleep` between polls. While
+    the database is idle, that call keeps sleeping past the poll interval. It returns when SQLite's
+    write-ahead log file is written to.
     """
     monkeypatch.setattr(_log_monitor, "COMMIT_SECONDS", 0)
     monkeypatch.setattr(_log_monitor, "IDLE_SECONDS", 60)
@@ -33,8 +34,9 @@ def test_write_ends_an_idle_sleep(tmp_path, monkeypatch):
 
 @pytest.mark.parametrize("events", ["delivered", "unavailable", "lost"])
 async def test_idle_listener_is_woken(path, tmp_path, monkeypatch, events):
-    """A store uses inotify to learn of writes to its file. An idle listener gets another store's
-    notification when inotify works, and also when it is unavailable or its events never arrive.
+    """A store normally learns of writes to its file from inotify, and falls back on polling. An
+    idle listener gets a notification from a second store in each of three cases: inotify works,
+    inotify is unavailable, or inotify silently delivers no events.
     """
     watch, unrelated = _log_monitor._watch, tmp_path / "unrelated"
     if events == "lost":

@@ -71,8 +71,9 @@ class FailsOnce:
 
 @pytest.mark.parametrize("table", ["__alkstore_events", "__alkstore_jobs", "__alkstore_schedules"])
 async def test_a_poll_that_fails_halfway_loses_no_change(store, path, table):
-    """A poll for changes fails halfway because one of its queries finds the database locked. The
-    next poll still reports the changes to every watched channel, stream, queue and schedule.
+    """A store polls several tables to detect changes, and a channel, a stream, a queue and the
+    schedules have all changed. One poll fails partway with a database error. The next poll still
+    reports all four changes.
     """
     topics = [
         Topic("channel", "x"),

@@ -93,8 +93,9 @@ async def test_every_writer_checkpoints_under_the_write_lock(store, path, locked
 
 
 async def test_no_checkpoint_runs_without_the_lock(store, path, locked):
-    """While a transaction holds the write lock, `Checkpointer` returns without checkpointing the
-    write-ahead log.
+    """`Checkpointer` copies SQLite's write-ahead log into the database file, and must hold the
+    write lock to do so. While another transaction holds that lock, it returns without copying
+    anything.
     """
     async with store.transaction():
         assert await Checkpointer(str(path)).run_in_thread() is None
@@ -112,8 +113,9 @@ async def test_calls_that_write_nothing_start_no_further_checkpoint(store, locke
 
 
 async def test_the_log_shrinks_after_a_large_write(path):
-    """After a large write, the next write truncates the write-ahead log to its size limit, even if
-    the file was opened through a symbolic link.
+    """A large enqueue makes SQLite's write-ahead log grow beyond its size limit. The next write
+    shrinks the log file back to that limit. This works even though the store opened the database
+    through a symbolic link.
     """
     link = path.with_name("link ?#.db")
     link.symlink_to(path)
@@ -153,9 +155,10 @@ async def test_an_old_library_is_rejected_at_open(monkeypatch, path):
     assert not path.exists()
 
 
-async def test_diagnose_blames_only_a_reader_that_exists(store, path):
-    """`diagnose` reports a large write-ahead log only while an open read transaction prevents its
-    checkpoint.
+async def test_diagnose_warns_of_a_large_log_only_while_a_reader_blocks_its_cleanup(store, path):
+    """Large writes make SQLite's write-ahead log grow. `store.diagnose` warns about the log's size
+    while another connection has a read transaction open, which keeps the log from shrinking.
+    Without such a reader, it gives no warning.
     """
     await store.queue("q").enqueue(BLOCK * 20)
     assert [] == await store.diagnose()

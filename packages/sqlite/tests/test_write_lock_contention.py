@@ -67,8 +67,9 @@ async def impatient(path):
 
 @pytest.mark.parametrize("call", HAVE_TWIN)
 async def test_a_write_during_the_tasks_own_transaction_names_the_tx_method(store, call):
-    """When a task with an open transaction makes a plain write, the call raises at once and names
-    the `*_tx` method to use instead.
+    """An asyncio task has a transaction open, and calls a write method such as `enqueue` outside
+    that transaction. The call would wait for the task's own write lock, so it raises at once. The
+    error names the method to use instead, such as `enqueue_tx`.
     """
     write, twin = HAVE_TWIN[call]
     async with store.begin_tx():
@@ -84,8 +85,9 @@ async def test_a_write_during_the_tasks_own_transaction_names_the_tx_method(stor
 
 @pytest.mark.parametrize("call", HAVE_NO_TWIN)
 async def test_a_write_without_a_tx_form_raises_during_the_tasks_own_transaction(store, call):
-    """When a task with an open transaction makes a write that has no `*_tx` form, the call raises
-    at once, and works after the commit.
+    """An asyncio task has a transaction open, and calls a write method that has no `*_tx` variant
+    for use in transactions. The call raises at once instead of waiting for the task's own write
+    lock. The same call succeeds after the commit.
     """
     async with store.begin_tx() as tx:
         async with asyncio.timeout(1):
@@ -100,8 +102,9 @@ async def test_a_write_without_a_tx_form_raises_during_the_tasks_own_transaction
 
 
 async def test_job_and_lock_handles_raise_during_the_tasks_own_transaction(store):
-    """While a task has an open transaction, its calls on a job handle or lock raise at once, and
-    the claim and lock stay valid.
+    """An asyncio task claims a job, takes a named lock and then opens a transaction. Calls such as
+    `handle.ack` and `lock.renew` would wait for that transaction, so they raise at once. After the
+    transaction ends, the job can be acknowledged and the lock released.
     """
     await store.queue("x").enqueue(1)
     handle = await store.queue("x").claim_one("me")
@@ -237,8 +240,9 @@ async def test_a_write_succeeds_when_another_program_releases_the_lock_in_time(s
 
 
 async def test_a_joined_transaction_waits_for_a_foreign_lock(store, path, spawn, ways):
-    """A joined transaction on a prepared engine waits while another program holds the write lock,
-    and commits once it is released.
+    """Another process holds SQLite's write lock. An application's transaction, which enqueues a job
+    through `store.join`, waits for the lock. Once the lock is released, the transaction commits the
+    job.
     """
     holder = spawn("holder.py", path)
     await holder.expect("held")
@@ -259,8 +263,9 @@ async def test_a_joined_transaction_waits_for_a_foreign_lock(store, path, spawn,
 
 
 async def test_a_transaction_begun_with_a_read_can_write_later(store, path, ways):
-    """A joined transaction that starts with a read can write and commit, although another task
-    started an enqueue in between.
+    """An application's transaction starts with a read through `store.join`. Another asyncio task
+    then starts an enqueue outside that transaction. The transaction can still enqueue a job of its
+    own and commit, and both jobs are stored.
     """
     async with ways.owner_of("AsyncSession", path) as owner:
         tx = store.join(owner)

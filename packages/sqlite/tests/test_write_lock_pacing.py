@@ -37,10 +37,11 @@ def time(monkeypatch):
 
 @pytest.mark.parametrize("seconds", [0.01, 0.09, 0.59, 2])
 @pytest.mark.parametrize("offset", [0, 0.13, 0.29])
-async def test_all_loops_pause_together(store, time, seconds, offset):
-    """A loop of bulk writes under `paced` pauses regularly to free the write lock. Whenever the
-    loop starts, its batches settle into the same part of each clock period, so all processes pause
-    together. It still works over 40% of the time.
+async def test_bulk_write_loops_pause_at_the_same_clock_times(store, time, seconds, offset):
+    """`paced` makes a loop of bulk writes pause regularly, so that others can get the write lock.
+    No matter when the loop begins, its batches soon start only in the first part of a fixed clock
+    cycle, so loops in different processes pause together. Over 40% of the loop's time is still
+    spent writing.
     """
     time.now += offset
     began, starts = time.now, []
@@ -52,9 +53,10 @@ async def test_all_loops_pause_together(store, time, seconds, offset):
     assert 200 * seconds / (time.now - began) > 0.4
 
 
-async def test_waiting_for_the_lock_counts(time):
-    """`Pacer` makes bulk writes pause after they have run for a while. Time spent waiting for the
-    write lock counts as running, so a pause can be due before the first batch has written anything.
+async def test_time_spent_waiting_for_the_lock_counts_towards_a_pause(time):
+    """`Pacer` tells a bulk write to pause after it has run for a set time, so that others can get
+    the write lock. When that time passes with nothing written, as during a wait for the lock,
+    `Pacer.is_pausing` still returns True.
     """
     async with (pacing := pacer.Pacer()):
         assert not pacing.is_pausing()
@@ -79,8 +81,9 @@ async def test_light_work_never_pauses(time):
     ["finished", "forget", "pending", "sweep", "unclaimed", "dead", "retired", "trim", "records"],
 )
 async def test_every_bulk_delete_is_paced(store, clock, time, monkeypatch, kind):
-    """When a sweep, purge, trim or other bulk delete needs three slow batches to remove five large
-    rows, it pauses between the batches so that others can get the write lock.
+    """A bulk delete, such as `purge_dead` or `trim_to`, removes five large rows in three slow
+    batches. It pauses twice, once between each pair of batches, so that other writers can get
+    SQLite's write lock.
     """
     monkeypatch.setattr(_cleanup, "BATCH_BYTES", 25_000)
     monkeypatch.setattr("alkstore_core.sql.session.RECORD_BATCH_BYTES", 25_000)
@@ -116,8 +119,9 @@ async def test_every_bulk_delete_is_paced(store, clock, time, monkeypatch, kind)
 
 
 async def test_a_batch_is_put_off_during_a_pause_but_not_forever(store, monkeypatch):
-    """A batch of `trim_to` is put off while bulk writes are pausing to free the write lock. If the
-    pause never ends, the batch runs anyway after being put off `MAX_DEFERRALS` times.
+    """Bulk deletes such as `trim_to` pause regularly to let other writers in, and a batch that
+    comes up during a pause is postponed. If the pause never ends, the batch runs anyway after
+    `MAX_DEFERRALS` postponements.
     """
     checks = itertools.count(1)
     monkeypatch.setattr(pacer.Pacer, "is_pausing", lambda _: next(checks))

@@ -53,8 +53,9 @@ def errors_of(engine):
 
 @pytest.mark.usefixtures("no_polling")
 async def test_tasks_commit_in_arrival_order(connections, sql):
-    """Eight tasks that begin transactions on one prepared engine commit in arrival order, and none
-    finds the database locked.
+    """Eight asyncio tasks each begin a transaction on one SQLAlchemy engine set up with
+    `prepare_engine`. They commit in the order in which they asked to begin, and none gets a
+    "database is locked" error.
     """
     errors = errors_of(connections[0].sync_engine)
     await asyncio.gather(*map(write, connections, range(8)))
@@ -64,9 +65,10 @@ async def test_tasks_commit_in_arrival_order(connections, sql):
 
 
 @pytest.mark.usefixtures("no_polling")
-def test_threads_read_and_write_without_polling(path, sql):
-    """Four threads that read and then write on one prepared engine each see all earlier commits,
-    and none finds the database locked.
+def test_threads_take_turns_at_the_write_lock_without_errors(path, sql):
+    """Four threads share one SQLAlchemy engine set up with `prepare_engine`. Each repeatedly counts
+    a table's rows and inserts that count in one transaction. The stored counts are 0 to 39 with no
+    repeats, and no thread gets a "database is locked" error.
     """
     engine = prepare_engine(create_engine(f"sqlite:///{path}"), busy_timeout=60)
     errors, ready = errors_of(engine), threading.Barrier(4)
@@ -105,8 +107,9 @@ async def test_the_lock_passes_over_cancelled_waiters(connections, sql, end):
 
 
 async def test_a_transaction_that_ends_unnoticed_blocks_nobody(connections, sql):
-    """When a raw ROLLBACK ends a transaction without SQLAlchemy's knowledge, another connection can
-    still get the write lock.
+    """On a SQLAlchemy engine set up with `prepare_engine`, connections take turns at the write
+    lock. One ends its transaction with a raw SQL ROLLBACK, so SQLAlchemy still considers it open. A
+    second connection can nevertheless write and commit.
     """
     await connections[0].exec_driver_sql("ROLLBACK")
     await write(connections[1], 1)
@@ -115,8 +118,9 @@ async def test_a_transaction_that_ends_unnoticed_blocks_nobody(connections, sql)
 
 
 def test_a_retry_after_a_timeout_is_transactional(path, sql):
-    """After a connection's BEGIN has timed out on the write lock, its later statements still run in
-    transactions that can be rolled back.
+    """On a SQLAlchemy engine set up with `prepare_engine`, a connection times out waiting for the
+    write lock. Once the lock is free, its later inserts still run in transactions: a rollback
+    discards an insert, and a commit keeps it.
     """
     engine = prepare_engine(create_engine(f"sqlite:///{path}"), busy_timeout=0.02)
     with engine.connect() as holder, engine.connect() as late:

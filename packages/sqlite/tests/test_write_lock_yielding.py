@@ -62,9 +62,9 @@ async def transact(owner, kind, time, seconds):
 async def test_sessions_of_a_prepared_engine_yield_the_write_lock(
     path, ways, time, kind, seconds, gap, count, pauses
 ):
-    """When a session on a prepared engine holds the write lock for a long time in back-to-back
-    transactions, it pauses for 3 ms so that other processes can write. With enough idle time
-    between the transactions, it does not pause.
+    """A session of a SQLAlchemy engine set up with `prepare_engine` runs transactions back to back.
+    Once they have held the write lock for a long time, the session pauses for 3 ms so that other
+    processes can write. With enough idle time between transactions, it does not pause.
     """
     async with ways.owner_of(kind, path) as owner:
         for _ in range(count):
@@ -79,9 +79,9 @@ async def test_sessions_of_a_prepared_engine_yield_the_write_lock(
 async def test_a_long_lived_connection_yields_the_write_lock(
     path, ways, time, kind, seconds, gap, count, pauses
 ):
-    """When one connection of a prepared engine holds the write lock for a long time in back-to-back
-    transactions, it pauses for 3 ms so that other processes can write. With enough idle time
-    between the transactions, it does not pause.
+    """One connection of a SQLAlchemy engine set up with `prepare_engine` runs transactions back to
+    back. Once they have held the write lock for a long time, the connection pauses for 3 ms so that
+    other processes can write. With enough idle time between transactions, it does not pause.
     """
     async with ways.owner_of(kind, path) as owner:
         for _ in range(count):
@@ -114,9 +114,9 @@ async def test_the_stores_transactions_yield_the_write_lock(
 
 
 async def test_waiting_for_the_write_lock_resets_the_time_held(path, ways, time):
-    """After holding the write lock for a long time without a break, a session pauses to let other
-    processes write. Waiting for another connection's lock counts as a break, so short transactions
-    after such a wait do not pause.
+    """A SQLAlchemy session pauses for other writers once it has held the write lock too long
+    without a break. Here it runs one transaction, waits for another connection's lock, and runs
+    three more. The wait counts as a break, so the session adds no pause of its own.
     """
     other = sqlite3.connect(path, isolation_level=None)
 
@@ -159,8 +159,9 @@ async def test_a_slow_commit_counts_as_holding_the_write_lock(path, ways, time, 
 
 
 async def test_a_heartbeat_does_not_wait_for_the_shared_pause(store, monkeypatch):
-    """While writers pause to leave the write lock to other processes, an enqueue waits, but a
-    heartbeat succeeds without waiting for the pause to end.
+    """Processes that compete for SQLite's write lock regularly pause together, so that other
+    programs can get it. An enqueue waits for such a pause to end. A job's heartbeat succeeds during
+    the pause.
     """
     queue = store.queue("mail")
     await queue.enqueue(1)
@@ -175,8 +176,9 @@ async def test_a_heartbeat_does_not_wait_for_the_shared_pause(store, monkeypatch
 
 
 async def test_a_transaction_waits_for_the_shared_pause(store, monkeypatch):
-    """While writers pause to leave the write lock to other processes, `store.transaction` waits for
-    the pause to end before it begins.
+    """Processes that compete for SQLite's write lock regularly pause together, so that other
+    programs can get it. When `store.transaction` is called during such a pause, the transaction
+    begins only after the pause has ended.
     """
     monkeypatch.setattr(SharedPause, "pause", lambda *_: 0.05)
     now = asyncio.get_running_loop().time
