@@ -513,7 +513,6 @@ def test_plain_task_under_gevent_gets_fresh_locals():
     """In a process that uses gevent, a caller stores a value in a `threading.local` and enqueues a
     `def` task in eager mode. The task does not see that value. The caller still sees it afterwards.
     """
-    pytest.importorskip("gevent")
     output = subprocess.check_output([sys.executable, "-c", ON_GEVENT], text=True, timeout=120)
     assert output.split() == ["{}", "caller"]
 
