@@ -65,7 +65,7 @@ def test_a_retry_does_not_hide_another_failure(run):
     assert (1, [2, 1]) == run(("realtime", 1), ("other", 1))
 
 
-def test_there_is_one_retry(run):
+def test_a_realtime_failure_is_retried_only_once(run):
     """A test marked `realtime` that keeps failing is retried only once, and the CI run fails."""
     assert (1, [2]) == run(("realtime", 2))
 
@@ -95,9 +95,9 @@ def test_the_release_turns_retries_off():
 
 
 def test_a_marker_in_a_helper_module_selects_the_whole_folder(tmp_path):
-    """`run_tests.select` is asked for the test files in a folder that contain `mark.slow`, and
-    returns only those. Once a helper module contains that text too, the whole folder is
-    returned, since any test might use the helper.
+    """The CI script picks the test files that contain a marker, such as `mark.slow`. If a helper
+    module in the folder contains that marker too, the script picks the whole folder, since any test
+    might use the helper.
     """
     (tmp_path / "test_marked.py").write_text("@pytest.mark.slow")
     (tmp_path / "test_plain.py").touch()

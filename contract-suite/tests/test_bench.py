@@ -275,7 +275,9 @@ def test_a_hanging_round_times_out(monkeypatch):
     ],
 )
 def test_invalid_options_exit_with_2(arguments, said, capsys):
-    """Too few rounds or an unknown workload make `bench` exit with 2 and explain why."""
+    """`alkstore-contract bench` is given an invalid option, such as `--rounds 2` when at least 3
+    rounds are required. It exits with 2 and says what is wrong.
+    """
     with pytest.raises(SystemExit) as ended:
         run(*arguments)
     assert ended.value.code == 2

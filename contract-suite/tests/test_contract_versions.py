@@ -45,8 +45,9 @@ def test_pytest_skips_newer_properties(place):
 
 @pytest.mark.slow
 def test_an_engine_on_the_current_core_must_pass_newer_properties(place):
-    """An engine requires the current alkstore-core, so `run` also checks a property that contract
-    0.2 added. The engine violates that property, and the run fails.
+    """An engine requires the current alkstore-core, but violates a property that version 0.2 of the
+    engine contract added. `alkstore-contract run` checks that newer property, and reports it as
+    failed.
     """
     _, _, report = place.run(check=1)
     assert "failed" == report["canonical"]["outcomes"]["fake.newer"]["state"]

@@ -155,10 +155,10 @@ def is_caught(path, damage, seconds):
     )
 
 
-def test_every_generated_mutant_is_caught():
-    """Each argument and result of the engine's methods is corrupted in turn, for example by cutting
-    an integer to 32 bits or truncating a text. Some contract property fails for each corruption,
-    apart from those listed as undetectable.
+def test_each_corrupted_argument_or_result_fails_a_property():
+    """The arguments and results of an engine's methods are corrupted one at a time, for example by
+    cutting an integer to 32 bits. Each corruption makes some contract property fail, unless it is
+    listed in `UNDETECTABLE`.
     """
     mutants = record()
     assert set(METHODS) == {path.partition(".")[0] for path, _ in mutants}

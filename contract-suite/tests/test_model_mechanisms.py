@@ -92,7 +92,7 @@ def schedule(spec="@every 10s", every=10, queue="work"):
     return Schedule("tick", spec, every, queue, b"null", Options(), 0)
 
 
-def test_an_unchanged_spec_keeps_the_next_run_time():
+def test_an_unchanged_interval_keeps_the_next_run_time():
     """In the reference model, a schedule is saved again under the same name. With the same interval
     it keeps its next run time. With a different interval, the next run is one new interval from
     now.
@@ -156,9 +156,9 @@ def test_a_transactions_changes_are_private_until_commit():
 
 
 def test_a_transaction_sees_concurrent_commits():
-    """In the reference model, an open transaction saves a consumer's offset as 3. Meanwhile another
-    writer publishes an event and saves offset 5. The transaction sees that event, and the offset is
-    still 5 after it commits.
+    """In the reference model, a transaction is open while another writer publishes an event and
+    advances a stream consumer's offset to 5. The transaction can read that event. It commits offset
+    3 for the same consumer, but the offset stays at 5, because offsets never go back.
     """
     database, wants = Database(), Transaction()
     wants.save("log", "eve", 3)

@@ -110,8 +110,8 @@ def test_a_claim_lasts_through_its_deadline():
 
 def test_a_job_without_attempts_left_is_not_handed_out():
     """In the reference model, a worker's claim expires during a job's last allowed attempt. The
-    next `claim` call does not return that job. If the call finds fewer jobs than were
-    requested, the model requires the job to become dead.
+    next `claim` call returns nothing, and the job becomes dead with the error "max attempts
+    exceeded".
     """
     table = queues(job(1, max_attempts=1, stamps=Stamps(visibility=10)))
     table.claim(100, "work", "ann", 1)
@@ -126,9 +126,9 @@ def test_a_job_without_attempts_left_is_not_handed_out():
 
 
 def test_a_claim_does_not_dead_letter_an_expired_job():
-    """In the reference model, a job on its last attempt is past both its `expires` time and its
-    claim's deadline. A later `claim` call may leave the job unchanged or make it pending, but may
-    not make it dead.
+    """In the reference model, a job is past its `expires` time, and the claim for its last attempt
+    has run out. The model does not allow a later `claim` call to make that job dead. Expired jobs
+    are left for `sweep`.
     """
     table = queues(job(1, expires=5, max_attempts=1, stamps=Stamps(visibility=10)))
     table.claim(100, "work", "ann", 1)
@@ -157,7 +157,7 @@ def test_backoff_doubles_up_to_an_hour(base, attempt, bounds):
     assert backoff(base, attempt) == bounds
 
 
-def test_a_retry_makes_pending_or_dead():
+def test_a_retried_job_is_pending_or_dead_depending_on_attempts_left():
     """In the reference model, `retry` is called on two claimed jobs. The job that has an
     attempt left becomes pending, with the given delay. The job that has used all its attempts
     becomes dead.
@@ -185,7 +185,7 @@ def test_fail_dead_letters_and_release_restores_the_attempt():
     assert table.live[3] == job(3)
 
 
-def test_ack_by_id_is_fenced_by_worker_queue_and_deadline():
+def test_ack_by_id_needs_the_workers_unexpired_claim():
     """In the reference model, `ack_ids` acknowledges a job only if the calling worker has an
     unexpired claim on it in the given queue. An id that is passed twice is counted once.
     """

@@ -68,10 +68,10 @@ async def _job_of_a_transaction(store):
         (statement("ops.claims:BEST", lambda best: best.where(~true())), []),
     ],
 )
-def test_each_kind_of_patch_changes_a_claim(patch, payloads):
-    """The suite injects faults by patching an engine method, a function of core or a SQL
-    statement. Two jobs are enqueued and claimed under each kind of patch. The claim shows the
-    injected fault, for example by returning the jobs in reverse order.
+def test_each_kind_of_patch_changes_the_claimed_jobs(patch, payloads):
+    """A fault-injection patch alters how jobs are claimed, for example by reversing their order.
+    Two jobs are enqueued and then claimed, and the result shows that fault. The cases vary what is
+    patched: an engine method, a function of alkstore-core or a SQL statement.
     """
     assert under(patch, _two_jobs) == payloads
 
@@ -112,9 +112,9 @@ def test_a_patch_can_tell_whether_it_is_in_a_transaction():
 
 
 def test_subscriptions_signals_and_the_engine_can_be_patched():
-    """The fault-injection helpers `subscription`, `signals` and `engine` replace a method that
-    waits for notifications, subscribes to them, or diagnoses the database. In each case, a
-    store then calls the replacement.
+    """A fault-injection patch replaces an engine's `diagnose` method, and `store.diagnose()` then
+    returns the replacement's result. Patches also take effect on the methods that subscribe to
+    notifications and wait for them.
     """
 
     async def wake(store):
@@ -134,7 +134,7 @@ def test_subscriptions_signals_and_the_engine_can_be_patched():
     ]
 
 
-def test_code_is_replaced_wherever_it_is_bound_and_put_back():
+def test_a_patch_reaches_modules_that_already_imported_the_function():
     """A fault-injection patch replaces core's `check_name` function. A module that has already
     imported the function by name gets the replacement too. Removing the patch restores the
     original in both modules.
@@ -159,9 +159,9 @@ def test_an_inherited_method_is_replaced_in_one_class():
 
 
 def test_patching_clears_caches():
-    """The function behind the cached `check_name` is patched after a result has been cached.
-    `check_name` returns the patched result while the patch is installed, and the original result
-    afterwards.
+    """`check_name` caches its results. After it has checked a name, a fault-injection patch
+    replaces the helper that it calls. Checking the same name again returns the patched result, not
+    the cached one. Removing the patch brings back the original result.
     """
     assert names.check_name("queue", "known") == "known"
     with core("support.names:_legal", lambda real, kind, name: "changed").installed():
@@ -180,9 +180,9 @@ def test_a_constant_is_replaced_and_put_back():
 
 
 def test_facts_and_harness_methods_can_be_patched():
-    """Fault-injection patches are applied to an engine's test harness. A `facts` patch changes
-    a limit that the harness declares. A `harness` patch changes what one of the harness's
-    methods returns.
+    """An engine's test harness declares the engine's limits in `facts`. A fault-injection patch
+    sets one of those limits to 3, and the harness then reports 3. Another patch replaces a method
+    of the harness, which then returns the replacement's result.
     """
     bad = SabotagedHarness(Saboteur(facts(notify_limit=3)))
     assert bad.facts.notify_limit == 3
@@ -208,7 +208,9 @@ def test_a_misspelt_target_is_refused(make):
 
 
 def test_a_misspelt_function_is_refused():
-    """Installing a `core` patch for a function that does not exist raises `AttributeError`."""
+    """A fault-injection patch names a function that alkstore-core does not have. Installing the
+    patch raises `AttributeError`.
+    """
     with (
         pytest.raises(AttributeError, match="there is no alkstore_core"),
         core("support.names:clame", lambda real: None).installed(),
@@ -216,9 +218,9 @@ def test_a_misspelt_function_is_refused():
         pass
 
 
-def test_two_tables_cannot_name_one_property(tmp_path, monkeypatch):
+def test_two_modules_cannot_define_a_mutant_for_one_property(tmp_path, monkeypatch):
     """Two modules each define a mutant (a deliberate engine fault) for the same contract property.
-    `read_tables` raises a `ValueError` that names the duplicate.
+    Loading them with `read_tables` raises a `ValueError` that names that property.
     """
     package = tmp_path / "twice"
     package.mkdir()

@@ -84,9 +84,10 @@ def test_a_mutant_must_fail_exactly_what_it_lists(held, failed, faults):
     assert faults_of_saboteur("a.a", saboteur("a.b"), held, failed) == faults
 
 
-def test_the_model_may_miss_one_of_ten():
-    """Model-based tests must catch nine in ten of the mutants (deliberate engine faults) that take
-    several calls to show. `faults_of_model` accepts one miss in ten, and complains about two.
+def test_model_based_tests_may_miss_one_mutant_in_ten():
+    """`faults_of_model` checks that the model-based tests catch enough mutants (deliberate engine
+    faults). It has no complaint if they caught nine of ten. If they caught only eight, it names the
+    two that they missed.
     """
     stateful = [f"a.{number}" for number in range(10)]
     assert faults_of_model(stateful, stateful[1:]) == []

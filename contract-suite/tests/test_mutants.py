@@ -46,9 +46,10 @@ def test_sampled_mutants_fail_exactly_the_listed_properties():
 
 @pytest.mark.alone
 @pytest.mark.timeout(600)
-def test_the_model_finds_a_sample_of_the_stateful_ones():
-    """Some mutants (deliberate engine faults) show only after a sequence of calls. Comparing random
-    calls with the reference model catches at least nine in ten of a sample of them.
+def test_the_model_finds_most_mutants_that_need_several_calls():
+    """Some mutants (deliberate engine faults) show only after a sequence of calls. For a sample of
+    these, random calls are made on the faulty engine and compared with the reference model. At
+    least nine in ten of the mutants are caught.
     """
     matrix = Matrix()
     sample = matrix.stateful(every=20)

@@ -45,7 +45,7 @@ def test_each_mistake_of_a_table_is_reported(fault):
     assert fault in faults
 
 
-def test_nothing_else_is_reported():
+def test_only_mutants_with_planted_mistakes_are_reported():
     """`Matrix` runs mutants (deliberate engine faults) against a fake contract suite. It complains
     about the four mutants with planted mistakes, and about no others.
     """
@@ -111,10 +111,10 @@ def test_properties_that_never_call_the_mutated_method_are_skipped():
     assert seen["claims.count"].held["locks.taken"] == 0.0
 
 
-def test_the_command_prints_results_and_faults(capsys):
-    """`matrix.py --id` runs one mutant (a deliberate engine fault). It exits with 0 if the mutant's
-    contract property fails as intended, and with 1 if that property still holds. It prints the
-    result in both cases.
+def test_the_command_says_whether_a_mutant_breaks_its_property(capsys):
+    """`matrix.py --id` runs one mutant (an engine fault that is meant to break one contract
+    property). If the property fails as intended, the command says so and exits with 0. If the
+    property still holds, it says so and exits with 1.
     """
     assert run_matrix(["--subject", "fake_subject", "--id", "claims.order"]) == 0
     assert "claims.order  fails  (TxSession.claim of" in capsys.readouterr().out
@@ -172,9 +172,9 @@ def test_a_process_that_cannot_start_is_an_error_at_once():
     ],
 )
 def test_a_bug_in_a_mutant_is_recognized(where, line, mistaken, around):
-    """`is_mistaken` reads a traceback to tell whether a mutant (a deliberate engine fault) has
-    an accidental bug. It returns True for an error such as `KeyError` in a mutant's own file.
-    It returns False for a deliberate `DatabaseError`, and for an error raised in the suite.
+    """A mutant (a deliberate engine fault) has an accidental bug, and raises `KeyError` in its own
+    file. Given the traceback, `is_mistaken` returns True. It returns False for a `DatabaseError`
+    that a mutant raises on purpose, and for an error in the contract suite's own code.
     """
     code = compile(around.format(line), f"/somewhere/{where}", "exec")
     try:
@@ -185,19 +185,19 @@ def test_a_bug_in_a_mutant_is_recognized(where, line, mistaken, around):
 
 
 def test_a_crashed_process_is_a_failure_not_a_mutant_bug():
-    """`Seen` collects the results of running contract properties on a deliberately faulty
-    engine. A result from a crashed process has an error, but does not say whether the
-    fault-injection code caused it. `Seen` records a failed property, not a bug in that code.
+    """A process crashes while it checks a contract property against a mutant (a deliberate engine
+    fault). The result collector `Seen` records that the property failed. It does not record an
+    accidental bug in the mutant's code.
     """
     seen = Seen()
     seen.note(Task("mem", "a.b", {"a.b": 1.0}), {"property": "a.b", "error": "x", "seconds": 0.1})
     assert ({}, {"a.b": "x"}) == (seen.mistaken, seen.failed)
 
 
-def test_a_later_result_replaces_a_mutant_bug():
-    """`Seen` collects the results of running contract properties on a deliberately faulty
-    engine. One result reports a bug in the fault-injection code, and a later result for the
-    same property is a pass. `Seen` then holds neither a bug nor a failure.
+def test_a_later_pass_clears_a_recorded_mutant_bug():
+    """A contract property is checked twice against a mutant (a deliberate engine fault). The first
+    check hits an accidental `KeyError` in the mutant's code, which the result collector `Seen`
+    records. The second check passes, and `Seen` drops the recorded error.
     """
     seen, task = Seen(), Task("mem", "a.b", {"a.b": 1.0})
     answer = {"property": "a.b", "seconds": 0.1, "mistaken": True}

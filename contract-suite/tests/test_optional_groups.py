@@ -20,8 +20,9 @@ Engine.store = lambda self, address, clock: MemStore()
 
 
 def test_every_optional_method_has_a_group():
-    """`OPTIONAL_GROUPS` groups the optional methods of the engine interface `Session` by
-    feature. It contains every optional method except `search_dead`.
+    """`OPTIONAL_GROUPS` sorts the optional methods of the engine interface `Session` into groups,
+    one for each feature. Every optional method is in a group, with `search_dead` as the only
+    exception.
     """
     methods = inspect.getmembers(Session, inspect.isfunction)
     optional = {name for name, _ in methods if name[0] != "_"} - Session.__abstractmethods__
@@ -57,9 +58,9 @@ async def test_a_partly_implemented_group_names_its_missing_methods(monkeypatch,
 
 @pytest.mark.parametrize("method", ["settle", "insert_many"])
 async def test_stored_waits_need_settle_and_insert_many(monkeypatch, method):
-    """An engine lacks the optional method `settle` or `insert_many`. `find_groups` reports its
-    feature "stored waits" as partly implemented, and names the missing method. Older engines,
-    which do not set the `reads_named_fields` flag, need neither method for that feature.
+    """The optional engine feature "stored waits" needs the methods `settle` and `insert_many`. One
+    of them is removed from the memory engine. `find_groups` then reports the feature as partly
+    implemented, and names the missing method.
     """
     monkeypatch.setattr(MemSession, method, getattr(Session, method))
     found = await find_groups(MemHarness())
@@ -70,9 +71,9 @@ async def test_stored_waits_need_settle_and_insert_many(monkeypatch, method):
 
 
 async def test_an_inherited_reads_named_fields_does_not_count(monkeypatch):
-    """An engine class inherits `reads_named_fields = True` instead of setting it itself.
-    `find_groups` reports the feature "named fields" as not implemented, and names the class that
-    must set the attribute.
+    """An engine declares the optional feature "named fields" by setting `reads_named_fields = True`
+    in its own class. Here the engine only inherits that value from its base class, so `find_groups`
+    reports the feature as not implemented.
     """
     monkeypatch.delattr(MemEngine, "reads_named_fields")
     monkeypatch.setattr(Engine, "reads_named_fields", True)

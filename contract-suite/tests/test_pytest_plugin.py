@@ -94,7 +94,7 @@ def test_running_one_property_by_name_is_incomplete(place):
     incomplete(place, "test_contract.py::test_fake_first", why="missing: other.last", held=1)
 
 
-def test_running_an_unrelated_test_by_name_gives_no_verdict(place):
+def test_running_an_unrelated_test_by_name_prints_no_conformance_summary(place):
     """A module imports the contract suite and also defines an unrelated test. Running only that
     test by its node id succeeds, and prints no conformance summary.
     """
@@ -148,8 +148,9 @@ def test_xfail_does_not_excuse_a_failure(place, mark):
 
 @pytest.mark.parametrize("mark", ["xfail", "xfail(strict=True)"])
 def test_a_passing_xfail_property_counts_as_failed(place, workers, mark):
-    """A contract property's test is marked `xfail`, but passes. The suite counts the property
-    as failed anyway, and reports the engine as "does-not-conform".
+    """A contract property's test is marked `xfail`, which declares that the engine is expected to
+    fail it. Although the test passes, the suite counts the property as failed, and reports the
+    engine as "does-not-conform".
     """
     place.write("test_contract.py", MARK.format(mark=mark))
     broken(place, *workers, why="failed: fake.second")
@@ -173,10 +174,10 @@ def test_a_shadowed_test_is_missing(place, workers):
     incomplete(place, *workers, why="missing: fake.second: it did not run")
 
 
-def test_a_shadowing_test_cannot_claim_a_property(place):
-    """A user replaces a contract property's test with an empty one, and sets its
-    `alkstore_property` attribute to the property's id. The session still fails as "incomplete",
-    with that property missing.
+def test_an_empty_test_cannot_pose_as_a_property(place):
+    """A user replaces a contract property's test with an empty function, and labels that function
+    with the property's id through the attribute `alkstore_property`. pytest still lists the
+    property as missing, and fails the run as "incomplete".
     """
     text = """
     from alkstore_contract.conformance import *
@@ -364,7 +365,7 @@ def test_a_hook_cannot_turn_a_failure_into_a_pass(place, workers):
     assert "properties held: does-not-conform" in said
 
 
-def test_a_hook_that_drops_records_is_incomplete(place):
+def test_a_hook_that_strips_results_makes_the_run_incomplete(place):
     """A conftest hook marks every pytest report as passed, and strips the results that the contract
     suite attached in `user_properties`. The session fails as "incomplete", with no property counted
     as passed.

@@ -126,8 +126,9 @@ def test_a_case_that_times_out_fails(place):
 )
 @pytest.mark.parametrize("jobs", ["1", "2"])
 def test_a_crash_loses_only_the_current_property(place, then, why, jobs):
-    """The process that is checking a contract property exits or is killed. `run` reports that
-    property as missing, still checks the others, and exits with 3 (incomplete).
+    """A child process of `alkstore-contract run` exits or is killed while it checks a contract
+    property. The command reports that property as missing, still checks the others, and exits with
+    3 (incomplete).
     """
     place.engine("import os, signal, sys\n" + NAMED.format(then=then))
     _, said, report = place.run("--jobs", jobs, check=3)
@@ -260,8 +261,8 @@ def test_a_selection_that_matches_nothing_exits_with_2(place):
 
 
 def test_an_unimportable_harness_exits_with_2(place):
-    """`run` is given a harness class that cannot be imported. It exits with 2, and deletes the file
-    that an earlier run left at the `--report` path.
+    """`alkstore-contract run` is given an engine's test harness that cannot be imported. It exits
+    with 2, and deletes the file that an earlier run left at the `--report` path.
     """
     (place.work / "report.json").write_text("old")
     _, said = place.cli("run", "fake_engine:Nobody", "--report", "report.json", check=2)
@@ -308,8 +309,9 @@ def test_python_without_assertions_is_refused(place):
     ],
 )
 def test_an_unpinned_core_makes_the_run_incomplete(place, core):
-    """An engine's dependency on alkstore-core is absent, too loose, or for an unknown version.
-    `run` exits with 3 (incomplete), and gives that dependency as the reason.
+    """An engine's dependency on alkstore-core does not identify a contract version, for example
+    because it has no version range. `alkstore-contract run` exits with 3 (incomplete), and gives
+    that dependency as the reason.
     """
     place.engine(core=core)
     _, _, report = place.run(check=3)
@@ -319,16 +321,16 @@ def test_an_unpinned_core_makes_the_run_incomplete(place, core):
 
 @pytest.mark.parametrize("core", ["alkstore-core[sql]>=0.6.0,<0.7", "Alkstore_Core==0.6.*"])
 def test_a_core_pin_may_be_spelled_in_several_ways(place, core):
-    """An engine pins core as `alkstore-core[sql]>=0.6.0,<0.7` or as `Alkstore_Core==0.6.*`. `run`
-    accepts both spellings and exits with 0.
+    """An engine pins alkstore-core as `alkstore-core[sql]>=0.6.0,<0.7` or as
+    `Alkstore_Core==0.6.*`. `alkstore-contract run` accepts both spellings and exits with 0.
     """
     place.engine(core=core)
     place.run(check=0)
 
 
 def test_an_editable_engine_has_no_digest(place):
-    """An engine is installed in editable mode. `run` succeeds, but its report has no digest (hash)
-    of the engine's files, and the output says why.
+    """An engine is installed in editable mode. `alkstore-contract run` succeeds, but its report has
+    no digest (hash) of the engine's files, and the output says why.
     """
     (info,) = place.engine_home.glob("*.dist-info")
     (info / "direct_url.json").write_text('{"url": "file:///x", "dir_info": {"editable": true}}')
@@ -338,8 +340,9 @@ def test_an_editable_engine_has_no_digest(place):
 
 
 def test_a_shadowed_engine_has_no_digest(place):
-    """An engine is installed, but a copy earlier on the import path is what gets tested. `run`
-    succeeds, but its report has no digest (hash) of the engine's files, and the output says why.
+    """An engine is installed, but another copy of it comes earlier on the import path.
+    `alkstore-contract run` tests that copy and succeeds. Its report has no digest (hash) of the
+    engine's files, and the output says why.
     """
     shadow = place.path / "shadow/fake_engine"
     shadow.mkdir(parents=True)
@@ -352,8 +355,8 @@ def test_a_shadowed_engine_has_no_digest(place):
 
 
 def test_a_replaced_property_is_missing(place):
-    """When it is imported, an engine replaces a contract property's function with an empty one.
-    `run` notices that the source differs, reports the property as missing and exits with 3.
+    """An engine's module, when imported, replaces a contract property's function with an empty one.
+    `alkstore-contract run` reports that property as missing, and exits with 3 (incomplete).
     """
     place.engine(
         """
@@ -390,8 +393,9 @@ def test_patching_the_suite_is_incomplete(place, code, why):
 
 
 def test_facts_that_can_change_make_the_run_incomplete(place):
-    """An engine's test harness declares the engine's capabilities in `facts`. If it reassigns
-    `facts` during the run, or defines it with `@property`, `run` exits with 3 (incomplete).
+    """An engine's test harness declares the engine's capabilities in `facts`, and then reassigns
+    `facts` while it is being tested. `alkstore-contract run` exits with 3 (incomplete). It does the
+    same if `facts` is a Python `property`, whose value could change.
     """
     place.engine(
         """
@@ -423,7 +427,8 @@ def test_an_invalid_distribution_name_is_incomplete(place, name):
 
 def test_a_case_that_swallows_its_timeout_fails(place):
     """An engine call hangs until a contract property reaches its time limit, then suppresses the
-    cancellation and returns normally. `run` still fails the property for taking too long.
+    cancellation and returns normally. `alkstore-contract run` still fails the property for taking
+    too long.
     """
     place.engine(
         """

@@ -26,8 +26,9 @@ def failures(harness, prefixes=("spi.search.", "sizes.search.")):
 
 
 def test_searching_by_id_ranges_passes(monkeypatch):
-    """The memory engine is made to search jobs by ranges of ids, as it otherwise does only in a
-    large store. It still passes the contract properties for job searches.
+    """When a store has many jobs, a job search reads them in ranges of ids. The threshold for this
+    is lowered to two jobs, and the memory engine still passes the contract properties for job
+    searches.
     """
     monkeypatch.setattr(search, "FEW", 2)
     assert {} == failures(load_harness("mem"), "spi.search.jobs.")
@@ -105,8 +106,9 @@ def finished_job_fits(scan, job):
 
 
 def test_exact_filtering_passes():
-    """An engine's search methods return only the jobs that match the search, although they may
-    return more. The engine still passes the contract properties for searching.
+    """An engine's search methods are allowed to return extra jobs, which the caller filters out.
+    Here they are patched to return only the jobs that match. The engine still passes the contract
+    properties for searching.
     """
 
     async def search_jobs(real, scan, *args):

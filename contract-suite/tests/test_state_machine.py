@@ -164,10 +164,10 @@ def test_a_failing_history_is_shortened():
     assert sum("try_lock" in call for call in calls) >= 2
 
 
-def test_histories_are_repeatable_by_default(monkeypatch):
-    """A faulty engine is tested twice with random sequences of calls. The random seeds are
-    fixed by default, so both runs report the same failure. With `ALKSTORE_HISTORIES` set, the
-    seeds vary and the two failure reports differ.
+def test_random_call_sequences_are_repeatable_by_default(monkeypatch):
+    """A faulty engine is tested twice with random sequences of calls. The random seeds are fixed by
+    default, so both runs report the same failure. With the environment variable
+    `ALKSTORE_HISTORIES` set, the seeds vary and the two failure reports differ.
     """
     monkeypatch.setattr(histories, "SHORTENING_SECONDS", 0.0)
     fault = nothing("release_lock", True)
@@ -176,7 +176,7 @@ def test_histories_are_repeatable_by_default(monkeypatch):
     assert told(machine.Locks, fault) != told(machine.Locks, fault)
 
 
-def test_the_environment_variable_multiplies_the_histories(monkeypatch):
+def test_the_environment_variable_multiplies_the_call_sequences(monkeypatch):
     """`run_histories` is asked to test an engine with three random sequences of calls, and runs
     three with fixed seeds. With `ALKSTORE_HISTORIES=4`, it runs four times as many, without
     fixed seeds.
@@ -231,9 +231,9 @@ def test_mixins_define_no_conflicting_names():
     ids=lambda kind: kind.__name__,
 )
 def test_each_step_is_taken(kind, monkeypatch):
-    """Each state machine tests the memory engine with up to twelve random sequences of steps.
-    Every kind of step that the machine defines is taken at least once, except those that it
-    explicitly omits.
+    """A state machine tests the memory engine with random sequences of steps, such as enqueuing or
+    claiming a job. Within twelve sequences, it takes every kind of step that it has enabled. The
+    cases vary the state machine.
     """
     taken = set()
 

@@ -44,9 +44,9 @@ def test_duplicate_outcomes_still_conform():
     ids=["not run", "another source", "not all cases", "once another source"],
 )
 def test_a_missing_or_mismatched_outcome_is_incomplete(second, why):
-    """`judge` finds that one contract property has no result, or has a result from altered
-    source code or from only some of its inputs. It rates the run "incomplete", and gives the
-    reason.
+    """`judge` rates a run of the contract suite from its results. If one property has no valid
+    result, the rating is "incomplete", with the reason. In the cases, that property did not run,
+    ran with altered source code, or ran on only some of its inputs.
     """
     verdict = judge(EXPECTED, [outcome(), *second])
     assert "incomplete" == verdict.status
@@ -54,9 +54,9 @@ def test_a_missing_or_mismatched_outcome_is_incomplete(second, why):
     assert why in missing.why
 
 
-def test_one_failure_does_not_conform():
-    """One contract property is recorded as passed, as failed and as skipped. The failure takes
-    precedence, and `judge` rates the run "does-not-conform".
+def test_a_failure_outweighs_other_results_for_the_same_property():
+    """`judge` is given three conflicting results for the same contract property: passed, failed and
+    skipped. It counts the property as failed, and rates the run "does-not-conform".
     """
     verdict = judge(EXPECTED, [outcome(), outcome(error="wrong")], lost={"a.one": "skipped"})
     assert "does-not-conform" == verdict.status
@@ -72,9 +72,10 @@ def test_a_lost_property_is_incomplete():
     assert "its process ended" == verdict.standings["a.two"].why
 
 
-def test_a_run_level_reason_is_incomplete():
-    """Every contract property passed, but `judge` is also given a problem with the run as a whole,
-    such as the use of `--select`. It rates the run "incomplete".
+def test_a_problem_with_the_whole_run_makes_it_incomplete():
+    """`judge` is given a passing result for every contract property. It is also told of a problem
+    with the run as a whole: the user asked for only a selection of the properties. It rates the run
+    "incomplete".
     """
     assert "incomplete" == judge(EXPECTED, BOTH, reasons=["selected"]).status
 

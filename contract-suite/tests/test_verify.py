@@ -208,9 +208,10 @@ def test_a_report_of_an_incomplete_run_is_rejected(place):
     refused(place, "The report's verdict is incomplete.")
 
 
-def test_an_edited_verdict_is_rejected(place):
-    """The report of a partial run is edited to say "conforms". `verify` rejects it as edited, and
-    names the contract property that did not run.
+def test_a_report_edited_to_say_conforms_is_rejected(place):
+    """Only part of the contract suite is run, and the resulting report is edited to say "conforms".
+    `alkstore-contract verify` rejects the report as edited, and names the property that did not
+    run.
     """
     place.run("--select", "fake", check=3)
     report = place.work / "report.json"

@@ -141,7 +141,7 @@ def test_each_rule_fires_and_stays_quiet(promtool, tmp_path):
     promtool("test", "rules", tmp_path / "tests.yml")
 
 
-def test_the_cases_use_real_series(scrape):
+def test_the_alert_rules_use_real_metrics(scrape):
     """Each metric that the documented alert rules use appears in alkstore's real metrics output,
     with the same labels as in the sample data that the rules are tested on.
     """

@@ -66,7 +66,7 @@ async def test_demo_counts_correctly_despite_a_killed_worker(engine, tmp_path, r
         assert event in workflow
 
 
-def test_demo_fails_without_once(tmp_path):
+def test_demo_fails_without_its_guard_against_double_counting(tmp_path):
     """The census demo kills a worker during a job, and relies on `current_job().once` to keep
     the repeated job from adding its counts twice. With that call removed, the demo's checks of
     its totals fail.

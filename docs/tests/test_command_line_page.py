@@ -12,8 +12,8 @@ PAGE = ROOT / "docs/reference/command-line.md"
 
 
 def test_the_pages_commands_print_what_it_shows(tmp_path):
-    """Run in order in one shell, the command-line page's examples print the output that
-    it shows.
+    """The shell examples in the manual's page about the command line are run in order, in one
+    shell. Each prints the output that the page shows.
     """
     here = tmp_path / "newcomer"
     here.mkdir()

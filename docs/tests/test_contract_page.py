@@ -36,8 +36,9 @@ def test_the_page_lists_every_property_and_requirement():
 
 
 def test_every_property_cites_an_existing_source():
-    """Each property of the conformance suite names its source in its `decided` field. That source
-    is an existing section of the engine contract, or an existing decision record.
+    """Each property of the conformance suite has a `decided` field, which cites the document that
+    requires the tested behaviour. Every citation names an existing section of the engine contract,
+    or an existing design decision in the docs.
     """
     decisions = {
         f"decision {path.name[:3]}"
@@ -48,19 +49,19 @@ def test_every_property_cites_an_existing_source():
 
 
 @pytest.mark.parametrize("item", BACKLOG, ids=range(1, len(BACKLOG) + 1))
-def test_each_backlog_entry_has_properties(item):
+def test_each_engine_requirement_is_covered_by_a_property(item):
     """`BACKLOG` lists the specification's requirements for engines. Each of them refers to at least
     one existing property of the conformance suite.
     """
     assert ids_of(item, list(manifest()))
 
 
-def test_the_backlog_is_complete():
+def test_all_23_engine_requirements_are_listed():
     """`BACKLOG`, which lists the specification's requirements for engines, has 23 entries."""
     assert 23 == len({item.wanted for item in BACKLOG})
 
 
-def test_an_unknown_property_in_the_backlog_is_an_error():
+def test_a_requirement_that_names_an_unknown_property_is_an_error():
     """`ids_of` looks up the contract properties that cover one of the specification's
     requirements. It raises `LookupError` if the requirement names a property that does not
     exist.

@@ -68,7 +68,9 @@ def test_each_excerpt_matches_the_example(path, body):
 
 
 def test_the_example_is_not_a_workspace_member():
-    """The example engine is a separate distribution, outside the uv workspace."""
+    """The guide to writing an engine comes with an example engine. Like a third party's engine,
+    that example is not a member of the repository's uv workspace.
+    """
     workspace = tomllib.loads((ROOT / "pyproject.toml").read_text())["tool"]["uv"]["workspace"]
     members = {path for pattern in workspace["members"] for path in ROOT.glob(pattern)}
     assert ROOT / "packages/core" in members

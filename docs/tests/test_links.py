@@ -36,7 +36,9 @@ def resolves(page, target):
     ids=lambda page: page.relative_to(ROOT).as_posix(),
 )
 def test_relative_links_resolve(page):
-    """Every relative link on a page leads to an existing file and heading."""
+    """In each page of the documentation, every relative link leads to a file that exists. If the
+    link names a heading, that heading exists too.
+    """
     targets = LINK.findall(FENCED.sub("", page.read_text(encoding="utf-8")))
     broken = [target for target in targets if not resolves(page, target)]
     assert not broken, " ".join(broken)

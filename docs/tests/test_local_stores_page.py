@@ -24,11 +24,13 @@ def commands():
 
 @pytest.mark.parametrize("line", commands())
 def test_each_documented_command_parses(line):
-    """The CLI's parser accepts each `alkstore-localstores` command on the local stores' pages."""
+    """Each `alkstore-localstores` command line that the documentation shows is accepted by that
+    program's argument parser.
+    """
     assert parser().parse_args(shlex.split(line, comments=True)).run
 
 
-def test_the_documented_binding_is_valid():
+def test_the_documented_environment_variable_gives_the_queues_url():
     """The page on the local queue server shows an environment variable that tells clients where
     the queue `jobs` is. Given that variable, `queue_binding` returns the queue's URL.
     """

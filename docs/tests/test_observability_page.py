@@ -51,5 +51,7 @@ async def test_the_metrics_page_lists_every_metric():
 
 
 def test_the_logs_page_lists_every_outcome():
-    """The logs page's table lists exactly the values of `Outcome`."""
+    """A handler call ends with an `Outcome`, such as "acked", which is logged. The table of
+    outcomes in the documentation's page on logs lists exactly the values of that enum.
+    """
     assert {str(outcome) for outcome in Outcome} == first_column(PAGE, "| Outcome | The job")

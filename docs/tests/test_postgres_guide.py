@@ -24,7 +24,9 @@ ROLES, *QUERIES = [body for page in (PAGE, MAINTENANCE) for _, _, body in fences
 
 
 def test_the_documented_grants_are_the_tested_ones():
-    """The Postgres guide's grants equal `roles.sql`, which the engine's tests use."""
+    """The Postgres guide shows SQL that sets up database roles and their privileges. That SQL is
+    identical to `roles.sql`, the file that the Postgres engine is tested with.
+    """
     assert (ENGINE_TESTS / "roles.sql").read_text().strip() == ROLES.strip()
 
 
@@ -54,9 +56,10 @@ async def test_query_finds_open_publishers(postgres_url):
     await connection.close()
 
 
-async def test_query_copies_the_sequences(postgres_url):
-    """The Postgres guide has a query that generates `setval` statements for moving to another
-    server. After alkstore's id sequences are reset, running those statements repairs them.
+async def test_the_documented_query_restores_the_id_sequences(postgres_url):
+    """The Postgres guide has a query that generates `setval` statements for alkstore's id
+    sequences. The query is run, and then two sequences are reset, which `store.diagnose()` reports.
+    After the generated statements are run, `diagnose` finds no problem.
     """
     (query,) = [query for query in QUERIES if "setval" in query]
     connection = await asyncpg.connect(postgres_url)
@@ -72,7 +75,7 @@ async def test_query_copies_the_sequences(postgres_url):
     await connection.close()
 
 
-async def test_query_shows_sessions(postgres_url):
+async def test_the_documented_query_shows_alkstores_connections(postgres_url):
     """A store is open on Postgres and listens on a channel. The Postgres guide's query for
     alkstore's connections returns the application names "alkstore" and "alkstore listener".
     """
@@ -105,7 +108,7 @@ def test_each_documented_command_succeeds(postgres_url):
         assert 0 == done.returncode, done.stderr
 
 
-def test_pgbouncer():
+def test_the_documented_pgbouncer_pool_mode_is_the_tested_one():
     """The PgBouncer configuration in the documentation has the same `pool_mode` as the PgBouncer
     that the Postgres engine is tested with.
     """

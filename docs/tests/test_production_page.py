@@ -20,9 +20,9 @@ def find(name, pattern):
 
 
 def test_the_deployment_examples_agree():
-    """The production guide's example files describe the same worker: its command and health
-    port match between files. The systemd, Compose and Kubernetes files all wait 20 seconds
-    longer for a shutdown than the worker's `grace` setting.
+    """The production guide has example systemd, Docker, Compose and Kubernetes files for one
+    worker. They agree on the worker's command and health port. Their shutdown timeouts are all 20
+    seconds longer than the worker's `grace` period for finishing its jobs.
     """
     command = " ".join(json.loads(find("Dockerfile", r"^CMD (.+)")))
     assert command.startswith(find("shop-worker.service", r"^ExecStart=\S+/(.+)"))
@@ -44,7 +44,7 @@ def test_included_files_are_linked():
 
 
 @pytest.mark.slow
-def test_the_containers_commands(tmp_path):
+def test_the_dockerfiles_worker_passes_its_health_check(tmp_path):
     """A worker started with the example Dockerfile's `CMD` passes that file's `HEALTHCHECK`, logs
     only JSON, and exits with 0 on SIGTERM.
     """

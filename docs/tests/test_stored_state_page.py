@@ -56,18 +56,19 @@ def test_the_page_lists_every_record_key(heading, module):
 
 
 def test_the_page_lists_every_key_suffix():
-    """The key of a stored record can have a suffix after a job's id or a checkpoint's name. The
-    stored-state reference page lists exactly the suffixes that core defines in `stored_names`.
+    """The keys of some stored records end in a fixed suffix that says what the record holds. The
+    reference page on stored state lists exactly the suffixes that alkstore-core defines in
+    `stored_names`.
     """
     found = (re.fullmatch("(?:job|step)/REF/([a-z].*)", each) for each in listed("Records"))
     assert {start_of(each[1]) for each in found if each} == defined(stored_names, "_PART")
     assert listed("Parts of a checkpoint") == set(get_args(stored_names.CheckpointPart))
 
 
-def test_celery_uses_the_namespaces_that_core_and_the_page_expect():
-    """The alkstore-celery package stores records under two key prefixes. The prefix for
-    parameters equals core's `PARAMETERS_PREFIX`. The prefix for its other records is the one
-    that the stored-state reference page gives.
+def test_celery_key_prefixes_match_core_and_the_reference_page():
+    """The alkstore-celery package stores the names of tasks' parameters under the same key prefix
+    from which alkstore-core reads them. Its other records have the key prefix that the reference
+    page on stored state gives.
     """
     prefix = stored_names.EXTENSION_PREFIX
     assert f"{prefix}{celery_names.PARAMETERS_NAMESPACE}/" == stored_names.PARAMETERS_PREFIX

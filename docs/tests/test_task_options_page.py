@@ -13,7 +13,9 @@ PAGE = (ROOT / "docs/reference/task-options.md").read_text(encoding="utf-8")
 @pytest.mark.parametrize(
     ("heading", "options"), [("Task options", TaskOptions), ("Call options", CallOptions)]
 )
-def test_table_is_complete(heading, options):
-    """A table has one row for each option, and no other rows."""
+def test_the_options_tables_list_every_option(heading, options):
+    """The reference page on task options has one table for `TaskOptions` and one for `CallOptions`.
+    Each table has a row for every key of its class, and no other rows.
+    """
     section = PAGE.split(f"\n## {heading}\n")[1].split("\n## ")[0]
     assert sorted(options.__optional_keys__) == sorted(re.findall(r"(?m)^\| `(\w+)` \|", section))

@@ -92,9 +92,10 @@ def worker(tmp_path, monkeypatch):
             process.kill()
 
 
-def test_the_commands_answer_the_questions(worker, tmp_path):
-    """Each command on the troubleshooting page runs against a real worker and does what the page
-    says.
+def test_the_troubleshooting_commands_work(worker, tmp_path):
+    """The shell commands on the troubleshooting page are run while a real worker serves a sample
+    application. Each has its documented effect. For example, the search finds an order's job, and
+    the signal lets a waiting workflow finish.
     """
     search, why, workflow, signal, schedules, run_now, redrive, drain = (
         body for _, _, body in fences(PAGE, "bash")

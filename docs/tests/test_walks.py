@@ -43,8 +43,8 @@ def free_port():
 
 @pytest.mark.timeout(600)
 def test_the_tutorial_works_from_an_empty_directory(tmp_path, request):
-    """The tutorial's steps, from `pip install` on, run in a fresh environment and print what it
-    shows.
+    """The tutorial's commands, starting with `pip install`, are run in an empty directory and a
+    fresh environment. They print the output that the tutorial shows.
     """
     here = tmp_path / "newcomer"
     here.mkdir()
@@ -60,7 +60,9 @@ def test_the_tutorial_works_from_an_empty_directory(tmp_path, request):
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("page", FRAMEWORKS, ids=lambda page: page.stem)
 def test_each_framework_guide_works(page, tmp_path, request):
-    """Each framework guide's steps run as written, without a traceback."""
+    """The documentation has guides to using alkstore with other frameworks. The steps of each guide
+    are run in an empty directory, and complete without a traceback.
+    """
     here = tmp_path / "newcomer"
     here.mkdir()
     environment = postgres(page, surroundings(tmp_path), request) | {

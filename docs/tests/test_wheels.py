@@ -189,8 +189,11 @@ def test_wheel_installs_alone(alone, name):
 
 
 @each_distribution
-def test_core_without_sqlalchemy(alone, name):
-    """Core imports no SQLAlchemy outside `alkstore_core.sql`, whether it is installed or not."""
+def test_importing_core_does_not_load_sqlalchemy(alone, name):
+    """One alkstore wheel is installed into an empty environment. Importing all of `alkstore_core`,
+    apart from optional parts such as `sql` and `cli`, does not load SQLAlchemy. The cases vary the
+    wheel, so SQLAlchemy is installed in some of them.
+    """
     assert run(alone(name), IMPORT_ALL_BUT_SQL) == ["False"]
 
 
@@ -201,7 +204,7 @@ def test_engine_entry_points_load(alone, name):
     assert sorted(declared) == sorted(run(alone(name), LOAD_ENGINES))
 
 
-def test_command_without_its_extra(alone):
+def test_the_command_asks_for_the_missing_cli_extra(alone):
     """Without the `cli` extra, the `alkstore` script exits with 2 and says what to install."""
     script = alone("alkstore-core").with_name("alkstore")
     done = subprocess.run([script, "status"], check=False, capture_output=True, text=True)

@@ -78,8 +78,10 @@ def test_packages_pin_each_other_to_the_current_version(member):
 
 
 @each_member
-def test_every_other_distribution_requires_core(member):
-    """Every other distribution in the repository lists alkstore-core as a requirement."""
+def test_distributions_require_core(member):
+    """Each distribution in the workspace lists alkstore-core as a dependency. Only
+    alkstore-localstores and alkstore-core itself are exempt.
+    """
     project = PROJECTS[member]
     needed = {Requirement(r).name for r in project.get("dependencies", [])}
     core = {"alkstore-core"}

@@ -30,10 +30,10 @@ def bodies(rig):
 
 
 @pytest.mark.parametrize("killed_in", [None, "add_part", "close"])
-def test_a_success_commits_with_its_chord(url, rigs, monkeypatch, killed_in):
-    """A worker dies while it records that the last header task of a chord has succeeded. Neither
-    the success nor the chord's body is stored. When the success is recorded again, the body is sent
-    once.
+def test_a_chords_last_success_and_its_body_are_stored_together(url, rigs, monkeypatch, killed_in):
+    """The last header task of a Celery chord succeeds. The result backend stores that success and
+    queues the chord's body in one transaction. If a simulated crash interrupts this, neither is
+    stored, and a second try queues the body once.
     """
     rig = rigs(url)
     backend, body = rig.app.backend, rig.sig("echo")
@@ -68,8 +68,8 @@ def test_a_chord_sends_its_body_once(rig):
 
 def test_a_publish_signal_needs_no_second_connection(postgres_url, rigs):
     """Celery's result backend has a pool of only one database connection. While the backend sends a
-    chord's body, an `after_task_publish` receiver reads and stores a task's state. The receiver
-    gets the connection, and the body is sent.
+    chord's body, a receiver of Celery's `after_task_publish` signal uses the same backend to store
+    a task state. This does not deadlock: the state is stored, and the body is sent.
     """
     rig = rigs(f"{postgres_url}?pool_size=1", settings={"result_backend_max_retries": 0})
     backend = rig.app.backend
@@ -137,9 +137,9 @@ def test_application_code_runs_without_the_write_lock(tmp_path, rigs, request, b
 
 
 def test_only_one_of_two_racing_senders_commits_a_chord_body(rig):
-    """A chord's last header task is run twice, and both runs try to send the chord's body. That
-    body is itself a chord with two header tasks. Only one run's sends are committed, so two
-    messages are queued instead of four.
+    """The last header task of a Celery chord finishes twice, and both runs try to send the chord's
+    body at the same time. Sending that body takes two messages. Only one run's messages are
+    committed, so the queue holds two instead of four.
     """
     backend, overtaken = rig.app.backend, []
 

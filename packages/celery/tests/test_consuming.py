@@ -40,11 +40,11 @@ def test_requeues_back_off(rig):
 
 
 @pytest.mark.parametrize("crashed", [False, True])
-def test_a_last_delivery_is_alone_only_after_a_crash(url, rigs, monkeypatch, crashed):
+def test_a_last_delivery_after_a_crash_is_processed_alone(url, rigs, monkeypatch, crashed):
     """A consumer receives a Celery message for the last time that `max_deliveries` allows. If the
-    previous delivery ended in a crash, the consumer claims nothing else until it has acknowledged
-    this message, so that a different task cannot crash that last try. If the previous delivery
-    ended in a requeue, the consumer claims other messages as usual.
+    previous delivery ended in a crash, the consumer claims nothing else until this message is
+    acknowledged, so no other task can crash that last try. If it ended in a requeue, the consumer
+    claims other messages as usual.
     """
     monkeypatch.setattr("alkstore_celery._feeder.ISOLATION_S", 10 * PATIENCE)
     rig, messages = rigs(url, max_deliveries=3), []
@@ -97,9 +97,10 @@ def test_dead_messages_fail_their_chains_and_chords(postgres_url, rigs):
 
 
 def test_another_worker_fails_a_chord_after_the_first_exits(url, rigs, monkeypatch, caplog):
-    """The message of a chord's header task is dead. A worker takes a lock in order to fail the
-    chord, but exits halfway. A second worker leaves the chord alone while that lock exists, and
-    fails it with `ChordError` once the lock is gone.
+    """The message of a Celery chord's header task is dead, so a worker must mark the chord as
+    failed. One worker stores a record that reserves this work, but exits before it is done. A
+    second worker does nothing while that record exists. Once the record is gone, it fails the chord
+    with `ChordError`.
     """
     rig = rigs(url, max_deliveries=1)
     result = chord([rig.sig("echo", 1)], rig.sig("echo")).delay()
@@ -128,9 +129,9 @@ def test_another_worker_fails_a_chord_after_the_first_exits(url, rigs, monkeypat
 
 @pytest.mark.parametrize(("error", "unreported"), [(KeyError, 0), (OperationalError, 1)])
 def test_errbacks_are_repeated_only_after_an_outage(rigs, tmp_path, monkeypatch, error, unreported):
-    """A Celery message is dead, and a worker gets an exception while it calls that task's errbacks.
-    If the exception is an `OperationalError`, which signals an outage, the errbacks remain due for
-    another try. If it is a `KeyError`, they are not tried again.
+    """A Celery message is dead, and a worker tries to call its task's error callbacks (errbacks).
+    If that raises `OperationalError`, as in a database outage, the worker leaves the errbacks to be
+    tried again later. If it raises `KeyError`, they are not tried again.
     """
     rig = rigs(f"sqlite:///{tmp_path}/app.db", max_deliveries=1)
     result = rig.send("echo", 1, link_error=rig.sig("echo"))
@@ -220,9 +221,9 @@ def test_disable_prefetch_claims_only_for_a_free_slot(postgres_url, rigs, pool):
 
 @slow
 def test_an_eta_in_the_worker_occupies_no_slot(postgres_url, rigs):
-    """A Celery task whose ETA has no time zone waits in a worker's memory instead of in the
-    database. With `worker_disable_prefetch`, three such tasks that are far from due do not use up
-    the worker's slots: a fourth task without an ETA still runs.
+    """With `worker_disable_prefetch`, a Celery worker takes a task only when it has a free slot. It
+    takes three tasks with a distant ETA, and keeps them in memory until they are due. They occupy
+    no slots, so a fourth task without an ETA still runs.
     """
     rig = rigs(postgres_url, settings={"worker_disable_prefetch": True})
     for _ in range(3):

@@ -22,8 +22,8 @@ from alkstore_core.worker._loop.reporting import external
 @pytest.mark.parametrize("fate", ["succeeded", "running", "retried"])
 def test_a_lost_task_that_turns_up_is_not_redriven(shop, fate):
     """A Celery task is recorded as lost because its worker seems dead, and an operator prepares to
-    redrive it. Before the operator confirms, the worker turns out to be alive: for example, it
-    reports that the task succeeded. The redrive then skips the task.
+    redrive it. Before the operator confirms, the worker reports that the task succeeded, so the
+    redrive skips the task. In the other cases, the task turns out to be running or retried.
     """
     job, ref = acknowledged(shop)
     keep(shop, job, ref, error=external.LOST)
@@ -102,10 +102,9 @@ def test_the_task_of_a_killed_worker_becomes_dead(rig, command, monkeypatch):
 @pytest.mark.parametrize("is_lost", [False, True])
 @pytest.mark.parametrize("tool", ["search --task echo --redrive --yes", "dead redrive celery 1"])
 def test_a_redriven_task_stays_in_its_chord_only_if_it_was_lost(shop, command, tool, is_lost):
-    """An operator redrives a chord's header task. If the task's worker died before it recorded an
-    outcome, the new message still belongs to the chord. If the task had failed, the chord has
-    already counted it, so the new message is detached from the chord and the operator gets a
-    warning.
+    """An operator redrives a header task of a Celery chord. If the task was lost with its worker,
+    the chord is still waiting for it, so the new message stays part of the chord. If the task had
+    failed, the chord has already counted it, so the new message is sent without the chord.
     """
     chord([shop.sig("echo", 1)], shop.sig("echo")).delay()
     job, _ = acknowledged(shop)
@@ -115,10 +114,10 @@ def test_a_redriven_task_stays_in_its_chord_only_if_it_was_lost(shop, command, t
     assert is_lost == bool(shop.queue.jobs()[-1].payload_as(dict)["headers"]["group"])
 
 
-def test_a_task_is_lost_after_four_spaced_writable_checks(shop, monkeypatch):
-    """A worker stops renewing the database record that says that it is running a task. `take_lost`,
-    the periodic check for such records, reports the task as lost on its fourth call. A call does
-    not count if it cannot write to the database, or if it comes too soon after the previous one.
+def test_a_task_is_reported_lost_on_the_fourth_check(shop, monkeypatch):
+    """A worker stops renewing its record of a running Celery task. `take_lost`, which looks for
+    such records periodically, reports the task as lost on the fourth check. Checks that cannot
+    write to the database, or that follow each other too quickly, are not counted.
     """
     job, records = acknowledged(shop)[0], Records(shop.store.wrapped)
     as_worker(shop, "put_records", [started_record(job)._replace(ttl=3600)])

@@ -51,9 +51,9 @@ def test_actions_that_cannot_work_say_why(shop, command, monkeypatch):
 
 
 def test_a_redrive_clears_an_earlier_revoke_and_expiry(rig, command):
-    """A Celery task with `expires` is revoked, becomes dead and is then redriven. The new message
-    has the same task id and no expiry, and the earlier revoke does not apply to it. A new revoke of
-    that id does apply.
+    """A Celery task that was sent with `expires` is revoked and becomes dead. An operator redrives
+    it. The new message has the same task id, but has no expiry and is not revoked. Revoking that id
+    again does revoke the new message.
     """
     fleet, sent = SyncFleet(rig.store), rig.send("echo", 1, expires=60)
     handle = rig.queue.claim_one("w")
@@ -70,7 +70,7 @@ def test_a_redrive_clears_an_earlier_revoke_and_expiry(rig, command):
 
 
 @pytest.mark.parametrize("clock", ["fast redrive", "slow cancel"])
-def test_a_revoke_after_a_redrive_allows_for_an_operators_clock(shop, monkeypatch, clock):
+def test_a_revoke_after_a_redrive_applies_despite_clock_skew(shop, monkeypatch, clock):
     """An operator redrives a Celery task, which is then revoked. The revoke applies to the new
     message even if the redriving machine's clock is ten minutes fast, or the revoking machine's is
     ten minutes slow.
@@ -91,9 +91,9 @@ def test_a_revoke_after_a_redrive_allows_for_an_operators_clock(shop, monkeypatc
 
 @pytest.mark.parametrize("state", ["pending", None])
 def test_a_cancel_of_pending_tasks_spares_retries(rig, state):
-    """An operator cancels a Celery task whose message a worker has prefetched. A retry with the
-    same task id is sent afterwards. If `cancel_matching` was limited to `state="pending"`, only the
-    prefetched message is revoked. Without that limit, the retry is revoked too.
+    """A worker has prefetched a Celery task's message, and an operator cancels the task with
+    `cancel_matching(state="pending")`. That message is revoked, but a later retry with the same
+    task id is not. Without the `state` filter, the retry is revoked too.
     """
     as_worker(rig, "put_records", [])
     sent, held = rig.send("echo", 1), rig.queue.claim_one(WORKER).job
@@ -105,9 +105,9 @@ def test_a_cancel_of_pending_tasks_spares_retries(rig, state):
 
 
 def test_a_worker_skips_any_number_of_revoked_tasks():
-    """Celery recurses once for each revoked task that is waiting for a slot in a worker's pool.
-    With alkstore's replacement for that code, a worker skips as many such tasks as Python's
-    recursion limit, and then starts the next task.
+    """About a thousand revoked Celery tasks wait for a worker's only slot, ahead of a normal task.
+    When the slot becomes free, the revoked tasks are skipped and the normal task starts. Celery's
+    own code, which alkstore wraps here, would hit Python's recursion limit.
     """
     slots, started = LaxBoundedSemaphore(1), []
     release = _worker._without_recursion(slots.release)
@@ -120,11 +120,10 @@ def test_a_worker_skips_any_number_of_revoked_tasks():
     assert ["first", "second"] == started
 
 
-def test_actions_allow_for_older_workers(rig):
-    """A Celery queue is served by workers of an older alkstore release. "Run now" removes a delayed
-    task's ETA from the message itself, so that those workers do not wait for it. Once such a worker
-    has claimed the message, cancelling the task raises an error that suggests
-    `celery control revoke`.
+def test_a_task_claimed_by_an_older_worker_cannot_be_cancelled(rig):
+    """A worker that runs an older alkstore release has claimed a Celery task's message. An operator
+    tries to cancel the task through alkstore. This raises an error that suggests `celery control
+    revoke` instead, and the task is not revoked.
     """
     fleet, records = SyncFleet(rig.store), Records(rig.store.wrapped)
     rig.send("echo", 1, countdown=3600)
@@ -139,9 +138,10 @@ def test_actions_allow_for_older_workers(rig):
     assert not is_revoked(rig, listed)
 
 
-def test_dead_commands_cover_kept_failures(shop, command):
-    """`alkstore dead list`, `show` and `redrive` work on failed Celery tasks kept by
-    `keep_finished`.
+def test_dead_commands_include_failed_tasks_from_the_history(shop, command):
+    """Five Celery tasks have failed. Their messages are gone from the queue, but `keep_finished`
+    has kept the tasks in the history of finished jobs. `alkstore dead list`, `dead show` and `dead
+    redrive` treat them as dead jobs.
     """
     shop.send("echo", 1)
     (handle := shop.queue.claim_one(WORKER)).ack()
@@ -161,9 +161,9 @@ def test_dead_commands_cover_kept_failures(shop, command):
         assert "keep_finished" in command(shop, words)
 
 
-def test_actions_distinguish_jobs_with_the_same_id(shop, command):
+def test_a_redrive_distinguishes_jobs_with_the_same_number(shop, command):
     """Three failed Celery tasks have the same job number, as can happen after a store is copied.
-    `alkstore dead redrive` rejects that number as ambiguous. Given a task's unique ref instead, it
+    `alkstore dead redrive` rejects that number as ambiguous. Given one task's unique id instead, it
     redrives only that task.
     """
     old = [acknowledged(shop) for _ in range(2)]

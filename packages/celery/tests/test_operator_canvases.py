@@ -15,9 +15,9 @@ from alkstore_core.sync import SyncFleet
 
 
 def test_cancel_and_redrive_warn_about_chains_and_chords(rigs, tmp_path, capsys):
-    """Cancelling a Celery task that is part of a chain or of a chord's header prints a warning that
-    the later tasks will not run. A redrive has a warning too, but only for a task that a chord
-    waits for.
+    """An operator cancels a Celery task that is the first step of a chain. The command warns that
+    the later tasks will not run. Other cases check which arrangements of chains, groups and chords
+    call for a warning on a cancel or a redrive.
     """
     shop = rigs(f"sqlite:///{tmp_path}/app.db")
 
@@ -51,10 +51,9 @@ def test_cancel_and_redrive_warn_about_chains_and_chords(rigs, tmp_path, capsys)
 
 @pytest.mark.slow
 def test_a_redrive_completes_a_chord_only_if_it_has_not_failed(rigs, tmp_path, capsys):
-    """Two chords use Celery's own database result backend, and each has a header task that fails
-    and is redriven. The first chord had no other task left, so it failed with `ChordError` before
-    the redrive, and its body never runs. The second was still waiting for a slow task, and its body
-    runs.
+    """A header task of a Celery chord fails, and an operator redrives it. If the chord is still
+    waiting for another header task, its body runs in the end. If the chord has already failed with
+    `ChordError`, its body never runs. Results are stored in Celery's own database backend.
     """
     settings = {"result_backend": f"db+sqlite:///{tmp_path}/results.db"}
     settings["result_chord_retry_interval"] = 0.1

@@ -40,10 +40,10 @@ class Card:
         return "<Card 1>"
 
 
-def test_arguments_are_real_unless_redacted_or_pickled(shop):
-    """`Fleet.search` shows a Celery task's arguments as decoded from its message. If the sender set
-    `argsrepr` or `kwargsrepr`, or the message is pickled, it shows Celery's text for the arguments
-    instead.
+def test_search_shows_decoded_arguments_unless_redacted_or_pickled(shop):
+    """`Fleet.search` shows a Celery task's arguments as decoded from its message. If the sender hid
+    them with `argsrepr` or `kwargsrepr`, it shows the sender's replacement text. For a pickled
+    message, it shows the arguments' repr.
     """
     cases = [
         ({"args": (1,), "kwargs": {"to": {1: ("é",)}}}, {"args": [1], "to": {"1": ["é"]}}),
@@ -81,8 +81,8 @@ def test_a_redacted_argument_is_neither_printed_nor_matched(shop, command):
 
 
 def test_json_output_has_the_stored_message(shop, command):
-    """`alkstore jobs --json` has the stored Celery message in `payload`, and the decoded call in
-    `call`.
+    """A Celery task is queued. In the output of `alkstore jobs --json`, the job's `payload` is the
+    Celery message as stored, and its `call` holds the task's name, arguments and id.
     """
     sent = shop.app.send_task("pay", [1], countdown=3600)
     (job,) = json.loads(command(shop, "jobs celery --json"))["jobs"]
@@ -122,7 +122,7 @@ def test_counting_claimed_messages_does_not_load_their_payloads(rig):
     rig.store.call(check)
 
 
-def test_workers_shows_task_names_and_silence(shop, command, monkeypatch):
+def test_workers_shows_the_running_task_and_warns_of_a_silent_worker(shop, command, monkeypatch):
     """`alkstore workers` shows the name of the task that a Celery worker is running. If the worker
     has not reported for 60 seconds, the output also says "may have died".
     """
@@ -203,7 +203,9 @@ def test_deliveries_and_retries_are_counted_apart(shop, command, monkeypatch):
 
 @pytest.mark.parametrize("state", ["succeeded", "failed"])
 def test_retries_are_not_shown_as_crashes(shop, state):
-    """`Fleet.timeline` shows the attempts that Celery retried as failed, and not as crashed."""
+    """A Celery task calls `retry` twice, and finishes on its third attempt. `Fleet.timeline` shows
+    the first two attempts as "failed", not as crashed.
+    """
     task = shop.app.tasks["echo"]
     task.push_request(id="x", args=[1], kwargs={}, retries=1, called_directly=False)
     task.retry(exc=OSError("HTTP 503"), countdown=0, throw=False)

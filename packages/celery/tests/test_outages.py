@@ -108,10 +108,10 @@ def test_a_soft_time_limit_does_not_repeat_a_send(postgres_url, rigs, monkeypatc
     assert ("SUCCESS", 1, []) == (rig.app.AsyncResult("t").state, len(rig.queue.jobs()), signals)
 
 
-def test_a_running_task_waits_until_its_time_limit(postgres_url, rigs, allow, pauses):
-    """A running task sends another task while the database is down. The send blocks until the soft
-    time limit raises `SoftTimeLimitExceeded`. A second send blocks until the database is back, and
-    then succeeds.
+def test_a_send_during_an_outage_waits_until_the_soft_time_limit(postgres_url, rigs, allow, pauses):
+    """A running Celery task sends another task while the database is down. The send blocks until
+    the running task's soft time limit raises `SoftTimeLimitExceeded`. The task catches that and
+    sends again, which blocks until the database is back and then succeeds.
     """
     rig = rigs(postgres_url)
 
@@ -125,10 +125,10 @@ def test_a_running_task_waits_until_its_time_limit(postgres_url, rigs, allow, pa
     assert (1, 3) == (len(rig.queue.jobs()), len(pauses))
 
 
-def test_only_workers_wait(postgres_url, rigs, allow, pauses):
-    """While the database is down, a call to Celery's result backend from outside a worker raises
-    `DatabaseError` at once. A call from the part of a worker that consumes messages waits until the
-    database is back, and then succeeds.
+def test_only_workers_wait_out_an_outage(postgres_url, rigs, allow, pauses):
+    """While the database is down, client code that calls Celery's result backend gets
+    `DatabaseError` at once. When a worker's message consumer calls the backend, the call waits
+    until the database is back, and then succeeds.
     """
     backend = rigs(postgres_url).app.backend
     allow(False)
@@ -172,9 +172,10 @@ def test_explicit_retry_settings_replace_waiting_for_the_database(
     assert ("SUCCESS", []) == (rig.app.AsyncResult("t").state, pauses)
 
 
-def test_events_outlast_an_outage(postgres_url, rigs, allow, monkeypatch):
-    """Five Celery events are sent while the database is down, with room to buffer three. Sending
-    does not block. When the database is back, the first three events are stored in order.
+def test_buffered_events_are_stored_after_an_outage(postgres_url, rigs, allow, monkeypatch):
+    """Five Celery monitoring events are sent while the database is down. The sender does not block,
+    but buffers them, and its buffer holds only three. When the database is back, the first three
+    events are stored in order.
     """
     monkeypatch.setattr(_backlog, "LIMIT", 3)
     rig = rigs(postgres_url)
@@ -213,7 +214,7 @@ def test_a_cold_shutdown_ends_the_wait_to_store_a_result(postgres_url, rigs, all
 
 
 @pytest.mark.slow
-def test_a_time_limit_starts_with_its_task(postgres_url, rigs, allow):
+def test_waiting_to_acknowledge_does_not_use_up_the_time_limit(postgres_url, rigs, allow):
     """A gevent worker must wait two seconds for the database before it can acknowledge a task with
     a time limit of one second. The wait does not count towards the limit, so the task still starts.
     """

@@ -7,7 +7,7 @@ from celery import Celery, group
 from celery_rig import until
 
 
-def test_the_backend_stores_states_and_results(url, rigs):
+def test_a_failure_does_not_overwrite_a_stored_success(url, rigs):
     """While `AsyncResult.get` waits for a Celery task, the result backend stores a success and then
     a failure for it. `get` returns the successful result, because a failure cannot overwrite a
     success. After `forget`, the task's state is PENDING.
@@ -29,7 +29,10 @@ def test_the_backend_stores_states_and_results(url, rigs):
 
 
 def test_a_group_after_a_failed_task_fails(rig):
-    """If the task before a group in a chain fails, `get` on the group raises instead of hanging."""
+    """A Celery chain consists of one task followed by a group. The task is recorded as failed with
+    `KeyError`, so the group never runs. `get` on the group's result raises that `KeyError` instead
+    of waiting forever.
+    """
     result = (rig.sig("fail") | group(rig.sig("echo"), rig.sig("echo"))).delay()
     rig.app.backend.mark_as_failure(result.parent.id, KeyError("stock"))
     with pytest.raises(KeyError, match="stock"):

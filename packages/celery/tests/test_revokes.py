@@ -47,9 +47,9 @@ def test_a_revoke_is_stored_while_json_is_disabled(rig):
 
 @slow
 def test_a_discarded_task_does_not_revoke_its_id_again(postgres_url, rigs, monkeypatch):
-    """A queued Celery task is revoked. A second task with the same id is sent too late for that
-    revoke to cover it. When a worker discards the first task, it does not record a newer revoke of
-    the id, so the second task runs.
+    """A queued Celery task is revoked. Later, when that revoke no longer covers new messages, a
+    second task is sent with the same id. A worker discards the first task without renewing the
+    revoke, and so runs the second.
     """
     monkeypatch.setattr(_revokes, "LATER_MESSAGES_S", 0)
     rig = rigs(postgres_url)

@@ -81,10 +81,10 @@ def test_sends_commit_or_roll_back_with_the_transaction(rig, tx, end, jobs):
             result.get(timeout=0.01)
 
 
-def test_other_results_can_be_awaited(rig, tx):
-    """Calling `get` for a Celery task that was sent in an uncommitted transaction is an error, but
-    other tasks are not affected. Inside `using(tx=...)`, `get` for a task that was not sent in this
-    transaction waits until its timeout as usual.
+def test_get_in_a_transaction_waits_for_a_task_sent_elsewhere(rig, tx):
+    """Celery tasks are sent inside `using(tx=...)`. In the same block, `get` is called for the id
+    of a task that was not sent in this transaction. It waits until its timeout as usual, instead of
+    raising `UncommittedTaskError`.
     """
     with using(tx=tx):
         (rig.sig("echo", 1) | rig.sig("add", {"task_id": "earlier"})).delay()
@@ -148,9 +148,10 @@ async def test_sends_commit_or_roll_back_with_an_async_session(rig, session, end
     assert jobs == len(rig.queue.jobs())
 
 
-async def test_async_misuse_is_reported(rig, session):
-    """With an async session, a plain `with using(...)` or a commit inside the block raises
-    `InvalidArgument`.
+async def test_misusing_an_async_session_raises_invalid_argument(rig, session):
+    """Celery tasks that join an async SQLAlchemy session must be sent in `async with
+    using(tx=session)`. Using a plain `with` instead raises `InvalidArgument`. So does committing
+    the session inside the block. No task is queued in either case.
     """
     with pytest.raises(InvalidArgument, match="async with"), using(tx=session):
         rig.send("echo", 1)
@@ -204,12 +205,12 @@ def test_django_on_one_pooled_connection(server_url, postgres_url):
 
 
 @pytest.mark.parametrize("is_async", [False, True])
-async def test_the_first_send_on_one_pooled_connection(
+async def test_the_first_send_needs_no_second_pooled_connection(
     is_async, server_url, postgres_url, tmp_path
 ):
-    """PgBouncer has one server connection, and the caller's transaction occupies it. An
-    application's very first send, which must also open the store, succeeds in that transaction
-    without waiting for a second connection.
+    """PgBouncer has one server connection, and an application's open transaction occupies it. The
+    application sends its first Celery task in that transaction, before alkstore has connected to
+    the database. The task is queued without waiting for a second connection.
     """
     with PgBouncer(server_url, {"default_pool_size": "1", "query_wait_timeout": "20"}) as pooler:
         url = urlsplit(pooler.url)._replace(path=urlsplit(postgres_url).path).geturl()

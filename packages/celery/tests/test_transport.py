@@ -35,10 +35,10 @@ def test_messages_are_delivered_in_priority_order(url, rigs, lowest_first, order
         assert order == arguments(receive(connection, CELERY, 3))
 
 
-def test_closing_a_connection_saves_outcomes(rig):
-    """A consumer acknowledges, rejects and requeues one message each, leaves a fourth unanswered,
-    and closes its connection. All three answers are saved, and the fourth message is pending again
-    with its delivery not counted.
+def test_closing_a_connection_saves_acks_rejects_and_requeues(rig):
+    """A consumer receives four Celery messages. It acknowledges one, rejects one, requeues one, and
+    closes its connection. The first message is then deleted, the second is dead and the third is
+    pending. The fourth is pending too, and its delivery is not counted.
     """
     for number in range(5):
         rig.send("echo", number)
@@ -81,10 +81,10 @@ def test_a_late_acknowledgement_prevents_a_second_delivery(rig):
 def test_a_vanished_message_runs_only_if_its_failed_ack_may_have_been_written(
     rig, monkeypatch, not_written
 ):
-    """A Celery worker acknowledges a message before running its task, which deletes the message.
-    The acknowledgement raises a database error, and a second try finds the message gone. If the
-    first try may have been committed, the worker runs the task. If it certainly was not, someone
-    else removed the message, so the worker skips the task.
+    """A Celery worker must acknowledge (delete) a message before running its task. That raises a
+    database error, and on a second try the message is gone. If the error leaves open whether the
+    first try was committed, the worker assumes so and runs the task. If the error says that nothing
+    was written, someone else removed the message, so the worker skips the task.
     """
     rig.send("echo", 1)
     background, ack = Background(rig.store, lambda: None), JobHandle.ack
@@ -123,8 +123,8 @@ def test_countdown_waits_in_the_database(rig):
 
 
 def test_a_paused_queue_delivers_nothing_until_resumed(rig):
-    """A consumer gets no message from a paused queue until `resume`, but still gets those of other
-    queues.
+    """One of a Celery consumer's two queues is paused, and a task is sent to each. The consumer
+    receives only the task in the unpaused queue. After `resume`, it receives the other task too.
     """
     fleet, messages = SyncFleet(rig.store), []
     fleet.pause("celery")
@@ -201,9 +201,10 @@ def test_prefix_separates_applications(url, rigs):
     assert [] == rig.store.queues()
 
 
-def test_senders_trim_broadcasts(url, rigs):
-    """Sending control commands deletes those older than `broadcast_retention`, even if no worker
-    runs.
+def test_senders_delete_old_control_commands(url, rigs):
+    """Celery control commands, such as `revoke`, are stored in a stream. A client keeps sending
+    them while no worker runs. Once the first command is older than `broadcast_retention`, a later
+    send deletes it.
     """
     rig = rigs(url, broadcast_retention=1)
     stream = rig.store.stream("kombu:celery.pidbox")
@@ -227,9 +228,9 @@ def test_passwords_are_hidden():
 
 @pytest.mark.parametrize("query", ["", "?keepalives=1", "?sslpassword=key&keepalives=1"])
 def test_a_connection_rebuilt_from_info_has_the_real_url(query):
-    """A kombu connection is rebuilt from another connection's `info()`, and has the original URL
-    with its password. `clone(password=...)` on the rebuilt connection replaces that password. If
-    the URL also has an `sslpassword`, using such a clone raises `InvalidArgument` instead.
+    """A kombu connection's URL has a password. A second connection is built from the first one's
+    `info()`, and has the same URL, including the password. Further checks cover changing that
+    password with `clone`.
     """
     connection = Connection(url := f"alkstore+postgresql://ada:old@db/shop{query}")
     copy = Connection(**json.loads(json.dumps(connection.info())))
@@ -258,7 +259,10 @@ def test_a_worker_shows_no_password(rigs, postgres_url, capfd):
 
 @pytest.mark.parametrize(("given", "used"), [("a@b", "a@b:setting"), ("a@b:own", "a@b:own")])
 def test_broker_password_applies_only_if_the_url_has_none(given, used):
-    """`broker_password` is used only if the broker URL has no password of its own."""
+    """A Celery broker connection is given a password as a separate setting (`broker_password`). It
+    uses that password if the broker URL has none. If the URL has its own password, the setting is
+    ignored.
+    """
     connection = Connection(f"alkstore+postgresql://{given}@db/shop", password="setting").clone()
     assert f"alkstore+postgresql://{used}@db/shop" == connection.as_uri(include_password=True)
 

@@ -16,8 +16,9 @@ each_pool = pytest.mark.parametrize("pool", ["prefork", "threads"])
 @each_pool
 @pytest.mark.realtime
 def test_long_tasks_and_countdowns_run_once(postgres_url, rigs, pool):
-    """One task runs for longer than the visibility timeout, and continues while its worker shuts
-    down. Another has a countdown longer than that timeout. Each runs exactly once.
+    """A Celery task runs for longer than the visibility timeout, and is still running when its
+    worker is asked to shut down. A second task has a countdown that is longer than that timeout.
+    Neither is delivered again: each runs exactly once.
     """
     rig = rigs(postgres_url, visibility_timeout=4)
     worker = rig.start(pool)
@@ -39,7 +40,7 @@ def test_long_tasks_and_countdowns_run_once(postgres_url, rigs, pool):
 
 
 @each_pool
-def test_kill_loses_nothing(postgres_url, rigs, pool):
+def test_tasks_of_a_killed_worker_are_completed_by_another(postgres_url, rigs, pool):
     """A Celery worker is killed while it runs two `acks_late` tasks and has prefetched others. A
     second worker starts, and completes every one of those tasks.
     """
@@ -60,9 +61,10 @@ def test_kill_loses_nothing(postgres_url, rigs, pool):
 
 
 @each_pool
-def test_workers_survive_a_restart(own_server, rigs, pool):
-    """A worker survives a Postgres restart that outlasts its claims, and its running tasks run
-    once.
+def test_a_worker_survives_a_database_restart(own_server, rigs, pool):
+    """Postgres is stopped while a Celery worker runs two tasks, and stays down until the worker's
+    claims on them have expired. After Postgres restarts, the same worker delivers both results and
+    runs a new task. Neither of the two tasks runs twice.
     """
     rig = rigs(own_server.url, visibility_timeout=2)
     worker = rig.start(pool)
@@ -82,8 +84,9 @@ def test_workers_survive_a_restart(own_server, rigs, pool):
 
 
 def test_a_task_that_kills_its_process_is_dead_lettered(postgres_url, rigs):
-    """With `reject_on_worker_lost`, a task that always kills its process is dead after
-    `max_deliveries` runs.
+    """A Celery task with `reject_on_worker_lost` kills its prefork child process every time it
+    runs. With `max_deliveries=2`, it runs twice and its message then becomes dead. `get` on its
+    result raises `DeadMessageError`.
     """
     rig = rigs(postgres_url, max_deliveries=2)
     rig.start("prefork")
