@@ -7,10 +7,10 @@ import pytest
 from chromium import GIVEN
 
 
-def test_missing_browser_is_no_silent_skip(monkeypatch):
+def test_a_missing_browser_raises_instead_of_skipping(monkeypatch):
     """The browser tests locate Chromium with `chromium.program()`. If Chromium is not installed,
-    that call raises `LookupError`, so the tests fail instead of being skipped silently. The error
-    says how to turn them off explicitly.
+    that call raises `LookupError`, so the tests fail instead of being skipped. The error names the
+    environment variable that turns the browser tests off.
     """
     monkeypatch.setenv(GIVEN, "")
     monkeypatch.setattr("chromium.shutil.which", lambda *_, **__: None)

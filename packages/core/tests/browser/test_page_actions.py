@@ -82,7 +82,7 @@ def test_the_status_page_works_without_javascript(served, visit):
     assert "Job 3 was redriven as job 4." == text(browser, "#done")
 
 
-def test_control_a_queue(served, visit):
+def test_an_operator_redrives_and_cancels_jobs_and_pauses_their_queue(served, visit):
     """On the status page, an operator redrives all jobs that died of the same error. The operator
     then finds one of them by its id, cancels it and pauses its queue.
     """
@@ -130,7 +130,7 @@ def test_a_named_queue_can_be_paused_and_resumed(served, visit):
     assert "paused" not in text(browser, "#parts")
 
 
-def test_sort_and_filter_tasks(served, visit):
+def test_filtering_the_task_list_keeps_its_sort_order(served, visit):
     """In a phone-sized window, clicking a column heading sorts the status page's list of tasks.
     Filtering the list afterwards keeps that sort order.
     """
@@ -147,10 +147,10 @@ def test_sort_and_filter_tasks(served, visit):
     assert "Backlog" == text(browser, "[aria-sort=ascending]")
 
 
-def test_run_held_jobs_now(served, visit):
+def test_run_now_empties_the_list_of_held_jobs(served, visit):
     """Two workflow jobs are held: they stay pending because their code broke a rule for workflows.
-    The status page's overview links to a list of held jobs. After an operator confirms "Run now"
-    for that list, the list is empty.
+    An operator opens the status page's list of held jobs, and presses "Run now" to try them again.
+    After the operator confirms, the list is empty.
     """
     app = App(served.store)
 
@@ -208,8 +208,9 @@ def test_a_finished_job_can_be_found_and_rerun(served, visit):
 
 
 def test_a_workflow_is_inspected_and_signalled_from_its_page(visit, served):
-    """The page of a workflow that waits for a signal lists its steps, and has a form that sends the
-    signal. When the workflow then starts 51 child jobs, they are listed on two pages.
+    """A workflow is waiting for a signal. On the status page, an operator sees the workflow's steps
+    and sends the signal with a form. The workflow continues, and the page shows the child jobs that
+    it then starts.
     """
     app = App(served.store)
     child = app.task(lambda: None, name="render")
@@ -257,8 +258,9 @@ def test_a_workflow_is_inspected_and_signalled_from_its_page(visit, served):
 
 
 def test_one_login_covers_all_shards(browser, served, visit):
-    """On the status page of an App with shards, an operator logs in once. A search from one shard's
-    page finds a job in another shard, and cancelling the job leads to a page of that other shard.
+    """An App has two shards, "eu" and "us", and a job in "us". An operator logs in to the status
+    page of "eu". Without logging in again, the operator finds the job by its id, opens its page
+    under "us", and cancels it.
     """
     app = App("mem:", shards={"eu": "mem:", "us": "mem:"})
     app.task(name="send")(lambda: None)

@@ -154,10 +154,10 @@ def test_every_view_has_accessible_html(served, visit):
         assert browser.title.endswith(" · alkstore")
 
 
-def test_overview_leads_with_problems(served, visit):
+def test_the_overview_shows_dead_jobs_first_and_sums_up_idle_tasks(served, visit):
     """An application has some dead jobs, and 30 tasks without any jobs. In a phone-sized window,
-    the status page's overview shows a link to the dead jobs without scrolling. It sums up the tasks
-    in one line, "30 idle tasks", instead of listing them.
+    the status page's overview shows a link to the dead jobs without scrolling. The 30 tasks take up
+    only one line, "30 idle tasks".
     """
     app, stop = App(served.store), StopToken()
     for n in range(30):

@@ -136,9 +136,9 @@ def test_an_open_job_page_shows_the_result_when_the_job_succeeds(served, visit):
     wait(browser, lambda b: text(b, "#outcome") == "Result\n42")
 
 
-def test_sections_come_and_go(served, visit):
-    """An overview page that is open in a browser gains a "Locks" section when a lock is taken, and
-    loses the section when the lock is released.
+def test_the_locks_section_is_shown_only_while_a_lock_is_held(served, visit):
+    """The status page's overview is open in a browser. It gains a "Locks" section when an alkstore
+    lock is taken, and loses the section when the lock is released.
     """
     browser = visit()
     assert "Locks" not in text(browser, "main")

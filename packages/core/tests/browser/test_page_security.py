@@ -14,10 +14,10 @@ from starlette.routing import Mount
 from alkstore_core import EnqueueOpts
 
 
-def test_log_in_and_out(served, visit):
-    """A user opens a queue's address on the status page, logs in, and arrives at that queue. The
-    login sets a cookie that scripts cannot read, and logging out deletes the cookie. A later login
-    with a wrong access token is refused.
+def test_logging_in_opens_the_requested_page_and_logging_out_deletes_the_cookie(served, visit):
+    """A user who is not logged in opens the URL of a queue on the status page. After logging in,
+    the user arrives at that queue, with a session cookie that scripts cannot read. Logging out
+    deletes the cookie.
     """
     served.do(fill(served.store))
     browser = visit("queue?queue=mail")

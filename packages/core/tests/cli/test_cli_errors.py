@@ -74,8 +74,8 @@ def test_a_missing_web_extra_prints_the_install_command(missing):
     ],
 )
 def test_each_error_has_its_exit_status(error, status, capsys):
-    """A command that raises exits with the documented status for that kind of error, and prints no
-    traceback.
+    """An exception ends an `alkstore` command. The exit status depends on the exception's class,
+    such as 2 for a usage error and 3 for `DatabaseError`. No traceback is printed.
     """
 
     def call():
@@ -112,16 +112,16 @@ def test_usage_errors_do_not_show_a_password(arguments):
 @pytest.mark.parametrize("arguments", [("status",), ("locks",), ("jobs", "q"), ("doctor",)])
 def test_a_missing_url_is_a_usage_error(arguments):
     """A command such as `alkstore status` is run without a database URL, and its error message
-    suggests `--url`. If `ALKSTORE_URL` is set but empty, the command exits with status 2, as for
-    any usage error.
+    suggests `--url`. An empty `ALKSTORE_URL` also counts as no URL, and gives exit status 2.
     """
     assert "--url" in run(*arguments).stderr
     assert 2 == run(*arguments, ALKSTORE_URL="").exit_code
 
 
 def test_an_in_memory_url_is_rejected():
-    """`alkstore status --url mem:` exits with status 2 and explains that such a database is private
-    to its process.
+    """`alkstore status` is given the URL `mem:`, which stands for an in-memory database. The
+    command exits with status 2, and explains that such a database is private to the process that
+    created it.
     """
     done = run("status", "--url", "mem:")
 
@@ -152,9 +152,9 @@ def test_a_file_path_as_url_suggests_the_sqlite_url(path):
     ],
 )
 def test_the_displayed_database_name_never_contains_the_password(url, name):
-    """`name_of` extracts the database's name from a URL, for display. It falls back to the word
-    `alkstore` if the URL names no database. It also does so if a password has an unescaped `/`, so
-    that part of the password could be taken for the name.
+    """`name_of` extracts a database's name from its URL, for display. In a URL such as
+    `postgresql://me:hunt/er2@host`, the end of the password looks like a database name. The
+    function then returns the neutral name "alkstore". Other cases have ordinary URLs.
     """
     assert name == name_of(url)
 

@@ -72,8 +72,8 @@ def test_times_are_parsed_from_unix_seconds_or_iso_8601(text):
 
 
 def test_a_duration_given_as_a_past_time_means_that_long_ago():
-    """For a parameter that takes a past time, `7d` means seven days before now, while a bare number
-    is a Unix time.
+    """Some command-line options take a time in the past. For such an option, `7d` means seven days
+    before now, while a bare number is read as a Unix time.
     """
     assert Cutoff(604_800, ago=True) == PastMoment().convert("7d", None, None)
     assert 2_000_000 - 604_800 == PastMoment().convert("7d", None, None).at(2_000_000)

@@ -30,9 +30,9 @@ def rates(**after):
 
 
 def test_the_backlog_rate_counts_all_jobs_that_are_not_dead():
-    """The command line compares two snapshots of a queue, taken two seconds apart. In between, one
-    job has died, and others have only moved between states such as ready and delayed. The backlog
-    changes by -0.5 jobs per second, and the number of dead jobs by +0.5.
+    """The command line computes rates from two snapshots of a queue, taken two seconds apart. In
+    between, one job has died, so the backlog rate is -0.5 jobs per second and the rate of dead jobs
+    is +0.5. Jobs that merely changed from ready to delayed do not affect either rate.
     """
     stats = evolve(STATS, ready=4, delayed=7, processing=1, dead=6)
     queue = evolve(QUEUE, stats=stats)
@@ -41,9 +41,8 @@ def test_the_backlog_rate_counts_all_jobs_that_are_not_dead():
 
 
 def test_a_new_queue_has_no_rate():
-    """The command line computes rates of change from two snapshots of a store. A queue that is only
-    in the later snapshot has the rate `None`. So has a new outbox, even if the earlier snapshot has
-    an ordinary queue of the same name.
+    """The command line computes how fast a queue's job counts change by comparing two snapshots of
+    a store. For a queue that is missing from the earlier snapshot, the rate is `None`.
     """
     assert rates().backlog(evolve(QUEUE, name="new")) is None
     assert rates().dead(evolve(QUEUE, kind="outbox")) is None
@@ -59,8 +58,9 @@ def test_a_new_queue_has_no_rate():
     ],
 )
 def test_the_event_rate_counts_events_instead_of_offsets(bounds, per_s):
-    """A stream's events per second are computed from its event counts in two snapshots, not from
-    its offsets, which have gaps. The rate is `None` if the stream was trimmed in between.
+    """The command line compares two snapshots of a stream, taken two seconds apart. Four events
+    were added in between, but the last offset grew by 310, because offsets have gaps. The rate is
+    two events per second. In the cases where old events were deleted in between, it is `None`.
     """
     assert per_s == rates().events(evolve(STREAM, bounds=bounds))
 

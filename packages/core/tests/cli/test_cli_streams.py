@@ -24,8 +24,8 @@ def consumers(store, monkeypatch):
 
 @pytest.mark.parametrize("name", ["s", None])
 async def test_listing_consumers_does_not_count_jobs(store, engine, consumers, capsys, name):
-    """`stream consumers` prints offsets and lags without querying queue statistics, for one stream
-    or for all.
+    """`alkstore stream consumers` prints the offset and lag of each stream consumer. To do so, it
+    does not ask the database for the job counts of queues, which it does not need.
     """
     await store.queue("q").enqueue(1)
     await store.stream("s").publish_many(range(5))
@@ -42,8 +42,9 @@ async def test_listing_consumers_does_not_count_jobs(store, engine, consumers, c
 
 
 async def test_an_unknown_stream_gets_a_spelling_suggestion(store, consumers, capsys):
-    """`stream consumers` suggests a similar name for an unknown stream, but not for a stream that
-    merely has no consumers.
+    """A store has a stream "orders" without consumers. `alkstore stream consumers order` asks "did
+    you mean 'orders'?". With the correct name, the command makes no suggestion, although it has no
+    consumers to list.
     """
     await store.stream("orders").publish(1)
 
@@ -55,9 +56,9 @@ async def test_an_unknown_stream_gets_a_spelling_suggestion(store, consumers, ca
 
 @pytest.mark.usefixtures("consumers")
 async def test_following_stops_when_a_printed_event_was_lost(store, monkeypatch):
-    """`alkstore stream read --follow` has printed an event, and the database then loses that
-    event's commit, as can happen in a failover. The command raises `DatabaseError`, because new
-    events could reuse the lost offset and be missed.
+    """`alkstore stream read --follow` has printed an event, and the database then loses that event,
+    as can happen in a failover. The command stops with `DatabaseError`. If it went on, it could
+    miss a new event that reuses the lost event's offset.
     """
 
     async def has_lost(_, progress):

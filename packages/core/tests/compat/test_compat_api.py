@@ -51,9 +51,9 @@ def test_entry_points_of_earlier_releases_still_exist(release):
 
 @pytest.mark.parametrize(("release", "line"), COMMANDS, indirect=["release"])
 def test_a_command_keeps_its_interface(release, line, request):
-    """For each earlier release, a list of commands was run, and their flags, exit codes and JSON
-    keys were recorded. Running the same commands with the current code still gives everything that
-    was recorded.
+    """The flags, exit codes and JSON keys of a list of command lines were recorded under each
+    earlier release. Under the current code, each command line still has all of its recorded flags
+    and keys, and the same exit code.
     """
     connects = line.startswith("alkstore-postgres") and "--help" not in line
     url = request.getfixturevalue("postgres_url") if connects else ""

@@ -50,7 +50,7 @@ async def test_old_branches_finished_jobs_and_schedules_read_the_same(release, e
 
 
 @pytest.mark.slow
-async def test_branches_are_finished(flows, refs, clock):
+async def test_old_workflows_with_branches_finish_under_the_current_code(flows, refs, clock):
     """A worker of an earlier release was killed in the middle of workflows with concurrent
     branches. The current code finishes each with the right result, and repeats no saved step.
     """
@@ -101,8 +101,9 @@ async def test_an_old_job_can_be_rerun(flows, refs, clock):
 
 
 async def test_schedules_paused_by_an_earlier_release_stay_paused(flows, clock):
-    """Schedules that an earlier release paused do not fire under the current code. Once they are
-    resumed, they make up for missed runs as their settings say.
+    """An earlier release paused two schedules. A current worker enqueues no jobs for them, although
+    several runs become due. Once the schedules are resumed, each enqueues as many of its missed
+    runs as its `catch_up` option allows.
     """
     fleet = Fleet(flows.store)
 

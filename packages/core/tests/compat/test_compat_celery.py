@@ -64,7 +64,7 @@ def project(*arguments, env=None):
 
 
 @pytest.mark.parametrize("release", WITH_FLOWS, indirect=True)
-def test_all_work_is_finished(release, restored):
+def test_a_current_worker_finishes_old_celery_tasks_and_chords(release, restored):
     """An earlier release left Celery tasks and chords unfinished. A current worker runs each
     remaining task once, and each chord's callback gets its results in order.
     """
@@ -92,7 +92,8 @@ def test_an_old_worker_runs_new_messages(release, environment_of, tmp_path):
     assert "{1, 2}" == found["pickled result"]
 
 
-# `test_every_setting_has_a_check` shows that the latest release has all earlier options.
+# `test_every_setting_of_an_earlier_release_is_tested` shows that the latest release has all
+# earlier options.
 @pytest.mark.parametrize("release", [LATEST], indirect=True)
 def test_celery_options_are_still_read(release, tmp_path):
     """The most recent release of alkstore accepted a set of options for its Celery transport and

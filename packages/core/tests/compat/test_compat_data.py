@@ -9,9 +9,10 @@ from alkstore_localstores import LocalKv, LocalQueue
 each_driver = pytest.mark.parametrize("driver", ["sqlite3", "turso"])
 
 
-async def test_every_row_is_found(release, engine, store):
-    """The current code reads the same rows from an earlier release's database as that release did.
-    New job ids, offsets and fencing tokens do not repeat old ones.
+async def test_an_old_database_reads_the_same_and_reuses_no_ids(release, engine, store):
+    """An earlier release wrote a database, and recorded what it read back. The current code reads
+    the same data from that database. The job ids, stream offsets and lock fencing tokens that it
+    then issues do not repeat earlier ones.
     """
     expected = release.recorded(engine)
     async with store:
@@ -43,9 +44,9 @@ async def test_old_jobs_can_be_claimed_and_redriven(store):
 
 @each_driver
 async def test_an_old_local_kv_file_is_still_usable(release, driver, tmp_path):
-    """The current code opens a key-value file that an earlier release wrote with `LocalKv`. It
-    reads the expected values, and a version token from that release is still valid for a
-    conditional write.
+    """The current code opens a key-value file that an earlier release wrote with `LocalKv`, and
+    reads the stored values. A write with `if_version` succeeds when given the key's version as that
+    release reported it.
     """
     release.copy_files(tmp_path)
     async with LocalKv(tmp_path, driver=driver, clock=lambda: NOW * 1000) as kv:
@@ -56,9 +57,9 @@ async def test_an_old_local_kv_file_is_still_usable(release, driver, tmp_path):
 
 @each_driver
 async def test_an_old_local_queue_file_is_still_usable(release, driver, tmp_path):
-    """The current code opens a queue file that an earlier release wrote with `LocalQueue`. It
-    receives the stored messages with the right attempt counts. A receipt that was issued by that
-    release can still return its message to the queue.
+    """The current code opens a queue file that an earlier release wrote with `LocalQueue`, and
+    receives the stored messages with their attempt counts. One message had been received by the
+    earlier release. Passing its old receipt to `nack` returns that message to the queue.
     """
     release.copy_files(tmp_path)
     async with LocalQueue(tmp_path, driver=driver, clock=lambda: NOW * 1000) as queue:

@@ -91,9 +91,9 @@ def certify(release, tmp_path, *options):
     indirect=True,
 )
 def test_an_old_engine_passes_the_conformance_suite(release, tmp_path):
-    """The conformance suite checks that a database engine behaves as alkstore requires. The example
-    engine of an earlier release passes the current suite, judged by that release's requirements.
-    Every property that was checked in that release is still checked.
+    """The conformance suite checks that a database engine behaves as alkstore requires. The current
+    suite is run on the example engine of an earlier release, and reports that the engine conforms
+    to that release. The run includes every check that the release's own suite had.
     """
     found, output = certify(release, tmp_path)
     assert (release.version, "conforms") == (found["contract"], found["verdict"]), output
@@ -108,9 +108,9 @@ def test_an_old_engine_passes_the_conformance_suite(release, tmp_path):
     indirect=["release"],
 )
 def test_an_old_engine_passes_the_checks_added_up_to_its_release(old, release, tmp_path):
-    """The conformance suite for database engines gained checks between two earlier releases, such
-    as 0.1 and 0.4. The example engine of the later of the two passes the current versions of those
-    checks.
+    """Release 0.4 added checks to the conformance suite for database engines, compared with 0.1.
+    The current suite runs only those checks on the example engine of 0.4, and all pass. A second
+    case does the same for the checks that 0.3 added to 0.2.
     """
     previous = RELEASES[old]
     added = set(release.recorded("properties")["ids"]) - set(previous.recorded("properties")["ids"])
@@ -121,9 +121,8 @@ def test_an_old_engine_passes_the_checks_added_up_to_its_release(old, release, t
 
 @pytest.mark.parametrize("release", SAME_AS_0_4, indirect=True)
 def test_example_engines_of_0_2_to_0_4_have_the_same_source(release):
-    """The example engines of releases 0.2 and 0.3 have the same source code as that of 0.4. This
-    justifies leaving some of their tests out of the default test run, as duplicates of the tests
-    for 0.4.
+    """Releases 0.2, 0.3 and 0.4 each came with an example database engine. The three engines have
+    identical source code, so the default test run need not repeat every test for each of them.
     """
     assert _sources(RELEASES["0.4"]) == _sources(release)
 
@@ -141,8 +140,9 @@ def listed():
 
 @pytest.mark.slow
 def test_conformance_properties_keep_their_ids(release, listed):
-    """Each property that an earlier release's conformance suite checked still has the same id, and
-    is still required of engines written for that release.
+    """The conformance suite for database engines gives each of its checks, called properties, an
+    id. Every id from an earlier release is still in the current suite, and still applies to engines
+    written for that release.
     """
     versions = list(RELEASES)[: list(RELEASES).index(release.version) + 1]
     kept = {each["id"] for each in listed if each["since"] in versions}
@@ -164,8 +164,9 @@ async def test_an_old_engine_rejects_a_delayed_release(store):
 @each_engine(RELEASES)
 @pytest.mark.parametrize(("kind", "worker"), [("queue", Worker), ("outbox", OutboxWorker)])
 async def test_workers_run_on_an_old_engine(store, kind, worker, caplog):
-    """On an engine written for an earlier release, queue and outbox workers acknowledge, retry and
-    fail jobs. They log the failures under `alkstore_core.worker`.
+    """A store uses a database engine written for an earlier release. A worker runs one job that
+    succeeds, and one that is retried and then fails for good. The first job is removed and the
+    second is dead. The cases cover a queue and an outbox.
     """
     source, stop, seen = getattr(store, kind)("jobs"), StopToken(), []
 
@@ -222,8 +223,9 @@ async def test_tasks_run_on_an_old_engine(store):
 
 @each_engine(WITH_FLOWS)
 async def test_workflows_run_on_an_old_engine(store, clock):
-    """On an engine written for an earlier release, a workflow with steps, a signal, child jobs and
-    a sleep returns the right result. Groups, task schedules and `on_dead` work too.
+    """A store uses a database engine written for an earlier release. A workflow on that store runs
+    steps, receives a signal, calls child jobs and sleeps, and returns the right result. The next
+    job in the workflow's group waits while the workflow sleeps.
     """
     flows = Flows(store)
     flow, plain = (flows.tasks[name].using(group="group") for name in ("flow", "plain"))
@@ -266,16 +268,17 @@ async def check_reports(store, *, has_records):
 
 
 async def test_fleet_works_on_an_old_engine(release, store):
-    """`Fleet` and `overview` work on an engine written for an earlier release. If that engine
-    cannot store records (key-value data), `Fleet.workers` raises `NotSupported`.
+    """A store uses a database engine written for an earlier release. `Fleet` can still enqueue a
+    schedule's job, look the job up and cancel it. `Fleet.workers` raises `NotSupported` if the
+    engine is too old to store a list of workers.
     """
     await check_reports(store, has_records=release.version in WITH_TASKS)
 
 
 async def test_fleet_works_on_an_old_schema(release, tmp_path):
-    """A store opens an earlier release's SQLite database without migrating it, and `Fleet` can
-    report on its jobs. A second store then upgrades the schema. Reports that need the new tables,
-    such as `Fleet.workers`, now work through the first store too.
+    """A store opens an earlier release's SQLite database without upgrading its schema. `Fleet` can
+    still look up and cancel jobs. After a second store has upgraded the schema, `Fleet.workers`,
+    which needs a newer table, works on the first store without reopening it.
     """
     release.copy_files(tmp_path)
     path = tmp_path / "store.sqlite"

@@ -24,9 +24,9 @@ INSERT = """INSERT INTO __alkstore_enqueue (task, arguments, run_at)
 def test_an_old_worker_runs_jobs_enqueued_from_sql(
     engine, version, environment_of, request, tmp_path
 ):
-    """The current code upgrades a database's schema, and a job is enqueued by a SQL `INSERT` into
-    alkstore's view for that purpose. A worker of release 0.4 or 0.5 runs the job, whether that
-    worker started before or after the upgrade.
+    """The current code upgrades a database's schema, and a SQL client enqueues a job by inserting a
+    row into the view `__alkstore_enqueue`. A worker of release 0.4 or 0.5 runs the job, whether
+    that worker started before or after the upgrade.
     """
     (directory := tmp_path / "calls").mkdir()
     calls = Calls(directory)

@@ -44,9 +44,9 @@ app.close_sync()
 @pytest.mark.slow
 @pytest.mark.parametrize("old", ["producer", "parent"])
 def test_pydantic_values_arrive_intact_across_versions(old, environment_of, tmp_path):
-    """A job with Pydantic arguments calls a child job, which returns a Pydantic model. Release 0.5
-    either enqueues or runs the parent job, and the current code does everything else. The arguments
-    and the child's result arrive intact.
+    """Release 0.5 enqueues a job whose arguments are Pydantic models, and the current code runs it.
+    The job passes one model to a child job, which returns it. All values arrive intact. In a second
+    case, the current code enqueues the job and 0.5 runs it.
     """
 
     def run(role, command):

@@ -71,9 +71,9 @@ async def test_old_replaced_and_sql_jobs_read_the_same(release, engine, flows, r
 
 
 @pytest.mark.slow
-async def test_jobs_are_finished(flows, refs, clock):
-    """An earlier release enqueued jobs with `replace=True` and from SQL. A current worker runs each
-    once, when it is due, with the right arguments and options.
+async def test_old_replaced_and_sql_jobs_run_once_when_due(flows, refs, clock):
+    """An earlier release enqueued some jobs with `replace=True`, and others with a SQL `INSERT`. A
+    current worker runs each job once, when it is due, with the right arguments and options.
     """
     fleet, finished = Fleet(flows.store), set()
     for time, expected in ((MIDNIGHT, AT_ONCE), (MIDNIGHT + 2 * WAIT, LATER), (FUTURE, LAST)):
@@ -88,9 +88,10 @@ async def test_jobs_are_finished(flows, refs, clock):
     assert sum(":new" in value for value in values) == len(flows.effects)
 
 
-async def test_jobs_are_replaced_again(flows, refs, clock):
-    """An earlier release enqueued jobs with unique keys. Enqueuing the same key with `replace=True`
-    replaces such a job if it has not started, and adds a new job if it has.
+async def test_the_current_code_replaces_old_jobs_that_have_not_started(flows, refs, clock):
+    """An earlier release enqueued jobs with unique keys. The current code enqueues the same keys
+    with `replace=True`. An old job that has not started is replaced by the new call. If the old job
+    has started, a new job is added instead.
     """
     waiting = {key: refs[key] for key in ("postponed", "hurried", "second key", "lock waiter")}
     waiting["running"] = refs["successor"]
@@ -102,10 +103,10 @@ async def test_jobs_are_replaced_again(flows, refs, clock):
     assert {key: ["third:new", *DEFAULTS, "new"] for key in waiting} == found
 
 
-async def test_the_view_still_enqueues(flows, clock):
-    """In a database from an earlier release, a job is enqueued by a SQL `INSERT` into alkstore's
-    view for that purpose. The job runs with the queue, priority and headers of the inserted row. A
-    row without a priority gets its task's default priority.
+async def test_a_sql_insert_enqueues_a_job_in_an_old_database(flows, clock):
+    """In a database from an earlier release, a job is enqueued by inserting a row into the view
+    `__alkstore_enqueue`. The job runs with the queue, priority and headers of that row. A row
+    without a priority gets its task's default priority.
     """
     fleet = Fleet(flows.store)
     await flows.insert(

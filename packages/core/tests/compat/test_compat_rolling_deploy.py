@@ -23,7 +23,7 @@ def peers(request):
         yield started
 
 
-def test_every_job_runs_once(pair, calls, name):
+def test_every_job_runs_once_when_two_versions_share_a_database(pair, calls, name):
     """An earlier release and the current code both enqueue and run jobs on one database. Each of 40
     jobs runs once, and both versions read the same results.
     """
@@ -57,7 +57,7 @@ def test_errors_and_progress_are_readable_across_versions(pair, calls, name):
 
 
 @pytest.mark.parametrize("unique_until", ["finished", "started"])
-def test_unique_key(pair, calls, name, unique_until):
+def test_a_unique_key_is_shared_between_versions(pair, calls, name, unique_until):
     """An earlier release and the current code share a database. One version enqueues a job with a
     unique key, and the other version's enqueue with that key returns the same job as a duplicate.
     After the job has run, the key can be used for a new job.
@@ -75,7 +75,7 @@ def test_unique_key(pair, calls, name, unique_until):
     assert other.version() == one.result(name, one.put(name, "third", **options))
 
 
-def test_once(pair, calls, name):
+def test_once_guards_a_write_across_versions(pair, calls, name):
     """A job calls `once`, which returns `True` only the first time, to guard a write against
     repeats. The job's first attempt runs on an earlier release and its retry on the current code,
     or the reverse. `once` returns `True` in the first attempt, and `False` in the retry.
@@ -111,9 +111,10 @@ def test_a_lock_is_shared_between_versions(pair, calls, name):
         assert 1 == one.status(f"{name} 2", ref)[1]
 
 
-def test_lock_waiters_change_workers(pair, calls, name):
-    """A job waits for a lock under a worker of an earlier release, and that worker stops. A current
-    worker runs the job once the lock is free. The same holds with the versions swapped.
+def test_a_job_that_waits_for_a_lock_is_run_by_the_other_version(pair, calls, name):
+    """A worker of an earlier release runs a job that holds a lock, while a second job waits for
+    that lock. The worker stops, and the lock is released. A current worker then runs the second
+    job. The same holds with the versions swapped.
     """
     one, other = pair
     one.serve(name)
@@ -224,10 +225,10 @@ def test_fleet_lists_a_worker_of_the_other_version(pair, calls, name):
     calls.finish("running")
 
 
-def test_an_old_worker_runs_sent_and_scheduled_jobs(peers):
-    """The current code enqueues a job by its task's name with `app.send`, and also saves a schedule
-    for that task. A worker of release 0.2 runs the sent job, but does not know about such
-    schedules. The scheduled job runs only once a current worker has started too.
+def test_a_0_2_worker_runs_a_sent_job_but_fires_no_task_schedule(peers):
+    """The current code saves a schedule for a task, and enqueues one job of that task with
+    `app.send`. A worker of release 0.2 runs the job, but ignores the schedule. Once a current
+    worker starts too, the schedule fires and its job runs.
     """
     old, current, directory = peers
     calls, task = Calls(directory), f"plain {uuid.uuid4()}"

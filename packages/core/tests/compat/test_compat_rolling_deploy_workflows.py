@@ -1,8 +1,8 @@
 """A worker of release 0.3 or later and a current one hand work to each other on one database.
 
 Tests that take `pair` run twice: with the old release as `one`, and with the current code.
-Every release runs `test_workflow` on Postgres. The other runs of those before the latest are
-repeats, because `test_compat_rolling_deploy.py` covers the oldest.
+Every release runs `test_a_workflow_continues_on_the_other_version` on Postgres. The other runs of
+those before the latest are repeats, because `test_compat_rolling_deploy.py` covers the oldest.
 """
 
 import pytest
@@ -11,9 +11,9 @@ from releases import LATEST, RELEASES, WITH_FLOWS, WITH_FORKS
 
 # Of the checks against 0.2, repeat the quick ones in which a job changes release.
 from test_compat_rolling_deploy import (  # noqa: F401 - pytest collects them here too.
-    test_lock_waiters_change_workers,
-    test_once,
-    test_unique_key,
+    test_a_job_that_waits_for_a_lock_is_run_by_the_other_version,
+    test_a_unique_key_is_shared_between_versions,
+    test_once_guards_a_write_across_versions,
 )
 
 pytestmark = pytest.mark.slow
@@ -40,9 +40,10 @@ def peers(request):
 
 
 @pytest.mark.parametrize("peers", cases(WITH_FLOWS, always="postgres"), indirect=True)
-def test_workflow(pair, calls, name):
-    """A workflow alternates between workers of an earlier release and the current code, each time
-    it waits for a signal or for child jobs. It returns the right result, and repeats no step.
+def test_a_workflow_continues_on_the_other_version(pair, calls, name):
+    """A workflow waits for a signal, and later for child jobs. After each wait, it moves between a
+    worker of an earlier release and a current worker. It returns the right result, and repeats no
+    step.
     """
     one, other = pair
     flow, child = f"workflow {name}", f"mail {name}"
@@ -85,8 +86,9 @@ def test_branches_continue_on_the_other_version(pair, calls, name):
 
 @with_forks
 def test_a_job_is_replaced_by_the_other_version(pair, calls, name):
-    """An earlier release and the current code share a database. With `replace=True`, each replaces
-    a waiting job that the other enqueued. If that job has started, a new job is added instead.
+    """An earlier release and the current code share a database. One version enqueues a delayed job
+    with a unique key. The other enqueues the same key with `replace=True`, and the job runs with
+    the new arguments. Doing so again while the job is running adds a new job.
     """
     one, other = pair
     options = {"unique_key": "ключ", "replace": True}

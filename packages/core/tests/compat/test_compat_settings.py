@@ -54,9 +54,10 @@ def project(tmp_path, monkeypatch):
 
 
 @each_release
-def test_every_setting_has_a_check(release):
-    """This file's tests cover each environment variable and Django setting that an earlier release
-    reads.
+def test_every_setting_of_an_earlier_release_is_tested(release):
+    """Each earlier release recorded the names of the environment variables and Django settings that
+    it reads. Every recorded name is among those that the other tests in this file check, so that
+    none is overlooked.
     """
     tested = {*COMMANDS, "ALKSTORE_TEST_POSTGRES", "ALKSTORE_HISTORIES"}
     assert set(SETTINGS["environment"]) == tested
@@ -76,8 +77,9 @@ def test_commands_still_read_their_environment_variables(project, name):
 
 
 async def test_the_library_still_reads_its_environment_variables(tmp_path, monkeypatch):
-    """`App()` still takes its database from `ALKSTORE_URL`, and `LocalKv.from_binding` still takes
-    its directory from an `ALIEN_*_BINDING` variable.
+    """As in earlier releases, `App()` opens the database that `ALKSTORE_URL` names. Likewise,
+    `LocalKv.from_binding("my-cache")` creates its key-value file in the directory that the variable
+    `ALIEN_MY_CACHE_BINDING` names.
     """
     monkeypatch.setenv("ALKSTORE_URL", f"sqlite:///{tmp_path}/app.db")
     binding = {"service": "local-kv", "dataDir": str(tmp_path)}
@@ -91,8 +93,9 @@ async def test_the_library_still_reads_its_environment_variables(tmp_path, monke
 
 
 def test_the_conformance_suite_still_reads_its_environment_variables(postgres_url, monkeypatch):
-    """The conformance suite still takes its Postgres server from `ALKSTORE_TEST_POSTGRES`. The
-    names of its other settings, such as `ALKSTORE_HISTORIES`, still appear in its source.
+    """The conformance suite for database engines takes its Postgres URL from
+    `ALKSTORE_TEST_POSTGRES`, as in earlier releases. For its other settings, such as
+    `ALKSTORE_HISTORIES`, the test only checks that their names still appear in the suite's source.
     """
     monkeypatch.setenv("ALKSTORE_TEST_POSTGRES", postgres_url)
     assert postgres_url == pkgutil.resolve_name("alkstore_postgres.contract:PostgresHarness")().url
@@ -175,9 +178,10 @@ def test_exception_classes_keep_their_import_paths(release):
 
 
 @pytest.mark.slow
-def test_django_settings_and_loggers(tmp_path):
-    """Each of alkstore's Django settings still has the effect that it had in earlier releases. The
-    admin's URLs and the logger names of those releases still exist.
+def test_old_django_settings_urls_and_loggers_still_work(tmp_path):
+    """A Django project runs with the current code. Each of alkstore's Django settings from earlier
+    releases still takes effect. The Django admin URLs and the logger names of those releases still
+    exist.
     """
     command = [sys.executable, Path(__file__).with_name("django_settings_project.py"), tmp_path]
     found = json.loads(subprocess.check_output(command, timeout=110))

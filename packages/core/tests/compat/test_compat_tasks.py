@@ -71,9 +71,10 @@ async def test_unique_keys_of_old_jobs_still_apply(sample):
 
 @each_release
 async def test_a_redriven_old_job_keeps_its_once_guard_and_unique_key(sample):
-    """A job with a unique key died under an earlier release, after a write that it guarded against
-    repeats with `once`. When the job is redriven, it skips that write, and then dies again. A new
-    job takes the unique key, so after a second redrive the old job dies without running.
+    """Under an earlier release, a job with a unique key made a write, guarded it against repeats
+    with `once`, and died. When the current code redrives the job, the write is not repeated. The
+    job dies again, and a new job takes its key. After a second redrive, the old job dies without
+    running.
     """
     queue = sample.store.queue("plain")
     (dead,) = await queue.dead_jobs()
@@ -96,10 +97,10 @@ async def _failed(ref):
 
 
 @each_release
-async def test_restrictions_still_hold(sample):
-    """A current worker opens a database in which an earlier release left held locks, exhausted
-    limits and paused tasks. It starts none of the jobs that these block, and repeats no past
-    periodic run.
+async def test_old_locks_limits_and_pauses_still_block_jobs(sample):
+    """An earlier release left a database with jobs that are blocked by held locks, used-up limits
+    and paused tasks. A current worker starts none of those jobs. It runs only a new job that
+    nothing blocks.
     """
     async with sample.working():
         await sample.tasks["plain"].using(lock=KEY).enqueue("new lock waiter")
@@ -112,9 +113,9 @@ async def test_restrictions_still_hold(sample):
 
 @each_release
 async def test_interrupted_and_waiting_old_jobs_run_once(sample, clock):
-    """A worker of an earlier release was killed, and its claims have expired. A current worker runs
-    each interrupted or waiting job exactly once. It does not enqueue an occurrence of a periodic
-    task that the old worker had already enqueued.
+    """A worker of an earlier release was killed while some jobs were running and others were
+    waiting. After its claims have expired, a current worker runs each of those jobs exactly once. A
+    periodic task also continues, with no run missed or repeated.
     """
     await clock.advance(LEASE + 1)
     interrupted = ["retrying", "started", "lock holder", "at the limit"]
@@ -159,10 +160,10 @@ async def test_an_old_job_with_a_stored_result_counts_as_succeeded(sample, clock
 
 
 @only_0_2
-async def test_a_stored_result_outranks_the_death_of_an_old_job(sample, clock):
-    """A worker of release 0.2 stored a job's result, and was killed before it acknowledged the job.
-    The job is claimed again and marked as dead, as if it had no attempts left. Asking for the job's
-    status still reports success, and its stored result is returned.
+async def test_an_old_job_with_a_stored_result_succeeds_even_if_marked_dead(sample, clock):
+    """A worker of release 0.2 stored a job's result, and was killed before it removed the job from
+    its queue. The current code later marks the job as dead. Because the result exists, the job's
+    status is still "succeeded", and `result()` returns the stored value.
     """
     await clock.advance(LEASE + 1)
     await (await sample.store.queue("unacknowledged").claim_one("worker")).fail("out of attempts")
@@ -171,9 +172,10 @@ async def test_a_stored_result_outranks_the_death_of_an_old_job(sample, clock):
 
 
 @each_release
-async def test_pause_and_rate_limit_end(sample, clock):
-    """An earlier release paused one task and used up another's hourly rate limit. An hour later, a
-    current worker runs the rate-limited job, and runs the paused job once its task is resumed.
+async def test_jobs_run_once_an_old_pause_or_rate_limit_ends(sample, clock):
+    """An earlier release paused one task and used up the hourly rate limit of another. Each task
+    has a job waiting. An hour later, a current worker runs the rate-limited job. It runs the other
+    job only after the paused task is resumed.
     """
     await clock.advance(3601)
     async with sample.working():

@@ -150,10 +150,10 @@ async def test_old_workflow_state_reads_the_same(flows):
     assert expected == known_fields(await read(flows, flows.refs), expected)
 
 
-async def test_signals_and_keys_are_not_taken_twice(flows):
-    """An earlier release left unfinished workflows in a database. Signalling a workflow returns
-    `False` if the workflow already has that signal, or if its wait for the signal has timed out.
-    Enqueuing a job with a waiting workflow's unique key returns that workflow as a duplicate.
+async def test_old_workflows_reject_repeated_signals_and_keep_their_unique_keys(flows):
+    """An earlier release left unfinished workflows in a database. If a workflow has already
+    received a signal, sending that signal again from the current code returns `False`. Enqueuing a
+    job with a workflow's unique key returns that workflow as a duplicate.
     """
     for label in ("after a signal", "signalled early", "signalled unnoticed", "dead at a step"):
         assert not await flows.app.ref(flows.refs[label]).signal("signal", "again"), label
@@ -163,7 +163,7 @@ async def test_signals_and_keys_are_not_taken_twice(flows):
 
 
 @pytest.mark.slow
-async def test_all_work_is_finished(flows, clock, caplog):
+async def test_a_current_worker_finishes_old_workflows_and_groups(flows, clock, caplog):
     """A worker of an earlier release was killed in the middle of workflows and groups. The current
     code finishes each job with the right result once it is due, and repeats no saved step.
     """

@@ -107,8 +107,9 @@ def test_ages_are_computed_with_the_stores_clock(do, alkstore, clock):
 
 
 def test_jobs_and_status_agree_on_expired_jobs_and_claims(do, alkstore, clock):
-    """One job has an expired claim, and another is past its `expires`. `alkstore jobs` and
-    `alkstore status` classify both in the same way, and `jobs` shows how long ago each expired.
+    """One job's claim has expired, and another job is past its `expires` time. `alkstore jobs`
+    lists them as "claim expired 7s ago" and "expired 8s ago". `alkstore status` counts one job of
+    each kind, and none as ready.
     """
 
     async def fill(store):

@@ -70,7 +70,7 @@ class TestCopy:
     """A copy from one SQLite file to another."""
 
     @pytest.mark.slow
-    def test_copy_writes_a_map_and_a_second_run_verifies(
+    def test_copy_writes_an_id_map_and_a_second_run_finds_the_copy_complete(
         self, do, path, tmp_path, alkstore, monkeypatch
     ):
         """`alkstore copy` copies all jobs to a new database, and lists their old and new ids in the
@@ -98,10 +98,10 @@ class TestCopy:
 
     @pytest.mark.slow
     def test_copy_errors_have_an_exit_status_and_leave_no_map(self, do, path, tmp_path, alkstore):
-        """`alkstore copy` is run with various mistakes, and exits with a specific status for each
-        kind. For example, the status is 1 if workers still have claims in the source database, and
-        3 if that database does not exist. A failed run does not create the file of job ids that
-        `--map` asks for.
+        """`alkstore copy` fails in several ways, and exits with the status for each. For example,
+        the status is 1 if workers still have claims in the source database, and 3 if that database
+        does not exist. A failed run leaves no `--map` file, which would list the jobs' old and new
+        ids.
         """
         do(fill)
         numbers = tmp_path / "numbers.jsonl"
@@ -269,9 +269,9 @@ class TestMapFile:
         assert [1, 2, 3] == numbers_in(tmp_path / "numbers.jsonl")
 
     def test_a_map_that_fails_after_the_copy_is_reported_as_such(self, copy, tmp_path, monkeypatch):
-        """`alkstore copy` copies all jobs, but then cannot flush the list of job ids that `--map`
-        asks for to disk. The command exits with status 74, and says that the copy is complete but
-        the list is not. It leaves no temporary file.
+        """`alkstore copy --map FILE` writes the old and new job ids to FILE. All jobs are copied,
+        but the disk is full when FILE is flushed. The command exits with status 74, and says that
+        the copy is complete but the map is not. It leaves no temporary file.
         """
 
         def full(_):

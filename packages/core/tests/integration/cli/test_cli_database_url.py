@@ -62,9 +62,10 @@ def test_a_database_without_alkstore_tables_is_left_unchanged(alkstore, path):
 
 
 @pytest.mark.parametrize("form", ["sqlite3:///{}", "sqlite+aiosqlite:///{}?timeout=9"])
-def test_every_url_spelling_names_the_same_file(enqueue, path, form):
-    """With a `sqlite3:` or `sqlite+aiosqlite:` URL, `jobs` finds an existing file and does not
-    create a missing one.
+def test_alternative_url_schemes_open_the_same_file(enqueue, path, form):
+    """`alkstore jobs` is given a URL that starts with `sqlite3:` or `sqlite+aiosqlite:`. If the
+    file is missing, the command says so and does not create it. After a job has been enqueued in
+    that file, the command lists the job.
     """
     arguments = ["jobs", "q", "--url", form.format(path)]
     assert "there is no file" in CliRunner().invoke(root, arguments).stderr
@@ -74,8 +75,9 @@ def test_every_url_spelling_names_the_same_file(enqueue, path, form):
 
 
 def test_a_url_with_a_carriage_return_is_rejected(path):
-    """If `ALKSTORE_URL` ends in a carriage return, as after sourcing a CRLF file, `enqueue
-    --create` reports that and creates no database.
+    """`ALKSTORE_URL` ends in a carriage return, as happens with a settings file that has Windows
+    line endings. `alkstore enqueue --create` prints an error about the carriage return, and creates
+    no database.
     """
     environment = {"ALKSTORE_URL": f"sqlite:///{path}\r"}
     result = CliRunner().invoke(root, ["enqueue", "q", "1", "--create"], env=environment)

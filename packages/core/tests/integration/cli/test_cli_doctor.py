@@ -69,7 +69,8 @@ class TestOnSqlite:
 
     @pytest.mark.parametrize("name", ["mail", "two words; $x", "-v", "it's"])
     def test_commands_that_doctor_suggests_can_be_pasted(self, do, alkstore, name):
-        """The `sweep` and `dead` commands that `doctor` suggests work as printed, even if the
+        """A queue has an expired job and a dead job, so `alkstore doctor` suggests an `alkstore
+        sweep` and an `alkstore dead` command. Both commands work exactly as printed, even if the
         queue's name needs shell quoting.
         """
 
@@ -107,8 +108,9 @@ class TestOnSqlite:
         assert "copy.unfinished" in done.stdout
 
     def test_doctor_exits_with_3_if_the_database_cannot_be_opened(self, path, alkstore):
-        """If the file is missing or is not a database, `doctor` reports only that it cannot be
-        opened.
+        """`alkstore doctor` is pointed at a SQLite file that is missing, and then at a file that is
+        not a database. Each time, it exits with status 3, and its only finding is that the database
+        cannot be opened.
         """
         for there in (False, True):
             if there:

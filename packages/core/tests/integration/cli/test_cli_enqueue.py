@@ -39,8 +39,8 @@ def test_enqueue_stores_its_options_on_the_job(told, do, alkstore):
     ],
 )
 def test_invalid_or_conflicting_options_are_a_usage_error(alkstore, path, options):
-    """A visibility timeout of 0, `--delay` with `--run-at`, or a repeated header makes `enqueue`
-    exit with 2 and create no database.
+    """`alkstore enqueue --create` is given invalid options, such as both `--delay` and `--run-at`.
+    It exits with status 2, and creates no database.
     """
     assert 2 == alkstore("enqueue", "q", "1", "--create", *options).exit_code
     assert not path.exists()
@@ -81,7 +81,10 @@ def test_enqueue_from_an_open_pipe_stops_on_a_signal(do, start, number):
 
 
 def test_enqueue_into_an_outbox_uses_the_outboxs_options(do, alkstore):
-    """`enqueue --outbox` gives jobs the outbox's visibility timeout, and rejects `--backoff`."""
+    """`alkstore enqueue --outbox` adds messages to an outbox. They get the default visibility
+    timeout of outboxes, 60 seconds. Adding `--backoff`, which applies only to queues, is a usage
+    error.
+    """
     done = alkstore("enqueue", "hooks", "--outbox", "--lines", "--create", stdin="1\n2\n")
 
     assert 2 == len(done.stdout.split())
@@ -93,6 +96,8 @@ def test_enqueue_into_an_outbox_uses_the_outboxs_options(do, alkstore):
 
 @pytest.mark.parametrize("payload", ["{", "NaN", "'a'", ""])
 def test_a_payload_that_is_not_json_is_a_usage_error(alkstore, path, payload):
-    """`enqueue --create` exits with 2 for invalid JSON and creates no database."""
+    """`alkstore enqueue` is given a payload that is not valid JSON. It exits with status 2, and
+    creates no database even though `--create` was passed.
+    """
     assert 2 == alkstore("enqueue", "q", payload, "--create").exit_code
     assert not path.exists()

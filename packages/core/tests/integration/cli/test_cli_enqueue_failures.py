@@ -62,8 +62,9 @@ def test_a_database_error_reports_its_batch_as_uncertain(enqueue, sqlite_sql, ou
 
 
 def test_a_database_error_in_the_first_batch_reports_it_as_uncertain(enqueue, sqlite_sql):
-    """If the database fails on the very first batch of `enqueue --lines`, the error begins by
-    naming that batch's lines and saying that they may or may not have been enqueued.
+    """`alkstore enqueue --lines` commits its input lines in batches, and the first batch fails with
+    a database error. The error message begins by naming that batch's lines, and says that they may
+    or may not have been enqueued.
     """
     enqueue("1\n")
     sqlite_sql(
@@ -77,8 +78,9 @@ def test_a_database_error_in_the_first_batch_reports_it_as_uncertain(enqueue, sq
 
 @pytest.mark.parametrize("wrong", ["NaN", "1e999", r'"\ud800"', "[" * 600 + "]" * 600, "{"])
 def test_a_payload_that_cannot_be_stored_is_reported_by_line(enqueue, path, wrong):
-    """`enqueue --lines` exits with 2 at a payload that is invalid or cannot be stored, names its
-    line, and counts the jobs enqueued before it.
+    """`alkstore enqueue --lines` makes one job from each input line. Line 5 has a payload that
+    cannot be stored, such as `NaN`. The command exits with status 2, names line 5, and says how
+    many jobs it has already enqueued.
     """
     done = enqueue(f"1\n2\n\n4\n{wrong}\n")
 
@@ -90,7 +92,9 @@ def test_a_payload_that_cannot_be_stored_is_reported_by_line(enqueue, path, wron
 
 @pytest.mark.parametrize("wrong", ["{", "1e999"])
 def test_an_invalid_first_batch_reports_that_nothing_was_enqueued(enqueue, path, wrong):
-    """If the first batch has an invalid line, `enqueue --lines` stores no job and says so."""
+    """`alkstore enqueue --lines` commits its input lines in batches. The first batch has a valid
+    line followed by an invalid one. The command stores neither, and says "nothing was enqueued".
+    """
     assert enqueue(f"1\n{wrong}\n").stderr.startswith("nothing was enqueued\n")
     assert 0 == ready(path)
 
@@ -152,8 +156,9 @@ def test_a_broken_pipe_reports_the_enqueued_jobs(alkstore, path):
 
 
 def test_closed_standard_streams_fail_before_enqueuing(alkstore, path):
-    """`enqueue --create` is started with stdout closed, or is told to read its payload from a
-    closed or unreadable stdin. In each case it prints a short error and creates no database.
+    """`alkstore enqueue --create` is started with its stdout closed. It prints a short error, and
+    creates no database. The same happens when it must read its payload from a stdin that is closed
+    or unreadable.
     """
     closed = "Error: standard output is closed, so nothing was done; redirect it to a file\n"
     assert (74, closed) == alkstore("$A enqueue q 1 --create >&-")

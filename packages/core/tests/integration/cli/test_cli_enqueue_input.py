@@ -49,8 +49,8 @@ def test_enqueue_reads_unicode_encodings_and_any_line_ending(enqueue, encoding):
     ],
 )
 def test_invalid_input_is_explained(enqueue, mode, data, cause):
-    """`enqueue` rejects malformed input as a usage error that names the likely cause, and stores
-    nothing.
+    """`alkstore enqueue` reads malformed JSON from stdin. It exits with status 2, stores nothing,
+    and names the likely mistake, such as a trailing comma or typographic quotes.
     """
     result, stored = enqueue(mode, data)
     assert (result.exit_code, stored) == (2, [])
@@ -61,9 +61,9 @@ def test_invalid_input_is_explained(enqueue, mode, data, cause):
     ("data", "expected", "notice"), [(b"", [], "is empty"), (b"[1,2]\n", [[1, 2]], "one job")]
 )
 def test_valid_but_unlikely_lines_get_a_notice(enqueue, data, expected, notice):
-    """`enqueue --lines` makes one job from each input line. Input that is empty, or is a single
-    line with a JSON array, is probably a mistake. The command accepts it, but prints a notice on
-    stderr.
+    """`alkstore enqueue --lines` makes one job from each input line. Given a single line with a
+    JSON array, it enqueues one job, and points that out on stderr in case one job per item was
+    intended. Empty input also succeeds with a notice.
     """
     result, stored = enqueue("--lines", data)
     assert (result.exit_code, stored) == (0, expected)
@@ -99,7 +99,9 @@ def small_limit(monkeypatch):
 @pytest.mark.usefixtures("small_limit")
 @pytest.mark.parametrize("mode", ["-", "--lines"])
 def test_reading_stops_at_the_payload_limit(enqueue, mode):
-    """`enqueue` rejects endless input as too large once it exceeds the payload limit."""
+    """`alkstore enqueue` reads a payload from a stdin that never ends. It stops reading once the
+    input exceeds the maximum size of a payload, and exits with status 2 without storing a job.
+    """
     result, stored = enqueue(mode, io.BufferedReader(Endless(AssertionError)))
     assert (result.exit_code, stored) == (2, [])
     assert "larger than 100 bytes" in result.stderr
@@ -117,8 +119,9 @@ def test_input_that_exhausts_memory_is_rejected(enqueue, mode):
 
 @pytest.mark.usefixtures("small_limit")
 def test_the_size_limit_applies_to_each_stored_payload(enqueue):
-    """`enqueue` applies its size limit to each payload as it is stored. Input that is larger only
-    because it is indented, uses escapes or has many lines is accepted and stored intact.
+    """The maximum size of a payload is set to 100 bytes. `alkstore enqueue` accepts a longer,
+    indented JSON document, because its compact stored form fits. With `--lines`, it accepts many
+    small payloads that exceed 100 bytes only in total.
     """
     numbers = [10**digits for digits in range(25)]
     enqueue("-", json.dumps(["é" * 20, 1], indent=200))
@@ -136,8 +139,9 @@ def test_a_truncated_string_is_scanned_once(end):
 
 
 def test_an_error_shortens_a_long_argument(enqueue):
-    """The usage error for a very long option value is shortened, names the option and masks a
-    password in it.
+    """`alkstore enqueue --priority` is mistakenly given a 50,000-character database URL. The usage
+    error names `--priority`, is shorter than 1,000 characters, and does not contain the URL's
+    password.
     """
     result, _ = enqueue(f"--priority=postgresql://me:{'hunter2' * 99}@host/{'x' * 50_000}", b"")
     assert (result.exit_code, len(result.stderr) < 1000) == (2, True)

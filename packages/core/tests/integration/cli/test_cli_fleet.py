@@ -58,9 +58,10 @@ def test_a_pause_shows_in_status_and_doctor(store):
     assert "did you mean 'mail'" in cli("pause mial")
 
 
-def test_cancelling_claimed_jobs(store):
-    """`cancel` and `search --cancel` report a claimed job as possibly still running, not as
-    cancelled.
+def test_a_cancelled_job_with_a_claim_is_reported_as_possibly_running(store):
+    """A worker has claimed several jobs. `alkstore cancel` says of such a job that it may still run
+    and finish on that worker. `alkstore search --cancel` counts such a job as "asked to stop",
+    separately from the cancelled jobs.
     """
     store.queue("q").enqueue_many(range(5))
     store.queue("q").claim_batch("w", 3)

@@ -10,8 +10,9 @@ pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
 
 @pytest.mark.slow
 def test_jobs_are_paged_and_filtered_by_state(do, told, alkstore):
-    """`jobs` continues with `--after` where the previous page ended, filters with `--state`, and
-    lists an outbox with `--outbox`.
+    """A queue has four jobs. `alkstore jobs --limit 3` lists three, and prints the `--after` value
+    that lists the fourth. With `--state processing`, the command lists only the job that a worker
+    has claimed.
     """
     do(fill)
 
@@ -28,9 +29,9 @@ def test_jobs_are_paged_and_filtered_by_state(do, told, alkstore):
 
 @pytest.mark.slow
 def test_an_empty_result_prints_a_hint(do, alkstore):
-    """A command such as `jobs` or `dead list` finds nothing to show. If the queue's name was
-    misspelled, the command suggests a similar name. If a filter excluded every job, it says how
-    many jobs the queue holds.
+    """`alkstore jobs` finds nothing, because the queue's name is misspelled, and suggests the
+    correct name. When it finds nothing because of a filter, it says how many jobs the queue holds
+    in total. Similar commands give the same hints.
     """
     do(fill)
 
@@ -53,8 +54,8 @@ def test_an_empty_result_prints_a_hint(do, alkstore):
 
 
 def test_a_huge_payload_is_truncated_except_in_json(do, alkstore):
-    """`jobs --id` truncates a nested payload that would take 16 MB when indented, and `--json`
-    prints all of it.
+    """A job has a nested payload that would take 16 MB when indented. `alkstore jobs --id` prints
+    only the start of the payload, and says so. With `--json`, it prints the whole payload.
     """
     payload = list(range(20_000))
     for _ in range(400):

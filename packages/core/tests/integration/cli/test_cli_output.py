@@ -51,7 +51,9 @@ def test_a_broken_pipe_exits_quietly_with_141(do, start):
 
 
 def test_an_interrupted_command_exits_with_130(do, start):
-    """SIGINT stops `status --watch-for` without any output or traceback."""
+    """`alkstore status --watch-for 600` observes a store for ten minutes before it prints. On
+    SIGINT during that time, it exits with status 130, and prints neither output nor a traceback.
+    """
     do(fill)
     process = start("status", "--watch-for", "600")
     # Once the command has opened the file, it is waiting for its second snapshot.

@@ -19,8 +19,9 @@ pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
 
 @pytest.mark.slow
 def test_schedules_are_listed_added_and_removed(do, told, alkstore):
-    """`schedules` lists, adds and removes queue schedules, and rejects an invalid spec or an
-    unknown name.
+    """`alkstore schedules add` saves a schedule that enqueues a payload every hour, and `alkstore
+    schedules` lists it. `alkstore schedules remove` deletes it. Removing it a second time fails
+    with status 1.
     """
     do(fill)
 
@@ -52,9 +53,9 @@ def test_a_schedule_whose_time_has_passed_is_overdue(do, sqlite_sql, alkstore):
 
 
 def test_task_schedules_are_listed_run_and_removed(tmp_path):
-    """Three schedules of a task have been saved at run time. `schedules` lists them page by page,
-    and `schedules remove` deletes one. `run-now` enqueues a schedule's job immediately, and leaves
-    the time of its next regular run unchanged.
+    """A task has three saved schedules. `alkstore schedules` lists them page by page, and
+    `schedules remove` deletes one. `alkstore run-now` with a schedule's name enqueues a job
+    immediately, and does not change the time of that schedule's next run.
     """
     url = f"sqlite:///{tmp_path}/app.db"
 
@@ -108,10 +109,10 @@ def test_doctor_reports_late_schedules(tmp_path):
     assert re.match(r"task schedule 'r-12' was due .* ago \(11 more are late\)", warning)
 
 
-def test_pausing_a_schedule_and_warnings_about_undeclared_tasks(tmp_path):
-    """A schedule is overdue, and no worker declares its task. `schedules` and `doctor` both warn
-    about the undeclared task. Once `schedules pause` has paused the schedule, `doctor` does not
-    report it as late.
+def test_a_schedule_of_an_undeclared_task_gets_a_warning_and_can_be_paused(tmp_path):
+    """An overdue schedule belongs to a task that no worker has in its code. `alkstore schedules`
+    and `alkstore doctor` both warn that no worker declares the task. After `schedules pause`,
+    `doctor` does not report the schedule as late.
     """
     url = f"sqlite:///{tmp_path}/app.db"
 

@@ -42,10 +42,9 @@ def printed(line):
     return [json.loads(text) for text in cli(f"{line} --json").splitlines() if text[0] == "{"]
 
 
-def test_search_filters_pages_and_escapes(refs):
-    """`alkstore search` lists the jobs that match filters such as `--task` and `--arg`, and
-    `--after` fetches the next page. Its table escapes any terminal control characters in the jobs'
-    arguments.
+def test_search_lists_matching_jobs_page_by_page(refs):
+    """`alkstore search` lists the jobs that match filters such as `--task` and `--arg`. With
+    `--limit 1` it prints the newest match, and `--after` then fetches the next one.
     """
     line = "search --task invoice --arg order=4711 --state cancelled --since 1d --limit 1"
     (first,) = printed(line)
@@ -57,8 +56,10 @@ def test_search_filters_pages_and_escapes(refs):
     assert "no task 'invoce' is known; did you mean 'shop.invoice'?" in cli("search --task invoce")
 
 
-def test_search_actions_need_confirmation(refs):
-    """`search --rerun` shows the number of matches, and changes nothing unless it is confirmed."""
+def test_a_rerun_from_a_search_needs_confirmation(refs):
+    """`alkstore search --rerun` matches two finished jobs, and asks "Run 2 jobs again?". If the
+    user answers no, nothing is enqueued. If the user answers yes, both jobs are enqueued again.
+    """
     assert "Run 2 jobs again?" in cli("search --arg order=4711 --rerun", 1, "n\n")
     assert cli("search --count") == "3\n"
     assert "applies only to dead jobs" in cli("search --all --redrive")
@@ -101,7 +102,9 @@ def test_only_the_confirmed_jobs_are_changed(refs, monkeypatch):
 
 
 def test_search_delete_with_a_bad_filter_deletes_nothing(refs):
-    """`search --delete` with a missing, empty or invalid filter is a usage error."""
+    """`alkstore search --delete` deletes the finished jobs that match its filters. Given no filter,
+    or an invalid one such as an empty task name, it exits with status 2 and deletes nothing.
+    """
     for options in ("", "--task '' --state cancelled", "--since 5", "--arg x", "--all --limit 1"):
         cli(f"search --delete --yes {options}", 2)
     assert cli("search --count") == f"{len(refs)}\n"

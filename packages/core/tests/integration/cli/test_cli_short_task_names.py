@@ -43,9 +43,9 @@ def test_pause_resolves_a_short_task_name(store):
 
 
 def test_resume_prefers_a_pause_stored_under_the_short_name(store):
-    """Two pauses are stored: one under the name "invoice", and one for the task "shop.invoice".
-    `resume invoice` ends only the first, and says that the task is still paused. Running the same
-    command again resumes the task.
+    """Both the name "invoice" and the task "shop.invoice" have been paused, and "invoice" is also
+    that task's short name. `alkstore resume invoice` resumes only the exact name, and says that
+    "shop.invoice" is still paused. Running the command again resumes the task.
     """
     for name in ("invoice", "shop.invoice"):
         SyncFleet(store).pause(name)
@@ -64,9 +64,9 @@ def test_job_commands_resolve_a_short_task_name(store):
 
 
 def test_writing_commands_do_not_resolve_a_short_name(store):
-    """Given "invoice" for the task "shop.invoice", `dead purge` and `dead redrive` change nothing
-    and ask for the full name. `enqueue` and `schedules add` reject such a short name unless
-    `--exact` is given.
+    """A task is called "shop.invoice", and some commands accept "invoice" as its short name. `dead
+    purge invoice` and `dead redrive invoice` do not: they change nothing, and ask for the full
+    name. `enqueue` and `schedules add` also refuse to guess the task from a short name.
     """
     task = store.queue("shop.invoice")
     task.enqueue({})
@@ -82,9 +82,9 @@ def test_writing_commands_do_not_resolve_a_short_name(store):
 
 @pytest.mark.parametrize("payload", ["1", '{"order": 1, "pdf": true}'])
 def test_a_payload_that_fits_no_task_goes_to_the_plain_queue(store, payload):
-    """The task "shop.invoice" exists, and `enqueue invoice PAYLOAD` uses its short name. If the
-    payload does not fit the task's parameters, it cannot be meant for the task. The command then
-    enqueues it in a plain queue called "invoice".
+    """A task is called "shop.invoice", so `alkstore enqueue invoice PAYLOAD` is refused as a likely
+    mistake if the payload fits that task's parameters. Any other payload cannot be meant for the
+    task, and is enqueued in a plain queue called "invoice".
     """
     options = _options_of(App(store).task(name="shop.invoice")(lambda order: order)._task)
     writes = [record("options/shop.invoice", options)]
@@ -105,8 +105,9 @@ def test_a_queue_with_the_exact_name_wins_over_a_short_name(store):
 
 
 def test_commands_name_the_queue_that_a_task_shares(store):
-    """A task from `django.tasks` shares its queue with other tasks. `jobs TASK` names that queue,
-    and `pause TASK` fails with advice to pause the queue instead.
+    """A job of a `django.tasks` task waits in the queue "default", which all such tasks can share.
+    `alkstore jobs TASK` says that the task shares that queue. `alkstore pause TASK` fails, and
+    advises pausing the queue instead.
     """
     call = {"task": "shop.receipt", "backend": "default", "args": [], "kwargs": {}}
     store.queue("default").enqueue({"call": call})

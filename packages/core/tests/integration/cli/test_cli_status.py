@@ -35,7 +35,10 @@ def test_status_lists_queues_streams_locks_and_schedules(do, told):
 
 @pytest.mark.parametrize("columns", [40, 80, 200])
 def test_status_fits_the_terminal(do, alkstore, columns):
-    """At any terminal width, `status` shows every name and prints no line that is too long."""
+    """`alkstore status` runs on terminals that are 40, 80 and 200 columns wide. Each time, it shows
+    the names of the store's queues, streams, locks and schedules, and no line is wider than the
+    terminal.
+    """
     do(fill)
 
     done = alkstore("status", columns=columns)
@@ -75,8 +78,8 @@ def test_an_empty_store_says_so(do, alkstore):
 
 
 def test_top_refreshes_and_quits_on_q(do, start, terminal):
-    """On a narrow terminal, `top` refreshes until `q` is pressed, then exits with 0 and restores
-    the terminal's settings.
+    """`alkstore top` shows a store's status on a terminal, and refreshes it. When the user presses
+    `q`, the command exits with status 0 and restores the terminal's settings.
     """
     do(fill)
     ours, theirs = terminal

@@ -72,8 +72,8 @@ def test_stream_consumers_lists_offsets_and_lag(do, told, alkstore):
 
 
 def test_listen_exits_after_count_notifications(do, start):
-    """`listen --count 1` says when it is listening, prints the first notification
-    and exits with 0.
+    """`alkstore listen news --count 1` waits for one notification on the channel "news". When one
+    is sent, the command prints it and exits with status 0.
     """
     do(fill)
     process = start("listen", "news", "--count", "1", "--json")

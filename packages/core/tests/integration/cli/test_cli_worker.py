@@ -98,9 +98,9 @@ failing.handler("mail")(print)
 
 @pytest.mark.parametrize("wrong", ["mails", "Mail"])
 def test_a_worker_warns_about_queues_that_it_does_not_serve(do, start, tmp_path, wrong):
-    """A worker starts without a handler for a queue in which jobs are waiting, or for a queue that
-    a schedule fills. It logs a warning about each such queue. It also warns if its database file
-    did not exist before it started.
+    """Jobs are waiting in a queue for which an App has no handler. When `alkstore worker` starts
+    with that App, it logs a warning that names the queue. It also warns about a schedule that
+    enqueues jobs in a queue without a handler.
     """
     do(lambda store: store.queue("mail").enqueue(1))
     do(lambda store: store.outbox(wrong).enqueue(1))
@@ -204,7 +204,8 @@ def test_sys_exit_in_a_handlers_asyncio_task_fails_only_its_job(do, start, tmp_p
 
 def test_a_worker_enters_the_lifespan_of_its_app(do, start, tmp_path):
     """An App has a lifespan, which is a context manager for set-up and clean-up. `alkstore worker`
-    enters it with an open store before any job runs, and leaves it on SIGTERM.
+    runs the set-up code after opening the store and before running any job. On SIGTERM, it runs the
+    clean-up code and exits with status 0.
     """
     (tmp_path / "tasks.py").write_text(LIFE)
     do(lambda store: store.queue("mail").enqueue({"to": "ada"}))
@@ -280,7 +281,9 @@ def test_an_app_that_cannot_run_is_reported_without_a_traceback(
 def test_a_file_path_in_place_of_a_module_gets_a_hint(
     alkstore, tmp_path, monkeypatch, spec, advice
 ):
-    """Given a file path, `worker` exits with 2 and suggests the matching `module:name`."""
+    """`alkstore worker` expects an App as `module:name`, but is given a file path such as
+    `shop/tasks.py`. It exits with status 2, and suggests `shop.tasks:app`.
+    """
     (tmp_path / "here").mkdir()
     monkeypatch.chdir(tmp_path / "here")
     (path := Path(spec.partition(":")[0])).parent.mkdir(exist_ok=True)

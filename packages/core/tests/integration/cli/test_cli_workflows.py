@@ -52,9 +52,9 @@ def declare(store, calls):
 
 
 async def test_commands_show_a_workflows_waits_and_send_signals(tmp_path, monkeypatch):
-    """`jobs --id` shows a waiting workflow's steps, its children and what it waits for.
-    `alkstore signal` delivers a value to the workflow, and explains the reason when a signal cannot
-    be delivered.
+    """A workflow is waiting for a signal. `alkstore jobs --id` shows its finished step and the name
+    of that signal. `alkstore signal` sends the signal with a value, which the workflow receives.
+    Sending the signal again fails with "already sent".
     """
     monkeypatch.setenv("ALKSTORE_URL", url := f"sqlite:///{tmp_path}/app.db")
     monkeypatch.setenv("COLUMNS", "300")

@@ -92,8 +92,8 @@ async def holds_the_same(one, other):
 
 
 async def test_copy_from_sqlite_to_postgres_keeps_everything(source, postgres_url, clock):
-    """After `copy_store` from SQLite to Postgres, the target has the same jobs, events, consumers
-    and schedules as the source, including those whose names the two databases sort differently.
+    """`copy_store` copies a SQLite store to Postgres. The Postgres store then has the same jobs,
+    events, consumers and schedules as the SQLite store.
     """
     async with PostgresStore(postgres_url, clock=clock) as target:
         report = await copy_store(source, target, batch=30)
@@ -159,8 +159,9 @@ async def test_a_copy_resumes_after_lost_connections(source, postgres_url, clock
 
 
 async def test_copy_is_refused_while_a_publishing_transaction_is_open(postgres_url, tmp_path):
-    """An open Postgres transaction has published an event, and a later event is already committed.
-    `copy_store` raises `CopyRefused`. After the commit, it copies both events in order.
+    """In a Postgres store, a transaction has published a stream event and is still open. A second
+    event has been published and committed since. `copy_store` raises `CopyRefused`. Once the
+    transaction has committed, `copy_store` copies both events in order.
     """
     async with (
         PostgresStore(postgres_url) as source,
@@ -176,9 +177,9 @@ async def test_copy_is_refused_while_a_publishing_transaction_is_open(postgres_u
         assert [b'"first"', b'"second"'] == [event.payload for event in events]
 
 
-async def test_a_copy_between_schemas_of_one_database(postgres_url):
-    """`copy_store` accepts another schema of the same database as its target, but not the same
-    schema.
+async def test_a_copy_within_one_database_needs_a_different_schema(postgres_url):
+    """`copy_store` copies a Postgres store to another schema of the same database. If source and
+    target are the same schema, it raises `CopyRefused`.
     """
     async with (
         PostgresStore(postgres_url) as source,

@@ -66,9 +66,9 @@ async def test_records_are_copied_through_every_engine(source, target, postgres_
 
 @pytest.mark.parametrize("done", [1, 3, 5])
 async def test_an_interrupted_copy_resumes_after_records_have_expired(source, target, clock, done):
-    """`copy_store` is interrupted while it copies a store's key-value records, and some of those
-    records then expire. A second call still completes the copy. An expired record is kept if it
-    belongs to a job that still exists.
+    """`copy_store` is interrupted while it copies a store's key-value records. Before it is called
+    again, one record expires and disappears. The second call resumes the copy, and the target ends
+    up with all the other records.
     """
 
     def interrupt(at):
@@ -87,9 +87,9 @@ async def test_an_interrupted_copy_resumes_after_records_have_expired(source, ta
 
 
 async def test_monitoring_records_are_not_copied(source, target):
-    """The source and the target of `copy_store` both contain monitoring data, such as the list of
-    workers and job statistics. The source's monitoring data is not copied. The target's does not
-    make `copy_store` refuse it as being in use.
+    """Workers store monitoring data, such as the list of workers and job statistics. `copy_store`
+    does not copy such data from its source. It also accepts a target that already has monitoring
+    data, although a target must otherwise be empty.
     """
     for store, name in ((source, "old"), (target, "new")):
         kinds = ("chore", "worker", "history", "runtimes", "web", "failure")
@@ -124,9 +124,9 @@ async def test_a_copy_into_a_store_that_has_records_is_refused(source, target):
 
 
 async def test_a_copy_is_refused_if_the_target_cannot_store_records(source, target, monkeypatch):
-    """If the target's engine cannot store records, such as results and checkpoints, `copy_store`
-    raises `CopyRefused` before it writes. It succeeds if the source's only records are monitoring
-    data, which is never copied.
+    """The source of `copy_store` has key-value records, such as job results, but the target's
+    engine cannot store records. The call raises `CopyRefused` before it writes anything. Once only
+    disposable monitoring records are left in the source, the copy succeeds.
     """
 
     async def unsupported(*_):

@@ -62,8 +62,9 @@ def before_write(monkeypatch):
 async def test_cancelling_pending_jobs_spares_one_that_starts(
     store, fleet, pay, before_write, is_task
 ):
-    """If a worker claims a pending job after `cancel_matching(state="pending")` has found it, the
-    job is skipped and keeps running.
+    """`Fleet.cancel_matching(state="pending")` finds a pending job, but a worker claims the job
+    just before it would be cancelled. The call reports the job as skipped, and the job keeps
+    running.
     """
     queue = store.queue("pay")
     await (pay.enqueue() if is_task else queue.enqueue(1))
@@ -106,8 +107,9 @@ async def test_a_locked_job_does_not_hold_up_its_batch(store, fleet, pay):
 
 
 async def test_a_cancel_reports_what_may_still_run(store, fleet, pay, clock):
-    """When `cancel_matching` cancels a job that a worker has claimed, it reports that the job may
-    still be running, even if the claim has expired. The job's status names that worker.
+    """`Fleet.cancel_matching` cancels a job that a worker has claimed. The call's result counts the
+    job as possibly still running. `Fleet.search` shows the job as being cancelled, and names that
+    worker.
     """
     ref = await pay.enqueue()
     await store.queue("plain").enqueue(1)
@@ -127,8 +129,9 @@ async def test_a_cancel_reports_what_may_still_run(store, fleet, pay, clock):
 
 @in_memory
 async def test_cancelling_a_workflow_counts_its_running_child(app, store, fleet, pay, clock):
-    """A workflow is waiting for a child job, which a worker has claimed. A bulk cancel selects only
-    the workflow. Its result still counts the child as a cancelled job that may be running.
+    """A workflow is waiting for a child job, which a worker has claimed. A bulk cancel of pending
+    jobs selects only the workflow, but cancelling a workflow cancels its child too. The bulk cancel
+    therefore reports one job that may still be running.
     """
 
     @app.task(name="flow")
@@ -145,8 +148,8 @@ async def test_cancelling_a_workflow_counts_its_running_child(app, store, fleet,
 
 async def test_a_delete_skips_a_job_that_has_run_again(store, fleet, pay, before_write):
     """A bulk delete first selects finished jobs and then deletes them. Between these two steps, a
-    selected job runs and finishes again under the same ref. The delete skips that job, so the
-    outcome of the newer run is kept.
+    selected job's stored outcome is replaced, as if the job had run again. The delete skips that
+    job, and the new outcome is kept.
     """
     await (ref := await pay.enqueue()).cancel()
     session = await Records(store).writer()
@@ -177,9 +180,9 @@ async def test_a_rerun_skips_a_job_that_was_redriven(store, fleet, pay, before_w
 
 
 async def test_run_now_takes_only_jobs_that_can_then_start(store, fleet, pay, clock):
-    """A bulk `run_now` makes delayed jobs ready. It ignores jobs that are ready already, and jobs
-    that wait for their turn in a group. It also skips a job that expires between being selected and
-    being made ready.
+    """A bulk "run now" ends the delay of delayed jobs, so that they are ready. It leaves out a job
+    that waits for its turn in a group, because that job still could not start. It also skips a
+    delayed job that expires just after being selected.
     """
     await pay.enqueue()
     await pay.using(group="g").enqueue()
@@ -196,9 +199,10 @@ async def test_run_now_takes_only_jobs_that_can_then_start(store, fleet, pay, cl
 @in_memory
 @pytest.mark.parametrize("cleans_up", [True, False])
 async def test_a_bulk_redrive_predicts_which_workflows_die_again(app, fleet, cleans_up):
-    """A workflow catches the failure of a step and then dies. If it ran a clean-up step in between,
-    a redrive does not retry the failed step, so the job dies again. The preview of a bulk redrive
-    predicts a second death in that case, and not if there was no clean-up step.
+    """A workflow's step fails, and the workflow runs a clean-up step and dies. A redrive does not
+    retry a failed step once a later step has run. The preview of a bulk redrive therefore predicts
+    that the job will die again, and it does. In a second case without the clean-up step, no death
+    is predicted and none occurs.
     """
     errors = [Fail("declined")]
 
@@ -236,7 +240,7 @@ async def test_run_schedule_enqueues_an_extra_job(store):
 class TestSingleJobs(OnEveryEngine):
     """Cancelling a single job, running it now and redriving it."""
 
-    async def test_cancel_a_waiting_job(self, app, store, fleet):
+    async def test_cancel_deletes_a_pending_job(self, app, store, fleet):
         """`Fleet.cancel` deletes a pending job, and the job's `result()` raises `TaskCancelled`."""
         ref = await app.task(_nothing, name="t", keep_result=60).enqueue()
         job_id = (await fleet.task_job(ref.id)).job.id
@@ -290,8 +294,10 @@ class TestSingleJobs(OnEveryEngine):
             await reaches(ref, state="failed")
         assert len(calls) == 6
 
-    async def test_job_of_a_killed_worker(self, app, store, clock):
-        """The job of a killed worker runs again when its claim expires, as its second attempt."""
+    async def test_the_job_of_a_killed_worker_runs_again(self, app, store, clock):
+        """A worker claims a job and is killed. When its claim has expired, another worker runs the
+        job, which succeeds on its second attempt.
+        """
         ref = await app.task(_nothing, name="t", visibility_timeout=7, keep_result=60).enqueue()
         await store.queue("t").claim_one("killed")
         async with running(app):

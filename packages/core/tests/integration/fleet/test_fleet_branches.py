@@ -86,9 +86,9 @@ async def cli(url, line):
 
 @in_memory
 async def test_race_losers_stay_stopped_and_the_winner_is_kept(app, store, clock):
-    """One branch of `job.race` receives its signal and wins, while the other branches are still
-    waiting. `Fleet.workflow` shows the losing branches as stopped, even after their waits would
-    have ended. Days after the job has finished, its timeline still names the winner.
+    """A workflow runs four branches with `job.race`, which keeps the first to finish. One branch
+    receives a signal and wins. `Fleet.workflow` shows the other three as stopped, and
+    `Fleet.timeline` names the winner. Both still do so two days after the job has finished.
     """
 
     async def flow(job):
@@ -157,9 +157,9 @@ async def test_page_shows_the_end_of_a_sleep_in_a_race(app, store):
 
 @in_memory
 async def test_long_branch_path_is_returned_in_full(app, store, clock):
-    """A workflow nests `job.map` inside `job.race`, and both have 200-character names.
-    `Fleet.workflow` returns the inner branch's path, which contains both names, without shortening
-    it. It still does so two days later.
+    """A workflow nests `job.map` inside `job.race`, and gives each a 200-character name. The inner
+    branch is identified by a path that contains both names. `Fleet.workflow` returns that path
+    without shortening it.
     """
     name = "😀" * 200
     ref = await started(app, lambda job: job.race(name, a=lambda: job.map(name, str, [name * 99])))
@@ -176,9 +176,9 @@ async def test_long_branch_path_is_returned_in_full(app, store, clock):
 
 @in_memory
 async def test_page_abridges_many_waiting_branches(app, store):
-    """A workflow has 25 branches that sleep and five that wait for the same signal. The job's
-    status page names that signal once, and says how many further waits it leaves out. Its tables
-    omit ten branches unless the URL has `rows=all`.
+    """A workflow has 30 waiting branches: 25 sleep, and five wait for the same signal. The job's
+    status page sums this up by naming the signal and two sleeps, followed by "and 23 more". The
+    page's tables leave out ten branches, unless the URL has `rows=all`.
     """
 
     def one(n):
@@ -193,9 +193,9 @@ async def test_page_abridges_many_waiting_branches(app, store):
 
 @in_memory
 async def test_run_now_ends_a_retry_delay_but_not_a_sleep(app, store):
-    """In a `job.race`, one branch waits to retry a failed step and the other sleeps. Run now on the
-    status page retries the step immediately, but does not end the sleep. The branch with the step
-    therefore wins.
+    """A workflow races two branches with `job.race`. One waits to retry a failed step, and the
+    other sleeps. An operator presses "Run now" on the status page. The step is retried immediately,
+    while the sleep goes on, so the branch with the step wins.
     """
     errors = [Retry("busy", 600)]
 
@@ -215,9 +215,9 @@ async def test_run_now_ends_a_retry_delay_but_not_a_sleep(app, store):
 async def test_a_failed_branch_is_reported_while_its_sibling_waits(
     app, store, clock, caplog, ending
 ):
-    """One branch of `job.parallel` fails, while the other goes on waiting for a signal for days.
-    The failure is logged once. The status page lists the job as needing attention until the signal
-    arrives or the job is cancelled.
+    """A workflow runs two branches with `job.parallel`. One fails, while the other goes on waiting
+    for a signal for days. The failure is logged once, and the status page lists the job as needing
+    attention. The job leaves that list when the wait ends.
     """
 
     async def flow(job):
@@ -261,10 +261,10 @@ async def test_a_failed_branch_is_reported_while_its_sibling_waits(
 
 @pytest.mark.slow
 @on_sqlite
-async def test_signal_command_explains_signals_for_branches(app, url):
-    """A workflow's branch waits for the signal `go-1` at the checkpoint `m/1/go-1`. If `alkstore
-    signal` is given that path instead of the signal's name, it points to `go-1`. The command also
-    says when a signal comes too late, or has already been sent.
+async def test_signal_command_corrects_a_checkpoint_path_to_the_signal_name(app, url):
+    """A workflow's branch waits for the signal `go-1`, and that wait is saved under the checkpoint
+    path `m/1/go-1`. A user passes the path to `alkstore signal` by mistake. The command replies
+    that the job waits for the signal `go-1`.
     """
 
     async def flow(job):
@@ -292,9 +292,9 @@ async def test_signal_command_explains_signals_for_branches(app, url):
 @pytest.mark.slow
 @on_sqlite
 async def test_a_rerun_is_suggested_when_a_redrive_cannot_help(app, store, url):
-    """A workflow ran a clean-up step after another step had failed, and then died. A redrive would
-    not retry the failed step. The status page and the `alkstore dead` commands therefore suggest a
-    rerun, which starts a new job and succeeds.
+    """A workflow's step fails, and the workflow runs a clean-up step and dies. A redrive does not
+    retry a failed step once a later step has run. The status page and the `alkstore dead` commands
+    therefore suggest a rerun, which starts afresh as a new job. The rerun succeeds.
     """
     errors = [Fail("declined")]
 
@@ -324,9 +324,9 @@ async def test_a_rerun_is_suggested_when_a_redrive_cannot_help(app, store, url):
 
 @in_memory
 async def test_spans_in_branches_are_children_of_the_run(store):
-    """A workflow opens OpenTelemetry spans inside its branches. Each of these spans is a child of
-    the span that covers the job's run. None of them records an error when its branch stops to wait
-    for a signal, or loses a `job.race`.
+    """A workflow opens OpenTelemetry spans inside its concurrent branches. Each of these spans is a
+    child of the span for the job's run. No span is marked as an error, even if its branch was
+    interrupted to wait for a signal or because it lost a `job.race`.
     """
     exporter, provider = InMemorySpanExporter(), TracerProvider()
     provider.add_span_processor(SimpleSpanProcessor(exporter))

@@ -137,9 +137,9 @@ async def test_held_jobs_gauge_counts_each_queue(shop, store):
 
 
 async def test_the_gauges_limit_is_per_queue_and_skips_ended_holds(shop, store, monkeypatch):
-    """The Prometheus gauge of held jobs counts up to a limit, which is set to two here. A queue
-    with three held jobs reports two, and a second queue still reports its one held job. Jobs that
-    are no longer held do not use up the limit.
+    """A Prometheus gauge counts each queue's held workflow jobs up to a limit, which is two here.
+    One queue has three held jobs and four that are no longer held, and reports two. A second queue
+    still reports its one held job.
     """
     monkeypatch.setattr(holds, "COUNTED", 2)
     monkeypatch.setattr(holds, "PAGE", 2)
@@ -150,9 +150,9 @@ async def test_the_gauges_limit_is_per_queue_and_skips_ended_holds(shop, store, 
 
 
 async def test_the_warning_about_held_jobs_gives_the_cause_and_the_remedy(shop, store):
-    """A queue has two held workflow jobs. The status page shows one warning for that queue, with
-    the cause of the hold and a command that runs the jobs again. A third job, which is next in the
-    group of a held job, is described as waiting for a held job.
+    """Two workflow jobs in one queue are held, because their code no longer matches their saved
+    steps. The status page shows a single warning for the queue. The warning gives that cause, and
+    an `alkstore search` command that tries the held jobs again.
     """
     grouped = shop.order.using(group="acme")
     oldest, _ = await shop.held(grouped, shop.order)
@@ -168,9 +168,9 @@ async def test_the_warning_about_held_jobs_gives_the_cause_and_the_remedy(shop, 
 
 
 async def test_a_hold_that_no_deploy_can_end_offers_only_run_now(shop):
-    """A workflow is held because the function that it passes to `job.map` uses no step. A deploy
-    does not retry a job that is held for this reason. `Fleet.task_job` therefore says that the job
-    waits for Run now, and gives no time at which it will continue.
+    """A workflow's job is held, because the function that it passes to `job.map` runs no workflow
+    step. Most held jobs are retried after a deploy, but this kind is not. `Fleet.task_job`
+    therefore says that the job waits for an operator's "Run now".
     """
 
     async def effect(_):
@@ -204,9 +204,10 @@ async def test_search_selects_exactly_the_held_jobs(shop, store):
     assert [(await r.status()).state for r in (former, held)] == ["pending", "cancelled"]
 
 
-async def test_cancelling_skips_a_job_whose_hold_has_ended_since_the_count(shop):
-    """A bulk cancel first selects jobs and then cancels them. It selects a job because the job is
-    held, but the hold ends between these two steps. The job is skipped, and stays pending.
+async def test_a_bulk_cancel_of_held_jobs_skips_one_that_is_no_longer_held(shop):
+    """A bulk cancel of held workflow jobs first selects the jobs and then cancels them. Between
+    these two steps, a selected job is tried again and stops being held. That job is skipped, and
+    stays pending.
     """
     [ref] = await shop.held(shop.order)
     plan = await Plan.read(shop.fleet, "cancel", JobFilter(state="held"))
@@ -248,8 +249,8 @@ async def test_the_commands_show_a_hold_and_end_it(shop, url):
 @pytest.mark.parametrize("ending", ["live", "succeeded", "cancelled"])
 async def test_the_timeline_shows_changes_declared_with_job_changed(shop, store, ending):
     """While a workflow's job is unfinished, new versions of its code add and remove steps, and
-    declare these changes with `job.changed`. The job's timeline has an entry for each changed step,
-    both before and after the job has ended.
+    declare these changes with `job.changed`. `Fleet.timeline` has a "change" entry for each of
+    those steps. The cases leave the job waiting, let it succeed, or cancel it.
     """
     added = [f'{n}.{MARKUP}"é{"x" * 80}' for n in range(40)]
 
@@ -281,9 +282,9 @@ async def test_the_timeline_shows_changes_declared_with_job_changed(shop, store,
 
 @on_sqlite
 async def test_jobs_command_shows_a_change_declared_with_job_changed(shop, url):
-    """A workflow's job is waiting for a signal. A new version of its code removes that wait,
-    declares the change with `job.changed`, and finishes the job. `alkstore jobs --id` lists the
-    removed wait as a change, and marks it "excused".
+    """A workflow's job is waiting for a signal. A new version of its code removes that wait, and
+    calls `job.changed` to declare that the change is intended. After the job has finished,
+    `alkstore jobs --id` lists the removed wait as an "excused" change.
     """
 
     async def removed(job):
@@ -295,8 +296,9 @@ async def test_jobs_command_shows_a_change_declared_with_job_changed(shop, url):
 
 
 async def test_a_held_job_is_still_held_after_copy_store(shop, store, clock, tmp_path):
-    """After `copy_store` has copied a held job to another store, it is counted and found as held
-    there, and finishes after Run now.
+    """A workflow's job is held, because its code no longer matches its saved steps. After
+    `copy_store`, the job is listed as held in the target store too. With the original code
+    restored, `Fleet.run_now_matching` lets it finish there.
     """
     [ref] = await shop.held(shop.order)
     async with open_store(f"sqlite:///{tmp_path}/copy.db", clock=clock) as target:

@@ -25,8 +25,9 @@ def clock():
 
 
 async def test_last_run_of_a_periodic_task_follows_its_job(store, clock):
-    """In `Fleet.periodic`, a task's `last_run` has the current state of its latest job as that job
-    runs, dies, is redriven or is cancelled. A success is still shown 90 days later.
+    """`Fleet.periodic` gives each periodic task a `last_run`, which describes the task's latest
+    job. As that job runs, dies, is redriven and succeeds, `last_run` shows each of these states.
+    The success is still shown 90 days later.
     """
     app, fleet, errors, seen = App(store), Fleet(store), [Fail("broken")], []
 
@@ -66,10 +67,10 @@ async def test_last_run_of_a_periodic_task_follows_its_job(store, clock):
     assert len([each async for each in Records(store).scan("run/")]) == 1
 
 
-async def test_last_runs_of_task_schedules(store, clock):
+async def test_last_run_of_a_task_schedule_describes_its_latest_job(store, clock):
     """`Fleet.task_schedules` gives each schedule a `last_run`, which says whether the schedule's
     latest job succeeded, failed or expired. If two jobs of a schedule overlap, `last_run` describes
-    the one that was scheduled later, even if the other ends last.
+    the one that was scheduled later, even if the earlier job is the last to finish.
     """
     app, fleet = App(store), Fleet(store)
 
@@ -102,9 +103,10 @@ async def test_last_runs_of_task_schedules(store, clock):
     assert (await last())[1] is None
 
 
-async def test_last_runs_of_queue_schedules(store, clock):
-    """`Fleet.last_runs` has the state of each queue schedule's latest job, also after a redrive or
-    a cancellation. A job with the same payload that the schedule did not enqueue is ignored.
+async def test_last_run_of_a_queue_schedule_describes_its_latest_job(store, clock):
+    """Three schedules each enqueue a job in a queue. `Fleet.last_runs` shows the current state of
+    each schedule's job, and follows a redrive or a cancellation. A job that is enqueued by hand
+    with the same payload does not count as a run.
     """
     app, fleet, errors, stop = App(store), Fleet(store), [Fail("broken")], StopToken()
     app.task(name="task")(lambda: None)

@@ -95,10 +95,9 @@ async def counted(store, state):
 
 @with_a_url
 @pytest.mark.usefixtures("jobs")
-async def test_stats_by_task_or_named_queue(store, tasks, clock):
-    """Given a task's name, `Fleet.stats` adds up the task's jobs in all named queues. Given a named
-    queue, it adds up the jobs of all tasks in that queue. A task that is itself called `send@v2` is
-    not mistaken for the task `send` in a queue `v2`.
+async def test_stats_add_up_the_jobs_of_a_task_or_named_queue(store, tasks, clock):
+    """Given a task's name, `Fleet.stats` adds up the task's jobs in all named queues. Given the
+    name of a named queue, it adds up the jobs of all tasks in that queue.
     """
     await clock.advance(7)
     await tasks["digest"].enqueue()
@@ -111,9 +110,9 @@ async def test_stats_by_task_or_named_queue(store, tasks, clock):
 
 
 async def test_tasks_are_recognized_before_a_worker_declares_them(store, tasks):
-    """No worker has run yet, so the store has no list of tasks. A job of the task `send` is
-    enqueued in the named queue `mail`. `Fleet.stats` and the status overview still count the job
-    under both `send` and `mail`.
+    """A job of the task `send` is enqueued in the named queue `mail`. No worker has run yet to tell
+    the store which tasks and named queues exist. `Fleet.stats` still counts the job under both
+    `send` and `mail`, and the status overview lists both names.
     """
     await tasks["send"].enqueue()
     await store.queue(PLAIN).enqueue(1)
@@ -124,9 +123,10 @@ async def test_tasks_are_recognized_before_a_worker_declares_them(store, tasks):
     assert ["mail"] == [queue.name for queue in seen.named_queues]
 
 
-async def test_jobs_from_before_a_task_moved_to_a_named_queue(store, page):
-    """A job was enqueued before its task was given the named queue `mail`. It is still counted
-    under `mail`, and is shown as paused when `mail` is paused.
+async def test_a_job_counts_under_the_named_queue_that_its_task_moved_to(store, page):
+    """A job is enqueued for a task without a named queue, and newer code assigns that task to the
+    named queue `mail`. `Fleet.stats` counts the old job under `mail`. When `mail` is paused, the
+    status overview shows the task as paused too.
     """
     await declare_tasks(Records(store), TASKS, QUEUES)
     await store.queue("send").enqueue({})
@@ -164,9 +164,10 @@ async def test_worker_obeys_the_pause_that_is_shown(store):
     assert ["send@urgent", "send@mail"] == ran
 
 
-async def test_worker_declares_its_tasks(store, cli):
-    """Once a worker has run, `alkstore pause` and `alkstore enqueue` recognize the names of its
-    tasks and named queues, even if those have never had a job.
+async def test_commands_know_the_names_that_a_worker_has_declared(store, cli):
+    """A worker runs briefly, and saves the names of its tasks and named queues in the store.
+    `alkstore pause` and `alkstore enqueue` then recognize those names, although no job has used
+    them yet.
     """
     app = App(store, queues=["idle"])
 
@@ -183,9 +184,9 @@ async def test_worker_declares_its_tasks(store, cli):
 
 
 async def test_declarations_are_renewed_daily(store, clock):
-    """A worker calls `declare_tasks` to save its list of tasks in the store. Repeating the call for
-    an unchanged task writes nothing until a day has passed. If the task's queue has changed, the
-    task is saved again immediately.
+    """A worker calls `declare_tasks` to save each task's name and queue in the store. Repeating the
+    call with the same values writes nothing until a day has passed. A call that gives the task a
+    different queue is saved immediately.
     """
     records = Records(store)
 
@@ -202,7 +203,7 @@ async def test_declarations_are_renewed_daily(store, clock):
 
 @with_a_url
 @pytest.mark.parametrize("compacted", [False, True])
-async def test_history_by_task_or_named_queue(store, clock, compacted):
+async def test_history_adds_up_the_counts_of_a_task_or_named_queue(store, clock, compacted):
     """Given a task's name, `Fleet.history` adds up the task's job counts from all named queues.
     Given a named queue, it adds up the counts of all tasks in that queue. The totals are the same
     after the per-minute counts have been merged into hourly records.
@@ -254,9 +255,9 @@ async def test_a_job_is_reached_by_its_task_or_named_queue(store, tasks, jobs, n
     ],
 )
 async def test_overview_shows_what_a_pause_stops(store, name, wholly, partly):
-    """Pausing a task or a named queue stops its jobs. The status overview shows a task or named
-    queue as paused only if all of its jobs are stopped. If only some are stopped, its entry names
-    the pause that is responsible.
+    """The task `send` has jobs in two named queues, and one of them, `mail`, is paused. The status
+    overview shows `mail` as paused. It does not show `send` as paused, since some of its jobs can
+    run, but names `mail` as a pause that affects it. Other cases pause other names.
     """
     await Fleet(store).pause(name)
     seen = await overview(store)

@@ -15,8 +15,9 @@ class TestPauses(OnEveryEngine):
     """What a pause stops, and what it does not."""
 
     async def test_paused_task_runs_no_job_but_keeps_its_schedule(self, app, store, fleet, clock):
-        """A worker claims no job of a paused task until it is resumed, but the task's schedule
-        still fires and its jobs still expire.
+        """A periodic task is paused, and a worker is running. The task's schedule still enqueues a
+        job, and a job that passes its expiry time still dies. The worker runs none of the task's
+        jobs until the task is resumed.
         """
         task = app.task(_nothing, name="t", every=10, keep_result=60)
         other = app.task(_nothing, name="other", keep_result=60)
@@ -35,7 +36,9 @@ class TestPauses(OnEveryEngine):
             await waiting.result()
 
     async def test_a_running_job_finishes_during_a_pause(self, app, fleet):
-        """A job whose task is paused while it runs finishes and stores its result."""
+        """A task is paused while one of its jobs is running. The job still finishes, and its result
+        is stored.
+        """
 
         @app.task(name="t", keep_result=60)
         async def pauses() -> bool:
@@ -68,8 +71,9 @@ class TestRunningWorkers(WithQuickReports):
     """Workers learn of a pause by notification."""
 
     async def test_workers_obey_a_pause_until_the_resume(self, store, caplog):
-        """A worker claims no job from a paused queue until it is resumed, whether the pause came
-        before or after the worker started. An outbox with the same name keeps running.
+        """A worker claims no job from a paused queue until the queue is resumed. This holds whether
+        the queue was paused before or after the worker started. An outbox with the same name as the
+        queue is not paused.
         """
         caplog.set_level("INFO")
         name = "é/" * 85
@@ -93,9 +97,10 @@ class TestRunningWorkers(WithQuickReports):
                 job_id = await queue.enqueue(2)
 
     async def test_a_paused_queues_crash_suspect_does_not_block_other_queues(self, store):
-        """A job that is suspected of crashing a worker must run alone, so a worker normally stops
-        claiming from its other queues to make room for it. If the suspect's queue is paused, the
-        worker keeps running jobs from its other queues.
+        """A job that may have crashed a worker must be retried with no other job running, so a
+        worker normally stops taking jobs from its other queues first. Here, the queue of such a job
+        is paused, so the job cannot start. The worker therefore goes on running jobs from another
+        queue.
         """
         await Fleet(store).pause("a")
         paused = Worker(store, "a", nothing)

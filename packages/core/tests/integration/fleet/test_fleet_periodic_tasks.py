@@ -34,8 +34,9 @@ async def deploy(store, every=HOUR, **options):
 
 
 async def test_forget_periodic_unlists_a_task_and_loses_no_run(store, clock):
-    """`forget_periodic` removes a periodic task from `Fleet.periodic`. When a worker with that task
-    starts again, the task is listed again, and its missed runs are enqueued.
+    """`Fleet.forget_periodic` removes a periodic task from the list that `Fleet.periodic` returns.
+    Later, a worker whose code still has the task starts. The task is listed again, and the runs
+    that it missed in between are enqueued.
     """
     async with store:
         fleet = Fleet(store)

@@ -36,9 +36,9 @@ class TestReporting(WithQuickReports):
     """Workers keep their reports current, also when a write fails."""
 
     async def test_a_process_has_one_entry_in_the_worker_list(self, store, clock):
-        """A process that serves two queues has one entry in `Fleet.workers`, with both queues and
-        its running job. The entry is not rewritten while nothing changes and no time passes, and is
-        removed when the process stops.
+        """One process runs workers for two queues. `Fleet.workers` has a single entry for the
+        process, which lists both queues and the job that is running. The entry is removed when the
+        workers stop.
         """
         fleet, finish = Fleet(store), asyncio.Event()
         job_id = await store.queue("a").enqueue(1)
@@ -152,7 +152,7 @@ class TestReporting(WithQuickReports):
             await eventually(fleet.workers, lambda found: not found[0].running)
 
     @pytest.mark.parametrize(("url", "clock"), [("postgres", None)], indirect=["url"])
-    async def test_counts_after_a_clock_jump(self, store, monkeypatch):
+    async def test_a_job_is_counted_at_the_new_time_after_a_clock_jump(self, store, monkeypatch):
         """The clocks of a running worker and its Postgres server jump forward by an hour, as when a
         laptop wakes from sleep. A job that succeeds after the jump is counted in the last five
         minutes of `Fleet.history`, and not an hour earlier.
@@ -198,8 +198,9 @@ class TestReporting(WithQuickReports):
         assert [stored async for stored in records.scan("history/")] == []
 
     async def test_fleet_runs_inspects_and_cancels_tasks(self, store):
-        """`Fleet` runs a periodic task on request, reads a task's result and progress, and cancels
-        a running job.
+        """While a worker runs, `Fleet.run_periodic` makes a periodic task run ahead of its
+        schedule. `Fleet.task_job` then reads the result of a finished job and the progress of a
+        running one. `Fleet.cancel` stops the running job.
         """
         fleet, app, ticks = Fleet(store), App(store), []
 
@@ -292,9 +293,9 @@ class TestReportContents(OnEveryEngine):
 
     @pytest.mark.parametrize(("retention", "kept"), [(None, 7 * DAY), (DAY, DAY), (60, HOUR)])
     async def test_tracebacks_of_a_handler_expire(self, app, store, fleet, clock, retention, kept):
-        """A plain queue's handler raises, and its job dies. The job's traceback is kept for seven
-        days by default. If the queue keeps its dead jobs for a shorter time, the traceback expires
-        after that time instead, but never in less than an hour.
+        """A plain queue's handler raises, and its job dies. By default, `Fleet.job` returns the
+        job's traceback for seven days, and no longer. In the other cases, the queue keeps dead jobs
+        for a day or a minute, and the traceback lasts a day or an hour respectively.
         """
         app.handler("q")(lambda: 1 / 0)
         queue = store.queue("q", QueueOpts(dead_letter_retention_s=retention))
@@ -321,7 +322,7 @@ class TestReportContents(OnEveryEngine):
 
     async def test_tracebacks_of_a_task_last_as_long_as_its_job(self, app, fleet, clock):
         """A task's job dies from an exception. Twenty days later, `Fleet.task_job` still returns
-        its traceback. The seven-day limit on tracebacks applies only to jobs of plain queues.
+        its traceback. By contrast, the tracebacks of jobs in plain queues expire after seven days.
         """
         ref = await app.task(lambda: 1 / 0, max_attempts=1).enqueue()
         async with running(app):
@@ -342,17 +343,18 @@ class TestReportContents(OnEveryEngine):
     ],
 )
 async def test_history_rejects_invalid_arguments(options):
-    """`Fleet.history` raises `InvalidArgument` if `step` or `period` has an unsupported length, or
-    if `queue` is a queue object from a different store.
+    """`Fleet.history` returns job counts over a `period`, in intervals of `step` seconds. It raises
+    `InvalidArgument` for an unsupported length, such as `step=90`. It also does so for a queue
+    object that belongs to a different store.
     """
     with pytest.raises(InvalidArgument):
         await Fleet(MemStore()).history(**options)
 
 
 async def test_worker_on_the_old_schema_registers_after_an_upgrade(tmp_path, monkeypatch, caplog):
-    """A database still has the schema of release 0.1, which has no place for a list of workers. A
-    worker runs jobs on that database, and logs no retries of failed writes. Once the schema is
-    upgraded, the worker appears in `Fleet.workers` without a restart.
+    """A database still has the schema of release 0.1, which has no table for the list of workers. A
+    current worker runs a job on that database anyway. Once the schema is upgraded, the worker
+    appears in `Fleet.workers` without a restart.
     """
     monkeypatch.setattr(reporter, "RECHECK_S", 0.02)
     path = tmp_path / "old.db"

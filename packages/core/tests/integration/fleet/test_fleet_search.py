@@ -193,8 +193,9 @@ async def test_a_job_that_finishes_between_two_reads_is_listed_once(
 
 
 async def test_since_finds_a_job_that_was_enqueued_long_before_it_ran(store, fleet, invoice, clock):
-    """A search with `since` matches a finished job by the time that it ended, not the time that it
-    was enqueued. A finished job whose retention has passed is not listed.
+    """Two jobs were enqueued three days ago. One finished immediately, and the other finished a
+    minute ago. A search with `since` set to one day finds only the second, because `since` applies
+    to the time at which a job ended.
     """
     early, late, brief = [await invoice.enqueue(order) for order in range(3)]
     await finish(store, early)
@@ -222,10 +223,10 @@ async def test_since_finds_an_old_job_that_waits_for_a_retry(app, fleet, clock):
 
 
 @in_memory
-async def test_arguments_match_as_the_task_stores_them(app, fleet):
-    """`Fleet.search(arguments=...)` finds a job by an argument's Python value, such as a UUID,
-    datetime, decimal or enum member. It also matches a keyword that the task collects in
-    `**kwargs`. A key of the same name inside a dict argument does not match.
+async def test_search_matches_arguments_by_their_python_values(app, fleet):
+    """A job is enqueued with arguments such as a UUID, a datetime, a decimal and an enum member,
+    which are stored as JSON. `Fleet.search(arguments=...)` finds the job when it is given any one
+    of these as a Python value.
     """
 
     @app.task(name="typed")
@@ -247,9 +248,9 @@ async def test_arguments_match_as_the_task_stores_them(app, fleet):
 @in_memory
 @pytest.mark.parametrize("defaults", [False, True])
 async def test_search_finds_jobs_of_other_frameworks(store, fleet, monkeypatch, defaults):
-    """A store holds a `django.tasks` job, a Celery message and an outbox message. `Fleet.search`
-    finds all three. It also finds them with the generic search that is used for engines without a
-    search query of their own.
+    """A store holds a `django.tasks` job, a Celery message and an outbox message, and
+    `Fleet.search` finds all three. One case uses the SQL engines' own search query, and the other
+    uses alkstore's fallback for engines without one.
     """
     if defaults:
         monkeypatch.setattr(SqlSession, "search_jobs", SearchSession.search_jobs)
@@ -291,9 +292,9 @@ async def test_a_search_that_times_out_can_be_continued(fleet, invoice):
 
 @in_memory
 async def test_filters_accept_what_people_type_and_the_tools_print(store, fleet, clock):
-    """`JobFilter.parse` builds a search filter from text. It accepts arguments written like
-    `express=True` or `to.city=Bonn`, and times and states copied from alkstore's output, such as "1
-    min 5 s ago". Each such filter finds only the intended job.
+    """`JobFilter.parse` builds a search filter from text. It accepts argument filters as a person
+    would type them, such as `to.city=Bonn`, and times as alkstore prints them, such as "1 min 5 s
+    ago". A search with each filter finds the one matching job out of two.
     """
     call = {"express": True, "note": None, "to": {"city": "Bonn", "a.b": 1}, "items": [4, "x"]}
     await store.queue("q").enqueue({"express": 1, "city": "Bonn", "items": ["x", 4]})
@@ -381,10 +382,10 @@ async def test_large_jobs_are_loaded_a_few_at_a_time(store, fleet, invoice, monk
 
 
 @in_memory
-async def test_bad_input_is_rejected(fleet):
-    """`Fleet.search` raises `InvalidArgument` for an invalid filter, such as an unknown state or an
-    empty task name. Bulk actions such as `cancel_matching` raise the same error if every filter is
-    empty, and say to pass `all=True`.
+async def test_search_and_bulk_actions_reject_invalid_filters(fleet):
+    """`Fleet.search` raises `InvalidArgument` for an invalid filter, such as an unknown state. Bulk
+    actions such as `cancel_matching` raise it when they get no filter, and say to pass `all=True`
+    to act on every job.
     """
     for filters in [
         *({"state": "lost"}, {"state": ""}, {"task": ""}, {"text": ""}, {"ref": "17"}),
@@ -398,10 +399,10 @@ async def test_bad_input_is_rejected(fleet):
             await getattr(fleet, name)(arguments={}, state=[], ref=None)
 
 
-async def test_rerun_repeats_the_call(store, fleet):
+async def test_rerun_copies_the_arguments_and_options_of_a_job(store, fleet):
     """`Fleet.rerun` enqueues a copy of a finished job, with the same arguments, queue, priority,
-    unique key and custom headers. The App's `on_enqueue` hooks can add headers to the copy, but
-    cannot overwrite the copied ones.
+    unique key and custom headers. An `on_enqueue` hook that sets headers can add a new one to the
+    copy, but cannot overwrite a copied one.
     """
     seen, added = [], {}
     hooks = [lambda _, headers: headers.update(added)]
@@ -442,8 +443,9 @@ async def test_rerun_repeats_the_call(store, fleet):
 
 @in_memory
 async def test_rerun_keeps_the_scheduled_time(app, fleet, clock):
-    """A rerun of a periodic task's job has the original `scheduled_at`, and does not replace the
-    `last_run` that `Fleet.periodic` shows.
+    """A periodic task's job has finished, and is rerun five seconds later. The new job sees the
+    same `scheduled_at` as the original. `Fleet.periodic` still shows the original job as the task's
+    last run.
     """
     times = []
     app.task(lambda: times.append(current_job().scheduled_at), name="report", every=365 * DAY)
@@ -461,9 +463,10 @@ async def test_rerun_keeps_the_scheduled_time(app, fleet, clock):
 
 
 @pytest.mark.usefixtures("short_steps")
-async def test_actions_cover_all_matches_that_they_apply_to(app, store, fleet):
-    """A bulk rerun, redrive, cancel or delete changes every matching job whose state allows that
-    action, and no other. Jobs of a group are rerun in their original order.
+async def test_bulk_actions_change_only_matching_jobs_in_a_suitable_state(app, store, fleet):
+    """A task has succeeded, dead and pending jobs. A bulk rerun, redrive, cancel and delete are
+    applied in turn. Each changes only the matching jobs whose state allows it. For example, the
+    rerun skips a pending job, and the redrive takes only dead jobs.
     """
     ran = []
 
@@ -494,8 +497,9 @@ async def test_actions_cover_all_matches_that_they_apply_to(app, store, fleet):
 
 @in_memory
 async def test_rerunning_a_workflow_runs_its_descendants_once(app, fleet):
-    """If a workflow and its grandchild both match, `rerun_matching` reruns only the workflow, so
-    the grandchild runs once more.
+    """A finished workflow called a child job, which called a grandchild. The filter of
+    `Fleet.rerun_matching` matches both the workflow and the grandchild. Only the workflow is rerun,
+    so the grandchild's task runs one more time, and not two.
     """
     charged = []
 
@@ -523,9 +527,9 @@ async def test_rerunning_a_workflow_runs_its_descendants_once(app, fleet):
 @in_memory
 @pytest.mark.parametrize("action", ["cancel", "redrive"])
 async def test_a_bulk_action_can_match_both_a_workflow_and_its_child(app, fleet, action):
-    """A bulk action matches both a workflow and the child job that it called. A bulk cancel cancels
-    the two jobs, and the workflow does not die from its child's cancellation. If the two are dead,
-    a bulk redrive makes the workflow succeed, and the child runs only once more.
+    """A workflow is waiting for its child job, and a bulk cancel matches both. Both are cancelled,
+    and neither is left dead. In a second case, both are dead and a bulk redrive matches both. The
+    child then runs one more time, and the workflow succeeds.
     """
     runs = []
 
@@ -556,9 +560,10 @@ async def test_a_bulk_action_can_match_both_a_workflow_and_its_child(app, fleet,
 
 @in_memory
 async def test_a_rerun_alert_does_not_keep_the_arguments_of_an_unkept_task(store, fleet):
-    """A task has `keep_finished=None`, so that its arguments are not kept. Its job dies, which
-    enqueues an `on_dead` alert job that contains those arguments. The alert job dies too, is rerun,
-    and succeeds. The rerun is not kept either, although the App keeps other finished jobs.
+    """An App keeps finished jobs, but one task opts out with `keep_finished=None`. That task's job
+    dies, and the App's `on_dead` option enqueues an alert job that contains the dead job's
+    arguments. The alert fails and is rerun. The finished rerun is not kept, so it does not preserve
+    those arguments.
     """
     app, errors = App(store, keep_finished=DAY, on_dead="alert"), ["no mail"]
 
@@ -596,9 +601,10 @@ async def test_deleting_a_kept_job_leaves_nothing_of_it(app, store, fleet):
     assert (await fleet.task_job(ada.id), await bob.result()) == (None, "bob@x")
 
 
-async def test_refs_name_their_shard(tmp_path):
-    """On a shard, `Fleet.search` and `Fleet.rerun` return refs that include the shard, so `app.ref`
-    finds the job.
+async def test_fleet_on_a_shard_returns_refs_that_the_app_can_find(tmp_path):
+    """A cancelled job is in one of an App's shards. `Fleet.search` on that shard returns the same
+    ref id as enqueuing did. `Fleet.rerun` returns the id of a copy, and `app.ref` finds that copy
+    without being told the shard.
     """
     async with open_store("mem:") as main, open_store(f"sqlite:///{tmp_path}/eu.db") as eu:
         app = App(main, shards={"eu": eu}, keep_finished=DAY)

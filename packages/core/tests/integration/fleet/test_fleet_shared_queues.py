@@ -30,9 +30,9 @@ async def declared(store):
 
 
 async def test_attempts_count_once_for_their_task_and_queue(store, clock, monkeypatch):
-    """A Celery task has had three attempts, spread over two queues. `Fleet.tasks` and
-    `Fleet.history` count each attempt once. The counts stay the same after the per-minute
-    statistics have been merged into hourly records.
+    """A worker reports three attempts of a Celery task, in two queues: two succeeded and one
+    failed. `Fleet.tasks` lists the task once, with two successes and one failure. The counts stay
+    the same after the per-minute statistics have been merged into hourly records.
     """
     monkeypatch.setattr("alkstore_core.worker._loop.reporting.reporter.LEAVE_S", 60)
     worker, fleet, records = await declared(store), Fleet(store), Records(store)

@@ -122,9 +122,9 @@ async def test_task_list_has_outcomes_and_run_times_from_all_queues(store, clock
     assert (task.succeeded, task.failure_rate, task.run_mean_s, task.run_p95_s) == (1, 0.5, 2, 3)
 
 
-async def test_tasks_that_never_had_a_worker(store):
+async def test_a_task_with_jobs_is_listed_before_any_worker_has_run(store):
     """No worker has ever run, and a task has jobs in two queues. `Fleet.tasks` lists the task once,
-    with both jobs and no workers, and does not list a plain queue as a task.
+    with both jobs and no workers. A plain queue in the same store is not listed as a task.
     """
     app = App(store, queues=["urgent"])
     own = app.task(nothing, name="own")
@@ -136,9 +136,9 @@ async def test_tasks_that_never_had_a_worker(store):
 
 
 async def test_a_deleted_periodic_task_is_not_late(store, clock, monkeypatch):
-    """A periodic task is overdue. If a worker starts with a version of the same App that no longer
-    has the task, the task is not reported as late. The task is still reported if the worker runs a
-    different App, or is only configured to skip the task's queue or all schedules.
+    """A periodic task has not run for an hour. A worker starts with a newer version of the same
+    App, from which the task was deleted, so the task is not reported as late. It is still reported
+    if the worker lacks the task for another reason, such as running a different App.
     """
     fleet = Fleet(store)
     monkeypatch.setattr(sys, "path", sys.path[:])
@@ -186,9 +186,9 @@ async def test_tasks_of_an_older_worker_are_listed(store):
 
 
 async def test_attempts_count_once_in_each_period(store, clock):
-    """Two workers report attempts of a task, one with run times and one without.
-    `Fleet.tasks(period=...)` counts each attempt once, and only if it falls within the period.
-    Merging the per-minute statistics into hourly records does not change the counts.
+    """Two workers report how many attempts of a task succeeded and failed.
+    `Fleet.tasks(period=...)` adds up the reports from the given number of past seconds, and leaves
+    out older ones. Merging the per-minute reports into hourly records does not change the totals.
     """
     records, fleet = Records(store), Fleet(store)
     await declare_tasks(records, {"a": None}, ())
@@ -219,8 +219,9 @@ async def test_attempts_count_once_in_each_period(store, clock):
 
 @pytest.mark.parametrize("scale", [0.0001, 0.37, 9_000])
 def test_percentile_is_at_most_a_tenth_too_high(scale):
-    """The estimate of the 95th percentile of a task's run times is never below the true value, and
-    at most 10% above it.
+    """`RunTimes` estimates percentiles of a task's run times. Given 100 evenly spaced times, its
+    95th percentile is not below the true value, and at most 10% above it. The cases vary the scale
+    of the times.
     """
     times = RunTimes()
     for step in range(1, 101):

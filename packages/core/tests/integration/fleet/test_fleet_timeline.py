@@ -48,8 +48,8 @@ async def days_later(store, clock):
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
 async def test_attempt_that_a_middleware_retries_is_shown_as_failed(store):
-    """A middleware calls `handle.retry` on a job instead of running its task. `Fleet.timeline`
-    shows that attempt as failed, and not as crashed.
+    """A worker's middleware postpones a job with `handle.retry`, and never calls the task's
+    function. `Fleet.timeline` shows that attempt as failed, and not as a crash of the worker.
     """
 
     async def retry(handle, _):
@@ -63,9 +63,10 @@ async def test_attempt_that_a_middleware_retries_is_shown_as_failed(store):
     assert [each[:2] for each in await events(store, ref)] == [("attempt 1", "failed")]
 
 
-async def test_attempts_of_a_dead_and_redriven_job(app, store, clock):
-    """A job's timeline lists its failed and crashed attempts while the job is still being retried,
-    once it is dead, and days after a redrive has made it succeed.
+async def test_the_timeline_keeps_earlier_attempts_after_a_redrive(app, store, clock):
+    """A job's first attempt fails, its second is lost in a worker crash, and its third makes the
+    job dead. A redrive then makes the job succeed. Days later, the job's timeline still lists all
+    four attempts with their outcomes.
     """
     errors = [Fail("declined"), Retry("busy", 10)]
 
@@ -97,7 +98,7 @@ async def test_attempts_of_a_dead_and_redriven_job(app, store, clock):
 
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
-async def test_a_redrive_at_the_time_of_the_death(app, store, clock):
+async def test_attempts_stay_in_order_after_an_immediate_redrive(app, store, clock):
     """A job dies and is redriven within the same second, and then succeeds. The redrive changes its
     number from 9 to 10, and "10" sorts before "9" as text. The job's timeline still lists the
     failed attempt before the successful one.
@@ -145,8 +146,8 @@ async def test_an_attempt_whose_error_has_expired_is_shown_as_unknown(store, clo
 @pytest.mark.parametrize("sent", ["early", "in time", "when dead"])
 async def test_timeline_keeps_the_outcome_of_each_wait_for(store, clock, sent):
     """A workflow calls `wait_for` twice: one call times out, and the other receives its signal. The
-    workflow keeps only its result (`keep_result`), and not the finished job. Days after the job has
-    ended, its timeline still shows the outcome of both calls.
+    workflow's result is kept for three days with `keep_result`. Days after the job has ended, its
+    timeline still shows the outcome of both calls.
     """
     app = App(store)
 

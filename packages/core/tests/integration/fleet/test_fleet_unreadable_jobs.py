@@ -59,8 +59,8 @@ async def get(store):
 
 
 async def test_lists_say_which_arguments_cannot_be_shown(store, get, capsys):
-    """`Fleet.search`, the Jobs page and `alkstore search` list every job, and give a reason for
-    each payload that they cannot decode.
+    """A queue has jobs whose payloads cannot be decoded. `Fleet.search`, the status page and
+    `alkstore search` still list those jobs. For each, they say why its arguments cannot be shown.
     """
     await insert(store, [nested(500), b'{"body":"\\ud800"}', *UNREADABLE])
     fleet = Fleet(store)
@@ -87,9 +87,9 @@ async def test_other_arguments_still_match(store):
 
 
 async def test_a_celery_message_is_not_shown_instead_of_its_arguments(store):
-    """If a Celery message's arguments cannot be decoded, `Fleet.search` returns the job with
-    `arguments=None` and the reason. It does not fall back on the raw message, which could reveal
-    redacted values.
+    """A Celery message has an argument that cannot be decoded, the number `1e999`. `Fleet.search`
+    returns the job with `arguments=None`, and says that a number is too large. It does not show the
+    raw message instead, which could contain secrets.
     """
     body = base64.b64encode(b"[[1e999],{},{}]").decode()
     message = {"body": body, "content-type": "application/json"}

@@ -53,9 +53,9 @@ async def attention(store):
 
 
 async def test_a_ready_job_names_the_pause_or_limit_that_stops_it(store, clock):
-    """Several jobs are due but cannot start. `Fleet` gives the reason for each: a pause, a rate
-    limit, a concurrency limit or the lack of a worker. For a rate limit or `global_concurrency`,
-    the status page adds that more workers cannot help.
+    """Several jobs are due but cannot start, each for a different reason, such as a paused task or
+    a rate limit. `Fleet` reports the right reason for each job. For the rate-limited job, the
+    status page adds that more workers cannot help.
     """
     app = App(store, grace=0, queues={"video": None, "mail": 1}, concurrency=5)
     options = {
@@ -116,8 +116,8 @@ async def test_a_job_of_an_undeclared_task_gets_advice_to_start_a_worker(store):
 
 @in_memory
 async def test_dead_job_is_not_named_as_the_blocker_of_its_group(store):
-    """When the first of three jobs in a group dies, the third is reported as waiting for the
-    second, and not for the dead one.
+    """Three jobs belong to one group, so they run one at a time, in order. The first job dies. The
+    third is then reported as waiting for the second, and not for the dead job.
     """
     app = App(store, grace=0)
     task = app.task(hang, name="t")
@@ -129,9 +129,9 @@ async def test_dead_job_is_not_named_as_the_blocker_of_its_group(store):
 
 
 async def test_a_job_behind_a_lock_or_group_names_its_blocker(store, clock):
-    """One running job holds a lock, and another belongs to a group. Jobs of a different task wait
-    for that lock, or for their turn in that group. After five minutes, the status page warns about
-    both waits, and names the running job that causes each.
+    """A running job holds an alkstore lock that other jobs need. After they have waited for five
+    minutes, the status page warns about the wait and names the running job. It does the same for
+    jobs that wait behind a running job of their group.
     """
     app = App(store, grace=0)
     holder, waiter = (app.task(hang, name=name, visibility_timeout=900) for name in "hw")
@@ -151,10 +151,10 @@ async def test_a_job_behind_a_lock_or_group_names_its_blocker(store, clock):
 
 
 @in_memory
-async def test_wait_reasons_of_workflows(store, clock):
-    """`Fleet` says what each suspended workflow waits for: a signal and its timeout, an unfinished
-    child, or the end of a sleep. Such waits are not reported as needing attention, even after an
-    hour.
+async def test_fleet_says_what_each_workflow_waits_for(store, clock):
+    """Three workflows are waiting: one for a signal, one for a child job and one for the end of a
+    sleep. `Fleet` reports what each waits for. Even after an hour, the status page lists none of
+    them as needing attention.
     """
     app = App(store)
 
@@ -185,8 +185,9 @@ async def test_wait_reasons_of_workflows(store, clock):
 
 @in_memory
 async def test_only_an_unlisted_alkstore_worker_counts_as_lost(store, clock):
-    """Two jobs are claimed by workers that are missing from the list of workers. The one claimed by
-    an alkstore worker is reported as having lost its worker. The one claimed by Celery is not.
+    """Two jobs are claimed by workers that are missing from the store's list of workers. One worker
+    has an id in alkstore's format, so its job is reported as having lost its worker. The other has
+    a Celery id. Celery workers need not be on the list, so that job is not reported.
     """
     queue = store.queue("q")
     await queue.enqueue_many([1, 2, 3])
@@ -200,9 +201,9 @@ async def test_only_an_unlisted_alkstore_worker_counts_as_lost(store, clock):
 
 @in_memory
 async def test_a_worker_of_release_0_3_is_assumed_to_serve_other_named_queues(store):
-    """A worker of release 0.3 records only the default queue of each task that it serves. If a job
-    of such a task is in another named queue, `Fleet` assumes that this worker can run it. The job
-    is reported as lacking a worker only if that worker is shutting down.
+    """A worker of release 0.3 reports that it serves a task in the named queue `mail`. That release
+    does not report a task's other queues. `Fleet` therefore assumes that the worker can also run
+    the task's job in the queue `video`, and does not say that the job lacks a worker.
     """
     app = App(store, queues=["mail", "video"])
     a, b, c = (app.task(hang, name=name, queue="mail") for name in "abc")
