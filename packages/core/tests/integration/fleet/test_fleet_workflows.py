@@ -93,9 +93,8 @@ class TestWorkflowDetails(OnEveryEngine):
             await fleet.workflow(ref.id, offset=-1)
 
     async def test_states_of_children_are_listed_and_counted(self, app, store, monkeypatch):
-        """`Fleet.workflow` lists a workflow's child jobs, and counts how many are in each state. It
-        counts the states of only a limited number of children, but still reports the total number
-        of children.
+        """A workflow has four child jobs: one succeeded, one is dead and two are delayed.
+        `Fleet.workflow` lists these children, and reports how many are in each state.
         """
         fleet = Fleet(store)
         ref = await fan_out(app).enqueue(["ok", "bad", "late", "late"])
@@ -155,9 +154,9 @@ class TestWorkflowDetails(OnEveryEngine):
 @pytest.mark.parametrize("traced_sender", [True, False])
 @pytest.mark.parametrize("task", ["async", "plain"])
 async def test_workflow_runs_are_linked_and_a_wait_is_no_error(task, traced_sender):
-    """A workflow that is traced with OpenTelemetry calls a child job, so it runs once before the
-    wait for the child and once after. The span of the second run links to the span in which the
-    workflow's job began. Neither spans nor metrics count the wait as an error.
+    """A traced request enqueues a workflow, which waits for a child job and then resumes. The
+    OpenTelemetry span of the resumed run links to the span of the enqueue. Neither spans nor
+    metrics count the wait as an error. The cases also cover an untraced enqueue.
     """
     exporter, provider, registry = InMemorySpanExporter(), TracerProvider(), CollectorRegistry()
     provider.add_span_processor(SimpleSpanProcessor(exporter))

@@ -56,10 +56,10 @@ def run(request, tmp_path):
 
 
 @pytest.mark.drivers
-def test_app_under_the_test_runner(run, tmp_path):
-    """The tests in `shop/app_cases.py` use an alkstore App in a sample Django project. They pass
-    under `django test --parallel`. They use only Django's test database, so no database file is
-    left behind.
+def test_app_works_under_the_test_runner_and_leaves_no_file(run, tmp_path):
+    """A sample Django project has tests that use an alkstore App (`shop/app_cases.py`). They pass
+    under `django test --parallel`. No database file is left behind, because the App uses only
+    Django's test database.
     """
     assert "Ran 21 tests" in run("django", "test", "shop.app_cases", "--parallel=2")
     assert [] == list(tmp_path.iterdir())
@@ -68,7 +68,7 @@ def test_app_under_the_test_runner(run, tmp_path):
 @pytest.mark.drivers
 @pytest.mark.slow
 @pytest.mark.parametrize("run", ["postgres"], indirect=True)
-def test_serial_test_runner(run):
+def test_runner_can_drop_a_database_that_a_store_has_used(run):
     """Django's test runner runs a sample project's tests on Postgres, without `--parallel`, and
     those tests open an alkstore store. The store's connections do not prevent Django from dropping
     its test database at the end.
@@ -79,9 +79,9 @@ def test_serial_test_runner(run):
 @pytest.mark.repeat_on("sqlite")
 @pytest.mark.drivers
 @pytest.mark.slow
-def test_backend_under_the_test_runner(run):
-    """The backend for `django.tasks` passes the cases in `shop/backend_cases.py`, such as results,
-    retries and priorities, under both `TestCase` and `TransactionTestCase`.
+def test_backend_passes_its_cases_under_the_test_runner(run):
+    """A sample Django project uses alkstore as its backend for `django.tasks`. The project's tests
+    of results, retries and priorities (`shop/backend_cases.py`) pass under `django test`.
     """
     assert "Ran 22 tests" in run("django", "test", "shop.backend_cases")
 
@@ -107,9 +107,9 @@ def test_eager_setting_runs_jobs_as_they_are_enqueued(run):
 @pytest.mark.repeat_on("sqlite")
 @pytest.mark.slow
 def test_settings_are_applied_and_checked(run):
-    """The hooks in Django's `ALKSTORE` setting apply both to the App's tasks and to `django.tasks`,
-    and its time zone applies to schedules. Django's system checks report invalid values in the
-    setting.
+    """A sample project lists hooks and a time zone in Django's `ALKSTORE` setting. The hooks are
+    called for the project's jobs, and its schedules use that time zone. An invalid value, such as
+    an unknown time zone, makes a Django system check fail.
     """
     assert "Ran 7 tests" in run("django", "test", "shop.settings_cases")
 
@@ -127,8 +127,9 @@ def test_worker_logs_one_error_for_each_dead_job(run):
 @pytest.mark.repeat_on("sqlite")
 @pytest.mark.slow
 def test_backend_ends_attempts_like_any_task(run):
-    """For each way that an attempt can end, as listed in `endings_table.py`, a `django.tasks` job
-    has the same outcome as a job of an ordinary alkstore task.
+    """A worker runs `django.tasks` jobs that end in different ways, such as returning, raising or
+    timing out. Each job is left in the state that is expected of an ordinary alkstore job that ends
+    that way. `endings_table.py` lists the expected states.
     """
     assert "" == run("shop.endings")
 
@@ -151,9 +152,9 @@ def test_no_job_reaches_the_next_test(run, mirror):
 @pytest.mark.repeat_on("sqlite")
 @pytest.mark.slow
 def test_jobs_get_working_connections_and_can_time_out(run):
-    """A Django worker runs the scenarios in `shop/connections.py`. A job that blocks inside
-    `sync_to_async` still times out. After the database server has closed Django's connections, the
-    next job's queries still work, in whichever thread they run.
+    """In a Django worker, Postgres closes the connection that a job has used. The next job's
+    queries still succeed. In a separate check, a job that blocks inside `sync_to_async` fails with
+    a timeout. Both checks are in `shop/connections.py`.
     """
     assert "" == run("shop.connections")
 
@@ -162,8 +163,8 @@ def test_jobs_get_working_connections_and_can_time_out(run):
 @pytest.mark.parametrize("run", ["sqlite"], indirect=True)
 @pytest.mark.parametrize("threads", ["native", "gevent"])
 def test_no_job_sees_the_state_of_another(run, threads):
-    """In a Django worker, jobs reuse cache backends, but no job sees the language, time zone or
-    tenant that another job has set.
+    """A Django worker runs jobs one after another, and each changes state such as the active
+    language or time zone. No job sees the values that an earlier job has set.
     """
     run("shop.state", threads)
 
@@ -172,13 +173,14 @@ def test_no_job_sees_the_state_of_another(run, threads):
 @pytest.mark.parametrize("run", ["postgres"], indirect=True)
 def test_queries_of_a_job_use_its_tenant(run):
     """A Django project stores the current tenant on its database connection, as django-tenants
-    does. Each query and enqueue in a job either uses that job's tenant or raises an error.
+    does. Jobs are enqueued for the tenant "acme", and their queries run as that tenant. A query in
+    a thread whose connection lacks the tenant raises an error instead of running as another tenant.
     """
     run("shop.tenants")
 
 
 @pytest.mark.slow
-def test_pool_after_restart(own_server, tmp_path):
+def test_jobs_get_no_stale_pooled_connection_after_a_restart(own_server, tmp_path):
     """After Postgres restarts, Django's connection pool gives no job a connection from before the
     restart.
     """

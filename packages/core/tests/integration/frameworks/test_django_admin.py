@@ -14,9 +14,9 @@ pytestmark = [pytest.mark.slow, pytest.mark.repeat_on("sqlite")]
 
 @pytest.mark.slow
 @pytest.mark.parametrize("engine", ["sqlite", "postgres"])
-def test_admin_cases(engine, request, tmp_path):
-    """The status page in Django's admin passes the login, permission and CSRF cases in
-    `admin_cases.py`.
+def test_admin_status_page_checks_login_permissions_and_csrf(engine, request, tmp_path):
+    """Django's admin site serves alkstore's status page. Visitors must log in, and need permission
+    to view or change jobs. Forms need a valid CSRF token. The checks are in `admin_cases.py`.
     """
     if engine == "sqlite":
         database = {"ENGINE": "django.db.backends.sqlite3", "NAME": "shop.db"}
@@ -38,7 +38,7 @@ def test_admin_cases(engine, request, tmp_path):
 
 
 @pytest.mark.slow
-def test_admin_shard_cases(tmp_path):
+def test_admin_and_management_command_act_on_a_shards_job(tmp_path):
     """A Django project has a main database and one shard, each with a job. The status page in
     Django's admin and `manage.py alkstore` can act on the shard's job without touching the other
     job. The cases are in `admin_shard_cases.py`.

@@ -27,9 +27,10 @@ print(*connection.introspection.table_names())
 """
 
 
-def test_store_opens_before_the_view(tmp_path):
-    """Django's `request_started` signal opens the store and creates its tables. If the database's
-    directory is missing, the signal raises nothing, and a later request opens the store.
+def test_first_request_opens_the_store_once_its_directory_exists(tmp_path):
+    """A Django project's SQLite database is in a directory that does not exist yet. Sending
+    Django's `request_started` signal raises no error. After the directory is created, the next such
+    signal opens alkstore's store and creates its tables.
     """
     tables = subprocess.check_output([sys.executable, "-c", SITE], cwd=tmp_path, text=True)
     assert "__alkstore_jobs" in tables.split()

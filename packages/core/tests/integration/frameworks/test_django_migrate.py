@@ -89,7 +89,7 @@ assert ["Did you mean 'pool_size'?", "Did you mean 'listen_url'?"] == hints, hin
 
 
 @pytest.mark.parametrize("engine", ["sqlite", "postgres"])
-def test_deploy_beside_an_open_transaction(engine, request, tmp_path):
+def test_migrate_fails_while_a_transaction_blocks_the_upgrade(engine, request, tmp_path):
     """While an open transaction blocks the upgrade of alkstore's tables, Django's `migrate` and
     `migrate --check` fail. Both succeed once that transaction has ended.
     """
@@ -129,10 +129,10 @@ assert [0] == list(_forks._open.values())
 """
 
 
-def test_migrate_closes_a_store_that_the_routers_leave_out(tmp_path):
-    """Django's `migrate` command also upgrades alkstore's tables, which opens the store. The store
-    is closed afterwards, so that the process can fork safely. This holds even if a database router
-    keeps all Django models out of the database that stores the jobs.
+def test_migrate_closes_the_store_of_a_database_without_models(tmp_path):
+    """A Django project keeps its jobs in a second database, and a database router allows no Django
+    models there. Running `migrate` on that database opens alkstore's store to set up its tables.
+    The store is closed again when the command returns.
     """
     subprocess.run([sys.executable, "-c", ROUTED], cwd=tmp_path, check=True)
 

@@ -60,7 +60,7 @@ def run(aliases, tmp_path):
 @pytest.mark.parametrize(
     "aliases", ["sqlite", pytest.param("postgres", marks=pytest.mark.slow)], indirect=True
 )
-def test_shards_under_the_test_runner(run, tmp_path):
+def test_shards_work_under_the_test_runner_and_leave_no_file(run, tmp_path):
     """A Django project with shards passes its tests in `regions/cases.py`. The tests and migrations
     use only the test databases, so no database file is left behind.
     """
@@ -68,7 +68,7 @@ def test_shards_under_the_test_runner(run, tmp_path):
     assert [] == list(tmp_path.iterdir())
 
 
-def test_one_database_under_two_aliases(run, aliases):
+def test_check_rejects_two_shards_on_one_database(run, aliases):
     """If the Django aliases of two shards point to the same database, `django check` fails with an
     error that names both.
     """
@@ -77,7 +77,7 @@ def test_one_database_under_two_aliases(run, aliases):
 
 
 @pytest.mark.slow
-def test_worker_of_one_shard(run):
+def test_worker_with_the_shard_option_runs_only_that_shards_jobs(run):
     """A Django worker with `--shard eu` runs only that shard's jobs. Those jobs can enqueue further
     jobs inside a transaction on the main database.
     """
@@ -86,7 +86,7 @@ def test_worker_of_one_shard(run):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("aliases", ["postgres"], indirect=True)
-def test_worker_with_aliases_down(run):
+def test_worker_with_aliases_down_serves_the_reachable_shard(run):
     """A Django project has a main database and two shards, and only one shard is reachable. A
     worker that is started with `--processes=1` runs that shard's jobs. It logs that it cannot open
     the other two databases.

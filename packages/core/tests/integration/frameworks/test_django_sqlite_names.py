@@ -29,7 +29,7 @@ connection.close()
     ("name", "file"),
     [("50%25 a.db?cache=shared", "50%25 a.db?cache=shared"), ("file:a.db?cache=shared", "a.db")],
 )
-def test_name_with_a_question_mark(tmp_path, name, file):
+def test_database_name_with_a_question_mark_opens_the_same_file(tmp_path, name, file):
     """The `NAME` of Django's SQLite database contains `?`, either in a plain file name or in a
     `file:` URI. alkstore opens the same file as Django, and creates no second one.
     """

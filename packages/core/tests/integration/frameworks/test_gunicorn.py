@@ -98,10 +98,10 @@ def gunicorn(folder, options, **environment):
 @pytest.mark.parametrize(("url", "kind", "load", "open_at"), SETUPS, indirect=["url"])
 # Each of these ways to start gevent also runs on the other database.
 @pytest.mark.repeat_on("sqlite-gevent-post_fork|postgres-gevent-patched")
-def test_django_under_gunicorn(tmp_path, url, kind, load, open_at):
-    """Under each gunicorn worker class, concurrent Django requests all commit the jobs that they
-    enqueue. If a SQLite store was opened before gunicorn forked, each request instead gets an error
-    that says to remove `--preload`.
+def test_django_under_gunicorn_commits_the_jobs_of_requests(tmp_path, url, kind, load, open_at):
+    """Gunicorn serves a Django site, and 16 requests enqueue jobs concurrently. All the jobs are
+    stored, with each gunicorn worker class. The exception is a SQLite store that was opened before
+    gunicorn forked: there, each request gets an error that says to remove `--preload`.
     """
     config = tmp_path / "config.py"
     config.write_text(CONFIGS[load])
@@ -160,10 +160,10 @@ with SyncStore(open_store(sys.argv[1])) as store:
 
 @pytest.mark.parametrize("url", ["sqlite", "postgres"], indirect=True)
 @pytest.mark.slow
-def test_gevent_timeouts_and_handlers(url):
-    """In a process that gevent has patched, a `gevent.Timeout` interrupts a blocking store call and
-    rolls back the transaction around it. A worker's handler runs on the same gevent hub as the
-    application.
+def test_gevent_timeout_rolls_back_a_transaction(url):
+    """In a process that gevent has patched, a transaction enqueues a job and then blocks until a
+    `gevent.Timeout` interrupts it. That job is rolled back. A job that is enqueued afterwards is
+    handled by a worker on the application's own gevent hub.
     """
     assert output_of(GEVENT, url) == ["kept True 1"]
 

@@ -147,16 +147,17 @@ class TestConcurrencyLimits(WithProbes):
             await refs[1].result()
 
 
-async def test_simultaneous_workers_are_admitted_in_two_rounds_of_writes(store, monkeypatch):
-    """Eight workers each ask to start a job at the same moment, under a `global_concurrency` of
-    100. Their writes to the shared counter conflict, yet none needs more than two tries.
+async def test_simultaneous_workers_start_their_jobs_within_two_tries(store, monkeypatch):
+    """A task has `global_concurrency=100`, so workers list its running jobs in one shared database
+    record. Eight workers each try to add a job to that record at the same moment. Their writes
+    conflict, but all eight jobs may start after at most two tries.
     """
     assert await compete(store, monkeypatch, 100, 8) == (8, 8, 2)
 
 
 async def test_competing_workers_keep_the_limit(store, monkeypatch):
-    """When twelve workers compete for a `global_concurrency` of 8, exactly
-    eight jobs are admitted.
+    """A task has `global_concurrency=8`. Twelve workers each ask to start one of its jobs at the
+    same moment, and exactly eight are allowed to.
     """
     assert (await compete(store, monkeypatch, 8, 12))[:2] == (8, 8)
 
@@ -172,10 +173,10 @@ async def test_prefetched_jobs_take_at_most_half_of_the_limit(store, monkeypatch
 
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
-async def test_sent_job_keeps_its_share_when_it_is_replaced(store, monkeypatch):
-    """`App.send` enqueues a job without its task's options, so a worker replaces that job with a
-    copy that has them. Here the worker learns that the original was deleted only after the copy has
-    started. The running copy still counts towards the task's `global_concurrency`.
+async def test_copy_of_a_sent_job_counts_towards_global_concurrency(store, monkeypatch):
+    """`App.send` enqueues a job without its task's options, so a worker deletes the job and
+    enqueues a copy that has them. The deletion is confirmed late, when the copy is already running.
+    The copy still counts towards `global_concurrency=2`, so only one of two further jobs may start.
     """
     app, stop, runs, admissions = App(store), StopToken(), [], []
     committed = TaskAdmission.committed

@@ -98,9 +98,9 @@ class TestReplacing(OnEveryEngine):
 
     @pytest.mark.parametrize("then", ["claimed", "lost", "dead", "expired", "cancelled"])
     async def test_claimed_or_ended_job_is_not_replaced(self, rig, clock, then):
-        """A job with a unique key is no longer simply pending: it is claimed, dead, expired or
-        cancelled, or its claim has expired. A call with that key and `replace=True` creates a new
-        job instead of changing the old one. A second such call replaces the new job.
+        """A worker has claimed a job with a unique key. A call with that key and `replace=True`
+        creates a new job instead of changing the claimed one. The same holds if the first job has
+        since died, expired, been cancelled or lost its claim.
         """
         first = await rig.task.using(expires=2 * DAY).enqueue(1)
         handle = await rig.queue.claim_one("worker")
@@ -116,9 +116,9 @@ class TestReplacing(OnEveryEngine):
         assert await rig.versions() == ([3] if then == "dead" else [1, 3])
 
     async def test_released_or_lock_waiting_job_is_replaced(self, rig, store, clock):
-        """`replace=True` updates a job that a worker claimed but gave back unstarted, or that waits
-        for a lock. If the replacing call sets a delay, the job stays delayed when the lock becomes
-        free.
+        """A worker claims a job and gives it back unstarted. A call with the same unique key and
+        `replace=True` updates that job instead of creating a second one. So does another such call,
+        made while the job waits for a lock.
         """
         task, records = rig.task.using(lock="a"), Records(store)
         await task.enqueue(1)
@@ -186,10 +186,10 @@ class TestReplacing(OnEveryEngine):
         assert [job.payload_as(dict)["version"] for job in await queue.jobs()] == [1, 2]
 
     @pytest.mark.parametrize("options", [{}, {"unique_until": "started", "group": "g"}], ids=str)
-    async def test_unreplaceable_holder_runs_beside_one_new_job(self, rig, options):
-        """A unique key is held by a job that cannot be replaced, such as one enqueued without
-        `replace=True`. That job runs unchanged. Three calls with `replace=True` share one new job,
-        which runs with the last call's arguments.
+    async def test_job_enqueued_without_replace_is_not_replaced(self, rig, options):
+        """A job is enqueued with a unique key and without `replace=True`. Three calls then use that
+        key with `replace=True`. The first job runs with its original arguments. The three calls
+        share one new job, which runs with the last call's arguments.
         """
         first = await rig.plain.using(unique_key="doc", **options).enqueue(1)
         second = await rig.task.enqueue(2)
@@ -199,9 +199,9 @@ class TestReplacing(OnEveryEngine):
             assert [await first.result(), await second.result()] == [1, 4]
 
     async def test_starting_a_debounced_job_does_not_free_another_jobs_key(self, rig, store):
-        """Job A holds a unique key and cannot be replaced, so a call with `replace=True` creates
-        job B. Once B starts, the next such call creates a third job, while a call without `replace`
-        is still a duplicate of A.
+        """Job A is enqueued with a unique key and without `replace`. A call with that key and
+        `replace=True` cannot change A, so it creates job B. After B has started, A still holds the
+        key: a call without `replace` returns A as a duplicate.
         """
         keeps = rig.plain.using(unique_key="doc", delay=DAY)
         first, second = await keeps.enqueue(1), await rig.task.enqueue(2)
@@ -261,9 +261,8 @@ class TestReplacing(OnEveryEngine):
 
 
 async def test_invalid_use_of_replace_is_rejected(monkeypatch):
-    """Enqueuing with `replace=True` raises an error if the call has no unique key, has a
-    conflicting option such as `group`, or uses an engine that cannot replace jobs. Saving a
-    schedule with `replace=True` raises too. The existing job keeps its arguments.
+    """A pending job has a unique key. Invalid attempts to change it with `replace=True`, such as a
+    call that also sets `group`, each raise an error. The job keeps its arguments.
     """
     async with MemStore() as store:
         rig = Rig(store)

@@ -41,8 +41,9 @@ class TestGroupLimits(OnEveryEngine):
                 assert sorted(started) == list(range(total))
 
     async def test_group_rate_limit_applies_to_its_group_only(self, app, store, clock):
-        """A group starts no more jobs in a period than its `group_rate_limit`, and does not delay
-        another group.
+        """One group has six jobs and `group_rate_limit="2/100s"`, and another has six jobs and no
+        limit. The first group starts at most two jobs in any 100 seconds. The second runs all its
+        jobs without waiting.
         """
         times = {"slow": [], "fast": []}
 
@@ -66,10 +67,12 @@ class TestGroupLimits(OnEveryEngine):
         slow = times["slow"]
         assert all(later - earlier >= 100 for earlier, later in zip(slow, slow[2:], strict=False))
 
-    async def test_unserved_job_reserves_only_one_start_of_the_rate(self, app, store, clock):
-        """A group may start two jobs every 100 seconds. Its first job belongs to a task that no
-        worker runs, but still counts as one of those two. The second job runs at once, and the
-        third has to wait before it runs.
+    async def test_job_that_no_worker_runs_uses_one_start_of_its_groups_rate(
+        self, app, store, clock
+    ):
+        """A group has three jobs, which may run concurrently, and `group_rate_limit="2/100s"`. No
+        worker runs the first job's task, but that job still uses up one of the two allowed starts.
+        The second job runs at once, and the third only after the clock has advanced.
         """
         options = {"group": "g", "group_concurrency": 5, "group_rate_limit": "2/100s"}
         work = app.task(lambda: None, name="work", keep_result="1d").using(**options)
@@ -121,7 +124,9 @@ class TestInMemory(OnEveryEngine):
             ([None, 5, 5], [1, 3]),
         ],
     )
-    async def test_lowest_concurrency_counts(self, app, hold, started, limits, totals):
+    async def test_lowest_group_concurrency_limits_the_group(
+        self, app, hold, started, limits, totals
+    ):
         """The jobs of one group have different `group_concurrency` values. The lowest value among
         the jobs in progress limits the group, and more jobs start once the job with that value
         ends.
@@ -142,9 +147,9 @@ class TestInMemory(OnEveryEngine):
         await drain(app)
         assert started == [0, 0]
 
-    async def test_rate_limit_of_each_group(self, app, store, clock):
-        """Two groups with the same `group_rate_limit` each start that many jobs
-        per period, and no more.
+    async def test_each_group_gets_its_own_rate_limit(self, app, store, clock):
+        """Two groups each have 24 jobs and `group_rate_limit="11/100s"`. Each group starts 11 jobs
+        at once, and no more than 11 further jobs for every 100 seconds that pass.
         """
         start, times = clock.now(), {"a": [], "b": []}
 

@@ -72,7 +72,9 @@ class TestGroups(OnEveryEngine):
         await drain(app)
         assert calls == ["first"] * 3 + ["second"]
 
-    async def test_every_ending_frees_the_place(self, app, store, clock):
+    async def test_group_moves_past_cancelled_expired_dead_and_deleted_jobs(
+        self, app, store, clock
+    ):
         """In one group, the earlier jobs are cancelled, expire, die or are deleted. The group's
         last job still runs, and no records of the group are left.
         """
@@ -100,9 +102,9 @@ class TestGroups(OnEveryEngine):
         assert await leftovers(store) == []
 
     async def test_group_is_rechecked_when_an_expired_jobs_claim_ends(self, app, store, clock):
-        """A group's current job is past its `expires` time, but a killed worker's claim on it lasts
-        ten more seconds. alkstore plans to look at the group again in eleven seconds, just after
-        the claim ends, to see whether the group's next job may start.
+        """A worker claims a job and is killed. The job passes its `expires` time while the claim
+        has ten seconds left, and the job's group cannot continue before the claim ends.
+        `Progress.expect_expiry` schedules the next check of that group for eleven seconds later.
         """
         work = app.task(lambda: None, name="work", visibility_timeout=20)
         ref = await work.using(expires=5).enqueue()
@@ -180,8 +182,8 @@ async def test_invalid_group_options_are_rejected(options, message):
 
 
 async def test_group_continues_if_a_middleware_acknowledges(store):
-    """A middleware acknowledges each job before the job's function runs, so the worker has no
-    outcome to save afterwards. The four jobs of a group still all run, in order.
+    """Four jobs are enqueued in one group. A middleware acknowledges each job itself, before the
+    job's function runs, instead of leaving that to the worker. All four jobs still run, in order.
     """
     app, ran = App(store, grace=0), []
 
@@ -271,8 +273,9 @@ class TestInMemory(OnEveryEngine):
 
     @pytest.mark.parametrize("how", ["retry", "step retry", "sleep", "child", "crash"])
     async def test_job_keeps_its_place_through_repeated_interruptions(self, app, store, clock, how):
-        """A group's jobs finish in order although they repeatedly retry, sleep, wait for children
-        or lose their worker.
+        """A group has three jobs, and each fails three times before it succeeds. No job starts
+        before the previous one has finished. Other cases interrupt the jobs with sleeps, child jobs
+        or worker crashes instead of failures.
         """
         calls = []
         child = app.task(lambda: None, name="child").using(delay=5)
@@ -308,8 +311,9 @@ class TestInMemory(OnEveryEngine):
 
     @pytest.mark.parametrize("how", ["success", "death", "cancellation"])
     async def test_each_ending_starts_the_next_job(self, app, hold, started, how):
-        """A group has twelve jobs. Whenever the current one succeeds, dies or is cancelled, the
-        worker starts the next one without any further time passing on the store's clock.
+        """A group has twelve jobs, which run one at a time. Whenever one ends, the worker starts
+        the next, although the test's clock stands still and so no timer can fire. The cases end the
+        jobs by success, death and cancellation.
         """
         refs = await app.enqueue_many(hold.using(group="g").bind(n) for n in range(12))
         async with running(app):
@@ -365,9 +369,9 @@ class TestInMemory(OnEveryEngine):
             assert started == list(range(number + 1))
             await ref.signal("end")
 
-    async def test_timed_out_function_keeps_its_turn(self, app, clock):
-        """If a group's synchronous job times out, the group's next job waits
-        until the function has returned.
+    async def test_group_waits_until_a_timed_out_function_returns(self, app, clock):
+        """A group's first job is a `def` function that times out, but keeps running in its thread.
+        The group's second job starts only after that function has returned.
         """
         jobs, events, proceed = [], [], threading.Event()
 
@@ -396,12 +400,12 @@ class TestInMemory(OnEveryEngine):
         assert events == ["other", "other", "returned", "next"]
 
     @pytest.mark.parametrize("how", ["deleted", "ended"])
-    async def test_group_continues_after_a_raw_cancel_or_ack(
+    async def test_group_continues_after_a_plain_queue_cancel_or_ack(
         self, app, store, clock, hold, started, how
     ):
-        """A group's current job is ended through the plain queue API, instead of by a task worker.
-        If `Queue.cancel` ended it, a worker starts the group's next job at once. If `ack` ended it,
-        the next job starts within a minute.
+        """A group's first job is removed with the low-level `Queue.cancel`, instead of being run by
+        a worker. A running worker still starts the group's next job. A second case claims and
+        acknowledges the first job through `Queue`, and the next job starts within a minute.
         """
         remote, queue = App(store).task(lambda: None, name="remote"), store.queue("remote")
         refs = []
@@ -419,9 +423,9 @@ class TestInMemory(OnEveryEngine):
     async def test_stalled_groups_are_found_among_600_groups(
         self, app, store, clock, hold, started
     ):
-        """A worker regularly checks for groups that have stalled, but examines fewer than 600 each
-        time. There are 600 groups, and the first job of 60 of them is deleted directly from its
-        queue. The worker still starts the next job in each of those 60 groups.
+        """There are 600 groups, more than a worker examines in one of its regular checks. In 60
+        groups, the first job is deleted directly from its queue, which leaves a second job waiting.
+        The worker finds all 60 of those groups, and starts the second job of each.
         """
         remote = App(store).task(lambda: None, name="remote")
         heads = await app.enqueue_many(remote.using(group=n).bind() for n in range(600))

@@ -38,8 +38,9 @@ def _peak(events, killed):
 
 @pooled_at_full_size
 async def test_groups_keep_order_and_limits_when_workers_are_killed(fleet):  # noqa: F811
-    """While jobs fail and supervised worker processes are killed, each group runs all its jobs in
-    order, within its concurrency and rate limits.
+    """Several worker processes run the jobs of many groups, and some of the processes are killed
+    midway. Every job still finishes. Ordinary groups run their jobs one at a time and in order, and
+    groups with a concurrency or rate limit never exceed it.
     """
     groups, jobs, kills = (100, 100, 10) if FULL else (6, 12, 1)
     member = fleet.task("member", lambda group, number, seconds: None)  # noqa: ARG005

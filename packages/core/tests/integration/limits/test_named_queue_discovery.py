@@ -64,9 +64,9 @@ class TestPairsInUse(OnEveryEngine):
     async def test_worker_that_finds_a_job_in_a_new_queue_tells_the_others(
         self, store, monkeypatch
     ):
-        """A job is enqueued in a named queue that its task has never used, and a running worker
-        does not notice. A second worker starts and finds the job. The first worker then also begins
-        to watch that queue for the task's jobs, without having searched for them itself.
+        """A job is enqueued in a named queue that its task has never used. Worker A is already
+        running, and will not search for such new queues for an hour. Worker B starts and finds the
+        job. Worker A then begins to watch that queue too, without waiting for its own search.
         """
         app, tasks = build(store)
         monkeypatch.setattr(discovery, "NEW_PAIRS_S", 3600)

@@ -52,9 +52,10 @@ class Site:
 
 
 @pytest.mark.parametrize("url", ENGINES, indirect=True)
-async def test_priority_then_age_across_many_tasks(store):
-    """The jobs of twelve tasks in one named queue start by priority and then by age, including jobs
-    that `using(queue=...)` sent there.
+async def test_jobs_of_many_tasks_start_by_priority_then_age(store):
+    """Twelve tasks with various priorities each enqueue two jobs in the named queue "mail". A
+    worker with one slot starts the jobs with the highest priority first, and the oldest first among
+    equal priorities.
     """
     site = Site(store, ["mail", "other"])
     homes = ["mail", "other", None] * 4
@@ -78,9 +79,9 @@ async def test_priority_then_age_across_many_tasks(store):
     ids=["declared", "listed", "tasks last", "tasks first"],
 )
 async def test_in_order_follows_the_listed_or_declared_order(store, queues, expected):
-    """With `in_order=True`, a worker empties its queues in the order given in `queues`. Without
-    `queues`, it takes the named queues in the order of their declaration, and then the tasks that
-    have no named queue.
+    """Several named queues have two jobs each. A worker with `in_order=True` empties the queues one
+    after another, in the order of its `queues` option. Without that option, it uses the order in
+    which the queues were declared.
     """
     site = Site(store, QUEUES)
     await site.app.enqueue_many([site.task("own", priority=9).bind()] * 2)
@@ -135,8 +136,9 @@ async def test_the_limit_of_a_queue_is_per_process(store):
     "limit", [{"concurrency": 2}, {"global_concurrency": 2}, {"rate_limit": "2/h"}], ids=str
 )
 async def test_the_limits_of_a_task_span_its_queues(store, limit):
-    """A task at its concurrency or rate limit starts no job in any named queue, and does not delay
-    other tasks in those queues.
+    """A task is limited to two jobs, and has a job in each of twelve named queues. Only two of
+    those jobs start in total, while all the jobs of another task in the same queues run. The cases
+    set the limit with `concurrency`, `global_concurrency` and `rate_limit`.
     """
     site = Site(store, QUEUES)
     limited, other = site.task("limited", holds=True, priority=9, **limit), site.task("other")
@@ -155,8 +157,9 @@ async def test_the_limits_of_a_task_span_its_queues(store, limit):
     ],
 )
 async def test_queue_selection_matches_exact_names(store, options, expected):
-    """`queues` and `exclude_queues` match whole names, so that "q1" neither
-    selects nor excludes "q10".
+    """The named queues "q1" to "q12" have one job each. A worker with `queues=["q1"]` runs only the
+    job in "q1", and not the one in "q10". A worker with `exclude_queues=["q1"]` runs all the other
+    jobs, including the one in "q10".
     """
     site = Site(store, QUEUES)
     task = site.task("t", queue="q1")
@@ -211,10 +214,10 @@ async def test_a_name_of_a_task_and_a_queue_covers_both(store):
         assert sorted(await site.starts(13)) == ["other"] + ["q1"] * 12
 
 
-async def test_old_jobs_of_a_moved_task_follow_it_unless_their_queue_remains(store):
-    """A deploy moves a task to the named queue "new". Workers of "new" also run the task's older
-    jobs from queues that are no longer declared. Jobs in a queue that is still declared are left to
-    that queue's workers.
+async def test_jobs_in_removed_queues_follow_their_task_to_its_new_queue(store):
+    """A task has jobs in several named queues. A deploy moves the task to the queue "new", and
+    removes all the old queues except "kept". A worker of "new" runs the jobs that were left in the
+    removed queues. The job in "kept" is run by a worker of "kept".
     """
     before = Site(store, ["kept", *QUEUES]).task("t")
     for queue in ("kept", *QUEUES):
@@ -270,9 +273,9 @@ async def test_a_worker_looks_for_moved_jobs_every_30_seconds(store, clock, monk
 
 
 async def test_a_named_queue_is_remembered_for_about_a_week(store, clock):
-    """A worker declares the task "send" in the named queue "mail", and then stops. Six days later,
-    `Fleet.stats("mail")` still counts a job that was put directly into the underlying queue
-    `send@mail`. After nine days, it no longer counts that job.
+    """A worker declares the task "send" in the named queue "mail", which stores that the two belong
+    together. The worker then stops. Six days later, `Fleet.stats("mail")` still counts a delayed
+    job of that task. After nine days, the link is forgotten and the job is not counted.
     """
     site, fleet = Site(store), Fleet(store)
     site.task("send", queue="mail")

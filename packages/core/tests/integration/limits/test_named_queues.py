@@ -137,8 +137,9 @@ class TestNamedQueues(OnEveryEngine):
         ],
     )
     async def test_worker_selects_and_excludes_queues_and_tasks(self, store, options, expected):
-        """A worker runs only the jobs that `queues` and `exclude_queues` select, by the name of a
-        queue or of a task.
+        """Two tasks have jobs in several queues. A worker with `queues=["urgent"]` runs only the
+        jobs in that named queue, and one with `exclude_queues=["urgent"]` runs only the others.
+        Both options also accept the name of a task.
         """
         log = Log(App(store, queues=["urgent"]))
         for task in (log.task("send", queue="mail"), log.task("own")):
@@ -262,10 +263,10 @@ class TestNamedQueues(OnEveryEngine):
         async with running(app):
             assert [await ref.result(20) for ref in refs] == [7, 7]
 
-    async def test_long_name_hides_no_queue(self, store):
-        """A task's jobs in a named queue are stored under the name `task@queue`. One task's name is
-        so long that this exceeds the length limit for one of two named queues. A worker still runs
-        the task's jobs in the other queue, whose name is shorter.
+    async def test_overlong_queue_name_does_not_hide_jobs_in_another_queue(self, store):
+        """A task has a 230-character name, and its App has two named queues. Jobs are stored under
+        the name `task@queue`, which would be too long with the first queue's name. A job that is
+        enqueued in the second queue, whose name is short, still runs.
         """
         app = App(store, queues={"q" * 60: None, "short": None})
         task = app.task(lambda: 7, name="t" * 230, keep_result=60)
@@ -308,9 +309,9 @@ def test_invalid_or_unknown_queue_names_are_rejected():
 
 @pytest.mark.parametrize("seed", range(5))
 def test_slots_go_to_the_queue_with_the_fewest_running_jobs(seed):
-    """`divide` distributes a worker's free slots among queues. For random inputs, it agrees with a
-    simple model that hands out one slot at a time. The model prefers queues that come earlier in
-    the worker's order, and among equals the queue with the fewest running jobs.
+    """`divide` distributes a worker's free slots among queues. Among queues of equal precedence,
+    each slot goes to the one with the fewest running jobs. For random inputs, the result equals
+    that of a simple model that hands out one slot at a time.
     """
     draw, store = random.Random(seed), open_store("mem:")
     for _ in range(200):

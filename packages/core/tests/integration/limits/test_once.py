@@ -56,8 +56,9 @@ class TestOnce(OnEveryEngine):
 
     async def test_once_is_remembered_while_its_job_exists(self, app, store, clock):
         """`job.once` returns true only the first time that a job calls it. A job commits such a
-        call and then dies. Days later, repeating the call returns false. After the dead job is
-        purged and old records are pruned, the call raises `ClaimLost`.
+        call and then dies. Two days later, the test calls `once` again on that job's object and
+        gets false. After the dead job is purged and old records are pruned, the call raises
+        `ClaimLost`.
         """
         jobs = []
 

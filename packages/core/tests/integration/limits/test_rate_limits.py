@@ -36,8 +36,9 @@ class TestRateLimits(WithProbes):
     @pytest.mark.pooler
     @pytest.mark.interpreter
     async def test_rate_uses_the_stores_clock(self, app, clock):
-        """With `rate_limit="2/m"`, two jobs start in each minute of the store's clock, and the
-        waiting jobs use neither an attempt nor a slot.
+        """A task has `rate_limit="2/m"` and five jobs, and the store has a manual clock. Two jobs
+        start at once, and two more when the clock is advanced by a minute, each as its first
+        attempt. In between, the worker's only slot is free to run a job of another task.
         """
         starts, begin = [], clock.now()
 
@@ -82,7 +83,9 @@ class TestRateLimits(WithProbes):
             assert len(gates.started) <= 3
             await until(has_started_all)
 
-    async def test_rate_is_exact_with_reservations(self, app, store, clock):
+    async def test_two_workers_start_exactly_as_many_jobs_as_the_rate_allows(
+        self, app, store, clock
+    ):
         """With `rate_limit="300/m"` and 320 jobs, two workers together start exactly 300, and the
         other 20 in the next period.
         """
@@ -204,9 +207,9 @@ class TestClockCorrection:
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
 async def test_retry_counts_against_a_rate_from_its_real_start(store, monkeypatch):
-    """A task has a `rate_limit`, and one of its jobs is retried. The worker first reads the job's
-    earlier attempts, and only then records the job's start time for the rate limit. A slow read
-    therefore cannot make the recorded time earlier than the real start.
+    """A worker is about to retry a job of a task that has a `rate_limit`. It first reads the job's
+    earlier attempts from the database, and only then counts the job as started for the rate limit.
+    The time that the read takes therefore does not shorten the wait for the next job.
     """
     app, stop, events = App(store, keep_finished="1h"), StopToken(), []
     read, started = executor.read_history, Limiter.started

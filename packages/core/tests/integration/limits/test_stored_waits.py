@@ -85,8 +85,9 @@ class TestWaits(OnEveryEngine):
     """One process with a manual clock."""
 
     async def test_waiting_job_stores_its_reason_and_start_time(self, store, clock):
-        """A job that waits for a lock, its group, a signal, children or a sleep stores why and
-        since when. A plain delay stores no reason.
+        """Five jobs wait: for a lock, a turn in a group, a signal, a child job and the end of a
+        sleep. For each, the store reports that reason and when the wait began. It reports no reason
+        for a sixth job, which was merely enqueued with a `delay`.
         """
         await check_every_wait(store, clock)
         delayed = await store.queue("work").jobs("pending")
@@ -131,7 +132,7 @@ class TestWaits(OnEveryEngine):
 
     @engine_independent
     @pytest.mark.parametrize("delay", [Retry(delay=500), Snooze(500)])
-    async def test_signal_ends_no_other_delay(self, app, store, clock, delay):
+    async def test_signal_does_not_shorten_a_retry_or_snooze_delay(self, app, store, clock, delay):
         """A workflow receives a signal and then raises `Retry` or `Snooze` with a delay of 500
         seconds. The job keeps that full delay, even when another signal arrives.
         """
@@ -153,11 +154,12 @@ class TestWaits(OnEveryEngine):
         assert (await stored_job(store, ref)).run_at == clock.now() + 500
 
     @engine_independent
-    async def test_idle_sweep_reads_few_waiters_but_resumes_due_groups(self, app, store, clock):
-        """20 groups wait for their rate limit, and 20 workflows wait for children. An idle worker
-        regularly checks for waiting jobs that can continue, but reads only a few of them each time.
-        When the rate limit's period ends, one check still makes the next job of all 20 groups
-        ready.
+    async def test_regular_check_reads_few_waiting_jobs_but_resumes_due_groups(
+        self, app, store, clock
+    ):
+        """Twenty groups each have a job that waits for a rate limit of one job an hour. While no
+        job can continue, a worker's regular check examines only a small sample of the waiting jobs.
+        After the hour has passed, a single check makes the waiting jobs of all twenty groups ready.
         """
         work = declare(app, done := [])
         limited = [work.using(group=n, group_rate_limit="1/h").bind("rate") for n in range(20)]
@@ -182,9 +184,9 @@ class TestWaits(OnEveryEngine):
     async def test_all_groups_are_checked_after_the_last_0_3_worker_stops(
         self, app, store, clock, monkeypatch
     ):
-        """A worker of release 0.3 can leave a group stalled without recording that the group needs
-        attention. So soon after the last 0.3 worker has stopped, a current worker checks every
-        group once. With ten groups and a batch size of four, it takes three batches.
+        """Workers of release 0.3 can leave a group stalled, so that its next job never starts. A
+        store has ten groups, and its last 0.3 worker stops. A worker of the current release then
+        checks each of the ten groups once, four at a time, for a job that should start.
         """
         monkeypatch.setattr(audit, "PAGE", 4)
         work, records = declare(app, []), Records(store)
@@ -214,10 +216,10 @@ class TestWaits(OnEveryEngine):
 
 
 @pytest.mark.parametrize("engine", ["sqlite", "postgres"])
-async def test_waits_work_on_a_schema_that_cannot_store_them(engine, request, tmp_path, clock):
-    """A store uses an older schema, which lacks the columns that say why a job is waiting and since
-    when. alkstore still reports both facts correctly. Jobs that wait for a lock, a signal or their
-    group also still continue.
+async def test_wait_reasons_are_reported_on_an_older_schema(engine, request, tmp_path, clock):
+    """A store uses an older schema, which has no columns for why a job is waiting. Jobs wait for a
+    lock, a signal, their group, a child or a sleep. alkstore still reports the reason and duration
+    of each wait. When the lock is freed and the signal is sent, those jobs run.
     """
     if engine == "sqlite":
         path = await old_sqlite(tmp_path / "app.db", revision=2)
@@ -232,9 +234,9 @@ async def test_waits_work_on_a_schema_that_cannot_store_them(engine, request, tm
 
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
 async def test_open_transaction_delays_only_its_own_jobs(url, store, clock):
-    """Several jobs wait for a lock, a signal or their turn in a group. A Postgres transaction
-    deletes some of them and stays open. A worker runs the others without blocking. After a rollback
-    restores the deleted jobs, they stop waiting too.
+    """Several waiting jobs can now continue, for example because their signal has arrived. A
+    Postgres transaction deletes some of them and stays open. A worker runs the others without
+    blocking. After the transaction rolls back, the restored jobs stop waiting too.
     """
     app, records = App(store), Records(store)
     work = declare(app, done := [])

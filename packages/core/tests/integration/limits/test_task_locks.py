@@ -117,10 +117,10 @@ class TestLocks(WithProbes):
         assert set(attempts) == {1}
 
     @pytest.mark.parametrize("named", [False, True])
-    async def test_free_locks_waiter_is_found_behind_a_held_locks_backlog(self, app, store, named):
-        """`promote_waiters` makes jobs ready when the lock that they wait for is free. More jobs
-        wait for a held lock than it reads in one query, and two later jobs wait for a free lock. It
-        still makes exactly one of those two jobs ready.
+    async def test_job_gets_a_free_lock_despite_a_backlog_at_another_lock(self, app, store, named):
+        """Lock A is held, and more jobs wait for it than one query reads. Two newer jobs wait for
+        lock B, which is free. `promote_waiters`, which hands free locks to waiting jobs, still
+        finds those two jobs and makes exactly one of them ready.
         """
         task, queue, records = app.task(lambda: None, name="t"), store.queue("t"), Records(store)
         first, second = sorted("ab", key=keys.digest)
@@ -178,10 +178,10 @@ class TestLocks(WithProbes):
             assert await ref.result() == 1
 
     async def test_waiter_record_of_a_job_claimed_by_release_0_2_is_kept(self, store):
-        """A worker of release 0.2 first stores a record that a job waits for a lock, and only then
-        gives up its claim on the job. Between these steps, a current worker looks for jobs whose
-        lock is free (`promote_waiters`). It does not delete the record, although the job is not
-        waiting yet.
+        """A worker of release 0.2 has claimed a job, and has stored a record that the job must wait
+        for a lock. Before that worker gives the job back, current code runs `promote_waiters`,
+        which hands free locks to waiting jobs. The record is not deleted, although the job is still
+        claimed.
         """
         await App(store).task(lambda: None, name="t").using(lock="a").enqueue()
         ref = (await store.queue("t").claim_one("0.2")).job.headers["alkstore-ref"]

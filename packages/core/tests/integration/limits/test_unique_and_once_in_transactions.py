@@ -226,9 +226,8 @@ async def test_redriven_job_waits_for_the_transaction_that_took_its_key(
     steps, clock, begin, level, commits, record
 ):
     """An open transaction enqueues a new job with the unique key of a dead job. The dead job is
-    then redriven, and cannot start until the transaction ends. After a commit, the new job holds
-    the key, and the redriven job is reported as its duplicate. After a rollback, the redriven job
-    gets the key back.
+    then redriven, and cannot start until the transaction ends. If the transaction commits, the new
+    job keeps the key. If it rolls back, the redriven job gets the key back.
     """
     dead = await steps.bury()
     if record != "its own":
@@ -251,10 +250,12 @@ async def test_redriven_job_waits_for_the_transaction_that_took_its_key(
 
 
 @pytest.mark.parametrize("pruned", [True, False])
-async def test_taking_a_key_back_does_not_wait(steps, clock, begin, monkeypatch, pruned):
-    """A redriven job must take its unique key back before it runs. A worker sees that the key is
-    free, but an open transaction takes it first. The worker does not block on that transaction, and
-    reports the key as busy.
+async def test_worker_does_not_block_on_the_key_of_a_redriven_job(
+    steps, clock, begin, monkeypatch, pruned
+):
+    """A dead job with a unique key is redriven, so a worker must reserve that key again before it
+    runs the job. Just then, a transaction enqueues another job with the same key and stays open.
+    The worker's attempt to reserve the key returns "busy" instead of blocking.
     """
     dead = await steps.bury()
     await steps.enqueue()
@@ -278,8 +279,8 @@ async def test_enqueue_does_not_take_the_key_of_a_job_redriven_meanwhile(
     steps, begin, monkeypatch, level
 ):
     """A call begins to enqueue a job with the unique key of a dead job. In the middle of the call,
-    the dead job is redriven and started. The call creates no second job: it returns the redriven
-    job or, at a stricter isolation level, raises a serialization failure.
+    the dead job is redriven and started. The call creates no second job, and returns the redriven
+    one. At REPEATABLE READ and SERIALIZABLE, it raises a serialization failure instead.
     """
     dead, lock = await steps.bury(), JoinedSession.add_or_lock_records
 
@@ -299,9 +300,10 @@ async def test_enqueue_does_not_take_the_key_of_a_job_redriven_meanwhile(
 
 @pytest.mark.parametrize("level", SNAPSHOT_LEVELS)
 async def test_enqueue_fails_if_a_seemingly_expired_job_has_started(steps, clock, begin, level):
-    """A job with a unique key starts after a transaction's snapshot, and then passes its expiry
-    time. To the transaction it looks expired, but enqueuing with its key there raises a
-    serialization failure.
+    """A job with a unique key expires in five seconds. A Postgres transaction takes its snapshot,
+    and then a worker starts the job. Six seconds later, the snapshot shows the job as expired,
+    although it is running. Enqueuing with its key in that transaction raises a serialization
+    failure.
     """
     await steps.enqueue(expires=5)
     tx = await begin(level)
@@ -339,10 +341,12 @@ async def test_a_key_that_is_always_locked_does_not_starve_its_job(store, begin)
 
 @pytest.mark.parametrize("until", ["finished", "started"])
 @pytest.mark.parametrize("joined", [True, False])
-async def test_a_batch_takes_its_keys_in_order(steps, begin, until, joined):
-    """`enqueue_many` locks its unique keys in a fixed order, and blocks on the first key because
-    another transaction holds it. That transaction then enqueues with the batch's remaining keys and
-    commits. There is no deadlock, and both callers get the same jobs.
+async def test_batch_does_not_deadlock_with_a_transaction_on_the_same_keys(
+    steps, begin, until, joined
+):
+    """An open transaction has enqueued a job with a unique key. An `enqueue_many` call with that
+    key and several others blocks on the transaction. The transaction then enqueues with those other
+    keys too, and commits. There is no deadlock, and both callers get the same jobs.
     """
     rival, monitor, tx = await begin(), await begin(), await begin()
     await monitor.commit()
@@ -475,10 +479,10 @@ async def test_serializable_jobs_that_call_once_do_not_conflict(store, url, begi
 
 
 @pytest.mark.parametrize("level", LEVELS)
-async def test_once_raises_after_its_marker_was_pruned(store, clock, begin, level):
-    """`job.once` returns true only the first time that a job calls it. It stores a record to
-    remember that. Two days after a job has finished, the record is pruned. If a frozen worker then
-    repeats the job's call, `once` raises instead of returning true again.
+async def test_once_raises_after_its_record_was_pruned(store, clock, begin, level):
+    """`job.once` stores a record, so that it returns true only the first time that a job calls it.
+    A job calls it and finishes, and two days later the record is pruned. Calling `once` again for
+    that job, as a long-frozen worker might, raises an error instead of returning true.
     """
     app, jobs = App(store), []
 
@@ -504,10 +508,10 @@ async def test_once_raises_after_its_marker_was_pruned(store, clock, begin, leve
 @pytest.mark.parametrize("level", LEVELS)
 @pytest.mark.parametrize("lock", [None, "a"], ids=["at once", "in steps"])
 @pytest.mark.parametrize("rival", ["replace", "claim", "start"])
-async def test_replace_races_with_another_replace_or_a_claim(steps, begin, level, lock, rival):
-    """A call with `replace=True` sets a job's priority to 2. At the same time, another transaction
-    replaces that job with priority 1, or a worker claims it. In each case, exactly one pending job
-    remains, with priority 2. The call may first need a retry after a serialization failure.
+async def test_replacement_that_races_with_another_leaves_one_job(steps, begin, level, lock, rival):
+    """Two transactions replace the same pending job at once with `replace=True`. The second sets
+    priority 2, and is retried if it gets a serialization failure. In the end there is exactly one
+    job, with priority 2. In other cases, the rival is a worker that claims the original job.
     """
     first = await steps.enqueue(replace=True)
     tx, other = await begin(level), await begin()
@@ -534,8 +538,8 @@ async def test_replace_races_with_another_replace_or_a_claim(steps, begin, level
 
 async def test_ready_job_is_found_again_after_a_replacement_rolls_back(steps, begin, clock):
     """An open transaction has replaced a ready job with `replace=True`, so workers cannot claim
-    that job. `next_due`, which tells workers when to look for jobs again, answers two seconds. The
-    transaction rolls back, and two seconds later the job can be claimed.
+    that job. The engine's `next_due` tells workers to look again in two seconds. The transaction
+    rolls back, and two seconds later the job can be claimed.
     """
     session, tx = steps.records.reader(), await begin()
     await steps.enqueue(replace=True)
@@ -568,10 +572,10 @@ async def test_lock_passes_over_waiters_that_are_being_replaced(steps, begin):
         await tx.rollback()
 
 
-async def test_job_claimed_during_a_replacement_stays_unlocked(steps, begin):
-    """A call with `replace=True` is blocked, because another transaction has locked the unique key
-    of the job to replace. Meanwhile a worker claims that job. When the call continues, it creates a
-    new job instead, and its open transaction holds no row lock on the claimed job.
+async def test_replace_leaves_no_row_lock_on_a_job_claimed_meanwhile(steps, begin):
+    """A call with `replace=True` has to wait for another transaction that uses the same unique key.
+    Meanwhile, a worker claims the job that was to be replaced. The call then creates a new job
+    instead. The caller's transaction, which is still open, holds no row lock on the claimed job.
     """
     await steps.enqueue(replace=True)
     tx, other = await begin(), await begin()

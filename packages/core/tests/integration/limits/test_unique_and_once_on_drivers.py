@@ -126,11 +126,11 @@ class Caller:
 
 
 @pytest.mark.parametrize("kind", KINDS)
-async def test_only_the_first_commit_counts(sites, kind):
+async def test_rollback_undoes_once_and_frees_a_unique_key(sites, kind):
     """`job.once` returns true only the first time that a job calls it. A transaction calls `once`,
-    enqueues with a unique key and rolls back. In the next transaction, both count as new again.
-    After that one commits, `once` returns false and the enqueue is a duplicate. This holds for each
-    driver and isolation level.
+    enqueues with a unique key and rolls back. In a second transaction, `once` returns true again
+    and the enqueue creates a job. After that commits, `once` returns false and the enqueue is a
+    duplicate. The cases vary the driver.
     """
     async with Caller(sites, kind).connect() as client:
         for level in LEVELS if kind in POSTGRES else [None]:
@@ -318,9 +318,9 @@ if sys.version_info >= (3, 12):
 async def test_once_and_unique_keys_in_each_sqlite3_transaction_mode(
     sites, driver, count_changes, options
 ):
-    """`job.once` guards a job's writes against being repeated, and needs a transaction. In each
-    transaction mode of `sqlite3`, it returns true only the first time, and in autocommit mode it
-    raises. Unique keys detect duplicates in every mode. `PRAGMA count_changes` makes no difference.
+    """`job.once` and an enqueue with a unique key are each repeated on a `sqlite3` connection. In a
+    transaction, `once` returns true only the first time, and the repeated enqueue is a duplicate.
+    In autocommit mode, `once` raises because it needs a transaction.
     """
     caller = Caller(sites, "sqlite")
     client = Raw(await done(driver.connect(caller.site.address, **options)))
@@ -359,9 +359,9 @@ FROM pg_class WHERE relname = '__alkstore_records'"""
 @pytest.mark.parametrize("level", LEVELS[1:])
 @pytest.mark.parametrize("committed", [False, True])
 async def test_repeated_calls_add_no_locks_or_row_versions(sites, level, committed):
-    """One Postgres transaction repeats the same calls many times, each time in a savepoint. It
-    enqueues with unique keys and calls `job.once`, which guards writes against being repeated. The
-    numbers of locks and row versions in Postgres do not keep growing.
+    """One Postgres transaction makes the same calls 15 times, each time in a savepoint. They are
+    enqueues with unique keys, and `job.once`, which guards writes against being repeated. Postgres
+    has no more locks or row versions after the 15th time than after the 10th.
     """
     caller = Caller(sites, "raw-psycopg")
     async with caller.connect() as client:

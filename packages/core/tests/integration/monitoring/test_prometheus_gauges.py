@@ -19,10 +19,10 @@ async def gauge(store, name):
     return {tuple(re.findall('"(.*?)"', labels)): float(value) for labels, value in found}
 
 
-async def test_deaths_without_a_handler_are_recent_for_a_while(store, clock):
-    """One job expires, and another is marked as dead by hand, so no handler sees either death. The
-    Prometheus gauge `alkstore_queue_recent_deaths` counts both jobs. It still counts a job ten
-    minutes after its death, but not after twenty.
+async def test_recent_deaths_gauge_counts_jobs_that_died_outside_a_worker(store, clock):
+    """Two jobs die without a worker running them: one expires, and the other is failed through the
+    queue API. The Prometheus gauge `alkstore_queue_recent_deaths` counts both. It still counts the
+    failed job ten minutes after its death, but not after twenty.
     """
     await store.queue("mail").enqueue(1, EnqueueOpts(expires=5))
     await store.outbox("hooks").enqueue(1)
@@ -36,8 +36,9 @@ async def test_deaths_without_a_handler_are_recent_for_a_while(store, clock):
 
 
 async def test_a_paused_periodic_task_is_not_late(store, clock):
-    """When no worker runs a periodic task, the Prometheus gauge of its next run time stays in the
-    past, which shows that it is late. Pausing the task's schedule removes the gauge.
+    """A periodic task is due every minute, but no worker has run for an hour. The Prometheus gauge
+    of the task's next run shows a time in the past, so the task looks late. After the schedule is
+    paused, the gauge is no longer exported.
     """
     app, name = App(store), "alkstore_task_next_run_timestamp_seconds"
     app.task(lambda: None, name="tick", every=60)
@@ -48,10 +49,9 @@ async def test_a_paused_periodic_task_is_not_late(store, clock):
     assert await gauge(store, name) == {}
 
 
-async def test_next_run_gauge_has_a_tasks_earliest_schedule(store, monkeypatch):
+async def test_next_run_gauge_shows_the_earliest_unpaused_schedule(store, monkeypatch):
     """A task has three saved schedules, and the one that is due first is paused. The Prometheus
-    gauge of the task's next run shows the time of the schedule that is due second. Another task
-    gets no gauge, because its schedule is beyond the limit on how many are read.
+    gauge of the task's next run shows the time of the schedule that is due second.
     """
     monkeypatch.setattr(_reading, "NEXT_SCHEDULES", 2)
     app, fleet = App(store), Fleet(store)

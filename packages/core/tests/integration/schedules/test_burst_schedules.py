@@ -56,9 +56,9 @@ async def save(store, **timing):
 
 @all_engines
 async def test_overlapping_bursts_run_each_occurrence_once(store, clock):
-    """A periodic task, a task schedule and a queue schedule all have runs due. A killed process
-    still holds the lock that the scheduler normally takes. Three burst workers start at the same
-    time, and each due run happens exactly once.
+    """Three schedules have runs due, and a killed process still holds the lock that workers
+    normally take to fire schedules. Three burst workers start at the same time. Together they run
+    each due job exactly once, without waiting for that lock.
     """
     timing = {"every": 120, "catch_up": 9}
     await save(store, every=150, catch_up=9)
@@ -86,9 +86,9 @@ async def test_overlapping_bursts_run_each_occurrence_once(store, clock):
 async def test_burst_applies_catch_up_to_missed_runs(
     store, clock, caplog, timing, seconds, expected
 ):
-    """Schedules miss runs between two burst workers. The second worker enqueues the latest missed
-    runs, as many as `catch_up` allows. If `catch_up=0` makes it skip a run that is too late, it
-    logs a warning.
+    """A schedule is due every minute, and misses five runs while no worker is up. With
+    `catch_up=2`, the next burst worker runs the latest two. Other cases vary the schedule and
+    `catch_up`.
     """
     await save(store, **timing)
     await burst(store, timing)
@@ -98,10 +98,10 @@ async def test_burst_applies_catch_up_to_missed_runs(
     assert caplog.text.count("skipped a run") == (0 if expected else 1)
 
 
-async def test_due_run_is_left_to_the_next_burst_unless_the_schedule_changed(store, clock):
-    """A periodic task is due, but a burst worker does not run it, because the schedule is paused or
-    the worker's options exclude the task. A later burst worker enqueues the missed run. It does not
-    do so if the schedule has been changed or removed in between.
+async def test_run_that_a_burst_skips_is_left_to_the_next_burst(store, clock):
+    """A periodic task is due, but its schedule is paused, so a burst worker exits without running
+    it. After the schedule is resumed, the next burst worker runs the missed job. A missed run is
+    dropped, however, if a deploy has changed the schedule in between.
     """
     fleet, timing = Fleet(store), {"every": 60}
     await burst(store, timing)
@@ -135,12 +135,12 @@ async def test_burst_ends_although_a_job_outlasts_its_interval(store, clock):
 
 
 @pytest.mark.parametrize(("is_renewed", "expected"), [(False, [600]), (True, [])])
-async def test_burst_waits_for_a_scheduling_lease_only_until_it_would_expire(
+async def test_burst_waits_for_the_scheduling_lock_only_until_it_would_expire(
     store, clock, monkeypatch, is_renewed, expected
 ):
     """A periodic task is due, but another worker holds the lock for enqueuing periodic tasks. A
-    burst worker waits for that lock to expire and then runs the task. If the lock keeps being
-    renewed, it exits without running the task.
+    burst worker waits for that lock to expire, and then runs the task. If the other worker keeps
+    renewing the lock, the burst worker gives up and exits without running the task.
     """
     await burst(store, {"every": 600})
     await clock.advance(600)
@@ -178,8 +178,8 @@ async def test_burst_retries_a_held_scheduling_lock_once_a_second(store, clock, 
 
 
 async def test_a_database_error_fails_the_burst(store, monkeypatch):
-    """If firing schedules raises `DatabaseError`, `App.run(burst=True)` raises it, so that the
-    platform reports a failed run.
+    """A burst worker gets a `DatabaseError` while it fires schedules. `App.run(burst=True)` raises
+    that error to its caller, instead of returning as if it had succeeded.
     """
 
     async def fail(*_):
@@ -215,8 +215,9 @@ async def test_a_long_clean_up_is_left_to_the_next_burst(store, monkeypatch):
 
 
 async def test_burst_polls_less_often_for_an_unclaimable_job(monkeypatch):
-    """A burst worker polls the store to see whether any work is left before it exits. If a job
-    stays ready but cannot be claimed, the pause between polls grows to ten times its first length.
+    """A burst worker exits only when no job is ready, and polls the store to find out. Here a job
+    stays ready for twenty polls. The pause between polls grows, until the last pause is ten times
+    as long as the first.
     """
     watched, sleep = activity.Activity([], None), AsyncMock()
     monkeypatch.setattr(watched, "_backlog", AsyncMock(side_effect=[True] * 20 + [False]))
@@ -227,8 +228,8 @@ async def test_burst_polls_less_often_for_an_unclaimable_job(monkeypatch):
 
 
 async def test_burst_fires_the_schedules_of_every_shard(store, clock):
-    """A burst worker runs a periodic task once, and also fires the task schedule and the queue
-    schedule that a shard stores.
+    """An App has a periodic task, and its shard stores a task schedule and a queue schedule. When
+    all three are due, one burst worker runs exactly one job for each.
     """
     async with open_store("mem:", clock=clock) as eu:
         app, ran = App(store, shards={"eu": eu}), []

@@ -40,9 +40,9 @@ def clock():
 async def test_schedule_continues_after_the_clock_is_set_back(
     store, kind, restart, times, ahead, expected
 ):
-    """A schedule fires while the clock is ahead, and the clock is then set back. If it was far
-    ahead, such as by a day, runs resume from the corrected time. If it was only a little ahead, the
-    schedule waits until the clock passes its last run, so that no run is repeated.
+    """A schedule that is due every minute fires while the clock is a day ahead, and the clock is
+    then corrected. Runs resume from the corrected time. If the clock was only 15 minutes ahead, the
+    schedule instead waits out those minutes, so that no run is repeated.
     """
     process = await Process.start(store, kind, **times)
     assert len(await process.runs_at(ahead)) == 1
@@ -56,8 +56,8 @@ async def test_schedule_continues_after_the_clock_is_set_back(
 
 @real_engines
 async def test_schedule_saved_while_the_clock_was_ahead_runs_on_time(store, clock):
-    """A schedule that was saved while the clock was a day ahead fires by the corrected clock, in a
-    worker that never saw the wrong time.
+    """An hourly schedule is saved while the clock is a day ahead. The clock is corrected, and then
+    a worker starts. The worker fires the schedule one hour later, instead of a day later.
     """
     clock._now += DAY
     await App(store).task(lambda: None, name="t").bind().schedule("t", every=HOUR)

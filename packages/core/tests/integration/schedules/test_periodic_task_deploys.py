@@ -108,7 +108,7 @@ async def test_two_versions_side_by_side(store, clock, new, minutes, order):
     assert runs == [minute * MINUTE for minute in minutes]
 
 
-async def test_running_worker_outlasts_an_outage_during_a_deploy(store, clock):
+async def test_old_worker_enqueues_a_run_missed_in_an_outage_during_a_deploy(store, clock):
     """During a deploy, an old worker has a nightly schedule for a task, and a new worker has a
     monthly one. An outage keeps both from firing schedules for a day. Afterwards the old worker
     still enqueues the nightly run that it missed.
@@ -134,9 +134,8 @@ async def test_frozen_worker_does_not_catch_up_on_a_replaced_schedule(store, clo
 
 
 async def test_replaced_schedule_stays_in_the_record_for_a_few_minutes(store, clock):
-    """After a deploy changes a periodic task's schedule, the task's stored record lists the old
-    schedule for seven more minutes. The old schedule is then removed from the record, so that a
-    worker of release 0.2 cannot enqueue missed runs for it later.
+    """A deploy changes a periodic task's schedule. The database record that tracks the task's runs
+    lists both the old and the new schedule for seven minutes. After that, it lists only one.
     """
 
     async def known():
@@ -153,9 +152,9 @@ async def test_replaced_schedule_stays_in_the_record_for_a_few_minutes(store, cl
 
 @pytest.mark.parametrize(("latest", "runs"), [(NIGHTLY, [15 * HOUR]), (MONTHLY, [])])
 async def test_only_the_latest_schedule_in_a_0_2_record_catches_up(store, clock, latest, runs):
-    """Release 0.2 stored both a nightly and a monthly schedule for one periodic task. After a day
-    of downtime, a worker with the nightly schedule starts. It enqueues the missed run only if the
-    nightly schedule was the one declared last.
+    """A task's schedule was changed under release 0.2, whose stored record lists both versions:
+    nightly and monthly. After a day of downtime, a worker with the nightly schedule starts. It
+    enqueues the missed night's run only if the record names the nightly schedule as the latest.
     """
     since = {f"{each['cron']} (UTC)": START for each in (NIGHTLY, MONTHLY)}
     state = {"last": START, "since": since, "spec": f"{latest['cron']} (UTC)", "listed": True}
@@ -175,9 +174,10 @@ async def test_task_without_its_schedule_is_unlisted(store):
     assert listed == [1, 0, 1]
 
 
-async def test_extra_run_uses_the_named_queue(store):
-    """Successive deploys give a periodic task different named queues, and finally none. Each time,
-    `Fleet.run_periodic` enqueues its extra job in the queue that the latest deploy declared.
+async def test_run_periodic_uses_the_latest_declared_queue(store):
+    """`Fleet.run_periodic` enqueues a job of a periodic task on demand. Three deploys in turn give
+    the task the named queue "mail", then "urgent", then none. After each deploy, `run_periodic`
+    puts its job in the queue that this deploy declared.
     """
     for queue, name in (("mail", "bill@mail"), ("urgent", "bill@urgent"), (None, "bill")):
         await Process(store, **NIGHTLY, queue=queue).check()

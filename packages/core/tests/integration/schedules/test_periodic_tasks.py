@@ -83,9 +83,10 @@ class TestPeriodicTasks(WithProbes):
     @pytest.mark.pooler
     @pytest.mark.interpreter
     async def test_cron_task_runs_only_while_a_worker_declares_it(self, app, store, clock):
-        """Two workers declare an hourly task, which runs once when its hour comes. For the next
-        five hours, the only worker has the task without a schedule, and enqueues no runs. When a
-        worker with the schedule returns, it enqueues only the latest missed run.
+        """A task has an hourly `cron` schedule, and runs once when its hour comes. For the next
+        five hours, the only worker runs other code, in which the task has no `cron`, and no runs
+        are enqueued. When a worker with the `cron` starts again, it enqueues only the latest missed
+        run.
         """
         hours, base = [], clock.now() // 3600
 

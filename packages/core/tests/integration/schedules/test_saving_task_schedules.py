@@ -195,9 +195,10 @@ async def test_each_of_many_schedules_runs_at_its_own_interval(app, report):
 
 
 @pytest.mark.usefixtures("report")
-async def test_a_worker_follows_the_options_of_a_task_that_it_lacks(app, store, clock):
-    """A worker fires a saved schedule for a task that only other workers declare. The job gets the
-    named queue and priority that those workers declared most recently.
+async def test_schedule_of_an_unknown_task_uses_the_declared_options(app, store, clock):
+    """Worker A fires a saved schedule for a task that is not in its own code. Worker B has declared
+    that task with a named queue and a priority. The job that A enqueues gets that queue and
+    priority. After B changes both, the next job gets the new values.
     """
     await App(store).task(_report, name="invoice").bind(1).schedule("n", every=MINUTE)
     await Fleet(store).pause("invoice")

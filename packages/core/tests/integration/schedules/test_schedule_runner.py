@@ -85,9 +85,8 @@ async def test_idle_check_reads_few_records_despite_many_schedules(store, clock,
 
 
 async def test_schedule_that_one_worker_cannot_fire_is_fired_by_another(store, clock):
-    """A saved schedule uses a named queue that only one of two workers knows. Whenever the schedule
-    is due, the other worker tries to fire it first, and fails. The worker that knows the queue
-    still enqueues every run.
+    """A saved schedule uses a named queue that worker A does not know and worker B does. Whenever
+    the schedule is due, A tries to fire it first, and fails. B still enqueues every run.
     """
     able, unable = App(store, queues=["new"]), App(store)
     unable.task(lambda: None, name="t")
@@ -100,10 +99,10 @@ async def test_schedule_that_one_worker_cannot_fire_is_fired_by_another(store, c
     assert len(await store.queue("t@new").jobs()) == 2
 
 
-async def test_a_running_worker_lists_its_task_again(store):
-    """A periodic task is removed from the list that `Fleet.periodic` returns, by `forget_periodic`
-    or by a worker that has the task without a schedule. Another running worker still has the
-    schedule. When that worker next checks for due runs, the task is listed again.
+async def test_running_worker_restores_a_forgotten_periodic_task(store):
+    """A running worker declares a periodic task. `Fleet.forget_periodic` removes that task from the
+    list that `Fleet.periodic` returns. When the worker next checks for due runs, the task is listed
+    again. The same holds if a worker with older code had removed it.
     """
     process, fleet = await Process.start(store, "periodic", cron="@yearly"), Fleet(store)
     for change in (fleet.forget_periodic("t"), Process.start(store, "periodic")):
@@ -113,10 +112,10 @@ async def test_a_running_worker_lists_its_task_again(store):
         assert [each.spec for each in await fleet.periodic()] == ["@yearly (UTC)"]
 
 
-async def test_every_job_passes_the_hooks_once(store):
-    """An `on_enqueue` hook that sets headers is called exactly once for each job of a periodic
-    task. That holds whether the job came from the schedule, from `Fleet.run_periodic` or from the
-    plain queue API. A header that was given through the queue API is not overwritten.
+async def test_on_enqueue_is_called_once_for_each_job_of_a_periodic_task(store):
+    """A periodic task gets three jobs: one from its schedule, one from `Fleet.run_periodic` and one
+    from the plain queue API. An `on_enqueue` hook that sets headers is called exactly once for each
+    job. It does not overwrite a header that the caller supplied.
     """
     numbers = itertools.count(1)
     app = App(

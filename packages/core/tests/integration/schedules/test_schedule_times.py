@@ -178,8 +178,9 @@ async def test_the_same_times_keep_the_next_run(site, clock, kind):
 @pytest.mark.parametrize("url", ENGINES, indirect=True)
 @pytest.mark.parametrize(("kind", "count"), [("periodic", 12), ("saved", 55)])
 async def test_two_workers_enqueue_each_run_of_many_schedules_once(site, clock, kind, count):
-    """Two workers run at the same time, with either 12 periodic tasks or 55 task schedules that are
-    due every minute. Each minute, exactly one job is enqueued for each schedule.
+    """Two workers run at the same time, and many schedules are due every minute. Each minute,
+    exactly one job is enqueued for each schedule. The cases use 12 periodic tasks and 55 task
+    schedules.
     """
     names = sorted(f"t{number}" for number in range(count))
     first, second = [await site.deploy(kind, names, every=MINUTE) for _ in range(2)]
@@ -195,9 +196,9 @@ async def test_two_workers_enqueue_each_run_of_many_schedules_once(site, clock, 
 async def test_restored_task_catches_up_only_if_it_was_deleted_entirely(
     site, clock, is_deleted, missed
 ):
-    """A nightly periodic task is deployed again after five days in which no worker had its
-    schedule. If the task was missing from the code in those days, it catches up on missed runs. If
-    it was still declared, but without a schedule, it does not.
+    """A deploy deletes a nightly periodic task from the code, and five days later another deploy
+    restores it. The task then catches up on missed runs. If the first deploy keeps the task and
+    removes only its schedule, no missed runs are enqueued.
     """
     names = sorted(f"t{number}" for number in range(12))
     for day in (0, 5, 10):
@@ -222,9 +223,10 @@ async def test_a_deleted_periodic_task_is_listed_for_a_year(site, clock):
 
 
 @both_kinds
-async def test_an_extra_run_does_not_move_the_next(site, clock, kind):
-    """Each `Fleet.run_periodic` or `run_task_schedule` enqueues one extra job, and the next regular
-    run keeps its time.
+async def test_manual_run_does_not_move_the_next_scheduled_run(site, clock, kind):
+    """An hourly schedule is triggered by hand twice, with `Fleet.run_periodic` or
+    `Fleet.run_task_schedule`. Each call enqueues one job. The next scheduled run still happens on
+    the hour.
     """
     app = await site.deploy(kind, every=HOUR)
     run_now = site.fleet.run_periodic if kind == "periodic" else site.fleet.run_task_schedule
@@ -258,7 +260,7 @@ async def test_a_paused_task_is_still_scheduled(site, store, clock, kind):
         ({"queues": ["mail", "other"]}, {"plain", "saved", "periodic@mail"}),
     ],
 )
-async def test_which_workers_fire(site, store, clock, options, fired):
+async def test_worker_options_decide_which_schedules_it_fires(site, store, clock, options, fired):
     """A worker fires every saved task schedule and queue schedule, whichever queues it serves. It
     fires a periodic task only if it serves that task's queue. With `schedules=False` it fires
     nothing.
@@ -279,7 +281,7 @@ async def test_which_workers_fire(site, store, clock, options, fired):
     assert set(await store.queues()) == fired
 
 
-async def test_queue_schedules_after_each_downtime(store, clock):
+async def test_queue_schedule_enqueues_at_most_64_missed_runs(store, clock):
     """After a queue schedule has missed 100 runs, a worker enqueues 64 of them, the maximum. None
     is already expired, because `expires` counts from when the job is enqueued.
     """

@@ -59,10 +59,10 @@ async def test_oversized_schedule_option_is_rejected(options, text):
     assert max(len(str(declared.value)), len(str(saved.value))) < 250
 
 
-async def test_unusable_schedule_is_rejected():
-    """Saving a schedule raises an error if its arguments exceed 1 MiB or its name is too long.
-    `overlap=False` also raises an error, when it is combined with `unique_until` or set on a task
-    that has no schedule.
+async def test_oversized_or_contradictory_schedule_is_rejected():
+    """Saving a schedule raises an error if its arguments exceed 1 MiB or its name is too long. Two
+    misuses of `overlap=False` are rejected too: combining it with `unique_until`, and setting it on
+    a task that has no schedule.
     """
     task = App().task(lambda text: text, name="t")
     with pytest.raises(InvalidArgument, match=r"arguments are 2,000,0.. bytes .* 1,048,576"):
@@ -91,8 +91,7 @@ async def test_unusable_schedule_is_rejected():
 )
 async def test_schedule_rejects_invalid_names_times_and_options(name, using, times, error, text):
     """`schedule` is given an invalid value, such as a blank name, an unknown time zone or a
-    negative interval. It raises an error that names the problem, even though the App has no
-    database.
+    negative interval. It raises an error that names the problem.
     """
     call = App().task(name="t")(lambda: None).using(**using).bind()
     with pytest.raises(error, match=text):

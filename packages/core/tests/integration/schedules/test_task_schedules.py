@@ -174,8 +174,9 @@ class TestSavedSchedules(OnEveryEngine):
         assert sorted(job.payload for job in jobs) == [b'{"customer":%d}' % n for n in range(10)]
 
     async def test_a_sleeping_worker_sees_a_new_schedule(self, app, report, runs, clock, store):
-        """A worker whose next run is far away fires a newly saved schedule that
-        is due in five seconds.
+        """A worker is idle, and the only schedule is due just once a year. A second schedule, due
+        in five seconds, is then saved. The worker notices the new schedule and runs its job on
+        time.
         """
         await report.bind(1).schedule("late", every=365 * DAY)
         async with running(app):
@@ -186,8 +187,8 @@ class TestSavedSchedules(OnEveryEngine):
         assert runs == [(2, 5)]
 
     async def test_worker_of_only_a_named_queue_fires_schedules(self, store, clock):
-        """A worker that serves only a named queue, which is no task's default, fires and runs a
-        schedule for that queue.
+        """A saved schedule sends its jobs to the named queue "urgent", which is not the default
+        queue of any task. A worker that serves only "urgent" fires the schedule and runs its job.
         """
         app, ran = App(store, queues=["urgent"], grace=0), asyncio.Event()
 
@@ -207,8 +208,9 @@ class TestSavedSchedules(OnEveryEngine):
         assert runs == [(1, 60)]
 
     async def test_job_gets_the_options_and_headers_from_the_save(self, store, clock):
-        """A scheduled job has the saved queue, priority, expiry and unique key, and the headers
-        that `on_enqueue` set when the schedule was saved.
+        """A task call with a named queue, a priority and an expiry is saved as a schedule, and an
+        `on_enqueue` hook adds a header during the save. The job that the schedule later enqueues
+        has those options and that header.
         """
         tenant = contextvars.ContextVar("tenant", default="nobody")
         app = App(store, queues=["slow"], on_enqueue=[lambda _, h: h.update(who=tenant.get())])
@@ -265,8 +267,8 @@ class TestSavedSchedules(OnEveryEngine):
         self, saves_another, app, report, runs, store, clock
     ):
         """A schedule is saved in a store whose clock is ten days ahead. That store is copied to one
-        with the correct time. In the copy, the schedule fires by the correct time, even if another
-        schedule is saved in the copy first.
+        with the correct time. In the copy, the schedule fires every minute from now on, instead of
+        waiting ten days.
         """
         await clock.advance(10 * DAY)
         await report.bind(1).schedule("n", every=60)
@@ -281,9 +283,9 @@ class TestSavedSchedules(OnEveryEngine):
 
 @pytest.mark.parametrize("url", SHARED_ENGINES[1:], indirect=True)
 async def test_an_open_transaction_delays_only_its_schedules(store, clock):
-    """Three schedules are due. An open transaction is changing the first, and has locked the unique
-    key that the second uses. A worker fires the third without blocking, and deals with the other
-    two after the transaction commits.
+    """Three schedules are due. An open transaction is changing the first, and has enqueued a job
+    with the unique key that the second uses. A worker fires only the third, without blocking. After
+    the commit, it fires the first, and skips the second's run as a duplicate.
     """
     task = App(store).task(name="t")(lambda number: number)
     await task.bind(1).schedule("changing", every=60)

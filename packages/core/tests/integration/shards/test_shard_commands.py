@@ -86,8 +86,8 @@ def test_options_select_the_shard(shop, urls, monkeypatch):
 
 
 def test_conflicting_shard_options_are_usage_errors(shop, urls, monkeypatch):
-    """A command names an unknown shard, or names two different databases, such as with
-    `--shard main` and the id of a job in the shard "eu". It exits with status 2 and changes no job.
+    """A command is given options that do not identify one database, such as `--shard main` with the
+    id of a job in the shard "eu". It exits with status 2, explains the problem and changes no job.
     """
     eu = shop.where.using(shard="eu").enqueue_sync().id
     for line, message in {
@@ -159,9 +159,10 @@ def test_a_task_is_enqueued_and_run_in_a_shard(shop):
     assert cli("dead list where --shard eu --json")["jobs"] == []
 
 
-def test_hints_keep_the_shard(shop):
-    """When `doctor --shard eu` suggests a command, that command includes `--shard eu`. When
-    `status` or `doctor` runs without `--shard`, it mentions the App's shards.
+def test_suggested_commands_include_the_shard_option(shop):
+    """A queue is paused in the shard "eu". `alkstore doctor --shard eu` suggests a `resume` command
+    that includes `--shard eu`. When `status` or `doctor` runs without `--shard`, its output lists
+    the App's shards.
     """
     cli("enqueue q 1 --shard eu")
     cli("pause q --shard eu")

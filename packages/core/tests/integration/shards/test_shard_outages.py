@@ -60,10 +60,10 @@ async def refuse():
     raise DatabaseError("connection refused")
 
 
-async def test_a_slow_shard_starts_jobs_beside_a_busy_one(link, monkeypatch):
-    """A worker has one slot, and the main store always has another job ready. A shard answers so
-    slowly that the worker gives the slot to the main store before the shard's job has been claimed.
-    The shard's job still starts.
+async def test_slow_shards_job_starts_although_the_main_store_is_busy(link, monkeypatch):
+    """A worker has one slot, and the main store always has another job ready. A shard has one job,
+    but answers claims so slowly that the worker fills its slot from the main store while it waits.
+    The shard's job still starts eventually.
     """
     monkeypatch.setattr(pool, "SHORTEST_S", 0.01)
     monkeypatch.setattr(pool, "LONGEST_S", 0.01)
@@ -122,8 +122,9 @@ async def test_a_slow_claim_leaves_a_slot_to_the_others(link, monkeypatch):
 
 
 async def test_a_shard_claims_again_after_a_stall(link, caplog):
-    """A shard stops responding while one of its two jobs runs, and that job ends. Once the shard
-    responds again, the worker runs the second job. The stall is logged once.
+    """A worker is running the first of a shard's two jobs when the shard stops answering its health
+    checks. The worker logs once that the shard is not responding. When the shard answers again, the
+    worker runs the second job.
     """
     app, answer, proceed = link.app(concurrency=1), asyncio.Event(), asyncio.Event()
     started = []
@@ -168,10 +169,12 @@ async def test_shard_that_cannot_save_does_not_hold_a_tasks_limit(link):
 
 
 @pytest.mark.parametrize("outage", ["down", "frozen"])
-async def test_isolated_jobs_do_not_wait_for_an_unavailable_shard(link, outage, monkeypatch):
-    """A worker runs a job alone if it suspects the job of having caused a crash. A suspected job in
-    a shard is next in line when that shard goes down or freezes. The worker runs a suspected job
-    from the main store meanwhile, and runs the shard's job after the outage.
+async def test_job_that_must_run_alone_does_not_wait_for_an_unavailable_shard(
+    link, outage, monkeypatch
+):
+    """A worker runs a job alone if that job may have caused a crash. One such job is in a shard,
+    and is about to run when the shard becomes unavailable. Another such job in the main store runs
+    without waiting for it. The shard's job runs after the outage.
     """
     monkeypatch.setattr(isolation, "DRAIN_S", 600)
     monkeypatch.setattr(isolation, "PAUSE_S", 600)

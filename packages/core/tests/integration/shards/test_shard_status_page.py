@@ -103,10 +103,10 @@ async def test_one_scrape_covers_all_shards(app):
     assert re.search(r'queue="send".*shard="eu"', scrape.text)
 
 
-async def test_an_id_leads_to_its_shard(app):
-    """Searching the status page for a ref id leads to the job's own shard, even from the page of a
-    shard that is down. The error page for an unavailable or unknown shard links to the other
-    shards.
+async def test_search_for_a_ref_id_opens_the_job_in_its_shard(app):
+    """A job is in the shard "eu". A visitor searches the status page for the job's ref id, and is
+    taken to the job's page in "eu". This works from the pages of the main store, and even from
+    those of a shard that is down.
     """
     ref = await app.send("send", shard="eu")
     async with visitor(status_app(app, token=None, insecure_without_token=True)) as client:
@@ -121,9 +121,8 @@ async def test_an_id_leads_to_its_shard(app):
 
 
 async def test_a_frozen_main_store_delays_no_shard(app):
-    """The main store hangs, and the status page is set up without a login. A visitor can still open
-    the page of a job in a shard and cancel that job. This works even if a second instance of the
-    status page receives the cancel form.
+    """The main store hangs, so a request for the status page's front page gets no answer. Meanwhile
+    a visitor can still open the page of a job in a shard, and cancel that job.
     """
     ref, frozen = await app.send("send", shard="eu"), asyncio.Event()
 

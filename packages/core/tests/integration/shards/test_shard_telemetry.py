@@ -51,9 +51,10 @@ async def test_gauges_take_a_shard():
     assert all('shard="eu"' in line for line in lines if not line.startswith("#"))
 
 
-def test_an_instrumented_app_names_the_destination(tracing, tmp_path):
-    """With `otel.instrument`, each enqueue span names the shard that receives the job, also when a
-    job in another shard enqueues it.
+def test_enqueue_span_names_the_shard_that_receives_the_job(tracing, tmp_path):
+    """An App is traced with `otel.instrument`. A job is enqueued in the shard "eu", and when it
+    runs it enqueues a second job in "us". The first enqueue span is labelled with "eu", and the
+    second with "us".
     """
     provider, spans = tracing
     main, eu, us = (f"sqlite:///{tmp_path}/{name}.db" for name in ("main", "eu", "us"))

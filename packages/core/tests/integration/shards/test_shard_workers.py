@@ -111,9 +111,9 @@ async def test_one_shard_can_use_every_slot():
 
 @pytest.mark.parametrize("frozen", [None, "eu"])
 async def test_a_frozen_store_holds_up_no_other(frozen, databases, proxy_to, monkeypatch):
-    """A worker serves two Postgres databases, and one of them freezes, first at start-up and later
-    while its jobs fill every slot. The healthy database's jobs run both times, and the frozen one's
-    jobs finish once it responds.
+    """A worker serves two Postgres databases. One stops responding while its jobs fill all of the
+    worker's slots. The jobs of the other database still run. The stuck jobs finish once their
+    database responds again.
     """
     monkeypatch.setattr(pool, "STALLED_S", 0.2)
     healthy = "eu" if frozen is None else None
@@ -169,9 +169,9 @@ def pay(n: int) -> None:
 
 @pytest.mark.slow
 async def test_killing_a_server_loses_nothing(cluster, tmp_path):
-    """Each job inserts one row, in the main store or in a shard. The shard's Postgres server and
-    the worker's child process are killed, and the main store's jobs continue in a new process.
-    After the server restarts, each database ends up with exactly one row for each of its jobs.
+    """A worker runs jobs that each insert one row, in the main store and in a shard. Midway, the
+    shard's Postgres server and the worker's child process are killed. After both have restarted,
+    each database has exactly one row for each of its jobs.
     """
 
     def paid(server):

@@ -151,7 +151,7 @@ def test_django_with_a_supervised_worker(pooled, tmp_path):
     ]
 
 
-async def test_overlapping_unique_keys(pooled):
+async def test_concurrent_enqueues_create_one_job_for_each_unique_key(pooled):
     """Through PgBouncer, two batches and several single enqueues use the same six unique keys at
     the same time. Each key ends up with one job, and every caller gets that job's id.
     """

@@ -122,10 +122,10 @@ async def test_every_empty_queue_is_reported(store):
     assert (len(jobs), set(empty)) == (10, set(names) - {"q700"})
 
 
-async def test_more_due_jobs_than_one_claim_makes_ready(store, clock, monkeypatch):
-    """30 delayed jobs become due at the same time, but the engine is set to move only two from
-    delayed to ready in one statement. Repeated `claim_many` calls still return the highest
-    priorities first, and report no queue as empty.
+async def test_priority_order_holds_when_many_delayed_jobs_become_due(store, clock, monkeypatch):
+    """Thirty delayed jobs with different priorities become due at once. The engine is limited to
+    making two delayed jobs ready in each SQL statement. Repeated `claim_many` calls for four jobs
+    still return the highest priorities first.
     """
     monkeypatch.setattr(shared_claims, "CHUNK", 2)
     for n in range(30):
@@ -160,10 +160,10 @@ async def test_oldest_jobs_are_claimed_when_one_queue_has_most(cursors, store):
 
 
 @pytest.mark.parametrize("shape", [["a"], ["abcdefgh"], ["a", "b"]])
-async def test_claim_ahead_takes_unprefetchable_jobs_only_for_free_slots(store, shape):
-    """`claim_ahead` claims jobs before a worker has room to run them. That is unsafe for a job with
-    a single attempt, which a crash would use up. Told that n slots are free, `claim_ahead` claims
-    jobs in order, but takes at most n single-attempt jobs from all queues together.
+async def test_claim_ahead_takes_single_attempt_jobs_only_for_free_slots(store, shape):
+    """`claim_ahead` claims jobs before a worker has room to run them. It must not do that for a job
+    with `max_attempts=1`, whose only attempt a crash would use up. Given a mix of jobs, it claims
+    no more single-attempt jobs than the worker has free slots.
     """
     names, ids, session = "".join(shape), [], store._runtime.session()
     for n in range(30):

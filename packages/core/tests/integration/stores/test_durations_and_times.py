@@ -234,7 +234,7 @@ async def test_a_workflow_sleeps_until_a_time_in_text(store, text):
     assert (await drain(app, advance=True))[-1].result == NINE + 15 * 3600
 
 
-def test_a_subclass_of_retry_gets_only_the_given_delay():
+def test_retry_ignores_a_delay_attribute_of_its_subclass():
     """A subclass of `Retry` has the class attribute `delay = 3600`. An instance that is created
     without a delay ignores that attribute, and has `delay` set to `None`.
     """

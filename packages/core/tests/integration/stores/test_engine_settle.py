@@ -147,9 +147,9 @@ async def test_settle_acknowledges_only_valid_claims(session, clock, queues, ali
 
 
 async def test_settle_keeps_finished_jobs_in_a_mixed_batch(session):
-    """`settle` saves the outcomes of claimed jobs. A batch mixes successful jobs that are to be
-    kept as history with other entries, such as a retry or an invalid claim. Each of those
-    successful jobs is stored as a finished job with its own data.
+    """`settle` saves the outcomes of claimed jobs. A batch has two successful jobs that should be
+    kept as history, along with other entries, such as a retry or an invalid claim. Both successful
+    jobs are stored as finished jobs, each with its own data.
     """
     for other in ("plain", "not kept", "row", "retry", "stale", "same ref"):
         refs, batch = [new_id() for _ in range(4)], []
@@ -173,7 +173,7 @@ async def test_settle_keeps_finished_jobs_in_a_mixed_batch(session):
 
 
 @pytest.mark.parametrize("action", ACTIONS)
-async def test_writes_belong_to_live_claims(session, clock, action):
+async def test_settle_drops_the_writes_of_an_expired_claim(session, clock, action):
     """`settle` saves the outcomes of claimed jobs. It is given two jobs, and each outcome also
     writes records and enqueues another job. One job's claim has expired, so only the changes that
     belong to the other job are applied.
@@ -215,10 +215,10 @@ async def test_settle_wakes_every_topic(store, session):
             subscription.close()
 
 
-async def test_a_refunded_job_runs_again_after_its_deadline(store, session, clock):
-    """A job is running its only attempt. `settle` refunds that attempt, so that it does not count,
-    with a delay of 30 seconds. The job counts as running during the delay. Afterwards it can be
-    claimed again, as attempt 1.
+async def test_refunded_job_is_claimed_as_attempt_1_after_a_delay(store, session, clock):
+    """A job with `max_attempts=1` is claimed. `settle` is told to refund the attempt, so that it
+    does not count, with a delay of 30 seconds. The job cannot be claimed during those 30 seconds.
+    Afterwards it is claimed again, as attempt 1.
     """
     job = await running(session, max_attempts=1)
     assert await session.settle([ending(job, "refund", delay=30)]) == 1
@@ -258,9 +258,9 @@ async def test_a_refunded_job_can_be_copied(store, session, clock):
 
 
 async def test_follow_up_jobs_are_traced(store, session):
-    """`settle` saves a job's outcome and enqueues two follow-up jobs in the same call. With tracing
-    on, each follow-up job gets its own enqueue span, which has no parent. The job's `traceparent`
-    header names that span.
+    """With tracing on, one `settle` call saves a job's outcome and enqueues two follow-up jobs.
+    Each follow-up job gets its own enqueue span, which has no parent, and a `traceparent` header
+    that names that span.
     """
     spans, provider = InMemorySpanExporter(), TracerProvider()
     provider.add_span_processor(SimpleSpanProcessor(spans))
@@ -275,10 +275,10 @@ async def test_follow_up_jobs_are_traced(store, session):
     assert named == {span.context.span_id for span in sent}
 
 
-async def test_a_supervisor_can_return_a_refunded_job(store, session):
-    """A job's only attempt is refunded, so that it does not count, but the job is still marked as
-    running. The job is then read from the database and retried, as a supervisor does after a worker
-    process is killed. It can be claimed at once, as attempt 1.
+async def test_refunded_job_can_be_retried_after_its_worker_is_killed(store, session):
+    """A worker claims a job with `max_attempts=1` and refunds the attempt, so that it does not
+    count. The job is still marked as running. It is then retried by other code, as a supervisor
+    does for a killed worker's jobs. The job can be claimed at once, as attempt 1.
     """
     await session.settle([ending(await running(session, max_attempts=1), "refund")])
     (listed,) = await session.list_jobs("q", JobState.PROCESSING, 9, 0)
@@ -321,8 +321,8 @@ async def test_promote_to_restores_a_place_in_line(session, clock):
 
 async def test_sweep_unclaimed_leaves_running_jobs(session, clock):
     """Three jobs are past their `expires` time: one is pending, one has an expired claim, and one
-    is still running. `sweep_unclaimed` marks the first two as dead and leaves the running job
-    alone. The running job does not count towards the limit of jobs per call.
+    is still running. `sweep_unclaimed` marks the first two as dead, and leaves the running job
+    alone.
     """
     live = await running(session, expires=1)
     abandoned = await running(session, expires=2, visibility_timeout_s=3)

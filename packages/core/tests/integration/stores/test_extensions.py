@@ -59,7 +59,7 @@ async def test_publishing_wakes_a_listener_of_the_stream(store):
         assert "s" == (await wakes.recv()).channel
 
 
-async def test_purge_pending(store):
+async def test_purge_pending_deletes_only_the_queues_unclaimed_jobs(store):
     """`purge_pending` deletes a queue's ready and delayed jobs, but not claimed jobs or those of
     other queues.
     """
@@ -75,9 +75,9 @@ async def test_purge_pending(store):
 
 
 async def test_dead_job_is_listed_until_it_is_marked_as_reported(store, clock):
-    """`Deaths.unreported` lists a queue's dead jobs that nobody has been alerted about. A job that
-    dies after the queue was first checked this way is still listed three days later. After
-    `mark_reported` is called for that job, it is no longer listed.
+    """`Deaths.unreported` lists a queue's dead jobs that nobody has been alerted about. It is
+    called once, and then a job dies. Three days later, it still lists that job. After
+    `mark_reported` is called for the job, it no longer does.
     """
     queue = store.queue("q")
 

@@ -186,9 +186,9 @@ class _Receipt:
 @settings(max_examples=200, deadline=None, database=None)
 @given(TYPED, st.data())
 def test_supported_types_survive_a_round_trip(typed, data):
-    """A task returns its argument, and is run with randomly generated annotations and matching
-    values. The task receives a value that equals the enqueued one and has the same types, also in
-    nested items. The job's result equals that value too.
+    """A task returns its argument. It is run with randomly generated type annotations, and values
+    that match them. The value that the task receives and the job's result both equal the enqueued
+    value, and have the same types, also in nested items.
     """
     value, received = data.draw(typed[1]), []
 
@@ -232,9 +232,9 @@ def test_an_omitted_argument_stays_omitted(function, args, kwargs):
 
 
 def test_a_gap_before_a_positional_argument_gets_its_default():
-    """A task has positional parameters with defaults, followed by `*args`. `App.send` supplies only
-    the second parameter, or only the `*args` values. The function receives those values in the
-    right positions, and defaults for the other parameters.
+    """A task has the parameters `first=1, second=2, /, third=3, *more`. `App.send` supplies only
+    `second=20`, and the function receives 1, 20 and 3. When it supplies only `more=[40]`, the
+    function receives 1, 2, 3 and 40.
     """
     app = App("mem:")
     app.task(lambda first=1, second=2, /, third=3, *more: [first, second, third, *more], name="t")
@@ -286,8 +286,8 @@ class Open:
     ],
 )
 def test_a_value_that_would_change_is_rejected(annotation, value, message):
-    """An argument would not survive being stored as JSON and decoded by its annotation. For
-    example, the key "7" in a `dict[int, int]` would come back as 7. `Task.bind` raises a
+    """An argument would change if it were stored as JSON and decoded again. For example, `{"7": 1}`
+    for a parameter of type `dict[int, int]` would come back as `{7: 1}`. `Task.bind` raises a
     `TypeError` that names the argument.
     """
 
@@ -298,9 +298,10 @@ def test_a_value_that_would_change_is_rejected(annotation, value, message):
         App("mem:").task(take, name="t").bind(value)
 
 
-def test_a_generic_model_needs_no_parameters():
-    """An instance of the unparameterized generic model `Page` is accepted for a parameter that is
-    annotated as `Page[Change]`.
+def test_generic_model_is_accepted_without_its_type_argument():
+    """`Page` is a generic pydantic model, and a task's parameter is annotated as `Page[Change]`.
+    The caller passes `Page(item=Change(...))`, without writing `[Change]`. The job runs, and
+    receives a page whose item is a `Change`.
     """
 
     def first(page: Page[Change] | None) -> list:
@@ -370,8 +371,9 @@ def test_an_old_pydantic_does_not_affect_other_types(monkeypatch):
 
 
 def test_encode_payload_accepts_a_generic_pydantic_dataclass():
-    """`encode_payload` encodes a generic pydantic dataclass with untyped values
-    as a plain JSON object.
+    """A generic pydantic dataclass holds a UUID and a dictionary with a date, and its annotations
+    name neither type. `encode_payload` encodes it as a JSON object in which both values are
+    strings.
     """
 
     @pydantic.dataclasses.dataclass
