@@ -46,8 +46,9 @@ def simulate(*arguments, **environment):
     ],
 )
 def test_generated_scenarios_keep_the_documented_guarantees(engine, seed, count, flags, request):
-    """For fixed seeds, the simulator runs generated applications through generated faults and finds
-    no violation of the manual's guarantees.
+    """The simulator generates random applications from fixed seeds, and runs them under faults such
+    as killed workers and database outages. In every scenario, alkstore's documented guarantees
+    hold, such as that no job is lost.
     """
     server = request.getfixturevalue("server_url") if engine == "postgres" else ""
     arguments = (
@@ -65,9 +66,9 @@ def test_generated_scenarios_keep_the_documented_guarantees(engine, seed, count,
 
 @pytest.mark.parametrize("takes", [2.5, 7])
 def test_step_that_lost_a_race_still_counts_towards_global_concurrency(takes, tmp_path):
-    """A simulated workflow has `global_concurrency=1`, and races a slow `def` step against a branch
-    that ends at once. The step loses, but its thread keeps running past the workflow's timeout. A
-    second job of that workflow does not start until the thread has ended.
+    """A simulated workflow with `global_concurrency=1` runs two branches, and continues when the
+    first ends. The slower branch is a `def` step, whose thread keeps running even past the
+    workflow's timeout. A second job of that workflow does not start until the thread has ended.
     """
     step = {"do": "step", "name": "step1", "takes": takes, "plain": True}
     race = {"do": "parallel", "name": "parallel2", "style": "race", "branches": [[step], []]}
@@ -95,10 +96,10 @@ def test_job_released_at_shutdown_counts_once_in_a_group_rate(tmp_path):
     )
 
 
-def test_idle_worker_runs_a_crashed_job_without_releasing_it(tmp_path):
-    """In the simulator, a worker is killed while it runs two jobs. After a crash, each such job
-    must be retried with no other job beside it. A new, idle worker runs the two jobs one at a time,
-    and does not release the first back to the queue before starting it.
+def test_idle_worker_runs_jobs_from_a_crash_one_at_a_time(tmp_path):
+    """In the simulator, a worker is killed while it runs two jobs, and a new worker starts. Either
+    job may have caused the crash, so the new worker runs each of them alone. It starts the first
+    job straight away, instead of putting it back in the queue.
     """
     work = {"do": "work", "name": "work1", "takes": 1}
     task = {"options": {"max_attempts": 2, "visibility_timeout": 6}, "body": [work]}
@@ -111,10 +112,10 @@ def test_idle_worker_runs_a_crashed_job_without_releasing_it(tmp_path):
     assert "has not started job j0" not in log
 
 
-def test_removed_wait_ends_although_the_old_worker_was_unlisted(tmp_path):
-    """In the simulator, a deploy removes a workflow's wait for a signal. A database outage has kept
-    a worker with the old code from registering itself. That worker suspends a job at the removed
-    wait, and is killed. A worker with the new code still finishes the job.
+def test_job_suspended_by_old_code_finishes_after_a_deploy(tmp_path):
+    """In the simulator, a deploy removes a workflow's wait for a signal. A worker with the old code
+    is still running, but an outage has kept it off the list of workers. It suspends a job at that
+    wait, and is killed. A worker with the new code finishes the job without any signal.
     """
     events = [
         {"do": "outage", "kind": "read_only", "seconds": 2},
@@ -147,10 +148,10 @@ def test_a_hold_after_a_crash_keeps_its_reason(tmp_path):
 
 
 @pytest.mark.slow
-def test_race_won_by_a_plain_await_keeps_its_outcome_in_replays(tmp_path):
-    """A simulated workflow races a checkpoint, such as a wait for a signal, against ordinary code
-    that is not saved, such as `asyncio.sleep`. The ordinary code wins, so the workflow runs a
-    fallback step. Although the workflow is later replayed, it runs that step once and does not die.
+def test_workflow_that_gave_up_a_wait_takes_the_same_path_in_a_replay(tmp_path):
+    """A simulated workflow waits for a signal, but gives up when an ordinary `asyncio.sleep` ends
+    first, and runs a fallback step. The workflow is replayed later. It runs the fallback step only
+    once, and does not die. The cases vary the two things that race.
     """
     wait, sleep = {"do": "wait", "name": "wait1"}, {"do": "sleep", "name": "sleep1", "seconds": 10}
     step = {"do": "step", "name": "step1", "takes": 5}
@@ -214,9 +215,9 @@ def prefetch_scenarios():
 
 @pytest.mark.slow
 def test_outages_and_released_prefetched_jobs_use_no_attempt(tmp_path):
-    """The simulator runs two kinds of scenario. In one, the database is unavailable for a while. In
-    the other, a worker claims jobs ahead of time and releases them unstarted. Neither costs a job
-    an attempt: no job ever starts as attempt 2.
+    """In the simulator, workers have to give claimed jobs back to the queue, or cannot reach the
+    database for a while. These interruptions do not count as failed attempts: no job ever starts as
+    attempt 2.
     """
     for n, scenario in enumerate([*outage_scenarios(), *prefetch_scenarios()]):
         settings = {"seed": n, "brief": True, "concurrency": 2, "latency": 0.002}
@@ -227,10 +228,9 @@ def test_outages_and_released_prefetched_jobs_use_no_attempt(tmp_path):
 
 
 @pytest.mark.slow
-def test_limit_holds_when_one_worker_admits_a_job_and_another_runs_it():
-    """The simulator runs a burst of jobs under a limit that applies across workers. One worker
-    reserves a place within that limit for a job, and a different worker then runs the job. The
-    simulator finds that the limit is never exceeded.
+def test_shared_limit_holds_when_a_job_moves_between_workers():
+    """The simulator runs many jobs under a limit that all workers share. One worker counts a job
+    against that limit, and a different worker then runs the job. The limit is never exceeded.
     """
     log = simulate("--bursts", "--seed", 7, "--no-shrink", "--verbose")
     assert "another worker has admitted" in log
@@ -238,7 +238,7 @@ def test_limit_holds_when_one_worker_admits_a_job_and_another_runs_it():
 
 @pytest.mark.slow
 @pytest.mark.timeout(600)
-def test_a_seed_repeats():
+def test_same_seeds_give_the_same_simulation_log():
     """Two runs of the simulator with the same seeds print the same log."""
     arguments = ("--seed", 100, "--count", 5, "--verbose", "--no-shrink")
     first, second = (simulate(*arguments).splitlines()[:-1] for _ in range(2))

@@ -16,8 +16,9 @@ class TestCancelling(WithProbes):
     """A cancelled job stops, and does not run again."""
 
     async def test_cancel_ends_pending_and_running_jobs(self, app):
-        """`cancel` removes a pending job, interrupts a running async job, and sets
-        `current_job().cancelled` in a running synchronous job.
+        """Three jobs are cancelled with `ref.cancel`: a pending one, a running async one, and a
+        running `def` one that polls `current_job().cancelled`. All three end, and `ref.result`
+        raises `TaskCancelled` for each.
         """
         started = []
 
@@ -58,7 +59,7 @@ class TestCancelling(WithProbes):
                 await reaches(ref, state="cancelled")
         assert not ran
 
-    async def test_nothing_starts_before_cancellations_are_read(
+    async def test_new_worker_does_not_run_a_cancelled_job_if_its_check_is_slow(
         self, app, store, session, monkeypatch
     ):
         """A claimed job is cancelled, and is then released back to its queue. A new worker starts,

@@ -34,9 +34,10 @@ class TestDeploys(OnEveryEngine):
         async with running(app):
             assert await add.ref(old.id).result() == 11
 
-    async def test_job_with_undecodable_arguments_fails_after_an_hour(self, app, store, clock):
+    async def test_job_with_an_unknown_argument_fails_after_an_hour(self, app, store, clock):
         """A job was enqueued with an argument that the worker's version of the task does not take.
-        The worker postpones the job by a minute at a time, and fails it once it is an hour old.
+        The worker postpones the job by a minute at a time, in case newer code is being deployed.
+        Once the job is an hour old, the worker marks it as dead.
         """
         ref = await App(store).task(echo, name="t", max_attempts=1, **LONG_CLAIM).enqueue(1)
         app.task(lambda: None, name="t")

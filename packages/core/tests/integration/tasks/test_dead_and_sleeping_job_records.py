@@ -40,10 +40,10 @@ class TestRecords(OnEveryEngine):
     """The records that a job owns."""
 
     @pytest.mark.parametrize("end", ["finish", "cancel", "purge", "redrive"])
-    async def test_records_are_unchanged_until_their_job_is_deleted(self, store, clock, end):
-        """A workflow has saved checkpoints, and is now dead or sleeping. Pruning, which deletes
-        expired records, leaves the checkpoints unchanged even 20 days later. It deletes them only
-        after the job has finished, been cancelled or been purged.
+    async def test_pruning_keeps_checkpoints_while_their_job_exists(self, store, clock, end):
+        """A workflow's job has saved a checkpoint, and stays in the database for 20 days because it
+        is sleeping or dead. `Records.prune`, which deletes expired data, leaves the checkpoint
+        unchanged. Once the job has been removed from its queue, pruning deletes the checkpoint.
         """
         app, order = declare(store, [])
         ref = await order.enqueue(end in {"purge", "redrive"})
@@ -127,10 +127,10 @@ class TestDeaths(OnEveryEngine):
             await drain(app)
         assert alerts == [ref.id]
 
-    async def test_older_schema_reads_only_recent_dead_jobs(self, store, clock, monkeypatch):
-        """A database has an older schema, whose job rows cannot record that `on_dead` has run.
-        Three jobs die a day apart, and `on_dead` still runs once for each. A day after the last
-        death, the query for unreported dead jobs returns none of them.
+    async def test_older_schema_runs_on_dead_once_for_each_job(self, store, clock, monkeypatch):
+        """A database has an older schema, whose job rows cannot record that the `on_dead` task has
+        run. Three jobs die a day apart, and `on_dead` still runs once for each. A day after the
+        last death, the search for newly dead jobs no longer reads any of the three.
         """
         session, read = Records(store).reader(), []
         monkeypatch.setattr(session, "schema_revision", 2)

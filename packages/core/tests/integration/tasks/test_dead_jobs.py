@@ -59,9 +59,10 @@ class TestLog(OnEveryEngine):
     async def test_failing_log_handler_is_not_taken_for_a_failed_commit(
         self, app, store, caplog, monkeypatch
     ):
-        """A worker has stored a job as dead, and a logging handler raises while the worker logs
-        that death. The worker then logs one `alkstore.job.dead_unreported` event. It does not log a
-        false "cannot save" error for the job.
+        """A worker has saved a job as dead, and a broken logging handler raises while the worker
+        logs that death. The worker reports the handler's failure with one
+        `alkstore.job.dead_unreported` log event. It does not wrongly log that the job could not be
+        saved.
         """
         handler = logging.Handler(logging.ERROR)  # Its `emit` is not implemented.
         monkeypatch.setattr(logging.getLogger("alkstore_core"), "handlers", [handler])
@@ -108,9 +109,9 @@ class TestLog(OnEveryEngine):
 
     @pytest.mark.parametrize("kind", ["queue", "outbox"])
     async def test_dead_handler_jobs_are_logged_once(self, app, store, clock, caplog, kind):
-        """A plain queue or an outbox has two dead jobs. One died because its handler raised, and
-        the other because its claim expired on its last attempt. Each death is logged exactly once,
-        even after repeated checks for dead jobs.
+        """Two jobs of a plain queue become dead: one because its handler raised, and the other
+        because its claim expired on its last attempt. Each death is logged exactly once, although
+        alkstore looks for dead jobs several times. The same holds for an outbox.
         """
 
         def handler(_):
@@ -182,8 +183,8 @@ class TestOnDead(OnEveryEngine):
     """The `on_dead` task."""
 
     async def test_on_dead_runs_again_when_a_redriven_job_dies(self, app, store, alerts):
-        """The `on_dead` task receives the job's task, id, arguments and error
-        each time that the job dies.
+        """A job dies, is redriven, and dies again. The App's `on_dead` task runs after each of the
+        two deaths, and receives the dead job's task name, id, arguments and error.
         """
 
         @app.task(name="t", max_attempts=2, backoff=0)
@@ -235,9 +236,11 @@ class TestOnDead(OnEveryEngine):
         ]
         assert [record.task for record in logged(caplog)] == ["t"] * 4
 
-    async def test_each_expired_last_claim_gets_an_alert(self, app, store, clock, alerts):
-        """A job that dies when its last claim expires, is redriven and dies that way again gets two
-        `on_dead` alerts.
+    async def test_on_dead_runs_each_time_a_job_dies_of_an_expired_claim(
+        self, app, store, clock, alerts
+    ):
+        """A job with `max_attempts=1` dies because its worker's claim expires. The job is redriven,
+        and dies in the same way again. The App's `on_dead` task runs once after each death.
         """
         ref = await app.task(lambda: None, name="t", max_attempts=1).enqueue()
         queue = store.queue("t")
@@ -251,8 +254,9 @@ class TestOnDead(OnEveryEngine):
 
     @pytest.mark.parametrize("in_worker", [True, False])
     async def test_expired_job_triggers_on_dead(self, app, clock, alerts, in_worker):
-        """A running worker and `drain` both run the `on_dead` task for a job
-        that expired before it started.
+        """A job is enqueued with `expires=1`, and two seconds pass before it can start. The App's
+        `on_dead` task then runs with the error "expired". This holds both with a worker and with
+        the test helper `drain`.
         """
 
         @app.task
@@ -359,9 +363,9 @@ def test_drain_runs_on_dead_inside_a_joined_transaction(tmp_path):
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
 async def test_a_bad_on_dead_is_rejected(store):
-    """The `on_dead` option must be a task that takes one `DeadJob`. Passing an ordinary function or
-    a task with two parameters raises `TypeError` at once. An unknown task name or a wrongly
-    annotated parameter raises when a worker is set up.
+    """The value of `on_dead` must be a task that takes one `DeadJob` argument. Invalid values, such
+    as an ordinary function or a task with two parameters, raise an error that describes the
+    mistake.
     """
     app = App(store, on_dead="missing")
 
@@ -387,8 +391,9 @@ class TestKeepDead(OnEveryEngine):
     """How long dead jobs are kept."""
 
     async def test_dead_jobs_are_deleted_after_keep_dead(self, app, store, clock):
-        """A worker deletes a dead job after its task's `keep_dead`: 30 days by
-        default, and never with `None`.
+        """Three jobs die, and their tasks set `keep_dead` differently. A worker deletes the job
+        with `keep_dead` of one day first, and the job with the default setting after 30 days. It
+        leaves the job with `keep_dead=None` in place.
         """
         usual = await app.task(echo, name="usual").enqueue(-1)
         forever = await app.task(echo, name="forever", keep_dead=None).enqueue(-1)

@@ -278,9 +278,10 @@ class TestShapes(OnEveryEngine):
             assert {name: await ref.result() for name, ref in refs.items()} == wanted
 
     @pytest.mark.parametrize("timeout", [None, 5])
-    async def test_a_returned_coroutine_can_be_stopped(self, app, clock, timeout):  # noqa: ASYNC109
-        """If a task's synchronous wrapper returns a coroutine, a timeout or a cancellation still
-        stops that coroutine.
+    async def test_async_task_behind_a_sync_decorator_can_be_stopped(self, app, clock, timeout):  # noqa: ASYNC109
+        """An async task that never ends is wrapped in a synchronous decorator, which returns the
+        task's coroutine. A worker runs a job of that task. Cancelling the job still stops it, and
+        so does the task's timeout.
         """
         started = asyncio.Event()
 
@@ -300,9 +301,9 @@ class TestShapes(OnEveryEngine):
             await reaches(ref, state="failed" if timeout else "cancelled")
 
     async def test_a_payload_written_by_hand_runs(self, app, store):
-        """A task's decorator supplies its `session` argument. A JSON payload without `session`,
-        enqueued directly on the task's queue, runs with its values converted to the annotated
-        types.
+        """A task takes `day: date`, and a decorator supplies its other argument. A hand-written
+        JSON payload that gives `day` as text is put directly on the task's queue. A worker runs the
+        job, and the task receives `day` as a `date`.
         """
         days = asyncio.Queue()
 
@@ -336,10 +337,10 @@ async def stored(function, *args, **kwargs):
         (edits_args(first), {"day": "2026-04-03", "*": {"args": ["day"]}}),
     ],
 )
-async def test_payload_records_positions_only_if_needed(function, payload):
-    """A decorated task is enqueued with a positional argument, which the job's payload stores by
-    name. If the decorator supplies another of the function's arguments, the payload also records
-    under the key `*` that the argument was passed by position. Otherwise that key is absent.
+async def test_payload_marks_positional_arguments_if_a_decorator_adds_others(function, payload):
+    """A decorated task is enqueued with the positional argument `day`, which the job's payload
+    stores by name. If the decorator adds an argument to the call, the payload also notes that `day`
+    was passed by position. With other decorators, the payload holds only `day`.
     """
     assert await stored(function, DAY) == payload
 
@@ -359,8 +360,8 @@ async def test_wrapper_without_wraps_stores_args_and_kwargs():
     "function", [logged(plain), transaction()(plain), adds_keyword(last), adds_first(first)]
 )
 async def test_wrong_call_of_a_decorated_task_fails_at_enqueue(function):
-    """Too many arguments, an unknown keyword or a wrong type raise `TypeError` at enqueue, although
-    the function is decorated.
+    """A task's function is wrapped in a decorator. Enqueuing the task with too many arguments, an
+    unknown keyword or a value of the wrong type still raises `TypeError`.
     """
     with pytest.raises(TypeError, match=r"too many|multiple values"):
         await stored(function, DAY, 1, 2)
@@ -384,8 +385,9 @@ async def test_closure_is_checked_against_its_own_signature():
 
 
 def test_a_periodic_task_may_get_its_arguments_from_a_decorator():
-    """A periodic task is called without arguments. Declaring one succeeds if its decorator supplies
-    every required parameter, and raises `TypeError` if a required parameter remains.
+    """A schedule passes no arguments to a periodic task. A function with a required parameter can
+    still be declared with `every=60`, if its decorator supplies that parameter. If a required
+    parameter is left unsupplied, the declaration raises `TypeError`.
     """
     app = App("mem:")
     assert app.task(adds_first(first), every=60).name.endswith(".first")
@@ -394,9 +396,8 @@ def test_a_periodic_task_may_get_its_arguments_from_a_decorator():
 
 
 def test_callables_are_named_after_their_function_or_class():
-    """`App.task` is called without a name. A `functools.partial` or a wrapper is named after the
-    function inside it, and a callable object is named after its class. Passing a string or a class
-    itself raises `TypeError`.
+    """Tasks are declared from various callables, without an explicit name. A `functools.partial`
+    gets the name of the function that it wraps, and a callable object gets the name of its class.
     """
     app = App("mem:")
     assert app.task(functools.partial(first, Session())).name == f"{__name__}.first"

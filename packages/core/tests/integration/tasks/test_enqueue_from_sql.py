@@ -233,7 +233,7 @@ async def test_inserted_job_equals_one_from_alkstore_enqueue(client, store, url)
     assert [("t", "q", 7)] * 3 == kept
 
 
-async def test_unusual_json_blocks_nothing(client, store, clock):
+async def test_unusual_json_does_not_block_the_worker(client, store, clock):
     """Jobs are enqueued with SQL, and their JSON arguments are unusual: for example, one has a
     5,000-digit number and another is nested 900 levels deep. None of them blocks the worker. An
     hour later, every job has either run or become dead.

@@ -18,8 +18,9 @@ class TestEnqueuing(OnEveryEngine):
     """The options that an enqueued job gets."""
 
     async def test_default_options(self, app, store, clock):
-        """By default a job's queue is `module.function`, and it has 3 attempts, priority 0 and a
-        visibility timeout of 60 seconds.
+        """A job is enqueued for a task that sets no options. The job goes to a queue named
+        `module.function`. It has priority 0, at most 3 attempts and a visibility timeout of 60
+        seconds.
         """
         await app.task(echo).enqueue()
         job = (await store.queue(f"{__name__}.echo").claim_one("other")).job

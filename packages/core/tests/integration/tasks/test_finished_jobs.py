@@ -200,8 +200,9 @@ class TestCancelling:
     """Jobs that are cancelled."""
 
     async def test_cancelled_pending_job_is_kept(self, app, store, clock):
-        """A pending job is kept as cancelled after `TaskRef.cancel`, `Fleet.cancel` or
-        `Queue.cancel`, although no worker has run.
+        """With `keep_finished` set and no worker running, three pending jobs are cancelled, one
+        each with `TaskRef.cancel`, `Fleet.cancel` and `Queue.cancel`. All three are stored among
+        the finished jobs as cancelled.
         """
 
         @app.task(name="wait", queue="slow", keep_result=60)
@@ -245,10 +246,10 @@ class TestCancelling:
         assert set((await states(store)).values()) == {"cancelled"}
 
     @pytest.mark.parametrize("secret_in", ["producer", "worker"])
-    async def test_keep_finished_none_on_either_side_keeps_nothing(self, store, secret_in):
-        """One App enqueues a task's jobs and another App runs them, and both have `keep_finished`
-        set. Just one of the two Apps declares that task with `keep_finished=None`. Whichever App
-        that is, the task's succeeded and cancelled jobs are not kept.
+    async def test_jobs_are_not_kept_if_the_producer_or_the_worker_opts_out(self, store, secret_in):
+        """A producer App and a worker App both set `keep_finished`, but one of them declares a task
+        with `keep_finished=None`. One job of that task succeeds, and another is cancelled. Neither
+        is stored as a finished job, whichever App opted out.
         """
 
         async def reset(token: str) -> None: ...
@@ -307,10 +308,9 @@ async def test_unusual_payloads_are_kept_as_valid_json(app, store):
             assert "\\u0000" not in text.replace("\\\\", "")
 
 
-async def test_copy_store_copies_finished_jobs(app, store, clock):
-    """`copy_store` is interrupted while it copies five finished jobs to a second store. Running it
-    again completes the copy. If one of those jobs is then deleted from the first store, a further
-    `copy_store` raises `CopyRefused`.
+async def test_interrupted_copy_of_finished_jobs_can_be_resumed(app, store, clock):
+    """`copy_store` is interrupted while it copies five finished jobs to a second store. Running
+    `copy_store` again resumes the copy, and the second store then has all five jobs.
     """
 
     async def nothing(n: int) -> None: ...
@@ -372,8 +372,9 @@ async def test_finished_jobs_commit_with_the_callers_transaction(driver, request
 
 @pytest.mark.parametrize("driver", ["sqlite3", "psycopg"])
 async def test_finished_jobs_can_be_queried_by_argument_in_sql(driver, request, tmp_path):
-    """The manual's SQL queries find a finished job by an argument, even if other jobs have NUL
-    characters or huge values.
+    """With `keep_finished` set, five jobs succeed, and some have awkward arguments such as a NUL
+    character or a huge number. An SQL query with JSON operators searches the finished-jobs table
+    for the argument `order` = 4711. It runs without error, and finds exactly one job.
     """
     is_sqlite = "sqlite" in driver
     address = str(tmp_path / "a.db") if is_sqlite else request.getfixturevalue("postgres_url")
@@ -401,8 +402,9 @@ async def test_finished_jobs_can_be_queried_by_argument_in_sql(driver, request, 
 
 
 async def test_keep_finished_needs_the_upgraded_schema(tmp_path):
-    """On a schema without the finished-jobs table, a worker with `keep_finished` raises
-    `NotSupported`, and a worker without the option runs.
+    """A database has an older schema, which has no table for finished jobs. Starting a worker whose
+    App sets `keep_finished` raises `NotSupported`. A worker whose App does not set that option runs
+    jobs normally.
     """
     path = await old_sqlite(tmp_path / "a.db", 2)
 
@@ -465,7 +467,9 @@ async def test_on_dead_job_of_an_unkept_task_is_not_kept():
 
 
 async def test_finished_job_is_kept_in_its_own_shard():
-    """A job that ran in a shard is kept in that shard, and not in the main store."""
+    """An App with `keep_finished` has a main database and a shard. A job is enqueued on the shard,
+    and succeeds. It is stored as a finished job in the shard, and not in the main database.
+    """
     async with open_store("mem:") as main, open_store("mem:") as east:
         app = App(main, shards={"east": east}, keep_finished=DAY)
 
@@ -478,9 +482,10 @@ async def test_finished_job_is_kept_in_its_own_shard():
         assert (len(await kept(main)), len(await kept(east))) == (0, 1)
 
 
-async def test_plain_finish_matches_finished_job(app, store):
-    """`plain_finish` is a shortcut for building a finished job's row. It gives the same row as the
-    general `finished_job`, and returns `None` for a job with custom headers.
+async def test_fast_and_general_paths_build_the_same_finished_row(app, store):
+    """Two functions build the database row that describes a finished job: the general
+    `finished_job`, and the faster `plain_finish`. Both build the same row for a succeeded job. If
+    the job has custom headers, `plain_finish` does not handle it and returns `None`.
     """
 
     @app.task(name="t")

@@ -62,9 +62,9 @@ class TestHooks(OnEveryEngine):
     @pytest.mark.parametrize("is_async", [True, False])
     @pytest.mark.parametrize("in_worker", [True, False])
     async def test_around_hooks_nest_in_order_and_share_context(self, store, is_async, in_worker):
-        """The App's `around` hooks are entered before the task's own, and exited after them. Inner
-        hooks and the task see context variables that outer hooks set, and every hook sees the
-        task's exception.
+        """An App and one of its tasks both have `around` hooks, which are context managers that
+        wrap each job. When a job runs, the App's hooks are entered first and exited last. A context
+        variable that an App hook sets is visible to the task's hook and to the task.
         """
         steps, threads = [], set()
 
@@ -110,8 +110,9 @@ class TestHooks(OnEveryEngine):
         assert len(threads) == 1
 
     async def test_failing_around_hook_fails_the_attempt(self, app):
-        """The attempt fails if an `around` hook raises on exit or does not
-        return a context manager.
+        """An `around` hook is a context manager that wraps each job. A task returns normally, but
+        its hook raises on exit, so the attempt fails with the hook's error. A hook that is not a
+        context manager also fails the attempt.
         """
 
         @contextlib.asynccontextmanager
@@ -152,8 +153,8 @@ class TestHooks(OnEveryEngine):
     ],
 )
 async def test_a_bad_hook_fails_the_enqueue(hook, error, text):
-    """`enqueue` raises if an `on_enqueue` hook sets a reserved header, sets a value that is not
-    text, or returns a coroutine.
+    """An App has a faulty `on_enqueue` hook, such as one that sets a header to a number instead of
+    text. `enqueue` raises an error that describes the hook's mistake.
     """
     app = App("mem:", on_enqueue=[hook])
     with pytest.raises(error, match=text):

@@ -56,8 +56,9 @@ async def test_run_at_in_milliseconds_is_logged(store, clock, caplog):
 
 @pytest.mark.parametrize("option", ["unique_key", "lock", "group", "delay", "timeout"])
 async def test_overlong_call_option_is_rejected(option):
-    """`using` and `send` reject a 1 MB option value with a short error that names the option,
-    without opening the store.
+    """A call option such as `unique_key` or `lock` is given a huge string. `Task.using` and
+    `App.send` both raise an error that names the option. The message from `using` stays under 250
+    characters.
     """
     app = App()
     task = app.task(lambda: None, name="t")
@@ -80,8 +81,8 @@ async def test_longest_lock_group_and_unique_key_work(store):
 
 
 async def test_stored_schedule_with_oversized_options_still_fires(store):
-    """A schedule in the database has a `catch_up` value and a unique key that are too large for a
-    new schedule, as release 0.3 allowed. When the schedule is due, its job is still enqueued and
+    """Release 0.3 could save a schedule with a huge `catch_up` value and unique key, which are now
+    rejected. The database holds such a schedule. When it is due, its job is still enqueued and
     runs.
     """
     app, records = App(store), Records(store)
@@ -121,9 +122,9 @@ async def test_an_overlong_result_fails_the_job(store, monkeypatch):
         ({"interrupt": "yes"}, "'yes'"),
     ],
 )
-def test_invalid_attempt_option_is_rejected(options, text):
-    """`App.task` raises for an invalid `retry_on`, `max_backoff`, `around` or `interrupt`, and the
-    error identifies the mistake.
+def test_invalid_task_option_is_rejected(options, text):
+    """A task is declared with an invalid option value, such as `retry_on="OSError"` or
+    `max_backoff=-1`. `App.task` raises an error whose message points to the mistake.
     """
     with pytest.raises((TypeError, ValueError), match=text):
         App("mem:").task(lambda: None, name="t", **options)

@@ -132,18 +132,18 @@ async def job_from(way, options):
 
 
 def test_each_call_option_has_an_example():
-    """Every option in `CallOptions` either has an example value in this module or is listed as not
-    stored, so that a new option cannot go untested.
+    """The tests in this file try each option of `Task.using` with a value from the table
+    `EXAMPLES`. Every option must appear in that table, or in the list of options that jobs do not
+    store. A newly added option therefore cannot go untested.
     """
     assert EXAMPLES.keys() | NOT_STORED == CallOptions.__optional_keys__, "add it to EXAMPLES"
 
 
 @pytest.mark.parametrize("option", EXAMPLES)
 async def test_each_way_to_enqueue_applies_a_call_option(option):
-    """Each option of `Task.using` is also tried with other ways to create a job, such as
-    `App.send`, a schedule or a rerun. The job must be the same as one that `enqueue` creates with
-    that option. The tables `REJECTED` and `DROPPED` list where an option raises or is ignored
-    instead.
+    """A job is created with one option, such as `priority`, by each means other than `enqueue`:
+    `App.send`, a schedule, a rerun and so on. The option has the same effect as it has with
+    `enqueue`. Known exceptions are listed in the tables `REJECTED` and `DROPPED`.
     """
     options = EXAMPLES[option]
     expected = await job_from(enqueue, options)
@@ -162,9 +162,9 @@ async def test_each_way_to_enqueue_applies_a_call_option(option):
         assert found == (without if option in DROPPED.get(way, ()) else expected), advice
 
 
-def test_the_django_backend_accepts_or_excludes_each_task_option():
-    """The `OPTIONS` setting of the `django.tasks` backend accepts exactly the options of
-    `@app.task`, apart from the exclusions that this test lists.
+def test_the_django_backend_accepts_the_expected_task_options():
+    """The `django.tasks` backend takes task options in its `OPTIONS` setting. It accepts exactly
+    the options of `@app.task`, minus a fixed list of exclusions such as `name` and `cron`.
     """
     from_django = {"name", "queue", "priority"}
     for_one_function = {"cron", "timezone", "every", "catch_up", "overlap"}

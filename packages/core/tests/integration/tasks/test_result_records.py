@@ -54,8 +54,7 @@ async def enqueued(store, queue="t", payload=None):
 
 async def test_status_loads_neither_result_nor_payload(store, records):
     """One job has a 3 MB result, and another job has a 1 MB payload. Reading the `status` of both
-    allocates less than 1 MB, so neither value is loaded. A long traceback in a status is still
-    returned in full.
+    jobs allocates less than 1 MB, which shows that neither large value is loaded.
     """
     task = App(store).task(name="t", keep_result=60)(lambda: None)
     done, waiting = await finished(records, "x" * 3 * MB), await enqueued(store, "t", "x" * MB)
@@ -102,8 +101,9 @@ async def test_cancelling_a_running_job_loads_no_payload(store, records):
 @pytest.mark.slow
 @pytest.mark.parametrize("reader", ["scan", "waiters", "copy"])
 async def test_large_results_are_read_in_batches(store, records, reader, tmp_path, clock):
-    """Forty jobs each have a stored result of 1 MB. All the results are read, by a scan, by callers
-    that wait for them, or by `copy_store`. In each case, peak memory use stays under 32 MB.
+    """Forty jobs each have a stored result of 1 MB. Reading all forty results takes less than 32 MB
+    of memory at its peak, so they are never all loaded at once. The cases read them with
+    `Records.scan`, as waiting callers, and with `copy_store`.
     """
     refs = [await finished(records, "x" * MB) for _ in range(40)]
 

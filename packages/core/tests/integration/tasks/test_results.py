@@ -37,9 +37,9 @@ class TestStatus(OnEveryEngine):
         assert states == ["unknown", "unknown", "unknown", "pending"]
 
     async def test_status_without_keep_result_lasts_an_hour_at_most(self, app, store, clock):
-        """Jobs of a task without `keep_result` succeed. A job that was retried or reported progress
-        has the status "succeeded" for an hour, and then "unknown". A job that did neither has the
-        status "unknown" as soon as it ends.
+        """A task does not set `keep_result`, and three of its jobs succeed. The two that were
+        retried or reported progress have the status "succeeded" for an hour, and then "unknown".
+        The third job leaves nothing stored, so its status is "unknown" as soon as it ends.
         """
 
         @app.task(name="t", backoff=0)
@@ -121,8 +121,8 @@ class TestResults(WithProbes):
             await (await app.task(echo).enqueue()).result(20)
 
     async def test_result_of_an_expired_job_raises_task_failed(self, app, store, clock):
-        """With no worker running, `result` raises `TaskFailed` for an expired job, both before and
-        after `sweep_expired`.
+        """A job passes its `expires` time while no worker is running. `ref.result` raises
+        `TaskFailed`, both before and after `sweep_expired` has marked the job as dead.
         """
         ref = await app.task(echo, name="t", keep_result=60).using(expires=5).enqueue()
         await clock.advance(5)
@@ -133,8 +133,9 @@ class TestResults(WithProbes):
             await store.queue("t").sweep_expired()
 
     async def test_result_of_the_wrong_type_fails_the_job(self, app):
-        """A result that does not fit the return annotation makes the job dead after one attempt,
-        with an error that says the function ran.
+        """A task with `keep_result` is annotated to return `int`, but returns a string. Its job
+        becomes dead without a retry, and `ref.result` raises `TaskFailed` with "ran, but its result
+        is invalid".
         """
 
         @app.task(keep_result=60)
@@ -147,10 +148,12 @@ class TestResults(WithProbes):
                 await ref.result()
         assert (await ref.status()).attempts == 1
 
-    async def test_result_is_committed_with_its_ack(self, app, store, monkeypatch):
-        """A worker finishes 100 jobs while its database writes are randomly slow or fail. Each
-        job's result is written in the same call that acknowledges the job, and every caller gets
-        the right result.
+    async def test_result_is_saved_in_the_write_that_marks_its_job_done(
+        self, app, store, monkeypatch
+    ):
+        """A worker runs 100 jobs, while its database writes are delayed and fail at random. Each
+        job's result is saved by the same write that marks the job as done. Every waiting caller
+        gets the right result.
         """
         rng, session = random.Random(0), Records(store).reader()
         settle, versions = session.settle, {}
@@ -208,9 +211,9 @@ class TestResults(WithProbes):
     async def test_result_is_saved_in_a_transaction_if_settle_is_not_atomic(
         self, probe, app, session, monkeypatch
     ):
-        """An engine declares that its `settle` method, which saves job outcomes, is not atomic. The
-        worker then never calls it outside a transaction, so a result and its acknowledgement still
-        commit together.
+        """An engine's `settle` method saves a job's result and marks the job as done. Here the
+        engine declares that `settle` is not atomic by itself. A worker that finishes a job then
+        never calls `settle` outside a transaction.
         """
         settle, outside = session.settle, []
 

@@ -43,8 +43,9 @@ class TestRetries(OnEveryEngine):
         "retry_on", [OSError, (KeyError, OSError), lambda error: isinstance(error, OSError)]
     )
     async def test_retry_on_selects_the_exceptions_to_retry(self, app, retry_on):
-        """With `retry_on`, only matching exceptions and `Retry` are retried; any other exception
-        makes the job dead.
+        """A task has `retry_on=OSError`. Its job is retried after it raises a subclass of
+        `OSError`, and after it raises `Retry`. When it raises `ValueError`, it becomes dead
+        although it has attempts left. The cases also give `retry_on` as a tuple and as a function.
         """
 
         @app.task(retry_on=retry_on, max_attempts=9, backoff=0)
@@ -56,8 +57,9 @@ class TestRetries(OnEveryEngine):
         assert outcomes == [Outcome.RETRIED, Outcome.RETRIED, Outcome.DEAD]
 
     async def test_job_is_retried_if_retry_on_raises(self, app, caplog):
-        """If the `retry_on` predicate itself raises, that is logged, and the job is retried with
-        its own error as `last_error`.
+        """A task raises `ValueError`, and its `retry_on` function raises `AttributeError` while it
+        inspects that exception. The worker logs the `AttributeError` and schedules a retry. The
+        job's `last_error` is the task's `ValueError`.
         """
 
         @app.task(retry_on=lambda error: error.status == 503)
@@ -123,10 +125,10 @@ class TestRetries(OnEveryEngine):
             await reaches(ref, state="succeeded", attempts=1, errors=())
             await counts(raw, ready=0, processing=0, delayed=0, dead=0)
 
-    async def test_redriven_job_keeps_its_ref_and_once_marker(self, app, store):
-        """`current_job().once(tx, key)` returns true until the job has committed a transaction with
-        that key. A job commits such a transaction, dies and is redriven. `once` still returns false
-        after the redrive, and the ref from the original enqueue gives the job's result.
+    async def test_redrive_keeps_a_jobs_ref_and_does_not_repeat_once(self, app, store):
+        """`current_job().once(tx, key)` lets a job do a write only once, by returning false after
+        that write has committed. A job commits such a write, later dies, and is redriven. `once`
+        still returns false after the redrive, and the job's original ref gives its result.
         """
         firsts = []
 

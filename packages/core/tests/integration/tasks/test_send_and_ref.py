@@ -77,9 +77,10 @@ class TestSend(OnEveryEngine):
     async def test_job_sent_before_any_worker_gets_the_tasks_options(
         self, app, charge, sender, ran
     ):
-        """A job is enqueued by name with `App.send`, before any worker has saved its task's options
-        in the database. The first worker applies the task's options, except those that were passed
-        to `send`, and runs the job as attempt 1.
+        """A job is enqueued by name with `App.send`, from a program that does not know the task's
+        options, and before any worker has started. The first worker gives the job the task's
+        options, such as its priority, and runs it. Options that were passed to `send` take
+        precedence.
         """
         given = {"priority": -1, "max_attempts": 4, "queue": "money", "unique_key": 1}
         plain = await sender.send("charge", {"amount": "1"}, headers={"a": "b"})
@@ -111,9 +112,9 @@ class TestSend(OnEveryEngine):
         assert f"no worker has declared a task {name!r}" in caplog.text
 
     async def test_cancel_follows_a_sent_job_that_was_replaced(self, charge, sender, store):
-        """To apply a task's options to a job from `App.send`, a worker replaces that job with a
-        copy that has the same ref. Here the job is replaced after `cancel` has looked it up. The
-        cancellation request is still stored for that ref, so it applies to the copy.
+        """A worker may replace a job from `App.send` with a copy that has the task's options and
+        the same ref. Here that happens in the middle of a `cancel` call, which has already read the
+        original job. `cancel` still succeeds, and stores a cancellation request for the shared ref.
         """
         ref = await sender.send("charge", {"amount": "1"})
         (before,) = await store.queue("charge").jobs()
@@ -124,8 +125,8 @@ class TestSend(OnEveryEngine):
         assert await cancelled_refs(Records(store)) == {ref.id}
 
     async def test_send_commits_with_the_transaction(self, sender, store):
-        """A job that is sent with `tx` is unknown until the transaction
-        commits, and pending afterwards.
+        """A job is enqueued with `App.send` inside a transaction. Its status is "unknown" until the
+        transaction commits, and "pending" afterwards.
         """
         async with store.transaction() as tx:
             ref = await sender.send("charge", tx=tx)

@@ -31,8 +31,9 @@ async def test_sync_task_runs_steps_in_its_own_event_loop(store):
 
 
 async def test_pool_thread_is_reusable_after_its_callers_loop_closed():
-    """An event loop starts a call in the worker's thread pool, and closes before the call returns.
-    The thread becomes free when the call ends, and another event loop can use the pool.
+    """An event loop starts a blocking call in alkstore's thread pool, and is closed before the call
+    returns. When the call does return, the pool counts its thread as free again. A second event
+    loop can then run a call in the pool.
     """
     threads, ended = Threads("test"), threading.Event()
 

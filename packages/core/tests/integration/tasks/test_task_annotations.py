@@ -62,9 +62,10 @@ def warnings(caplog):
 class TestInWorkers(OnEveryEngine):
     """What a worker does with annotations."""
 
-    async def test_an_unusable_annotation_means_plain_json(self, app, caplog):
-        """A parameter whose annotation cannot be resolved is passed as plain JSON, with one
-        warning. The other parameters keep their types.
+    async def test_parameter_with_an_unresolvable_annotation_gets_plain_json(self, app, caplog):
+        """One of a task's parameters has an annotation that cannot be resolved, such as an
+        undefined name. The task's jobs still run, and receive that argument as plain JSON data. One
+        warning is logged, and a `date` parameter of the same task still receives a `date`.
         """
         refs = []
         for index, annotation in enumerate(UNUSABLE):
@@ -81,9 +82,12 @@ class TestInWorkers(OnEveryEngine):
         assert all("'value'" in text for text in warnings(caplog))
 
     @pytest.mark.parametrize("keep_result", [None, 60])
-    async def test_a_return_annotation_matters_only_if_kept(self, app, caplog, keep_result):
-        """An unresolvable return annotation logs a warning only if the task has `keep_result`, and
-        the job runs either way.
+    async def test_unresolvable_return_annotation_warns_only_with_keep_result(
+        self, app, caplog, keep_result
+    ):
+        """A task's return annotation names a class that does not exist. Its job still runs. A
+        warning is logged only if the task has `keep_result`, since the annotation is needed only to
+        store results.
         """
         done = asyncio.Event()
 
@@ -98,7 +102,7 @@ class TestInWorkers(OnEveryEngine):
             assert keep_result is None or await ref.result() == [1]
         assert len(warnings(caplog)) == bool(keep_result)
 
-    async def test_a_stored_mistake_is_named_in_the_error(self, app, store):
+    async def test_invalid_stored_argument_is_named_in_the_jobs_error(self, app, store):
         """A task has the parameter `day: date`, and a job's stored payload gives it the text
         "03/04/2026". When a worker tries the job, the job's `last_error` names the parameter, the
         bad value and the expected format.
@@ -119,7 +123,7 @@ class TestInWorkers(OnEveryEngine):
         assert "day is the str '03/04/2026', expected a date as YYYY-MM-DD" in error
 
 
-async def test_a_class_defined_later_is_picked_up():
+async def test_annotation_may_name_a_class_that_is_defined_later():
     """A task's parameter is annotated with a class name that is not defined yet, so enqueuing an
     instance of that class raises `TypeError`. Once the task's module defines the name, the same
     enqueue succeeds.
@@ -154,9 +158,9 @@ async def test_a_class_defined_later_is_picked_up():
     ids=lambda each: str(each)[:20],
 )
 def test_a_decoding_error_names_the_failing_part(annotation, data, message):
-    """JSON data does not fit the type that it is decoded as. The `CodecError` says which part is
-    invalid, and why. It does not quote a card number from a neighbouring field, or the value of a
-    password field.
+    """JSON data is decoded as a type that it does not fit. The `CodecError` says which part is
+    invalid and why, as in "value.lines[0].due is the str 'x'". The message does not reveal secrets
+    from the data, such as a password.
     """
     with pytest.raises(CodecError) as caught:
         codec_of(annotation).decode(data)
@@ -176,7 +180,10 @@ def test_a_decoding_error_names_the_failing_part(annotation, data, message):
     ],
 )
 def test_an_encoding_error_names_the_failing_part(annotation, value, message):
-    """A `CodecError` from encoding gives the path to the invalid value and the expected type."""
+    """A value is encoded as JSON for a type that it does not fit, such as a float inside a
+    `list[Decimal]`. The `CodecError` points to the invalid part, as in "value[1] is the float 1.5,
+    expected a Decimal".
+    """
     with pytest.raises(CodecError) as caught:
         codec_of(annotation).to_json(value)
     assert message in str(caught.value)

@@ -64,9 +64,12 @@ def imported(name, path):
         ("scripts/jobs.py", [], False, "jobs"),
     ],
 )
-def test_a_script_is_named_as_if_imported(tmp_path, monkeypatch, file, packages, on_path, module):
-    """A task in a file that runs as `__main__` is named after the file's import path, found from
-    `__init__.py` files or `sys.path`.
+def test_task_in_a_script_is_named_as_if_imported(
+    tmp_path, monkeypatch, file, packages, on_path, module
+):
+    """A file that defines the task `mail` is run as a script. The task is named after the file's
+    import path, such as `shop.jobs.mail`, and not `__main__.mail`. The cases vary the package
+    layout.
     """
     if on_path:
         monkeypatch.syspath_prepend(tmp_path)
@@ -94,9 +97,9 @@ class TestFormerNames(OnEveryEngine):
     async def test_jobs_under_a_scripts_former_name_run(
         self, app, store, tmp_path, queue, module, old
     ):
-        """The file `shop/jobs.py` can be run as a script, so its task may be named `jobs.mail` or
-        `shop.jobs.mail`. A worker that knows the task by one name also runs jobs stored under the
-        other.
+        """The file `shop/jobs.py` can be imported or run as a script, so jobs of its task `mail`
+        may be stored as `shop.jobs.mail` or as `jobs.mail`. A job is stored under one of these
+        names, and a worker knows the task by the other. The worker still runs the job.
         """
         function = imported(module, write(tmp_path, "shop/jobs.py", JOBS + MAIN, ["shop"]))
         script = App(store).task(function, name=f"{old}.mail", queue=queue, keep_result=60)
@@ -110,9 +113,9 @@ class TestFormerNames(OnEveryEngine):
     async def test_jobs_that_may_be_another_programs_are_not_claimed(
         self, app, store, tmp_path, monkeypatch, why
     ):
-        """A worker with the task `shop.jobs.mail` can also run jobs stored as `jobs.mail`, a name
-        that the task may have had when its file ran as a script. Here `jobs.mail` could mean
-        something else, such as a task of another module. The worker leaves those jobs unclaimed.
+        """A worker has the task `shop.jobs.mail`, and a job is stored under the shorter name
+        `jobs.mail`. That could be an old name of the same task, but here it may belong to other
+        code, such as a top-level module `jobs`. The worker leaves the job unclaimed.
         """
         text = JOBS if why == "no script" else JOBS + MAIN
         function = imported("shop.jobs", write(tmp_path, "shop/jobs.py", text, ["shop"]))

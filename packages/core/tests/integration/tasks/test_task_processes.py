@@ -108,9 +108,9 @@ async def _concurrency_limit(fleet):
 @pytest.mark.repeat_on("pgbouncer")
 @pytest.mark.realtime
 async def test_unique_keys_and_limits_hold_across_processes(fleet):
-    """Four worker processes share one database, and together they obey unique keys, rate limits and
-    `global_concurrency`. When running jobs fill a `global_concurrency` limit and one of their
-    workers is killed, a job that waits for that limit starts.
+    """Four worker processes share one database. Taken together, they still obey unique keys, a rate
+    limit and a `global_concurrency` limit. When one worker is killed, its job's share of the
+    concurrency limit is freed for a waiting job.
     """
     await fleet.grow(4)
     for check in (_unique_key, _rate_limit, _concurrency_limit):
@@ -124,10 +124,10 @@ async def test_unique_keys_and_limits_hold_across_processes(fleet):
     assert _peak(await fleet.steps("heir", 1)) == 1
 
 
-async def test_lock_backlog_waits_idle_and_then_runs_serially(fleet):
-    """A running job holds a lock, and many other jobs need the same lock. Workers set those jobs
-    aside without polling them, and still run a job that needs no lock. When the lock is freed, the
-    waiting jobs run one at a time.
+async def test_jobs_that_wait_for_a_lock_stay_idle_and_then_run_serially(fleet):
+    """A running job was enqueued with `lock="a"`, and many more jobs are enqueued with the same
+    lock. Worker processes mark those jobs as delayed, and do not keep retrying them. When the first
+    job ends, the waiting jobs run one at a time.
     """
     jobs, task = 10_000 if FULL else 40, fleet.task("span")
     await fleet.grow(4 if FULL else 2)

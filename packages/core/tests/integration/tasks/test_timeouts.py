@@ -56,7 +56,7 @@ class TestTimeouts(OnEveryEngine):
             await clock.advance(10)
             assert "timed out after 20" in (await reaches(long, state="failed")).last_error
 
-    async def test_the_supervisor_keeps_to_max_backoff(self, app, store):
+    async def test_retry_after_a_process_dies_respects_max_backoff(self, app, store):
         """A worker process dies while it runs two jobs, one of which has timed out. The supervisor,
         its parent process, puts both jobs back in the queue. The timed-out job is delayed by no
         more than `max_backoff`, and the other job is due at once.
@@ -130,9 +130,9 @@ class TestTimeouts(OnEveryEngine):
     async def test_timed_out_thread_frees_its_slot_but_keeps_its_lock(
         self, app, store, clock, guard
     ):
-        """A synchronous job keeps running after its timeout. The worker uses its slot for other
-        tasks, but a job that needs the same lock or `global_concurrency` limit waits until the
-        function returns.
+        """A `def` job holds an alkstore lock, and its thread keeps running after the job's timeout.
+        The worker, which has only one slot, goes on to run an unrelated job. A job that needs the
+        same lock waits until the thread ends. The same holds for a `global_concurrency` limit.
         """
         gate, jobs = threading.Event(), []
         limit = 1 if guard == "limit" else None

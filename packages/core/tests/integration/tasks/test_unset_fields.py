@@ -193,9 +193,9 @@ class TestTasks(OnEveryEngine):
         assert (step.state, step.preview[:12]) == ("received", '[{"name":"a"')
 
     async def test_decorated_task_keeps_unset_fields(self, app):
-        """A decorated task is enqueued with a keyword argument for its decorator, and with a
-        dataclass that contains a pydantic model. Some of the model's fields are unset. The function
-        receives the model with the same fields unset.
+        """A task's function is wrapped in a decorator that takes a keyword argument of its own. The
+        task is enqueued with a pydantic model that has some fields unset. The function receives the
+        model with the same fields unset.
         """
 
         @app.task
@@ -273,9 +273,8 @@ async def test_queue_payloads_keep_unset_fields(store):
 
 
 async def test_stream_events_keep_unset_fields(store):
-    """Pydantic models with some fields unset are published to a stream, and are read back with the
-    same fields unset. An internal header lists those fields. Publishing a plain dict with such an
-    event's headers does not copy that header.
+    """Pydantic models are published to a stream, with some of their fields never set explicitly.
+    When the events are read and decoded, the same fields are still unset.
     """
     changes = [Change(name="a"), Change(email=None)]
     stream = store.stream("s")

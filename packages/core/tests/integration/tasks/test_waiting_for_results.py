@@ -19,9 +19,9 @@ class TestCallers(WithProbes):
     """Callers outside a job, whose waits share database reads."""
 
     async def test_each_of_many_callers_is_woken_with_its_result(self, app, monkeypatch):
-        """100 callers each wait in `result` for a different job, with polling effectively off. An
-        extra caller waits for the first job and times out. When a worker then runs the jobs, each
-        of the 100 callers gets its own job's result.
+        """100 callers each wait in `ref.result` for a different job. They poll so rarely that only
+        a notification can end the wait. When a worker runs the jobs, each caller gets its own job's
+        result.
         """
         monkeypatch.setattr("alkstore_core.tasks._refs.waiters.RECHECK_S", 1000)
         echo = app.task(_echo, keep_result=60)
@@ -33,9 +33,9 @@ class TestCallers(WithProbes):
             assert await results == list(range(100))
 
     @pytest.mark.slow
-    async def test_job_expires_while_its_caller_waits(self, app, clock):
-        """A caller that is waiting in `result` gets `TaskFailed` when the job expires, although no
-        notification is sent.
+    async def test_waiting_caller_gets_task_failed_when_its_job_expires(self, app, clock):
+        """A caller waits in `ref.result` for a job with `expires=5`, and no worker is running. When
+        the five seconds have passed, the caller gets `TaskFailed`.
         """
         ref = await app.task(echo, keep_result=60).using(expires=5).enqueue()
         waiting = asyncio.ensure_future(ref.result(30))
@@ -64,9 +64,9 @@ class TestCallers(WithProbes):
 
     @pytest.mark.parametrize("recent", [0, 3600])
     async def test_only_finished_jobs_are_read_again(self, app, monkeypatch, recent):
-        """Twenty callers each wait in `result` for a different job, with polling effectively off.
-        Three of the jobs are cancelled, and their callers get `TaskCancelled`. The other 17 jobs
-        are not read from the database again.
+        """Twenty callers each wait in `ref.result` for a different job, and periodic polling is
+        turned off. Three of the jobs are cancelled, and their callers get `TaskCancelled`. The
+        other 17 jobs are not read from the database again.
         """
         for name, value in (("RECENT_S", recent), ("RECHECK_S", 3600)):
             monkeypatch.setattr(waiters, name, value)
@@ -86,7 +86,7 @@ class TestCallers(WithProbes):
         assert set(reads[len(refs) :]) <= {ref.id for ref in refs[:3]}
         await asyncio.wait([result for result in results if result.cancel()])
 
-    async def test_old_waiters_do_not_delay_new_ones(self, app, monkeypatch):
+    async def test_ending_a_new_wait_does_not_reread_an_old_waiters_job(self, app, monkeypatch):
         """One caller has been waiting in `result` for an hour, and a second caller starts to wait
         for another job of the same task. When the second job is cancelled, its caller gets
         `TaskCancelled`. The first caller's job is not read from the database again.
@@ -112,9 +112,9 @@ class TestCallers(WithProbes):
         await asyncio.wait([waiting])
 
     async def test_recheck_interval_counts_the_waiting_callers_of_all_tasks(self, app, monkeypatch):
-        """The more callers have waited a long time in `result`, the less often their jobs are read
-        again, which limits database load. Two such callers wait for jobs of two different tasks.
-        Each task uses the interval for two callers, not the interval for one.
+        """The jobs of callers that have waited long in `ref.result` are polled at an interval that
+        grows with the number of such callers. Two callers wait for jobs of two different tasks. The
+        interval is computed from both callers together, and not for each task separately.
         """
         monkeypatch.setattr(waiters, "RECENT_S", 0)
         monkeypatch.setattr(waiters, "SWEEP_WAITERS", 2)
@@ -205,10 +205,10 @@ class TestJobs(OnEveryEngine):
         async with running(app):
             assert [await ref.result() for ref in refs] == [0, 2, 4, 6, 8, 10]
 
-    async def test_nested_waits_keep_the_limit(self, app):
-        """Eight jobs each wait for the result of a `middle` job, which in turn waits for a third
-        job. All finish, and no more `middle` jobs run at once than that task's `concurrency=2`
-        allows.
+    async def test_task_concurrency_holds_while_its_jobs_wait_for_results(self, app):
+        """A task has `concurrency=2`, and each of its jobs enqueues a child job and waits for the
+        child's result. Eight other jobs each enqueue one job of that task, and wait for it. All
+        jobs finish, and at most two jobs of the limited task are in progress at once.
         """
         inside, most = [], []
         leaf = app.task(lambda: 1, name="leaf", keep_result=60)
@@ -230,10 +230,12 @@ class TestJobs(OnEveryEngine):
         assert max(most) <= 2
 
     @pytest.mark.parametrize("obstacle", ["job limit", "isolation"])
-    async def test_awaited_job_is_not_delayed(self, app, store, obstacle):
-        """A running parent job enqueues a child job and waits for its result. The worker would
-        normally start no other job, because it has reached `--max-jobs` or is running the parent in
-        isolation after a crash. It starts the child anyway, so the parent finishes.
+    async def test_awaited_child_starts_although_the_worker_takes_no_new_jobs(
+        self, app, store, obstacle
+    ):
+        """A worker starts the last job that its `--max-jobs` limit allows. That job enqueues a
+        child job and waits for the result. The worker runs the child despite the limit, so the
+        parent finishes. A second case has a parent that must run alone after a crash.
         """
         child = app.task(lambda: 1, name="child", keep_result=60)
 

@@ -49,8 +49,8 @@ async def test_drain_stays_inside_the_tests_transaction(url):
 
 
 async def test_async_tasks_use_the_tests_loop(url):
-    """`drain` runs an async task on the test's event loop, although the App was given a URL instead
-    of an open store.
+    """An async test creates an App from a database URL, enqueues an async task and calls `drain`.
+    The task runs on the test's own event loop.
     """
     app = App(url)
 

@@ -146,9 +146,9 @@ class TestAsync(Recording):
         assert self.seen == ["late", "now"]
 
     async def test_workflow_catches_failures_and_resumes_on_a_signal(self):
-        """In eager mode, a workflow catches the errors of a step and of a child job, so `enqueue`
-        does not raise. The workflow then waits for a signal. `ref.signal` resumes it at once, and
-        raises the error of a second child that the workflow does not catch.
+        """In eager mode, a workflow catches the error of a failing child job and then waits for a
+        signal, so `enqueue` returns normally. `ref.signal` resumes the workflow at once. The
+        workflow then fails with an uncaught error, which `ref.signal` raises.
         """
 
         @self.app.task
@@ -168,8 +168,7 @@ class TestAsync(Recording):
 
     async def test_job_may_outlast_its_visibility_timeout(self, clock):
         """In eager mode, a job runs for longer than its visibility timeout and then raises
-        `KeyError`. It is not started a second time, and `enqueue` raises that `KeyError`. An
-        unrelated job that was already pending keeps all of its attempts.
+        `KeyError`. The job is not started a second time, and `enqueue` raises that `KeyError`.
         """
 
         @self.app.task
@@ -211,7 +210,9 @@ class TestAsync(Recording):
         assert [isinstance(each, KeyError) for each in results] == [False, True, False]
 
     async def test_commit_of_a_store_transaction_runs_the_job(self, store):
-        """An eager job enqueued in `store.transaction()` runs at the commit, and not before."""
+        """In eager mode, a job is enqueued inside `async with store.transaction()`. The job does
+        not run inside the block, but has run by the time the block has committed.
+        """
         with eager(self.app):
             async with store.transaction() as tx:
                 await self.note.using(tx=tx).enqueue("a")
@@ -267,9 +268,10 @@ class TestSync(Recording):
         engine.dispose()
 
     def test_task_sees_connections_wrapped_in_a_thread_local(self):
-        """Eager mode hides a caller's `threading.local` values from a task, unless they are
-        database connections. A value that is a dict of connections, a database cursor or a `Mock`
-        is not hidden either: the task sees the same object as the caller.
+        """In eager mode, a task normally does not see its caller's `threading.local` values, but
+        database connections are shared. A caller stores a dict of connections in a
+        `threading.local`, and the task sees that same dict. The same holds for a DB-API cursor and
+        a `Mock`.
         """
         read = self.app.task(lambda: self.seen.append(Request.stack.items), name="read")
         with contextlib.closing(sqlite3.connect(":memory:")) as connection:
@@ -431,8 +433,8 @@ class TestSync(Recording):
         engine.dispose()
 
     def test_commit_of_a_sync_store_transaction_runs_the_job(self):
-        """An eager job enqueued in a synchronous `store.transaction()` runs at the commit, and not
-        before.
+        """In eager mode, synchronous code enqueues a job inside `with store.transaction()`. The job
+        does not run inside the block, but has run by the time the block has committed.
         """
         with self.app.store.transaction() as tx:
             self.note.using(tx=tx).enqueue_sync("a")
@@ -452,9 +454,9 @@ class TestSync(Recording):
 
 @pytest.mark.parametrize("has_plugin", [True, False])
 async def test_eager_jobs_see_context_variables_set_at_import(has_plugin, monkeypatch):
-    """A context variable gets one value when a module is imported, and a test then sets another
-    value. A job that runs in eager mode sees the import-time value, whether or not alkstore's
-    pytest plugin is loaded. A job that `drain` runs sees the test's value.
+    """A context variable is set when a module is imported, and a test then gives it another value.
+    A job that the test enqueues in eager mode sees the value from the import, as it would in a
+    worker. A job that `drain` runs sees the test's value.
     """
     if not has_plugin:
         monkeypatch.delitem(sys.modules, "alkstore_mem.pytest_plugin")

@@ -35,9 +35,9 @@ async def backend(engine):
 async def test_jobs_on_another_loop_get_their_own_connections(
     engine, postgres_url, mode, disposes, store_in
 ):
-    """A test and its jobs share an async SQLAlchemy engine, but the jobs run on another event loop.
-    No job is given the connection that the test has used. That connection stays open, even if the
-    App's lifespan disposes of the engine.
+    """A test and its jobs share an async SQLAlchemy engine, but the jobs run on another event loop
+    than the test. The test queries the database between jobs. It keeps the same pooled connection
+    throughout, and no job is given that connection.
     """
 
     @contextlib.asynccontextmanager

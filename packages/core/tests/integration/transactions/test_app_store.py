@@ -31,10 +31,10 @@ def echo(n: int) -> int:
 
 @on_files_and_servers
 @pytest.mark.parametrize("passed", [False, True])
-async def test_callers_beside_a_worker_do_not_depend_on_it(url, passed):
-    """Application code shares an App and an event loop with a running worker. It enqueues a job
-    that this worker does not handle, and awaits the result. The wait continues when the worker
-    stops, and returns the result once a later worker has run the job.
+async def test_wait_for_a_result_outlasts_a_worker_in_the_same_process(url, passed):
+    """Application code runs in the same process as a worker, and uses the same App. It waits for
+    the result of a job that is still pending when that worker stops. The wait goes on, and returns
+    the result once a second worker has run the job.
     """
     app = App(url)
     task, later = app.task(echo, keep_result=60), app.task(echo, name="later", keep_result=60)
@@ -80,8 +80,9 @@ async def test_a_job_enqueues_from_any_thread_and_loop(url):
 
 @on_files_and_servers
 async def test_jobs_share_the_workers_store(url):
-    """Jobs that enqueue or publish through `app.store` or `app.async_store` use the worker's store,
-    and the App opens no second one.
+    """Jobs that run in a worker publish events through `app.store` and `app.async_store`, and
+    enqueue further jobs. These calls use the store that the worker has open. The App does not open
+    a second store.
     """
     app, done = App(url), asyncio.Event()
 
@@ -134,9 +135,10 @@ def use_sync_store(app):
 
 
 @pytest.mark.parametrize("replaced", [False, True])
-async def test_the_application_uses_the_apps_store(url, replaced):
-    """Application code can use `app.async_store` from two different event loops, and `app.store`
-    from a thread. Inside `with app.use_store(other)`, both attributes lead to the store `other`.
+async def test_apps_store_works_from_any_loop_or_thread(url, replaced):
+    """Application code publishes events and takes locks through `app.async_store` on two different
+    event loops, and through `app.store` in a thread. All of these calls work. They also work after
+    `app.use_store` has replaced the App's store.
     """
     app = App("sqlite:///unused/a.db" if replaced else url)
     async with contextlib.AsyncExitStack() as stack:
@@ -149,8 +151,9 @@ async def test_the_application_uses_the_apps_store(url, replaced):
 
 
 def test_the_apps_store_takes_part_in_a_joined_transaction(tmp_path):
-    """Writes through `app.store` or `app.async_store` are rolled back with the application's
-    transaction, whether it is passed as `tx` or installed with `use_store`.
+    """An application opens a SQLite transaction, and writes events and jobs in it through
+    `app.store` and `app.async_store`. When the application rolls back, none of those events or jobs
+    remain.
     """
     app = App(f"sqlite:///{tmp_path}/a.db")
     app.open_sync()
@@ -166,9 +169,9 @@ def test_the_apps_store_takes_part_in_a_joined_transaction(tmp_path):
 
 
 async def test_a_blocking_call_that_cannot_work_names_the_async_one(store):
-    """A synchronous call such as `enqueue_sync` is made on the event loop that runs the App's
-    store, where it would block that store. It raises `InvalidArgument`, and the message names the
-    async alternative. The same happens if the call is given an async transaction.
+    """Async code calls a blocking method such as `enqueue_sync` on the event loop that runs the
+    App's store, which would deadlock. The call raises `InvalidArgument`, and the message names the
+    async method to use instead.
     """
     app = App(store)
     task = app.task(echo, keep_result=60)

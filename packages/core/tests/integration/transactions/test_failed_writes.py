@@ -126,12 +126,12 @@ async def check_every_outcome(store, clock, faulty, monkeypatch):
 @pytest.mark.slow
 @pytest.mark.parametrize("url", ["postgres", "pgbouncer"], indirect=True)
 @pytest.mark.parametrize("fault", FAULTS)
-async def test_failed_postgres_write_is_classified_and_outcomes_survive(
+async def test_failed_postgres_write_sets_not_written_and_loses_no_outcome(
     store, url, clock, sql, fault, monkeypatch
 ):
-    """A write to Postgres fails. The error's `not_written` is true if the write was certainly
-    rejected, as on a full disk, and false if the connection broke during the commit. A worker that
-    meets the same fault still saves the outcome of every job.
+    """A write to Postgres fails. The error's `not_written` flag is true if nothing can have been
+    written, and false if the connection was lost and the commit may have happened. A worker that
+    hits the same fault while saving its jobs' outcomes tries again, and loses none.
     """
     await sql.execute(TRIGGER.format(FAULTS[fault]))
     named = f"{url}{'&' if '?' in url else '?'}application_name=faulty"
@@ -149,9 +149,10 @@ async def test_failed_postgres_write_is_classified_and_outcomes_survive(
 
 
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
-async def test_partly_committed_operation_does_not_claim_not_written(store):
-    """An operation has two SQL statements, and the second fails. The error's `not_written` is true
-    if both ran in one transaction, and false if the first had already committed.
+async def test_not_written_is_false_after_a_partial_commit(store):
+    """A database error's `not_written` flag promises that nothing was stored. An operation has two
+    SQL statements, and the second fails. The flag is true if both ran in one transaction, and false
+    if the first had already committed.
     """
 
     def two_steps():
@@ -167,11 +168,12 @@ async def test_partly_committed_operation_does_not_claim_not_written(store):
 @pytest.mark.slow
 @pytest.mark.parametrize("url", ["sqlite"], indirect=True)
 @pytest.mark.parametrize("pragma", ["query_only = 1", "max_page_count = 1"])
-async def test_failed_sqlite_write_is_not_written_and_outcomes_survive(
+async def test_failed_sqlite_write_sets_not_written_and_loses_no_outcome(
     store, url, clock, pragma, monkeypatch
 ):
-    """A write to a SQLite database fails because the database is read-only or full. The error's
-    `not_written` is true. A worker that meets the same fault still saves the outcome of every job.
+    """A write to SQLite fails because the database is read-only or full. The error's `not_written`
+    flag is true, meaning that nothing was stored. A worker that hits the same fault while saving
+    its jobs' outcomes tries again, and loses none.
     """
     with contextlib.closing(sqlite3.connect(store._runtime.engine.path)) as plain:
         plain.execute("CREATE TABLE ballast (x)")
@@ -228,9 +230,9 @@ async def rig(store, monkeypatch):
 @pytest.mark.parametrize("url", ["mem", "postgres"], indirect=True)
 @pytest.mark.parametrize("worker", ["w", "other"])
 async def test_a_repeated_release_spares_the_next_claim(rig, clock, worker):
-    """A worker releases a job, but the database's reply is lost, so the worker sends the release
-    again. If the job was claimed again in between, even by the same worker, that new claim stays
-    valid.
+    """A worker releases a job back to its queue, but the database's reply is lost. The job is
+    claimed again, and only then does the worker repeat its release. The new claim stays valid, even
+    if the same worker made it.
     """
 
     async def unanswered(batch):
@@ -276,9 +278,8 @@ class TestRetries:
     """How a worker repeats a write after an error with `not_written`."""
 
     async def test_one_unsavable_outcome_does_not_block_the_others(self, rig, clock):
-        """A worker tries to save five jobs as succeeded, and the database rejects every batch that
-        contains the first job. The other four outcomes are still saved. The worker counts one
-        outcome as unsaved until the first job's claim expires.
+        """A worker tries to save five jobs as succeeded, but the database rejects every write that
+        includes the first job. The other four jobs are still saved as succeeded.
         """
         bad, *others = await rig.start(5)
         seen = []
@@ -302,8 +303,9 @@ class TestRetries:
 
     @pytest.mark.parametrize("kind", ["refund", "release_now"])
     async def test_failed_release_is_repeated_and_refunds_the_attempt(self, rig, kind):
-        """A worker gives back a job that it claimed, and the write fails with `not_written`. The
-        worker repeats the write, so the job's attempt count returns to 0.
+        """A worker gives a claimed job back to its queue, and the database rejects that write once.
+        The worker repeats the write, so the claim does not count as an attempt: the job's attempt
+        count returns to 0.
         """
 
         async def reject(_):

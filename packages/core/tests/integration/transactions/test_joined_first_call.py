@@ -279,10 +279,10 @@ def test_older_schema_is_upgraded_or_used_as_it_is(migrate, revision, pooler, em
 def test_missing_schema_fails_with_advice_until_it_is_created(
     sharded, pooler, empty_url, pooled, make_app
 ):
-    """A database has no alkstore tables yet. The store cannot create them while application
-    transactions occupy PgBouncer's only connection, so enqueues in those transactions fail with
-    advice to run `alkstore-postgres upgrade`. Retries succeed once the store has got the connection
-    and created the tables.
+    """A database has no alkstore tables yet, and four threads keep enqueuing in transactions that
+    occupy PgBouncer's only server connection. At first, their enqueues fail with advice to run
+    `alkstore-postgres upgrade`. Once alkstore has had a turn on the connection to create its
+    tables, every thread succeeds.
     """
     url = through(pooler, empty_url)
     _, mail = make_app(pooled, shards={"eu": url}) if sharded else make_app(url)
@@ -574,10 +574,10 @@ def inserting_role(postgres_url):
     query(postgres_url, f"DROP OWNED BY {role}; DROP ROLE {role}")
 
 
-def test_send_with_a_role_that_cannot_read_records(inserting_role, postgres_url, make_app):
-    """`send` looks up a task's options, such as its priority, in one of alkstore's tables. It is
-    called in a transaction whose Postgres role may not read that table. The job still gets the
-    task's priority.
+def test_send_applies_task_options_under_a_restricted_role(inserting_role, postgres_url, make_app):
+    """A task's priority is saved in one of alkstore's tables. `App.send` enqueues that task by
+    name, in a transaction whose Postgres role may not read that table. The job is stored, and still
+    has the task's priority.
     """
     publish_options(make_app, postgres_url)
     sender = App(postgres_url)
@@ -600,10 +600,10 @@ def test_serializable_sends_do_not_conflict(postgres_url, make_app):
     assert queues(postgres_url) == ["remote"] * 4
 
 
-def test_signal_counts_as_stored_if_its_job_cannot_be_looked_up(pooled, make_app):
-    """A REPEATABLE READ transaction signals a job that it cannot find. The job might only be
-    missing from the transaction's snapshot, and no second connection is free to check that.
-    `signal` returns true instead of waiting or failing.
+def test_signal_returns_true_if_it_cannot_tell_whether_the_job_exists(pooled, make_app):
+    """A REPEATABLE READ transaction holds PgBouncer's only server connection, and signals a job
+    that it cannot see. The job could be newer than the transaction's snapshot, and no second
+    connection is free to check. `signal` assumes that the job exists, and returns true.
     """
     app, mail = make_app(pooled)
     (ref := mail.enqueue_sync()).cancel_sync()

@@ -29,9 +29,9 @@ def url(request, kind):
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.slow_on("asyncpg|psycopg|postgres")
 async def test_unique_keys_and_once_follow_a_joined_transaction(kind, url, monkeypatch):
-    """An application's transaction enqueues with a unique key and calls `job.once`, which is true
-    only the first time. After a rollback, the next transaction can do both afresh. After a commit,
-    the next enqueue is a duplicate and `job.once` is false.
+    """Three application transactions in turn enqueue with the same unique key, and call `job.once`,
+    which guards against a repeated write. The first rolls back, so the second creates the job and
+    gets true from `once`. The second commits, so the third gets a duplicate and false.
     """
     monkeypatch.setenv("DJANGO_ALLOW_ASYNC_UNSAFE", "1")
     app, jobs, seen = App(url, grace=0), asyncio.Queue(), []
@@ -106,10 +106,10 @@ def test_preloaded_app_works_after_a_fork(url, mode):
 
 
 @pytest.mark.parametrize("joined", [False, True])
-def test_tx_is_advised_only_where_it_can_help(tmp_path, joined):
-    """An enqueue fails because another connection has locked the SQLite database. The error
-    suggests passing `tx=`. It omits that advice if the App already writes through an application
-    connection, by way of `store.join`.
+def test_locked_database_error_suggests_tx_only_if_it_can_help(tmp_path, joined):
+    """An enqueue fails because another connection holds SQLite's write lock. The error suggests
+    passing `tx=`, in case that connection is the caller's own. It omits this advice if the App
+    already uses the caller's connection, through `store.join`.
     """
     path = tmp_path / "a.db"
     with (

@@ -141,8 +141,9 @@ async def test_a_commit_listener_can_prevent_the_commit(db, listener, error):
 @pytest.mark.parametrize("route", ["file", "direct", "application engine"])
 @pytest.mark.parametrize("joins", ["connection", "session", "committed session"])
 async def test_eager_job_runs_after_the_commit(db, joins):
-    """Under `eager`, a job that is enqueued on `tx.connection` runs after the transaction commits,
-    and sees all of its rows.
+    """In eager mode, a store's transaction enqueues a job through its SQLAlchemy connection, and
+    then inserts a row. The job runs only after the transaction commits, so it can read that row
+    from another connection.
     """
     app, seen = App(db.store), []
 
@@ -163,10 +164,10 @@ async def test_eager_job_runs_after_the_commit(db, joins):
 
 @pytest.mark.parametrize("route", ["application engine"])
 @pytest.mark.parametrize("end", ["commit", "rollback", "close"])
-async def test_the_application_reuses_the_connection(db, end):
-    """A store shares the application's SQLAlchemy pool. One of the store's transactions ends by
-    commit, rollback or close. While still inside that transaction's `async with` block, the
-    application can commit a transaction of its own on the pool.
+async def test_pool_is_usable_as_soon_as_a_store_transaction_ends(db, end):
+    """A store shares the application's SQLAlchemy pool. Inside `async with store.begin_tx()`, the
+    application ends that transaction early, for example with `commit`. Before leaving the block, it
+    can already commit a new transaction on the same pool.
     """
     async with db.store.begin_tx() as tx:
         if end == "close":
@@ -199,9 +200,9 @@ async def test_closing_the_dbapi_connection_loses_the_transaction(db, end):
 @pytest.mark.parametrize("route", POSTGRES_ROUTES)
 @pytest.mark.parametrize("way", ["autocommit", "transaction", "join"])
 async def test_store_statements_survive_a_changed_column_type(db, way):
-    """While a store is open, a migration changes the type of a column in alkstore's jobs table. The
-    store still enqueues and reads jobs correctly. Only an enqueue or read inside a transaction may
-    fail once, and it works when repeated.
+    """While a store is open, a migration changes the type of the `priority` column in alkstore's
+    jobs table. The store still enqueues a job and reads back the right priority. Inside a
+    transaction, the first try is allowed to fail, but the second must work.
     """
     queue = db.store.queue("q")
 

@@ -66,7 +66,10 @@ def task_on(store, *, is_shard=False):
     [(Forwarding, False), (Forwarding, True), (lambda tx: mock.Mock(wraps=tx), False)],
 )
 def test_enqueue_follows_a_wrapped_transaction(store, connection, wrap, is_shard):
-    """A job commits and rolls back with a wrapped handle, whether joined or the store's own."""
+    """A transaction is wrapped in a proxy object that forwards attribute access, and the proxy is
+    passed as `tx` to an enqueue. The job is stored if the transaction commits, and not if it rolls
+    back.
+    """
     task = task_on(store, is_shard=is_shard)
     for end, expected in (("rollback", 0), ("commit", 2)):
         task.using(tx=wrap(own := store.begin_tx())).enqueue_sync()
@@ -77,8 +80,11 @@ def test_enqueue_follows_a_wrapped_transaction(store, connection, wrap, is_shard
         assert len(store.queue("charge").jobs()) == expected
 
 
-def test_once_rejects_a_wrapped_handle_in_autocommit_mode(store, connection):
-    """`once` raises, because its marker would commit apart from the application's writes."""
+def test_once_rejects_a_wrapped_connection_in_autocommit_mode(store, connection):
+    """A job calls `once_sync`, which guards against a repeated write and so needs an open
+    transaction. It passes a proxy around `store.join(connection)`, for a connection in autocommit
+    mode. The call detects this through the proxy, and raises `InvalidArgument`.
+    """
     app, ran = App(store), []
 
     @app.task
@@ -92,16 +98,22 @@ def test_once_rejects_a_wrapped_handle_in_autocommit_mode(store, connection):
     assert ran == [True]
 
 
-def test_wrapped_sync_store_and_queue(store):
-    """An App takes a wrapped `SyncStore`, and a transaction takes a wrapped `SyncQueue`."""
+def test_enqueue_works_through_a_proxy_of_a_sync_store_or_queue(store):
+    """A `SyncStore` and a `SyncQueue` are each wrapped in a proxy object that forwards attribute
+    access. One job is enqueued by an App that uses the store's proxy, and another by passing the
+    queue's proxy to `enqueue_tx`. Both jobs are stored.
+    """
     task_on(Forwarding(store)).enqueue_sync()
     with store.transaction() as tx:
         tx.enqueue_tx(Forwarding(store.queue("charge")), {})
     assert len(store.queue("charge").jobs()) == 2
 
 
-def test_wrapped_joined_handle_serves_as_a_store(store, connection):
-    """An App on a wrapped handle writes in its transaction, so a rollback removes the job."""
+def test_app_on_a_proxy_of_a_joined_transaction_writes_in_it(store, connection):
+    """An application opens a transaction, and wraps `store.join(connection)` in a proxy object that
+    forwards attribute access. An App uses that proxy as its store, and enqueues a job. The job is
+    visible in the transaction, and is gone after a rollback.
+    """
     connection.execute("BEGIN IMMEDIATE")
     task_on(Forwarding(joined := store.join(connection))).enqueue_sync()
     assert_enqueued(joined, "charge")
@@ -111,7 +123,10 @@ def test_wrapped_joined_handle_serves_as_a_store(store, connection):
 
 @pytest.mark.parametrize("build", [ForwardingStore, with_forwarding_engine])
 def test_shard_that_wraps_a_sql_store_or_engine_joins(path, connection, build):
-    """The App finds such a shard from a connection, and writes in that connection's transaction."""
+    """An App's shard is a third-party store that forwards its calls to alkstore's SQLite store or
+    engine. A job is enqueued with `tx` set to a `sqlite3` connection to the shard's file. The job
+    is stored in that shard if the connection commits, and not if it rolls back.
+    """
     with SyncStore(build(path)) as store:
         task = task_on(store, is_shard=True)
         for end, expected in (("rollback", 0), ("commit", 1)):

@@ -21,10 +21,10 @@ from alkstore_core.worker import App, current_job
 from alkstore_mem.testing import drain
 
 
-async def test_redriving_an_error_group(store, page):
-    """The Errors page groups dead jobs with similar errors. A group's Redrive button redrives the
-    jobs that were shown, but not one that died after the page loaded, and a second press redrives
-    nothing.
+async def test_redrive_button_of_an_error_group_covers_only_the_jobs_shown(store, page):
+    """The status page shows ten dead jobs with similar errors as one group, with a Redrive button.
+    An eleventh job then dies with such an error. Pressing the button redrives only the ten jobs
+    that were shown, and pressing it again redrives nothing.
     """
     queue, rng = store.queue("q"), random.Random(0)
     similar = [f"<b>order {uuid.UUID(int=rng.getrandbits(128))} line {n}" for n in range(10)]
@@ -44,9 +44,10 @@ async def test_redriving_an_error_group(store, page):
     assert (await queue.stats()).ready == 12
 
 
-async def test_rerunning_kept_jobs(store, page):
-    """A finished job can be found with the status page's filters, and rerun from the search results
-    or from its own page. Submitting either form a second time does not rerun the job again.
+async def test_rerun_forms_enqueue_a_finished_job_once_each(store, page):
+    """The status page has two forms that rerun a finished job: one in the search results, and one
+    on the job's own page. Each form enqueues one copy of the job. Submitting the same form again
+    says "already sent", and enqueues nothing.
     """
     app, fleet = App(store, keep_finished=600), Fleet(store)
     task = app.task(name="shop.invoice")(lambda order, note: (order, note))
@@ -92,9 +93,12 @@ async def test_acting_on_no_more_than_was_counted(store, page):
 
 
 @pytest.mark.parametrize("is_task", [False, True])
-async def test_cancelling_claimed_jobs(store, page, monkeypatch, is_task):
-    """When a worker claims a job just before it is cancelled on the status page, the page says that
-    the job may still run or was asked to stop, and does not count it as cancelled.
+async def test_job_claimed_just_before_a_cancel_is_not_shown_as_cancelled(
+    store, page, monkeypatch, is_task
+):
+    """A user cancels a pending job on the status page, but a worker claims the job at that moment.
+    The page answers that the job "may still run". Likewise, a bulk cancel reports a claimed job as
+    "asked to stop", separately from the jobs that it cancelled.
     """
 
     async def work(number: int) -> None:
@@ -123,7 +127,7 @@ async def test_cancelling_claimed_jobs(store, page, monkeypatch, is_task):
     assert "2 jobs were cancelled. 1 was asked to stop" in answer
 
 
-async def test_a_confirmation_fixes_what_a_short_name_means(store, page):
+async def test_bulk_cancel_spares_a_task_that_matches_only_later(store, page):
     """The status page asks to confirm a bulk cancel for the short task name `bill`, which matches
     only `shop.bill`. If a job of `blog.bill` is enqueued before the user confirms, that job is not
     cancelled.
@@ -136,9 +140,8 @@ async def test_a_confirmation_fixes_what_a_short_name_means(store, page):
 
 
 async def test_buttons_pause_run_and_cancel(store, page):
-    """The status page's buttons can pause and resume an outbox, run or cancel a delayed job, and
-    fire a schedule. If a job's "Run now" or "Cancel" button is pressed a second time, the page says
-    that the action no longer applies.
+    """A user presses the status page's buttons to pause and resume an outbox, to run a delayed job
+    now, to cancel that job, and to fire a schedule. Each button has its effect in the store.
     """
     outbox = store.outbox("hooks")
     job_id = await outbox.enqueue(1, EnqueueOpts(delay=600))
@@ -185,8 +188,9 @@ async def test_bulk_run_now_makes_the_delayed_matches_ready(store, page):
 
 @pytest.mark.parametrize("keep", [600, None])
 async def test_signal_form_sends_a_signal_or_keeps_its_input(store, page, keep):
-    """A form on a waiting job's status page sends the job a signal. If the signal is rejected, the
-    form keeps what was typed. A read-only status page has no such form.
+    """A workflow waits for a signal, and the status page offers a form to send it. If the user
+    submits a value that is not valid JSON, the page says so and keeps what was typed. With a valid
+    value, the page says that the signal was sent.
     """
     app, fleet = App(store, keep_finished=keep), Fleet(store)
 
@@ -221,9 +225,9 @@ async def test_signal_form_sends_a_signal_or_keeps_its_input(store, page, keep):
 
 
 async def test_confirmations_name_their_task(store, page):
-    """When the status page asks to confirm a bulk cancel, it gives the task's full name, even if
-    the filter had only a short name or a queue. The Cancel button on a job's page names the task
-    too.
+    """A user filters the status page by the last part of a task's name, or by its queue, and
+    chooses to cancel the matching jobs. The confirmation question gives the task's full name. So
+    does the Cancel button on a single job's page.
     """
     ref = await App(store).task(lambda: None, name="shop.<b>.pay", queue="bank").enqueue()
     assert "Cancel 1 job of shop.<b>.pay?" in await page.get("/jobs?task=pay&action=cancel")

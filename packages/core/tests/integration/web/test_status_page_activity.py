@@ -20,7 +20,7 @@ from alkstore_core.worker import App, current_job
 from alkstore_postgres import PostgresOpts, PostgresStore
 
 
-async def test_a_task_from_failure_to_result(store, page, caplog):
+async def test_status_page_follows_a_job_from_failure_to_result(store, page, caplog):
     """A job fails once in a real worker, and then reports progress and succeeds. The status page
     shows its traceback, progress and result, and the charts count one failure and one success.
     """

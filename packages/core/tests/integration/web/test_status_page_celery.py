@@ -17,9 +17,10 @@ from alkstore_core.fleet import Fleet
 from alkstore_core.worker import ExternalWorker
 
 
-async def test_celery_tasks_have_counts_and_retries(store, page, monkeypatch):
-    """The status page lists a Celery message under its task, with the error of its last retry. It
-    shows Celery's retry count separately from the number of times that the message was delivered.
+async def test_celery_retries_are_shown_separately_from_deliveries(store, page, monkeypatch):
+    """A queue holds a Celery message for a call that Celery has retried twice. No worker has
+    received this message yet. The status page lists it under its Celery task's name, with 2
+    retries, 0 deliveries and the last error.
     """
     call = frameworks.TaskCall("<b>pay", "id", {}, retries=2, error="HTTP 503")
     monkeypatch.setattr(frameworks, "_load", lambda _: SimpleNamespace(read=lambda _: call))
@@ -132,9 +133,10 @@ async def test_a_redrive_button_covers_one_celery_task(store, page, monkeypatch)
 
 
 async def test_dead_messages_are_grouped_by_task(store, page, monkeypatch):
-    """Messages of two Celery tasks in one queue are dead with the same error. The status page's
-    Errors page reads the messages, and offers a Redrive button for each task. If there are more
-    messages than it is willing to read, it offers one button for the whole queue.
+    """Three dead Celery messages in one queue have the same error, but belong to two tasks. The
+    status page's error list groups them by task, and a group's Redrive button redrives only that
+    task's messages. If there are too many messages to inspect, it shows one group for the whole
+    queue.
     """
     framework = SimpleNamespace(
         read=lambda payload: frameworks.TaskCall(json.loads(payload)["body"], "id", {}),

@@ -17,8 +17,9 @@ from alkstore_core.web import status_app
 
 
 async def test_any_process_accepts_a_form(store):
-    """One instance of the status page accepts a form that another instance has rendered. It rejects
-    the form if it comes from a different browser or is posted from a different site.
+    """Two instances of the status page serve one database, as behind a load balancer. A browser
+    loads a form from the first and posts it to the second, which accepts it. The second instance
+    answers 403 to another browser's form, and to a post from another site.
     """
     await Fleet(store).pause("q")
     async with contextlib.AsyncExitStack() as stack:

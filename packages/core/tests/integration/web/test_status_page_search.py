@@ -37,8 +37,9 @@ async def test_engine_searches_errors_literally_and_ignores_case(store):
 
 
 async def test_queue_lists_its_jobs_among_those_of_a_larger_queue(store):
-    """A queue has four jobs, and a hundred jobs of another queue were enqueued after each of them.
-    `Queue.jobs` lists the small queue's jobs in order of id, and can filter them by state.
+    """A small queue's four jobs are interleaved in the database with 400 jobs of another queue.
+    `Queue.jobs` on the small queue lists only its own jobs, in order of id, and can filter them by
+    state.
     """
     queue, ids = store.queue("q"), []
     for opts in (EnqueueOpts(delay=600), EnqueueOpts(), EnqueueOpts(priority=1), EnqueueOpts()):

@@ -83,9 +83,9 @@ def command(path):
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
 def test_web_serves_with_a_token_until_a_signal(command, path, number):
-    """With `ALKSTORE_WEB_TOKEN` set, `alkstore web` answers 401 to a request without that token,
-    and serves pages and actions with it. On SIGTERM or SIGINT, it closes the database and exits
-    with status 0.
+    """`alkstore web` is started with an access token in `ALKSTORE_WEB_TOKEN`. It answers 401 to a
+    request without that token, and serves requests that have it. On SIGTERM or SIGINT, it closes
+    the database and exits with status 0.
     """
     serving = command("--actions", ALKSTORE_WEB_TOKEN=TOKEN)
     address = serving.address()
@@ -155,9 +155,9 @@ def refused(path, monkeypatch):
     ],
 )
 def test_unsafe_or_invalid_options_are_rejected(refused, options, variables, status, said):
-    """`alkstore web` exits with an error message if it has no access token and is asked to listen
-    on a public address or to enable `--actions`. It also does so if its token, port or database URL
-    is invalid.
+    """`alkstore web` is started with an unsafe or invalid setting, such as a public address without
+    an access token, or port 99999. It exits with a non-zero status, and its message explains the
+    problem.
     """
     ended, told = refused(*options, **variables)
     assert (status, True) == (ended, said in told), told
@@ -269,9 +269,8 @@ async def test_every_page_shows_the_stored_data(path):
 
 
 async def test_actions_answer_503_while_the_database_is_locked(path):
-    """While another connection holds SQLite's write lock, the status page still loads, but a
-    redrive or purge answers 503. The redrive's error says how many jobs were redriven before the
-    failure.
+    """Another connection holds SQLite's write lock. The status page still loads, but a request to
+    redrive or purge dead jobs gets status 503. Once the lock is released, the redrive succeeds.
     """
     other = sqlite3.connect(path, isolation_level=None)
     async with SqliteStore(path, opts=SqliteOpts(busy_timeout=0.05)) as store:

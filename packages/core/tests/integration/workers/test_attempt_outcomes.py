@@ -36,9 +36,9 @@ class TestOutcomeTable:
     @pytest.mark.parametrize("style", ["plain", "coroutine"])
     @pytest.mark.parametrize("ending", ENDINGS)
     async def test_worker_stores_each_outcome(self, store, clock, kind, style, ending):
-        """An attempt can end in many ways, such as by returning, raising or being interrupted by a
-        shutdown. For each case in this module's `ENDINGS` table, a worker leaves the job in the
-        state that the table expects, and frees the job's slot.
+        """A worker runs a job whose attempt ends in a given way, such as by returning, raising or
+        being interrupted by a shutdown. The job is left in the right state for that ending, and its
+        slot is freed. The table `ENDINGS` lists the cases and their expected states.
         """
         script = Script()
         app, enqueue = declare(kind, store, getattr(script, style))
@@ -83,10 +83,12 @@ class TestTaskOutcomes(OnEveryEngine):
         assert "in plain" in status.errors[0].traceback
         assert status.errors[0].error.startswith("SyntaxError: bad")
 
-    async def test_shutdown_keeps_the_lock_of_a_thread(self, app, store, clock):
-        """A `def` job holds a lock, and its thread is still running when its worker shuts down. A
-        second job that needs this lock starts only after the first job's claim has expired. The
-        first job's interrupted attempt is not counted.
+    async def test_shutdown_keeps_the_lock_of_a_job_whose_thread_still_runs(
+        self, app, store, clock
+    ):
+        """A `def` job holds an alkstore lock, and its thread is still running when its worker shuts
+        down. The lock is not released. On another worker, a job that needs the same lock starts
+        only after the first job's claim has expired.
         """
         script, steps = Script(), []
         slow = app.task(script.plain, max_attempts=1, name="slow")

@@ -88,9 +88,9 @@ def execute(program, url):
 @pytest.mark.slow
 @pytest.mark.parametrize("engine", ["sqlite", "postgres"])
 def test_only_the_crashing_job_is_dead_lettered(engine, tmp_path, postgres_url):
-    """A worker process crashes twice, each time while running the same eight jobs. After that, the
-    jobs are run one at a time. The one job that still crashes the process becomes dead, and the
-    other seven succeed.
+    """A worker process crashes twice while it runs the same eight jobs, so the next worker runs
+    those jobs one at a time. One of the eight kills the process again. Only that job becomes dead,
+    and the other seven succeed.
     """
     url = f"sqlite:///{tmp_path}/app.db" if engine == "sqlite" else postgres_url
     done = execute(SUPERVISOR, url)
@@ -121,9 +121,9 @@ def test_forked_children_can_be_terminated(tmp_path):
     indirect=["url"],
 )
 async def test_job_that_dies_with_its_process_is_reported_once(url, name, timeout, error):  # noqa: ASYNC109
-    """In its only attempt, a job crashes its worker process, or hangs until the process is
-    replaced. The job's death is logged once, and its `on_dead` callback runs once. The job's
-    timeline shows the attempt with its error.
+    """A job with `max_attempts=1` kills its worker process. The job's death is logged exactly once,
+    and the `on_dead` task runs exactly once. A second case has a job that hangs past its timeout,
+    so that its process must be replaced.
     """
     async with open_store(url) as store:
         task = App(store).task(lambda: None, name=name, max_attempts=1)

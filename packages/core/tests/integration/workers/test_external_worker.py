@@ -42,10 +42,10 @@ async def test_a_job_is_running_while_its_worker_reports(store, clock):
     assert {} == await read_started(Records(store))
 
 
-async def test_an_outcome_outlasts_an_outage(store, clock, monkeypatch):
-    """An `ExternalWorker`, which records the jobs of another framework, tries to store a failed job
-    while the database is down. Its next write stores the job and the job's error. The stored job is
-    deleted once `keep_finished` has passed.
+async def test_failed_job_is_stored_after_a_database_outage(store, clock, monkeypatch):
+    """An `ExternalWorker` records jobs that another framework runs. It is told that a job has
+    failed, but cannot save that because the database is down. After the outage, the
+    `ExternalWorker` tries again, and stores the job with its error.
     """
     (worker, job), records = await start(store, keep_finished="1m"), Records(store)
     await worker._write()

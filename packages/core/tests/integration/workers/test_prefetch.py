@@ -100,7 +100,8 @@ class Shop:
 
 
 async def test_quick_jobs_are_prefetched(store):
-    """After a run of quick jobs, a worker claims further jobs while all its slots are busy, and
+    """A worker has finished 50 quick jobs, and the next ones block all of its slots. The worker
+    claims the remaining jobs in advance, without starting them. When the slots become free, it
     starts each of them once, in order.
     """
     async with Shop(store).blocked() as shop:
@@ -133,9 +134,9 @@ async def test_worker_does_not_prefetch_when_disabled_or_unsafe(store, options):
 
 @pytest.mark.parametrize("option", ["lock", "unique_key"])
 async def test_jobs_with_options_are_prefetched(store, option):
-    """A backlog includes a job with a lock or a unique key, and its task has rate and concurrency
-    limits that are far from being reached. A worker whose slots are all busy still prefetches
-    (claims in advance) the whole backlog.
+    """A task has rate and concurrency limits that are far from being reached, and one of its
+    waiting jobs has a lock or a unique key. These options do not prevent prefetching: a worker
+    whose slots are all busy claims all the waiting jobs in advance.
     """
     limits = {"rate_limit": "1000/s", "global_concurrency": 1000}
     async with Shop(store, limits).blocked(**{option: "a"}) as shop:
@@ -146,9 +147,9 @@ async def test_jobs_with_options_are_prefetched(store, option):
 @in_memory
 @pytest.mark.parametrize("options", [{"max_attempts": 2}, {"expires": 99}], ids=str)
 async def test_job_with_few_attempts_or_an_expiry_is_not_prefetched(store, options):
-    """One job in a backlog has `max_attempts=2` or `expires`. A worker does not prefetch (claim in
-    advance) such a job, but claims it only when it can start at once. The jobs behind it do not
-    push it back in the starting order.
+    """A busy worker normally prefetches jobs, that is, claims them before a slot is free. One job
+    in a backlog has `max_attempts=2` or `expires`, which rules that out. The worker does not claim
+    this job unless it can start at once, and the job keeps its place in the order.
     """
     async with Shop(store).blocked(**options) as shop:
         await asyncio.sleep(0.05)
@@ -328,10 +329,10 @@ async def test_prefetched_payloads_count_towards_the_byte_limit(store, monkeypat
 
 
 @in_memory
-async def test_shard_prefetches_among_jobs_that_need_a_slot(store, monkeypatch):
-    """A shard's backlog mixes ordinary jobs, which a worker may claim in advance, with
-    `max_attempts=1` jobs, which it may not. The worker claims the second kind only with a free
-    slot, and starts every job exactly once.
+async def test_shard_with_single_attempt_jobs_runs_every_job_once(store, monkeypatch):
+    """A worker prefetches (claims in advance) hundreds of jobs from a shard. Every twelfth job has
+    `max_attempts=1`, and so may be claimed only when a slot is free for it. The worker starts every
+    job of both kinds exactly once.
     """
     add, with_slots = prefetched.PrefetchedJobs.add, []
 
@@ -397,9 +398,9 @@ async def test_prefetch_option_must_be_a_bool(store):
     ("ranks", "expected"), [((0, 0), {"long": 10, "short": 100}), ((0, 1), {"long": 110})]
 )
 async def test_prefetch_gives_queues_equal_slot_time(store, monkeypatch, ranks, expected):
-    """A worker plans how many jobs to prefetch (claim in advance) from two queues. The jobs of one
-    queue take a tenth as long as those of the other, so it plans ten times as many of the short
-    ones. If the queue with the long jobs has priority, it plans to prefetch only from that queue.
+    """A worker plans how many jobs to prefetch (claim in advance) from two queues, whose jobs take
+    40 ms and 4 ms. At equal priority, it plans 10 long jobs and 100 short ones, which take the same
+    total time. If the queue of long jobs has priority, it plans only long jobs.
     """
     monkeypatch.undo()
     groups = [QueueGroup(rank=rank) for rank in ranks]
@@ -429,10 +430,12 @@ async def claimed_run(route):
 
 @in_memory
 @pytest.mark.parametrize(("seconds", "prefetches"), [(0.01, False), (9999, True)])
-async def test_later_queue_is_prefetched_only_behind_slow_urgent_jobs(store, seconds, prefetches):
-    """An urgent queue may run one job at a time, and one is running. A worker prefetches (claims in
-    advance) jobs of a less urgent queue only if that running job is expected to take long.
-    Otherwise, they could delay the next urgent job.
+async def test_low_priority_jobs_are_prefetched_only_behind_a_slow_urgent_job(
+    store, seconds, prefetches
+):
+    """An urgent queue is limited to one job at a time, and one of its jobs is running. If that job
+    is expected to end soon, the worker does not prefetch (claim in advance) low-priority jobs,
+    which could delay the next urgent one. If the job is expected to take hours, it does.
     """
     urgent = quick_route(store, "urgent", QueueGroup(limit=1))
     bulk = quick_route(store, "bulk", QueueGroup(rank=1))
@@ -445,10 +448,10 @@ async def test_later_queue_is_prefetched_only_behind_slow_urgent_jobs(store, sec
 
 @in_memory
 @pytest.mark.parametrize("limit", [1, None])
-async def test_limited_queue_is_refilled_at_once(store, monkeypatch, limit):
-    """A worker that has claimed enough jobs in advance normally postpones its next claim. If a job
-    ends in a queue that has a concurrency limit, the worker claims again at once, since that queue
-    has room for another job.
+async def test_worker_claims_at_once_when_a_limited_queue_has_room(store, monkeypatch, limit):
+    """A worker has claimed nine jobs in advance, so it sees no need to claim more yet. Then a
+    running job ends in another queue, which is limited to one job at a time. The worker now wants
+    to claim at once, since that queue has room. Without the limit, it keeps waiting.
     """
     ten = slots.Slots(10)
     jobs, bulk = (
@@ -467,9 +470,9 @@ async def test_limited_queue_is_refilled_at_once(store, monkeypatch, limit):
 @in_memory
 @pytest.mark.parametrize(("behind", "place"), [("other", 0), ("own", 1), ("urgent", 1)])
 async def test_next_job_of_a_group_or_lock_overtakes_other_queues(store, behind, place):
-    """A worker keeps the jobs that it has claimed in advance in a waiting line. A job whose turn
-    has come in its group, or for its lock, moves ahead of jobs from other queues of equal priority.
-    It stays behind jobs from its own queue and from more urgent queues.
+    """A worker has claimed two jobs in advance, and both wait for a slot. The second shares a group
+    or lock with a job that has just ended. It moves ahead of the first if the two are from
+    different queues of equal priority. It stays behind a job from its own or a more urgent queue.
     """
     ranks = {"urgent": 0, "own": 1, "other": 1}
     routes = {name: quick_route(store, name, QueueGroup(rank=n)) for name, n in ranks.items()}
@@ -486,10 +489,10 @@ async def test_next_job_of_a_group_or_lock_overtakes_other_queues(store, behind,
 
 
 @in_memory
-async def test_shard_with_slow_jobs_leaves_a_slot_to_a_prefetching_one(store, monkeypatch):
-    """A worker's main database has 200 quick jobs, and its shard has enough endless jobs to fill
-    every slot. Claims from the main database are slow, so slots are briefly free between them. The
-    endless jobs do not take all of those slots, and the quick jobs all run.
+async def test_endless_jobs_of_a_shard_do_not_starve_quick_jobs(store, monkeypatch):
+    """A worker runs 200 quick jobs from its main database, while a shard has enough endless jobs to
+    fill every slot. Each claim from the main database takes 20 ms, during which a slot is idle. The
+    worker keeps that slot for the quick jobs, and runs them to the last one.
     """
     session = store._runtime.session()
     claim_ahead = session.claim_ahead
@@ -527,10 +530,10 @@ async def test_shard_with_slow_jobs_leaves_a_slot_to_a_prefetching_one(store, mo
 
 @in_memory
 @pytest.mark.parametrize("task", [{"concurrency": 1}, {"global_concurrency": 1}], ids=str)
-async def test_shard_that_gets_room_under_a_limit_claims_at_once(store, monkeypatch, task):
-    """A worker with a shard runs many jobs of a task that is limited to one job at a time. When one
-    job ends, the worker treats the claim of the next as due at once, instead of postponing it to
-    collect a larger batch. This holds for most of the jobs.
+async def test_sharded_worker_claims_at_once_when_a_limit_has_room(store, monkeypatch, task):
+    """A worker with two databases runs 50 jobs of a task that is limited to one job at a time.
+    Workers normally put off a claim in order to fetch a larger batch. Here, more than half of the
+    jobs are claimed without that delay, as soon as the previous job has ended.
     """
     fetch, release, refills = intake.Intake._fetch, slots.Slots.release, []
 
@@ -552,10 +555,10 @@ async def test_shard_that_gets_room_under_a_limit_claims_at_once(store, monkeypa
 
 
 @in_memory
-async def test_refill_does_not_wait_for_the_jobs_of_other_shards(store, monkeypatch):
-    """A worker has claimed enough jobs in advance from two shards, so it postpones its next claim
-    in order to get a larger batch. When a concurrency limit gets room for another job, the worker
-    stops postponing and wants to claim at once.
+async def test_room_under_a_limit_triggers_a_claim_despite_prefetched_jobs(store, monkeypatch):
+    """A worker has claimed nine jobs in advance from each of two shards, so it sees no need to
+    claim more yet. Then a task with a concurrency limit gets room for another job. The worker now
+    wants to claim at once, although the 18 jobs are still waiting.
     """
     ten, bulk = slots.Slots(10), quick_route(store, "bulk", QueueGroup())
     own, others = (prefetched.PrefetchedJobs(ten, None, None) for _ in range(2))

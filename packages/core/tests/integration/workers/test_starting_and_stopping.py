@@ -102,8 +102,9 @@ def down():
 
 
 def test_signals_within_a_second_are_one_request(monkeypatch):
-    """A worker receives a series of stop signals. One that arrives less than a second after the
-    last counted signal is ignored as a duplicate. An ignored signal does not restart that second.
+    """A worker receives six stop signals within about two seconds. A signal counts as a new request
+    to stop only if at least a second has passed since the last one that counted. The signals in
+    between are treated as duplicates.
     """
     requests, now = os_signals.StopRequests(), iter((5, 5.02, 5.99, 6, 6.5, 7.1))
     with monkeypatch.context() as patch:
@@ -115,8 +116,9 @@ def test_signals_within_a_second_are_one_request(monkeypatch):
 @pytest.mark.slow
 @pytest.mark.parametrize("mode", MODES)
 async def test_two_simultaneous_signals_do_not_force_a_shutdown(site, mode):
-    """When every worker process gets SIGTERM and SIGINT at once, the running job and the lifespan's
-    clean-up still finish, and the exit status is 0.
+    """A second stop signal normally forces a worker to exit at once. Here, a worker gets SIGTERM
+    and SIGINT at the same moment, and treats them as one request. It finishes its running job, runs
+    the App's clean-up code, and exits with status 0.
     """
     await site.enqueue("job")
     await site.start(MODES[mode], "running")
@@ -158,8 +160,9 @@ async def test_sigterm_ends_a_start_up_that_blocks(site):
 
 @pytest.mark.slow
 async def test_only_a_second_sigterm_interrupts_the_clean_up(site):
-    """While a burst worker is in its lifespan's clean-up, the first SIGTERM lets it continue, and a
-    second one terminates it.
+    """A worker started with `--burst` has run out of jobs, and is in the clean-up code of the App's
+    lifespan. It keeps running after one SIGTERM. Another SIGTERM, sent after a short pause,
+    terminates it.
     """
     await site.start([*COMMAND, "--burst"], "leaving")
     site.process.terminate()
@@ -248,7 +251,7 @@ async def test_a_worker_waits_for_its_database(postgres_url, proxy_to, caplog):
         await done.wait()
 
 
-async def test_the_wait_ends_at_its_limit_or_at_a_stop(down, caplog, monkeypatch):
+async def test_wait_for_the_database_can_be_disabled_or_stopped(down, caplog, monkeypatch):
     """`App.run` is called while the database is down. With `ALKSTORE_WAIT_FOR_DATABASE=0`, it
     raises `DatabaseError` at once. With the argument `wait_for_database=600`, it waits for the
     database instead, and returns when it is asked to stop.
@@ -291,9 +294,10 @@ async def test_a_wrong_url_fails_at_once(postgres_url, tmp_path, caplog, wrong):
         (sqlite3.DatabaseError("file is not a database"), False),
     ],
 )
-def test_which_errors_are_waited_out(cause, waits):
-    """A starting worker waits after errors that mean an outage, but not after a wrong password, a
-    bad certificate or a corrupt file.
+def test_start_up_waits_for_outages_but_not_for_permanent_errors(cause, waits):
+    """A starting worker uses `is_unavailable` to decide whether to wait for its database after a
+    connection error. The function returns true for temporary errors, such as a timeout. It returns
+    false for permanent ones, such as a wrong password.
     """
     error = DatabaseError("cannot use the database")
     error.__cause__ = cause

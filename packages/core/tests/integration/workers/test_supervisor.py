@@ -200,8 +200,9 @@ app.task(lambda what: sold.inc(2), name="sell", middlewares=[metrics.jobs])
 
 @on("sqlite")
 async def test_metrics_are_totals_of_all_processes(site):
-    """The supervisor's `/metrics` sums the counters of all processes, including replaced ones, and
-    the totals do not fall when a process is killed.
+    """A supervisor runs two worker processes, and replaces each after two jobs. Its `/metrics` page
+    adds up the counters of all processes, including those that have exited. The totals stay the
+    same when the running processes are killed.
     """
     site.source.write_text(site.source.read_text() + MEASURED)
     for _ in range(3):
@@ -224,7 +225,7 @@ async def test_metrics_are_totals_of_all_processes(site):
 
 @on("sqlite")
 @pytest.mark.parametrize(("processes", "neighbours"), [(1, 2), (2, 60)] if FULL else [(1, 2)])
-async def test_a_poison_job_is_dead_lettered_without_its_neighbours(site, processes, neighbours):
+async def test_only_the_job_that_kills_its_process_becomes_dead(site, processes, neighbours):
     """A job kills its worker process every time that it runs, and is dead after three attempts. The
     other jobs that were running in those processes still succeed. The supervisor waits longer
     before the second restart than before the first.
@@ -241,9 +242,9 @@ async def test_a_poison_job_is_dead_lettered_without_its_neighbours(site, proces
 
 @on("sqlite")
 async def test_a_hung_thread_ends_with_its_process_after_the_other_jobs(site):
-    """A `def` job hangs past its timeout, and its thread cannot be stopped. The worker process
-    first lets its other running job finish, even beyond the shutdown grace period, and is then
-    replaced. Subprocesses of the hung job end too.
+    """A `def` job hangs past its timeout, and its thread cannot be stopped, so its worker process
+    must be replaced. The process first lets another running job finish. It then exits, and a
+    subprocess that the hung job started ends too.
     """
     await site.store.queue("plain").enqueue("wait")
     site.start("--processes", "1", GRACE="0")
@@ -289,9 +290,9 @@ async def test_a_process_with_a_blocked_event_loop_is_replaced_once_its_claims_e
 @on("postgres")
 @pytest.mark.realtime
 async def test_no_process_outlives_a_killed_supervisor(site):
-    """A supervisor is killed while it has two worker processes, of which one is running a job and
-    the other is frozen by SIGSTOP. Both processes and all their subprocesses end. The running async
-    job becomes pending without using an attempt.
+    """A supervisor has two worker processes: one is running an async job, and the other is frozen
+    by SIGSTOP. The supervisor is killed with SIGKILL. Both processes and all their subprocesses
+    end, and the async job becomes pending without using an attempt.
     """
     await site.store.queue("plain").enqueue("hang")
     site.start("--processes", "2")
@@ -328,8 +329,8 @@ async def test_a_second_signal_returns_running_jobs(site):
 
 @on("postgres")
 async def test_max_jobs_is_exact_across_queues(site):
-    """With `--max-jobs 3` and five jobs in two queues, the first process runs exactly three, and
-    its replacement runs the other two.
+    """`--max-jobs 3` replaces a worker process after three jobs. With five jobs in two queues, the
+    first process runs exactly three, and its replacement runs the other two.
     """
     await site.store.queue("plain", ONCE).enqueue_many(["quick"] * 4)
     await site.task("task", max_attempts=1).enqueue("quick")
@@ -355,8 +356,9 @@ async def test_max_memory_replaces_a_process_once_it_has_worked(site):
 
 @on("sqlite")
 async def test_reload_runs_new_code_and_survives_a_syntax_error(site):
-    """With `--reload`, an edit with a syntax error is logged, and the next valid edit starts a
-    process with the new code.
+    """A worker is started with `--reload`, which restarts it when its source files change. The
+    App's file is saved with a syntax error, and the worker logs the error. When the file is
+    corrected, a new process starts with the new code.
     """
     text = site.source.read_text()
     site.start("--reload")
@@ -381,10 +383,10 @@ async def test_a_failure_at_startup_ends_the_supervisor(site):
 
 @on("sqlite")
 @pytest.mark.parametrize("given", ["{}", "open_store({})", "SyncStore(open_store({}))"])
-async def test_burst_empties_the_apps_own_store(site, given):
-    """`alkstore worker --burst` runs the work that is due in the App's store, including stream
-    events and jobs that wait for a lock. It then exits, and leaves delayed jobs and paused queues
-    alone.
+async def test_burst_runs_all_due_work_and_exits(site, given):
+    """`alkstore worker --burst` is started on a database with a stream event, three jobs that share
+    a lock, and a delayed job. It handles the event and runs the three jobs. It then exits with
+    status 0, and leaves the delayed job pending.
     """
     imports = "from alkstore_core import open_store\nfrom alkstore_core.sync import SyncStore\n"
     plain = 'os.environ["APP_URL"]'
