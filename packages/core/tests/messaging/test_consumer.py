@@ -124,8 +124,8 @@ async def test_a_synchronous_handler_runs_in_a_thread(engine, store, consume):
 
 
 async def test_middlewares_wrap_the_handler(store, consume, seen):
-    """A stream consumer has a middleware that awaits `call_next`. When an event is published, the
-    middleware receives it, and the handler runs.
+    """A stream consumer has a middleware that records each event and then awaits `call_next` to run
+    the handler. The stream has one event. Both the middleware and the handler receive it.
     """
     await store.stream("s").publish("x")
     around = []
@@ -141,8 +141,9 @@ async def test_middlewares_wrap_the_handler(store, consume, seen):
 
 
 async def test_a_middleware_that_does_not_await_call_next_fails_the_event(store, consume, seen):
-    """When a middleware returns the coroutine of `call_next` without awaiting it, the event fails
-    with an error that says so.
+    """A stream consumer's middleware returns `call_next()` without awaiting it. This counts as a
+    failed attempt, so with `max_attempts=1` the consumer raises `PoisonedEvent`. That exception's
+    cause says that the middleware returned a coroutine.
     """
     await store.stream("s").publish("x")
 

@@ -95,9 +95,9 @@ async def test_a_failed_lease_renewal_is_retried(engine, store, consume, seen, c
 
 @pytest.mark.parametrize("trouble", ["refused", "hangs"])
 async def test_a_lost_lease_cancels_the_handler(engine, store, consume, clock, caplog, trouble):
-    """A stream consumer holds a lock while its handler runs. Then either the lock disappears from
-    the database, or a renewal hangs until the lease is about to expire. In both cases, the consumer
-    cancels the handler and does not save the event's offset.
+    """A stream consumer holds a lock while its handler runs, and the lock is then deleted from the
+    database. At its next renewal, the consumer cancels the handler and does not save the event's
+    offset. In a second case, the renewal hangs until the lease is about to expire.
     """
     await store.stream("s").publish(1)
     reasons = []
@@ -139,9 +139,10 @@ async def test_a_lost_lease_cancels_the_handler(engine, store, consume, clock, c
 async def test_an_event_whose_handler_the_consumer_cancelled_is_not_skipped(
     engine, store, consume, clock, caplog, cut, raised, in_tx
 ):
-    """A consumer with `max_attempts=1` and `on_poison="skip"` cancels a handler because it lost its
-    lock or is shutting down. Whether the handler then raises or returns, the event is not skipped
-    and its offset is not saved.
+    """A stream consumer is set to skip an event after one failed attempt. It loses its lock, and so
+    cancels its running handler. This does not count as a failed attempt: the event is not skipped,
+    and its offset is not saved. The cases vary the reason for cancelling, and how the handler
+    reacts.
     """
     await store.stream("s").publish(1)
     begun = []

@@ -97,7 +97,7 @@ async def test_a_handler_that_ignores_cancellation_is_abandoned(
     assert ["consumer/s/c"] == list(engine.data.leases), "another one would run beside it"
 
 
-async def test_an_abandoned_handler_keeps_the_lock_when_saving_the_offset_hangs(
+async def test_lock_is_kept_if_the_handler_and_the_offset_save_both_hang_on_stop(
     engine, store, consume, clock
 ):
     """A consumer is stopped, its handler ignores cancellation, and saving its offset hangs too.
@@ -157,8 +157,9 @@ async def test_the_lock_is_kept_while_a_synchronous_handler_still_runs(
 async def test_a_hanging_database_call_does_not_block_shutdown(
     engine, store, consume, seen, clock, caplog
 ):
-    """When a database call never returns, a stopped consumer logs that and returns six seconds
-    after its grace period.
+    """A stream consumer is told to stop while its database call to take its lock hangs. Six seconds
+    after the grace period for shutdown has ended, `Consumer.run` returns anyway, and logs that the
+    database was not responding.
     """
     gate = engine.hold("before", "acquire")
 

@@ -86,9 +86,9 @@ async def test_failed_delivery_is_retried_with_backoff(outbox):
 
 
 async def test_a_synchronous_delivery_function_is_rejected_without_redelivery(outbox):
-    """When `Outbox.run_once` is given a synchronous delivery function, it calls the function and
-    then raises an error that asks for an async one. The message is deleted, so that it is not sent
-    twice.
+    """`Outbox.run_once` needs an async delivery function, but is given a synchronous one. It
+    notices this only after the call has sent the message, and raises an error that asks for an
+    async function. The message is deleted, so that it is not sent twice.
     """
     sent = []
     await outbox.enqueue("hello")
@@ -121,8 +121,9 @@ async def test_a_message_is_dead_after_five_failed_deliveries(clock, outbox):
 
 @pytest.mark.parametrize("outcome", ["returns", "raises"])
 async def test_run_once_keeps_the_outcome_that_the_delivery_function_chose(outbox, outcome):
-    """When the delivery function calls `handle.fail`, the message stays dead with that error,
-    whether the function then returns or raises.
+    """The delivery function given to `Outbox.run_once` marks its message as dead by calling
+    `handle.fail("refused")`. The message stays dead with that error. The cases vary whether the
+    function then returns or raises.
     """
     await outbox.enqueue(1)
 

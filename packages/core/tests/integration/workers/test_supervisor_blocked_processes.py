@@ -66,11 +66,11 @@ async def test_a_shard_that_is_down_does_not_protect_a_process(store):
 
 
 @pytest.mark.parametrize(("lease", "killed"), [(30, True), (3600, False)])
-async def test_a_consumer_may_block_for_its_lease(store, lease, killed):
-    """A worker process that runs a stream consumer has not responded for 100 seconds. If the
-    consumer's lock has a lease of 30 seconds, the supervisor starts checking whether to kill the
-    process. If the lease is an hour, and so is still valid, the supervisor leaves the process
-    alone.
+async def test_silent_process_is_left_alone_during_its_consumers_lease(store, lease, killed):
+    """A worker process runs a stream consumer, and has sent no heartbeat for 100 seconds. If the
+    lease on the consumer's lock lasts an hour, the supervisor leaves the process alone. If it lasts
+    only 30 seconds, the supervisor opens the database to find out whether the process can be
+    killed.
     """
     checked = []
 

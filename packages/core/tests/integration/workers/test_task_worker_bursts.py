@@ -48,8 +48,9 @@ async def test_burst_waits_for_a_claimed_job(owner, step, tmp_path, monkeypatch)
 
 @pytest.mark.parametrize("state", ["ready", "lapsed"])
 async def test_burst_waits_for_a_job_that_is_not_claimed_yet(state, tmp_path):
-    """An idle burst worker does not exit while the database has a job that is
-    ready or whose claim has expired.
+    """A burst worker exits once no work is due. Here it is running nothing, but the database has a
+    ready job that it has not claimed yet. The worker keeps waiting until that job is gone. A second
+    case uses a job whose claim has expired.
     """
     clock = ManualClock()
     async with SqliteStore(tmp_path / "app.db", clock=clock) as store:
@@ -74,9 +75,9 @@ async def test_burst_waits_for_a_job_that_is_not_claimed_yet(state, tmp_path):
 
 
 async def test_burst_finishes_workflows_and_groups(tmp_path, monkeypatch):
-    """A burst worker exits once no work is due. Before that, it resumes a workflow whose child job
-    has ended, and runs both jobs of a group in turn. It does so even without the periodic
-    background check that normally makes such waiting jobs ready.
+    """A burst worker, which exits once no work is due, is given a workflow that waits for a child
+    job, and two jobs that must run in turn because they share a group. Before it exits, the worker
+    resumes the workflow with the child's result, and runs both jobs of the group.
     """
     done, stop = [], StopToken()
     monkeypatch.setattr(TaskAdmission, "watch", lambda _: asyncio.Event().wait())

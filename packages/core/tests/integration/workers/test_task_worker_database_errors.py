@@ -110,7 +110,7 @@ class TestDatabaseErrors(WithProbes):
         assert await ref.result() == 1
 
 
-async def test_wakes_do_not_multiply_failed_claims(monkeypatch):
+async def test_new_jobs_do_not_shorten_the_pause_after_a_failed_claim(monkeypatch):
     """A worker's attempt to claim jobs fails with a database error, so it pauses before trying
     again. Jobs that are enqueued during the pause do not make it try any sooner.
     """
@@ -131,9 +131,10 @@ async def test_wakes_do_not_multiply_failed_claims(monkeypatch):
         assert failures == [1]
 
 
-async def test_snooze_outlasts_a_busy_write_lock(tmp_path, caplog):
-    """If saving a `Snooze` fails because another connection holds SQLite's write lock, the worker
-    saves it later, and no attempt is used.
+async def test_snooze_is_saved_after_a_busy_write_lock_is_released(tmp_path, caplog):
+    """A task raises `Snooze` to postpone its job. The worker cannot save this outcome, because
+    another connection holds SQLite's write lock. Once that lock is released, the job becomes
+    pending and has used no attempt.
     """
     # Another loop may be the first to fail, and then gives the only warning.
     caplog.set_level("DEBUG", "alkstore_core.worker._jobs.completer")

@@ -40,8 +40,9 @@ class TestFairness(WithProbes):
     @pytest.mark.interpreter
     @pytest.mark.parametrize("limit", ["slots", "bytes"])
     async def test_tasks_share_the_workers_slots_and_payload_budget(self, app, monkeypatch, limit):
-        """One task's running job takes a worker's only slot, or its whole allowance of payload
-        bytes. A job of a second task starts only after the first job has finished.
+        """A worker has one slot, and a running job occupies it. A job of a different task starts
+        only after the first job has finished. In a second case, the worker has free slots, but the
+        first job uses up the worker's limit on the total size of claimed payloads.
         """
         if limit == "bytes":
             monkeypatch.setattr("alkstore_core.worker._loop.jobs.slots.CLAIMED_BYTES", 1)
@@ -61,9 +62,12 @@ class TestFairness(WithProbes):
             await until(lambda: len(started) == 2)
         assert started == [False, True]
 
-    async def test_free_slot_goes_to_the_task_with_the_fewest(self, app, gates, monkeypatch):
-        """A free slot goes to the task with the fewest running jobs, although another task has
-        older jobs waiting.
+    async def test_free_slot_goes_to_the_task_with_the_fewest_running_jobs(
+        self, app, gates, monkeypatch
+    ):
+        """Jobs of one task fill a worker's three slots, and three more of them are waiting. A job
+        of a second task is then enqueued. When a slot becomes free, the second task's job gets it,
+        ahead of the older jobs.
         """
         busy, quiet = gates.task(app, "busy"), gates.task(app, "quiet")
         routes, add = {}, Intake.add

@@ -42,9 +42,11 @@ class TestMaintenance(WithProbes):
             await until(is_clean)
             await counts(store.queue("t"), dead=0)
 
-    async def test_maintenance_waits_for_its_interval(self, app, probe, session, monkeypatch):
-        """A worker periodically asks the database whether it is time to delete old data. While the
-        clock stands still, it asks only once, however many jobs it runs.
+    async def test_finished_jobs_do_not_trigger_extra_clean_up_checks(
+        self, app, probe, session, monkeypatch
+    ):
+        """At regular intervals, a worker asks the database whether it is time to delete old data.
+        The test's clock stands still while the worker runs five jobs, so the worker asks only once.
         """
         get, asked = session.get_records, []
 

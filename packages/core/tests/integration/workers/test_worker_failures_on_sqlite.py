@@ -179,7 +179,7 @@ async def test_terminated_workers_release_their_jobs_at_once(path, crew, scaled)
 @pytest.mark.slow
 @pytest.mark.timeout(120)
 @pytest.mark.realtime
-async def test_a_disconnected_worker_stops_before_its_claims_expire(path):
+async def test_worker_that_cannot_renew_its_claims_cancels_its_handlers(path):
     """Another connection holds SQLite's write lock, so workers cannot renew the claims of their
     running jobs. The workers therefore cancel those jobs' handlers. Once the lock is free, each job
     runs again, after its first run has ended.

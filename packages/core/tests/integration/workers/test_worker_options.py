@@ -50,7 +50,9 @@ def test_invalid_options_are_usage_errors(flags, message):
 
 @pytest.mark.parametrize(("text", "mib"), [("512", 512), ("64mb", 64), ("1.5Gi", 1536)])
 def test_max_memory_uses_binary_units(parse, text, mib):
-    """`--max-memory` reads `mb` and `Gi` as binary units, and a plain number as MiB."""
+    """The `--max-memory` option of `alkstore worker` counts in powers of 1,024. It reads `64mb` as
+    64 MiB, `1.5Gi` as 1,536 MiB, and a plain `512` as 512 MiB.
+    """
     assert parse("worker", "a:b", "--max-memory", text).max_memory == mib * 2**20
 
 
@@ -75,16 +77,16 @@ def test_only_the_url_option_overrides_the_apps_store(parse):
     ],
 )
 def test_no_schedules_or_burst_turns_schedules_off(parse, flags, fires):
-    """A worker fires schedules unless it has `--no-schedules`, or has `--burst` without
-    `--schedules`.
+    """By default, `alkstore worker` enqueues the jobs of schedules. The flag `--no-schedules` turns
+    this off, and so does `--burst`. Adding `--schedules` to `--burst` turns it on again.
     """
     assert parse("worker", "a:b", *flags).schedules is fires
 
 
 def test_one_silent_process_fails_the_liveness_probe(parse):
-    """While its worker processes are starting, a supervisor passes the liveness probe and fails the
-    readiness probe. The liveness probe fails once any one process has sent no heartbeat for too
-    long.
+    """A supervisor is set up for two worker processes, and passes its liveness probe at first. When
+    one of the two has sent no heartbeat for too long, the probe fails with the reason "blocked or
+    unable to start".
     """
     supervisor = parent.Supervisor(None, parse("worker", "a:b", "--processes", "2"), ())
     assert (supervisor.live(), supervisor.ready()) == (None, "no worker process is running")

@@ -78,8 +78,9 @@ def _pid() -> int:
 
 @pytest.mark.parametrize("hangup", ["SIG_DFL", "SIG_IGN"], ids=["terminal", "nohup"])
 async def test_sighup_stops_the_worker_and_sigusr2_does_not(start, tmp_path, log, hangup):
-    """`alkstore worker --processes=1` keeps running, with the same worker process, after SIGUSR2.
-    SIGHUP shuts it down gracefully, unless it was started with SIGHUP ignored, as under `nohup`.
+    """`alkstore worker` is sent SIGUSR2, and keeps running jobs in the same process. It is then
+    sent SIGHUP, and shuts down with exit status 0. In a second case, it is started as under
+    `nohup`, and ignores SIGHUP too.
     """
     url = f"sqlite:///{tmp_path}/app.db"
     async with open_store(url) as store:
@@ -97,9 +98,9 @@ async def test_sighup_stops_the_worker_and_sigusr2_does_not(start, tmp_path, log
 
 
 async def test_burst_fires_no_schedule_and_logs_a_crash(start, tmp_path):
-    """`alkstore worker --burst` starts while a periodic task and a queue schedule are overdue, and
-    enqueues no job for either. The only pending job crashes its worker process, and the supervisor
-    logs the events `process.failed` and `job.recovered`.
+    """`alkstore worker --burst` starts while two schedules are overdue, and enqueues no job for
+    them. It runs one job that was already pending, which crashes the worker process. The crash is
+    logged with the events `process.failed` and `job.recovered`.
     """
     url = f"sqlite:///{tmp_path}/app.db"
     async with open_store(url, clock=ManualClock(int(time.time()) - 600)) as store:

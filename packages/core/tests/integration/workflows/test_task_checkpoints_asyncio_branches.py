@@ -25,8 +25,10 @@ class TestCancelledBranches(OnEveryEngine):
     @on_memory
     @pytest.mark.parametrize("at", ["step", "own step", "retry", "sleep", "signal", "child"])
     async def test_cancelled_branch_goes_no_further(self, app, shop, at):
-        """When a `TaskGroup` cancels a branch because another branch has failed, the cancelled
-        branch's running step is saved. Its later steps never run, not even in a replay.
+        """A task has two branches in an `asyncio.TaskGroup`: one reserves stock, and the other
+        charges and then ships. The reservation fails, which cancels the other branch before it
+        ships. The shipping step never runs, not even in a replay. The cases vary what the branch is
+        doing when it is cancelled.
         """
         shop.broken = {"reserve": Fail(), **({"charge": Retry("", 5)} if at == "retry" else {})}
         child = app.task(lambda: None, name="child")
@@ -83,10 +85,12 @@ class TestCancelledBranches(OnEveryEngine):
 
     @on_memory
     @pytest.mark.parametrize("added", ["step", "child"])
-    async def test_deploy_does_not_revive_a_branch(self, app, shop, added):
-        """One branch of a `TaskGroup` fails, which cancels a second branch during its `job.sleep`.
-        A deploy then removes that sleep from the code. The replay still does not start the step or
-        child job that followed the sleep.
+    async def test_cancelled_branch_stays_cancelled_after_a_deploy_removes_its_sleep(
+        self, app, shop, added
+    ):
+        """One branch of a `TaskGroup` fails, which cancels a second branch during a `job.sleep`. A
+        deploy then removes that sleep from the code. In the replay, the second branch still does
+        not go on to the work that followed the sleep.
         """
         shop.broken, has_wait = {"reserve": Fail()}, [True]
         child = app.task(lambda: shop.effects.append("ship"), name="child")
@@ -141,9 +145,10 @@ class TestCancelledBranches(OnEveryEngine):
 
     @on_memory
     async def test_failed_task_group_does_not_wait_for_an_unrelated_sleep(self, app, shop):
-        """A step fails in a `TaskGroup`, which cancels a branch that has a short `job.sleep` in its
-        `finally` block. A much longer `job.sleep` is pending outside the group. In every run, the
-        job continues after the group without waiting for the longer sleep.
+        """A task starts a 100-second `job.sleep` in the background, and then enters a `TaskGroup`,
+        in which a step fails. The code after the group runs before the background sleep has ended,
+        in replays too. This holds although a branch of the group has a short `job.sleep` of its own
+        in a `finally` block.
         """
         shop.broken, seen = {"reserve": Fail()}, []
 
@@ -198,7 +203,7 @@ class TestCancelledBranches(OnEveryEngine):
         assert shop.effects == ["charge"] * 2
 
     @engine_independent
-    async def test_cancellation_reaches_a_step_beside_a_failure(self, app):
+    async def test_cancelling_a_job_cancels_a_step_that_outlived_its_function(self, app):
         """A task's function has raised an error, but a step that it started in a parallel asyncio
         branch is still running. Cancelling the job cancels that step.
         """
@@ -340,10 +345,10 @@ class TestWaitsInBranches(OnEveryEngine):
         assert shop.effects == ["write", "send"]
 
     @on_memory
-    async def test_return_ends_the_job(self, app, shop):
+    async def test_return_ends_the_job_although_a_branch_still_waits(self, app, shop):
         """A task's function returns while one of its asyncio branches still waits for a signal. The
-        job succeeds instead of waiting. An `around` hook that wraps the function can still run a
-        step after the return.
+        job succeeds without that signal. The task's `around` hook, which wraps the function, still
+        runs its closing step.
         """
         shop.broken = {"reserve": Fail()}
 
@@ -385,9 +390,9 @@ class TestWaitsInBranches(OnEveryEngine):
     @on_memory
     @pytest.mark.parametrize("blocker", ["own branch", "other job"])
     async def test_blocked_branch_is_tried_again(self, app, shop, monkeypatch, blocker):
-        """A job is suspended while one asyncio branch waits for a signal that never comes, and a
-        second is blocked on a future or a semaphore. The job still runs again later. The second
-        branch is no longer blocked by then, and runs its next step.
+        """One asyncio branch of a job waits for a signal. A second branch waits for a semaphore
+        that outside code holds, and the job is suspended. The semaphore is then released. Although
+        no signal is sent, the job runs again, and the second branch runs its next step.
         """
         monkeypatch.setattr("alkstore_core.worker._tasks.workflows.lenient.branches.GRACE_S", 0.01)
         limit = asyncio.Semaphore(0)
@@ -415,10 +420,12 @@ class TestWaitsInBranches(OnEveryEngine):
         assert shop.effects == ["first", "charge"]
 
     @on_memory
-    async def test_grace_ends_before_the_timeout(self, app, clock, monkeypatch):
-        """Before a worker suspends a job that waits for a signal, it gives the job's other asyncio
-        tasks time to finish. One such task never ends. The worker stops waiting for it and suspends
-        the job before the job's `timeout` expires.
+    async def test_job_is_suspended_before_its_timeout_despite_a_hung_asyncio_task(
+        self, app, clock, monkeypatch
+    ):
+        """A job starts a background asyncio task that never ends, and then waits for a signal. The
+        worker gives that asyncio task time to finish, but suspends the job before the job's
+        `timeout` of eight seconds expires.
         """
         for name in ("GRACE_S", "MAX_GRACE_S"):
             monkeypatch.setattr(
@@ -469,8 +476,9 @@ class TestWaitsInBranches(OnEveryEngine):
 
     @engine_independent
     async def test_a_snooze_beside_a_wait_keeps_its_delay(self, app, clock):
-        """When one branch raises `Snooze(5)` while another waits for a signal, the job runs again
-        after five seconds.
+        """One asyncio branch of a job waits for a signal that never comes. A second branch raises
+        `Snooze(5)`, which postpones the job by five seconds. The job runs again after exactly that
+        delay.
         """
         times = []
 
@@ -605,10 +613,9 @@ class TestEventLoopsAndTimeouts(OnEveryEngine):
 
     @pytest.mark.parametrize("how", ["timeout", "wait_for", "wait", "child", "expired", "retry"])
     async def test_asyncio_timeout_around_a_wait_makes_the_job_dead(self, app, shop, how):
-        """A task puts an asyncio timeout around a wait that would suspend the job, such as
-        `job.sleep`. The job becomes dead with an error about the timeout. The same error follows if
-        the timeout expires during a step, but not if a step inside the timeout merely fails and is
-        retried.
+        """A task wraps `job.sleep` in `asyncio.timeout`. Such a timeout cannot keep running while
+        the job is suspended, so the job dies with an error that mentions the asyncio timeout. The
+        cases vary the wrapped call. A step that only waits for its retry does not cause this error.
         """
         shop.broken = {"charge": Retry("", 5)}
         child = app.task(lambda: shop.effects.append("child"), name="child")

@@ -63,10 +63,10 @@ class TestReplayOrder(OnEveryEngine):
             assert await ref.result(0) is None
 
     async def test_changed_argument_after_a_redrive_makes_the_job_dead(self, app, store):
-        """Two steps take turns at a semaphore, and the second is passed a list of the results so
-        far. The first step fails, so the second runs with an empty list. After a redrive, the first
-        step succeeds, so the second is passed a different list. The job becomes dead with
-        "arguments differ".
+        """A task has a "parse" step, and a concurrent "report" step that is passed a list of the
+        parsed values. Parsing fails, so "report" is saved with an empty list, and the job dies.
+        After a redrive, parsing succeeds, so the list no longer matches the saved call. The job
+        dies with "arguments differ".
         """
         texts = ["x"]
 
@@ -90,9 +90,9 @@ class TestReplayOrder(OnEveryEngine):
         assert "arguments differ" in await error_of(store, ref)
 
     async def test_new_argument_after_a_retry_is_tolerated(self, app):
-        """Two asyncio branches share a semaphore, and the first raises an error between its two
-        steps, so the job is retried. In the retry, the second branch reaches its step later than
-        before, and passes it a different argument. The job still succeeds.
+        """A task has two asyncio branches. The first raises a temporary error, and the second runs
+        a step with the next number from a counter. When the job is retried, that step is passed a
+        different number. The job succeeds, instead of dying because of the changed argument.
         """
         errors, numbers = [ConnectionError()], itertools.count()
 
@@ -146,8 +146,9 @@ class TestReplayOrder(OnEveryEngine):
         assert "arguments differ" in await error_of(store, ref)
 
     async def test_steps_that_swap_items_make_the_job_dead(self, app, store):
-        """Two numbered steps each take an item from an `asyncio.Queue`. When the replay fills the
-        queue in the opposite order, the job is dead, with an error that recommends `job.map`.
+        """A task takes two items from an `asyncio.Queue`, and passes them to the steps `save-0` and
+        `save-1`. In the replay, the items arrive in the opposite order, so they no longer match the
+        saved steps. The job dies with an error that recommends `job.map`.
         """
         items = [1, 2]
 
@@ -170,9 +171,9 @@ class TestReplayOrder(OnEveryEngine):
         assert "job.map" in await error_of(store, await start(app, flow))
 
     async def test_a_saved_step_does_not_overtake_a_sleep(self, app):
-        """In a job's first run, an `asyncio.sleep` ends before a concurrent step does. In the
-        replay, the step's value is saved and could be returned at once. The sleep still ends first,
-        so the job takes the same path.
+        """A task checks which finishes first, a slow step or a short `asyncio.sleep`. In the first
+        run, the sleep does. In the replay, the step's value is saved and could be returned at once,
+        but the task still sees the sleep finish first.
         """
 
         async def flow(job):
@@ -187,10 +188,10 @@ class TestReplayOrder(OnEveryEngine):
 
         assert await (await start(app, flow)).result(0) == "late"
 
-    async def test_a_replay_does_not_end_a_sleep_that_lost(self, app):
-        """While a step is running, a task waits for either some I/O or an `asyncio.sleep`, and the
-        I/O finishes first. In the replay, the step is already saved. The sleep is not cut short, so
-        the I/O finishes first again.
+    async def test_replay_does_not_shorten_a_sleep_that_lost_to_io(self, app):
+        """While a step runs in the background, a task checks which finishes first, a quick I/O call
+        or a one-second `asyncio.sleep`. In the first run, the I/O does. The replay does not shorten
+        the sleep, so the I/O finishes first again.
         """
 
         async def flow(job):
@@ -208,10 +209,11 @@ class TestReplayOrder(OnEveryEngine):
 
         assert await (await start(app, flow)).result(0) is True
 
-    async def test_a_cancelled_sleep_stays_cancelled(self, app, monkeypatch):
-        """In a job's first run, a short `asyncio.sleep` ends before a concurrent `job.sleep`, which
-        the task then cancels. By the time of the replay, the `job.sleep` would be over. The
-        `asyncio.sleep` still ends first.
+    async def test_cancelled_job_sleep_does_not_finish_first_in_the_replay(self, app, monkeypatch):
+        """A task checks which ends first, a short `asyncio.sleep` or a one-second `job.sleep`. The
+        `asyncio.sleep` does, and the task cancels the `job.sleep`. The job is replayed five seconds
+        later, when the `job.sleep` would be over. The task still sees the `asyncio.sleep` end
+        first.
         """
         monkeypatch.setattr(branches, "GRACE_S", 30)
 
@@ -226,8 +228,9 @@ class TestReplayOrder(OnEveryEngine):
         assert await (await start(app, flow)).result(0) is True
 
     async def test_concurrent_steps_may_get_other_arguments_in_a_replay(self, app):
-        """Four concurrent steps each take one of two server names as an argument. The replay passes
-        each step the name that it did not get in the first run. The job still succeeds.
+        """A task runs four concurrent steps, and passes each the name of a server. The replay
+        reaches the steps in the same order, but passes each the name of another server. An
+        `@app.task` tolerates this change of arguments, so the job succeeds.
         """
         servers = ["a", "b"]
 
@@ -242,7 +245,7 @@ class TestReplayOrder(OnEveryEngine):
 
         assert await (await start(app, flow)).result(0) is None
 
-    async def test_arguments_may_differ_in_the_same_order(self, app):
+    async def test_replay_may_pass_new_arguments_if_the_steps_keep_their_order(self, app):
         """A replay reaches a task's steps in the same order as before, but passes them different
         arguments. The job succeeds, and no step runs twice.
         """
@@ -298,9 +301,10 @@ class TestUuidArguments(OnEveryEngine):
 
     @pytest.mark.parametrize("source", ["job's arguments", "step's argument", "step's value"])
     async def test_saved_step_with_another_known_uuid_makes_the_job_dead(self, app, store, source):
-        """A replay finishes its branches in a different order, and so passes a saved step a
-        different UUID. The UUID is not newly generated, but comes from the job's arguments or from
-        another step. The job becomes dead with "arguments differ".
+        """Two asyncio branches each return a UUID, and the task passes the first one to a step. In
+        the replay, the branches swap places, so the saved step gets the other UUID. The job has
+        seen that UUID before, so it cannot be a fresh random value, and the job dies with
+        "arguments differ".
         """
         ids, order = [str(uuid.uuid4()) for _ in range(2)], [0, 1]
 
@@ -326,9 +330,10 @@ class TestUuidArguments(OnEveryEngine):
 
     @pytest.mark.parametrize("form", ["uuid", "text"])
     async def test_numbered_steps_do_not_repeat_an_item(self, app, store, form):
-        """A loop passes one UUID to each of the steps `save-0` and `save-1`, and the replay
-        reverses the UUIDs after `save-0` is saved. The job is dead before `save-1` can process the
-        same UUID again.
+        """A task loops over two UUIDs, and passes them to the steps `save-0` and `save-1`, with a
+        sleep in between. The replay after the sleep gets the UUIDs in reverse order, so `save-1`
+        would process the first UUID a second time. The job dies with "arguments differ" before that
+        happens.
         """
         ids, saved = {n: uuid.uuid4() for n in range(2)}, []
         order = list(ids)
@@ -345,9 +350,9 @@ class TestUuidArguments(OnEveryEngine):
         assert len(saved) == 1
 
     async def test_uuid_that_moves_to_an_earlier_step_makes_the_job_dead(self, app, store):
-        """In the first run, a step is saved with a UUID as its argument. A replay finishes its
-        branches in a different order. It passes that UUID to a new step, and a different UUID to
-        the saved step. The job becomes dead with "arguments differ".
+        """A task's first run passes UUID A to a step named "save". The replay runs its asyncio
+        branches in a different order, and so passes A to a new, earlier step, and UUID B to "save".
+        The job dies with "arguments differ", instead of silently skipping B.
         """
         ids, order = {n: uuid.uuid4() for n in range(2)}, [0, 1]
 
@@ -367,10 +372,12 @@ class TestWaitsAndTimeouts(OnEveryEngine):
 
     @pytest.mark.parametrize("beside", ["step", "busy branch"])
     @pytest.mark.parametrize("event", ["sleep", "signal"])
-    async def test_wait_ends_on_time(self, app, clock, monkeypatch, beside, event):
-        """One asyncio branch of a job waits in `job.sleep` or for a signal, while a second branch
-        keeps the job running. When the time passes or the signal arrives, the first branch
-        continues at once. The job finishes without being suspended.
+    async def test_wait_ends_while_another_branch_keeps_the_job_running(
+        self, app, clock, monkeypatch, beside, event
+    ):
+        """One asyncio branch of a job calls `job.sleep`, while a second branch stays busy and keeps
+        the job from being suspended. When the sleep is over, the first branch continues in the same
+        run, and the job succeeds. Other cases wait for a signal instead of sleeping.
         """
         monkeypatch.setattr(branches, "GRACE_S", 3600)
         ended, runs = asyncio.Event(), []
@@ -418,9 +425,10 @@ class TestWaitsAndTimeouts(OnEveryEngine):
         assert await (await start(app, flow)).result(0) == "fallback"
 
     async def test_sleep_beside_a_timed_out_step_makes_the_job_dead(self, app, store):
-        """A timeout from `asyncio.wait_for` interrupts a step, and the task then awaits a
-        `job.sleep`. The job becomes dead instead of being suspended. Its error recommends
-        `job.using`, which can give a step its own timeout.
+        """A task starts a `job.sleep` in the background, and cuts a hanging step short with
+        `asyncio.wait_for`. It then awaits the sleep. That step has no saved outcome for a replay,
+        so the job dies instead of being suspended. The error recommends `job.using`, which gives a
+        step its own timeout.
         """
 
         async def flow(job):
@@ -456,9 +464,9 @@ class TestWaitsAndTimeouts(OnEveryEngine):
 
     @pytest.mark.parametrize("slow_run", [0, 1])
     async def test_unrelated_asyncio_timeout_is_not_replayed(self, app, slow_run):
-        """While a step is running, a task makes a request under an `asyncio.timeout`, outside any
-        step. The request is slow in only one of the job's two runs. The timeout expires only in
-        that run, and the job succeeds.
+        """A task makes a request under an `asyncio.timeout`, outside any step, and is later
+        replayed. The request is slow in only one of the two runs. It times out in that run and gets
+        its answer in the other: the replay does not copy the outcome of the first run.
         """
         seen, called = [], asyncio.Event()
 
@@ -520,9 +528,9 @@ class TestOtherAwaits(OnEveryEngine):
         assert (await ref.result(0), saved) == (None, [0, 1, 2])
 
     async def test_branch_that_gathers_futures_is_tried_again(self, app):
-        """A job is suspended while one asyncio branch waits for a signal, and a second awaits a
-        future through `asyncio.gather`. The future then completes. Although no signal is sent, the
-        job runs again, and the second branch runs its next step.
+        """One asyncio branch of a job waits for a signal. A second awaits a future through
+        `asyncio.gather`, and the job is suspended. The future then completes. A job with such a
+        blocked branch is run again even without a signal, so the second branch runs its next step.
         """
         read, asked = asyncio.get_running_loop().create_future(), []
 
@@ -536,9 +544,9 @@ class TestOtherAwaits(OnEveryEngine):
         assert asked == [1]
 
     async def test_background_tasks_and_the_event_loop_are_left_intact(self, app):
-        """Background asyncio tasks that a job has started are not cancelled when the job is
-        suspended. A worker replaces the event loop's `create_task` method while it is running, and
-        restores the original when it stops.
+        """A job starts background asyncio tasks, and is then suspended. Those asyncio tasks are not
+        cancelled, and can finish later. The test also checks that a worker, which replaces the
+        event loop's `create_task` method, restores it on stopping.
         """
         loop, tasks, closed = asyncio.get_running_loop(), [], asyncio.Event()
         stop, before = loop.create_future(), set(vars(loop))
@@ -623,9 +631,9 @@ class TestBesideMap(OnEveryEngine):
     async def test_asyncio_task_or_timeout_with_a_map_makes_the_job_dead(
         self, app, store, what, is_inside
     ):
-        """A task wraps `job.map`, or a step inside the map, in `asyncio.create_task` or
-        `asyncio.timeout`. The job becomes dead before any step runs, with an error that recommends
-        `job.race`.
+        """A task wraps `job.map` in `asyncio.create_task`, which is not allowed. The job dies
+        before any step runs, with an error that recommends `job.race`. Other cases use
+        `asyncio.timeout`, and wrap a step inside the map.
         """
         calls = []
 

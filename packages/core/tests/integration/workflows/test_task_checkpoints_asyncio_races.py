@@ -135,8 +135,9 @@ class TestSavedSteps(OnEveryEngine):
         assert await (await start(app, flow)).result(0) is True
 
     async def test_winner_still_wins_after_a_deploy_removes_its_steps(self, app):
-        """A branch of four steps finishes before a competing `asyncio.sleep`. After a deploy
-        removes two of those steps, the branch still finishes first in the replay.
+        """A task checks which finishes first, an asyncio branch of four steps or a 20-second
+        `asyncio.sleep`. The branch does. A deploy then removes two of its steps. In the replay, the
+        shortened branch still finishes before the sleep.
         """
         versions = ["ad", "abcd"]
 
@@ -171,10 +172,10 @@ class TestSavedSteps(OnEveryEngine):
         assert (await ref.result(0), effects) == (None, ["refund"])
 
     @pytest.mark.parametrize("other", ["return", "raise", "wait"])
-    async def test_replay_does_not_end_on_the_path_not_taken(self, app, other):
-        """A task polls a step until it is done, and finds it slow. Had the step been quick, the
-        task would have returned early, raised or waited forever. In the replay, the step's value is
-        saved, but the job still ends with the result for a slow step.
+    async def test_replay_gives_the_result_for_a_step_that_was_slow(self, app, other):
+        """A task polls a step until it is done, and returns "late" if that took several polls. The
+        step is slow in the first run. In the replay, its saved value could be returned at once, but
+        the job still returns "late". The cases vary what the task would do after a quick step.
         """
 
         async def flow(job):
@@ -188,9 +189,9 @@ class TestSavedSteps(OnEveryEngine):
         assert await (await start(app, flow)).result(0) == "late"
 
     async def test_task_that_polls_a_step_and_sleeps_runs_only_twice(self, app):
-        """A task polls a step until it is done, and then calls `job.sleep`. A replay polls fewer
-        times, since the step is saved, but the task's later actions do not depend on that. The
-        task's function runs only twice: once before the sleep, and once after it.
+        """A task starts a step, polls until it is done, and then calls `job.sleep`. Nothing that
+        the task does later depends on the number of polls, so no extra replay is needed. The task's
+        function runs exactly twice: once before the sleep, and once after it.
         """
         runs = []
 
@@ -203,9 +204,9 @@ class TestSavedSteps(OnEveryEngine):
 
     async def test_retry_may_take_another_path_after_a_polling_loop(self, app):
         """A task polls a step until it is done, and then runs a payment step for each unpaid row.
-        It fails after the first payment, and runs a clean-up step in `finally`. The retry takes a
-        different path, with a payment step for the second row before the clean-up. The job
-        succeeds.
+        It fails after paying the first of two rows. The retry finds only the second row unpaid, and
+        so runs different steps than the first attempt. This is allowed: the job succeeds, and both
+        rows are paid.
         """
         unpaid, errors = [1, 2], [Retry("", 1)]
 
@@ -260,9 +261,9 @@ class TestSavedSteps(OnEveryEngine):
         assert await (await start(app, flow)).result(0) is True
 
     async def test_new_asyncio_sleep_in_a_replay_is_not_shortened(self, app):
-        """In a job's first run, some I/O finishes before a concurrent step. In the replay, the code
-        calls `asyncio.sleep` before that I/O, as a rate limiter might. This new sleep lasts its
-        full time.
+        """A task makes a request while a step runs in the background, and the job is later
+        replayed. Only the replay calls `asyncio.sleep` before the request, as a rate limiter might.
+        That new sleep really waits, instead of being skipped to match the timing of the first run.
         """
         pauses, were_whole = [0.1, 0], []
 
@@ -280,7 +281,7 @@ class TestSavedSteps(OnEveryEngine):
         await (await start(app, flow)).result(0)
         assert were_whole == [True]
 
-    async def test_race_is_stored_once(self, app, monkeypatch):
+    async def test_timing_of_a_polled_step_is_stored_once(self, app, monkeypatch):
         """A task polls a step until it is done, and then starts three more steps at once. alkstore
         saves a record of the polled step's timing, so that replays take the same path. It writes
         this record once, not once for each of the three steps.
@@ -334,9 +335,10 @@ class TestAsyncioSleeps(OnEveryEngine):
         assert await ref.result(0) is (sent_after == 3000)
 
     async def test_remaining_sleep_keeps_its_own_deadline(self, app, monkeypatch):
-        """A task sends one reminder after an `asyncio.sleep` of ten minutes, and another after one
-        of two hours. Once the first reminder is sent, replays start only the longer sleep. That
-        sleep is not mistaken for the one that has ended, so the second reminder is not sent early.
+        """A task starts two reminders, one after an `asyncio.sleep` of ten minutes and one after
+        two hours. The first is sent, so later replays start only the two-hour sleep. When the job
+        ends after an hour, the second reminder has not been sent: its sleep was not confused with
+        the one that had ended.
         """
         monkeypatch.setattr(branches, "MAX_GRACE_S", 0.01)
         unsent = [600, 7200]
@@ -365,9 +367,10 @@ class TestAsyncioSleeps(OnEveryEngine):
     async def test_recomputed_sleep_is_not_taken_for_an_ended_one(
         self, app, clock, before, after, wait
     ):
-        """A task starts `asyncio.sleep`s of 10 and 20 minutes. Ten minutes later, the replay
-        recomputes them as 0 and 10 minutes. Only the first returns: the second is not mistaken for
-        the 10-minute sleep that has ended.
+        """A task starts two `asyncio.sleep` calls, of 10 and 20 minutes, and the job is suspended.
+        Ten minutes later, the replay sleeps only for the time that remains: 0 and 10 minutes. The
+        second sleep keeps waiting, although it now has the same length as the original sleep that
+        has ended.
         """
         lengths, ended = [before, before + 600], []
 
@@ -475,8 +478,9 @@ class TestAsyncioSleeps(OnEveryEngine):
 
     @pytest.mark.parametrize("delay", [100, 900])
     async def test_timeout_runs_during_a_retry_delay(self, app, delay):
-        """A task awaits a step with `asyncio.wait(timeout=600)`, and the step fails once. The wait
-        times out if the delay before the step's retry is 900 seconds, but not if it is 100.
+        """A task waits for a step with `asyncio.wait(timeout=600)`. The step fails once, and is
+        retried after a delay, which counts towards that timeout. With a delay of 900 seconds, the
+        wait times out. With a delay of 100 seconds, it does not.
         """
         errors = [Retry("", delay)]
 

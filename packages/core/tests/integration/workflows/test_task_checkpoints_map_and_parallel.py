@@ -138,8 +138,9 @@ class TestUnsafeReplays(OnEveryEngine):
         "flow", [_timeout_around, _timeout_inside, _gather_around, _gather_inside]
     )
     async def test_asyncio_around_or_inside_a_map_is_rejected(self, app, store, flow):
-        """A task uses `asyncio.timeout` or `asyncio.gather` around a `job.map`, or around the
-        checkpoints inside one. The job becomes dead with an error that recommends `job.race`.
+        """A task wraps `job.map` in `asyncio.timeout`, which is not allowed. The job dies with an
+        error that recommends `job.race`. Other cases use `asyncio.gather`, and wrap the steps
+        inside the map.
         """
         assert "job.race" in await error_of(store, await start(app, flow))
 
@@ -206,9 +207,9 @@ class TestUnsafeReplays(OnEveryEngine):
         self, app, store, monkeypatch, keeps_name
     ):
         """A branch of `job.map` pays and then sleeps, but only if its item is unpaid. After a
-        deploy, the replay finds the item paid and returns early. This is not taken for a deploy
-        that removed the sleep, so the job becomes dead. The job succeeds if the branch instead runs
-        a step with the sleep's name.
+        deploy, the replay finds the item paid, so the branch returns without reaching its saved
+        sleep. The job dies with an error that names that sleep. In a second case, the branch runs a
+        step with the sleep's name before returning, and the job succeeds.
         """
         monkeypatch.setattr(strands, "version_of", lambda _: "new")
         paid = []

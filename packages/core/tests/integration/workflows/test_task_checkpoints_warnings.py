@@ -75,9 +75,9 @@ async def test_renaming_the_class_of_map_items_repeats_nothing(site, monkeypatch
 
 
 async def test_snooze_in_a_race_cancels_a_rival_without_checkpoints(site):
-    """One branch of `job.race` raises `Snooze`, while the other branch hangs outside any
-    checkpoint. The hanging branch is cancelled, so the job can be postponed. In the next run, the
-    first branch wins the race.
+    """One branch of `job.race` raises `Snooze` to postpone the job. The other branch hangs on an
+    `asyncio.Event`, and is cancelled so that it does not block the postponement. When the job runs
+    again, the first branch returns a value and wins.
     """
 
     async def until_set():
@@ -100,9 +100,9 @@ async def test_snooze_in_a_race_cancels_a_rival_without_checkpoints(site):
 
 
 def test_time_from_a_coarse_clock_counts_as_the_current_time(url):
-    """When a replay compares a step's arguments with the saved ones, it ignores timestamps of the
-    current time. To allow for coarse clocks, a timestamp from 16 ms before the run began counts as
-    current. One from a minute before does not.
+    """Replays ignore a step's argument if it is a timestamp of the current time, since that differs
+    in every run. Here a step is passed two timestamps. One is 16 ms old, as from a coarse system
+    clock, and counts as the current time. The other is a minute old, and does not.
     """
     run = types.SimpleNamespace(began_at=0)
     host = types.SimpleNamespace(has_real_clock=True)
@@ -152,9 +152,9 @@ async def _clean_up(site, job):
     ],
 )
 async def test_possibly_wrong_result_warns_once(site, caplog, body, event):
-    """An `@app.task` does something that may give a wrong result in a replay, such as changing the
-    items of a `job.map` between runs. The job succeeds. Although it runs several times, only one
-    warning is logged, which recommends `@app.workflow`.
+    """An `@app.task` passes different items to `job.map` in its replay than in its first run. The
+    job succeeds, and logs a warning that recommends `@app.workflow`. The warning appears only once,
+    however often the job is replayed. Other cases use other code that is unsafe to replay.
     """
 
     async def replayed(job):

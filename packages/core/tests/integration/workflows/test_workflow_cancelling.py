@@ -52,9 +52,9 @@ class TestCancellingParents(OnEveryEngine):
         assert (await leaf.ref(started[0]).status()).state == "cancelled"
 
     async def test_children_are_cancelled_in_batches(self, app, store, monkeypatch):
-        """A parent job is deleted while its five children are pending. With a batch size of two,
-        one call of the internal `cancel_children` cancels only two of them. Running `drain` then
-        cancels the other three.
+        """A parent job is deleted while its five children are pending. The clean-up that cancels
+        such children is limited to two per call, so its first call leaves three. After `drain` has
+        run the remaining clean-up, no child is left.
         """
         monkeypatch.setattr(cancelling, "BATCH", 2)
         child = app.task(lambda: None, name="child").using(group="g")

@@ -16,9 +16,10 @@ class TestChangedArguments:
 
     @pytest.mark.parametrize("kind", ["map", "parallel", "gather"])
     async def test_different_items_in_a_replay_hold_the_job(self, site, kind):
-        """A workflow passes a list of unpaid items to `map`, `parallel` or `gather`. In the replay
-        that list has other items, so the job is held. Once a deploy declares the difference with
-        `job.changed`, the job finishes with the saved results of the original items.
+        """A workflow passes the first two unpaid items to `job.map`, which pays them, and then
+        sleeps. The replay finds two other items unpaid, so the job is held. After a deploy that
+        allows this difference with `job.changed`, the job finishes with the results of the original
+        items. Other cases use `parallel` and `gather`.
         """
 
         async def body(job, *changed):
@@ -41,7 +42,7 @@ class TestChangedArguments:
         await site.redeploy(declared)
         assert await site.result() == sorted(site.effects) == ["a", "b"]
 
-    async def test_rollback_of_a_declared_gather(self, site):
+    async def test_job_finishes_after_a_change_to_its_gather_is_rolled_back(self, site):
         """A job waits in `job.gather` for a child. A deploy changes the child's argument and
         declares that with `job.changed`. The child finishes, and the deploy is rolled back. The job
         is not held, and returns the result for the original argument.
@@ -66,9 +67,10 @@ class TestChangedArguments:
 
     @pytest.mark.parametrize("difference", ["class", "masked text"])
     async def test_swapped_calls_that_look_alike_hold_the_job(self, site, difference):
-        """A workflow has saved two steps in `job.parallel`. Their calls look alike: the methods
-        have the same name on different classes, or the arguments both print as `***`. When a replay
-        swaps the two calls, the swap is still noticed and the job is held.
+        """A workflow has saved two steps in `job.parallel`, which call the methods `A.quote` and
+        `B.quote`. The replay swaps the two calls. Although the methods have the same name, the swap
+        is noticed and the job is held. A second case swaps two secret arguments that both print as
+        `***`.
         """
         secret = type("Secret", (str,), {"__str__": lambda _: "***"})
         carriers = [type(name, (), {"quote": classmethod(lambda _: 1)}) for name in "AB"]
@@ -101,9 +103,10 @@ class TestChangedArguments:
 
     @pytest.mark.parametrize("kind", ["map", "parallel"])
     async def test_item_class_can_gain_an_optional_field(self, site, kind):
-        """A suspended workflow has used a dataclass instance, and a deploy adds an optional field
-        to that class. If the instance was an item of `map`, the job continues. If it was the
-        argument of a step in `parallel`, the job is held until `job.changed` names that step.
+        """A workflow passes a dataclass instance to `job.map`, and is then suspended. A deploy adds
+        an optional field to the dataclass, and the job finishes without repeating a step. In a
+        second case, the instance is a step's argument in `job.parallel`, and the job finishes only
+        once `job.changed` names that step.
         """
 
         def flow(*fields, changed=()):

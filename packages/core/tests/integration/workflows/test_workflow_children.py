@@ -49,8 +49,9 @@ class TestGatherAndCall(OnEveryEngine):
 
     @engine_independent
     async def test_gather_returns_the_children_that_were_started(self, app):
-        """If a replay of an `@app.task` passes fewer calls to `gather`, it still gets the results
-        of all the children that the first run started.
+        """An `@app.task` starts three children with `job.gather`, and is suspended until they end.
+        Its replay passes only one call to that `gather`. It still gets the results of all three
+        children.
         """
         count = [3]
         child = app.task(lambda number: number, name="child")
@@ -168,8 +169,9 @@ class TestOptionsOfChildren(OnEveryEngine):
     @on_memory
     @pytest.mark.parametrize("option", ["tx", "unique_key"])
     async def test_child_cannot_use_tx_or_unique_key(self, app, store, child, calls, option):
-        """If one call in a `gather` has `tx` or `unique_key`, the parent is dead and
-        no child runs.
+        """A parent job passes twelve child calls to `job.gather`. The last call sets `unique_key`,
+        which children may not use. The parent fails with an error that names this option, and no
+        child runs. A second case sets `tx`.
         """
 
         @app.task
@@ -201,8 +203,9 @@ class TestOptionsOfChildren(OnEveryEngine):
 
     @on_memory
     async def test_distant_descendant_cannot_use_an_ancestors_group(self, app):
-        """Starting a job in the group of an ancestor twelve levels up fails with an error that
-        names the group.
+        """A job in group "g" starts a chain of descendants, and waits for them. The twelfth
+        descendant is to run in group "g" too, where it would wait forever behind the first job.
+        Starting it fails with an error that names the group, and the first job dies.
         """
 
         @app.task

@@ -102,10 +102,10 @@ async def test_failed_check_is_only_logged_and_a_rollback_works(store, clock, ca
 
 @in_memory
 @pytest.mark.parametrize("function", [wrong_kind, other_arguments, exits, "middleware"])
-async def test_any_failure_of_a_check_leaves_the_job_waiting(store, function):
-    """After a deploy, a worker replays a suspended job to see whether the new code can continue it.
-    That replay fails: a checkpoint has changed its kind, the task's parameters have changed, the
-    code calls `sys.exit`, or a middleware raises. In each case, the job keeps waiting unchanged.
+async def test_failed_trial_replay_after_a_deploy_leaves_the_job_waiting(store, function):
+    """After a deploy, a worker gives a suspended job a trial replay, to see whether the new code
+    can continue it. The new code fails in that replay, for example by calling `sys.exit`. The job
+    is unchanged, and keeps waiting. The cases vary the failure.
     """
 
     async def middleware(*_):
@@ -155,9 +155,10 @@ async def test_check_that_times_out_uses_no_attempt(store, clock, is_async):
 @pytest.mark.parametrize("event", ["signal", "deadline"])
 @pytest.mark.parametrize("when", ["during", "after"])
 async def test_wait_ends_despite_a_failed_deploy_check(store, clock, event, when):
-    """A job waits for a signal, and code that always raises is deployed. A worker tries the new
-    code in a trial replay, whose failure is only logged. If the signal arrives or the wait times
-    out during or after that trial, the job still gets a real run, which makes it dead.
+    """A job waits for a signal, and code that always raises is deployed. A worker gives the job a
+    trial replay with the new code, and only logs the failure. The signal then arrives, so the job
+    runs for real and dies of that error. Other cases end the wait with a timeout, and during the
+    trial.
     """
     ref, runs = await suspended(store), []
     await clock.advance(999)
@@ -246,9 +247,9 @@ async def test_error_in_a_branch_during_a_check_is_not_saved(store, kind):
 
 
 @in_memory
-async def test_rollback_of_a_wait_in_a_branch(store):
-    """A deploy adds a wait to a `map` branch, and a job is suspended there. After a rollback to the
-    code without that wait, the job finishes.
+async def test_job_finishes_after_a_rollback_removes_the_wait_in_its_branch(store):
+    """A deploy adds a `job.wait_for` to the end of a `job.map` branch, and a job is suspended at
+    that new wait. After a rollback to the code without the wait, the job succeeds.
     """
 
     async def good(user: str) -> list[str]:
@@ -347,11 +348,10 @@ async def test_middleware_retry_decides_the_outcome_of_a_check(store):
 
 
 @in_memory
-async def test_failed_check_after_a_polling_loop_is_not_replayed_again(store, caplog):
-    """A task polls a running step in a loop. Saved steps return at once in a replay, which can
-    change what such a loop does, so a worker may repeat a failed replay at the original speed. Here
-    the replay that tries a new deploy fails because of a bug after the loop, and the worker does
-    not repeat it.
+async def test_failed_trial_replay_is_not_repeated_after_a_polling_loop(store, caplog):
+    """A task polls a step until it is done, and then waits for a signal. A deploy adds a bug after
+    the polling loop, so the worker's trial replay of the new code fails. A worker can repeat a
+    replay slowly, in case timing caused its failure, but it does not repeat this one.
     """
 
     async def progress():
@@ -424,10 +424,10 @@ async def test_step_moved_into_a_branch_does_not_run_twice(store, caplog, nested
 
 @in_memory
 async def test_unchanged_code_may_reuse_a_name_around_branches(store):
-    """A task uses the same step names both outside and inside nested `job.race` branches. This
-    resembles a deploy that has moved a step into a branch, which is an error, but here the code
-    never changes. The job is replayed after a signal and after a redrive, and finishes without that
-    error.
+    """A task runs steps named "before" and "after" around a `job.race`, and uses the same two names
+    inside the race's branches. Its code never changes. The job is replayed after a signal and after
+    a redrive, and succeeds: the repeated names are not mistaken for steps that a deploy has moved
+    into a branch.
     """
     divisors = [1, 0]
 
@@ -455,9 +455,9 @@ async def test_unchanged_code_may_reuse_a_name_around_branches(store):
 
 @in_memory
 async def test_moved_step_after_a_lost_claim_keeps_the_map_items(store):
-    """A deploy moves a job's saved step into a `job.map`, which makes the replay fail. Such a
-    replay normally deletes the list of items that the `map` has just saved. Here the worker's claim
-    may have expired, so it keeps the list, which another worker may be using.
+    """A deploy moves a job's saved step into a `job.map`. The replay saves the map's list of items,
+    and then fails at the moved step, just as the worker loses its claim on the job. The worker
+    leaves the saved list in the database, because another worker may now be using it.
     """
 
     async def welcome(user):
@@ -475,11 +475,11 @@ async def test_moved_step_after_a_lost_claim_keeps_the_map_items(store):
 
 
 @in_memory
-async def test_recovery_from_a_name_shared_with_an_error_handler(store):
-    """A task has a step named "notify" in its `map` branches, and another of that name in an
-    `except` block around the `map`. That block runs, and after a redrive the job dies because the
-    two names clash. A deploy that calls the outer step before the `map` lets the job finish, and no
-    notification is sent twice.
+async def test_deploy_repairs_a_job_whose_map_and_except_block_share_a_step_name(store):
+    """A task runs a step named "notify" in each `job.map` branch, and also in an `except` block
+    around the map. A branch fails, so the block's step is saved. After a redrive, the branch's
+    "notify" looks like that saved step moved into the map, and the job dies. A deploy that calls
+    the outer step before the map lets the job finish, with no notification sent twice.
     """
     effects, divisors = [], {"a": 1, "b": 0}
 

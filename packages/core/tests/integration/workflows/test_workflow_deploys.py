@@ -31,8 +31,8 @@ class TestChangedCode(OnEveryEngine):
 
     @engine_independent
     async def test_deploy_may_add_remove_and_reorder_steps(self, store):
-        """When a deploy adds, removes and reorders the steps of a suspended `@app.task` job, the
-        job finishes and runs only the steps that it has not saved.
+        """An `@app.task` job has saved the steps a, b and c, and is asleep. A deploy changes the
+        task's steps to c, x, a and e. The job succeeds, and runs only the new steps x and e.
         """
         calls = []
 
@@ -82,9 +82,10 @@ class TestChangedCode(OnEveryEngine):
             assert sorted(calls) == list(range(total))
 
     @on_memory
-    async def test_run_now_passes_a_skipped_wait(self, store):
-        """When a changed setting makes the code skip the wait at which a job is suspended,
-        `Fleet.run_now` lets the job finish.
+    async def test_run_now_finishes_a_job_whose_wait_is_no_longer_needed(self, store):
+        """A task waits for an approval signal only if a setting requires it, and a job is suspended
+        at that wait. The setting is then turned off. `Fleet.run_now` makes the job run again, and
+        it succeeds without the signal.
         """
         app, settings = App(store), {"approval": True}
 
@@ -169,8 +170,9 @@ async def test_job_resumes_after_an_old_worker_is_killed(store, clock, monkeypat
 
 @engine_independent
 async def test_worker_of_another_queue_does_not_prevent_resuming(store):
-    """A deploy removes the wait at which a job is suspended, but the first new worker serves only
-    another queue. The job still finishes once a new worker for its own queue starts.
+    """A job is suspended at a wait, which a deploy then removes from the code. The first worker
+    with the new code serves only the "mail" queue, which is not the job's queue. A second new
+    worker, which does serve the job's queue, then starts and finishes the job.
     """
     old, order = release(store, waits)
     ref = await order.enqueue()

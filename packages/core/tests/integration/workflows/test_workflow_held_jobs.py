@@ -25,8 +25,9 @@ class TestHeldJobs:
     """A held job is neither failed nor finished."""
 
     async def test_hold_is_logged_once(self, site, caplog):
-        """A job that is held again for the same reason, after a deploy or `run_now`, logs only one
-        `workflow.held` error.
+        """A workflow is held because it awaits `asyncio.sleep` outside a step. It is tried again
+        after a deploy, and again after `run_now`, and breaks the same rule each time. Only one
+        `workflow.held` error is logged in all.
         """
         body = functools.partial(_sleeps, site)
         await site.start(body)

@@ -119,9 +119,10 @@ class TestUndeclaredChanges:
         assert (await site.result(), site.effects) == (None, ["pay", "pay", "ship", "ship"])
 
     async def test_hold_outlasts_an_unrelated_deploy(self, site):
-        """A workflow runs its steps only if an order is unpaid, and its first step pays. The replay
-        therefore skips the saved steps, and the job is held. A deploy that keeps this logic leaves
-        the job held. Once the order reads as unpaid again, `run_now` finishes the job.
+        """A workflow pays, sleeps and ships, but only if its order is unpaid. The replay after the
+        sleep finds the order paid and returns before reaching its saved checkpoints, so the job is
+        held. A deploy that keeps this logic leaves the job held. Once the order is marked unpaid
+        again, `run_now` lets the job ship it.
         """
 
         async def body(job):
@@ -190,8 +191,9 @@ class TestUndeclaredChanges:
 
     @pytest.mark.parametrize("wrap", [lambda body: body, in_branches], ids=["top", "branch"])
     async def test_failure_that_is_no_longer_caught_holds_the_job(self, site, wrap):
-        """When a deploy removes the `except` for a step failure that the job had already handled,
-        the job is held instead of dead.
+        """A workflow catches the failure of a step, and then waits for a signal. A deploy removes
+        the `except` block, so the saved failure is uncaught in the replay. The job is held instead
+        of dead.
         """
 
         def decline():
@@ -212,10 +214,10 @@ class TestUndeclaredChanges:
 
     @pytest.mark.parametrize("decorator", ["workflow", "task"])
     async def test_old_failure_does_not_become_the_result(self, site, decorator):
-        """A branch of `parallel(return_exceptions=True)` has caught a step's failure, run further
-        steps and been suspended. A deploy makes the branch re-raise that old failure. The job must
-        not succeed with the failure as the branch's result: it stays pending under `@app.workflow`,
-        and is dead under `@app.task`.
+        """A branch of `job.parallel(return_exceptions=True)` catches a step's failure, pays, and
+        waits for a signal. A deploy makes the branch re-raise that failure before it reaches the
+        saved payment. The job does not succeed with the failure as the branch's result. It stays
+        pending under `@app.workflow`, and dies under `@app.task`.
         """
 
         def decline():
@@ -263,8 +265,9 @@ class TestDeclaredChanges:
     """Deploys that `job.changed` lets a job continue through."""
 
     async def test_appended_step_or_new_argument_needs_no_declaration(self, site):
-        """A deploy that appends a step and changes a saved step's argument lets the job finish
-        without `job.changed`.
+        """A workflow has saved a "pay" step, and waits for a signal. A deploy changes that step's
+        argument, and adds a "ship" step at the end, without declaring either change with
+        `job.changed`. The job still finishes: it ships, and does not pay again.
         """
 
         async def new(job):
@@ -290,8 +293,9 @@ class TestDeclaredChanges:
         assert set(await excused(site)) == {"old", "new"}
 
     async def test_rename_is_not_an_insertion(self, site):
-        """When a deploy renames a saved step and `job.changed` names only the new name, the job is
-        held instead of repeating the same call.
+        """A workflow has saved a "pay" step, and a deploy renames that step to "charge". The new
+        code calls only `job.changed("charge")`, as if the step had been added. Because "charge"
+        makes the same call as the saved "pay", the job is held instead of paying twice.
         """
 
         async def renamed(job):
@@ -345,9 +349,10 @@ class TestDeclaredChanges:
 
     @pytest.mark.parametrize("decorator", ["workflow", "task"])
     async def test_failure_after_a_removed_wait_is_the_branchs_result(self, site, decorator):
-        """A deploy removes the wait at which a branch is suspended, and declares that with
-        `job.changed`. When the branch's next step fails, `parallel(return_exceptions=True)` returns
-        that failure, and the job succeeds.
+        """A branch of `job.parallel(return_exceptions=True)` is suspended at a wait. A deploy
+        removes that wait, and declares the removal with `job.changed`. The branch continues, and
+        its next step fails. `parallel` returns that failure as the branch's result, so the job
+        succeeds.
         """
 
         def decline():
@@ -411,10 +416,9 @@ class TestDeclaredChanges:
         assert await site.result() == site.effects == list("abc")
 
     async def test_declared_sleep_in_a_branch_can_become_a_step(self, site):
-        """A job is suspended in two `parallel` branches: the first sleeps, and the second waits for
-        a signal. A deploy replaces the sleep with a step of the same name, and declares that with
-        `job.changed`. When the signal arrives, the new step runs, then the second branch continues,
-        and the job finishes.
+        """A job is suspended in `job.parallel`, where one branch sleeps and another waits for a
+        signal. A deploy replaces the sleep with a step of the same name, and declares that with
+        `job.changed`. Once the signal is sent, the new step runs and the job succeeds.
         """
 
         def flow(first, *changed):

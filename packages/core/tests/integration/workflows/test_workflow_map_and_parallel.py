@@ -60,9 +60,10 @@ class TestMap(OnEveryEngine):
 
     @engine_independent
     async def test_failed_nested_map_keeps_its_order_in_a_retry(self, app):
-        """`job.parallel` has two branches: one runs a `map` whose step fails, and the other runs a
-        slow step. The job then raises a temporary error and is retried. In the retry, the two
-        branches end in the same order as in the first attempt.
+        """A task runs two branches in `job.parallel`: one ends with the failure of a nested
+        `job.map`, and the other runs a slow step. After both have ended, the task raises a
+        temporary error. In the retry, which uses the saved outcomes, the two branches end in the
+        same order as before.
         """
         orders = []
 
@@ -297,9 +298,9 @@ class TestChangedReplay(OnEveryEngine):
 
     @pytest.mark.parametrize("is_nested", [False, True])
     async def test_step_inserted_in_a_race_loser_makes_the_job_dead(self, app, store, is_nested):
-        """After a branch has lost a `job.race`, a deploy inserts a new step before one of its saved
-        steps. The replay would stop the loser at the new step and never reach the saved one, so the
-        job is dead.
+        """A branch of `job.race` saves a "charge" step, and then loses the race. A deploy inserts a
+        new step before "charge". A losing branch may run no new step, so the replay cannot reach
+        the saved one. The job dies with an error that names "charge".
         """
         deployed = []
 

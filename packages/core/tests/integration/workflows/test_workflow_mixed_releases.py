@@ -21,10 +21,10 @@ async def _put(store, ref, key, value):
 class TestMixedReleases(OnEveryEngine):
     """Each test stores the record that a 0.4 worker would."""
 
-    async def test_late_signal_for_a_wait_that_0_4_began(self, app, store, clock):
-        """A worker of release 0.4 began a job's `wait_for`, and a signal is sent just as the
-        timeout is reached. The current release would normally reject so late a signal. Here it is
-        accepted and delivered, because a 0.4 worker may already have acted on it.
+    async def test_late_signal_is_delivered_if_release_0_4_began_the_wait(self, app, store, clock):
+        """A job waits for a signal with a 10-second timeout, and a worker of release 0.4 stored
+        that wait. The signal is sent after exactly 10 seconds, which would normally be too late.
+        For a wait that 0.4 stored, `signal` still returns true, and the job receives the value.
         """
         ref = await start(app, lambda job: job.wait_for("answer", timeout=10), advance=False)
         key = layout.step(ref.id, "answer", "until")
@@ -61,9 +61,10 @@ class TestMixedReleases(OnEveryEngine):
     async def test_late_stored_signal_counts_only_if_0_4_accepted_it(
         self, app, store, clock, accepted
     ):
-        """The database holds a signal that was sent only when the job's `wait_for` had reached its
-        timeout. If a worker of release 0.4 has already recorded that signal as received, the
-        current release delivers it too. Otherwise, the wait times out.
+        """A job waits for a signal with a 10-second timeout. The database holds a signal that was
+        sent after exactly 10 seconds, which is too late for the current release, so the wait times
+        out. In a second case, a worker of release 0.4 has already marked that signal as received,
+        and the job gets its value.
         """
         ref = await start(app, lambda job: job.wait_for("answer", timeout=10), advance=False)
         await clock.advance(10)

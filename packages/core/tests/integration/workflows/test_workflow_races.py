@@ -51,9 +51,9 @@ class TestRace(OnEveryEngine):
 
     @pytest.mark.parametrize("wait", ["sleep", "signal", "child"])
     async def test_wait_that_ends_during_a_rivals_step_wins(self, app, clock, wait):
-        """One branch of `job.race` is in the middle of a step when the other branch's wait for a
-        sleep, signal or child ends. The branch that waited wins. The loser still gets its step's
-        value but starts no further step, and a replay does the same.
+        """A `job.race` has one branch that charges and then ships, and one that sleeps. The sleep
+        ends during the charge step, so the sleeping branch wins. The loser still gets the charge's
+        value, but never ships. Other cases replace the sleep with a signal and with a child job.
         """
         began, won, calls = asyncio.Event(), asyncio.Event(), []
 
@@ -126,9 +126,9 @@ class TestRace(OnEveryEngine):
         assert paid == [0]
 
     async def test_loser_with_a_nested_race_is_replayed_completely(self, app):
-        """A branch of `job.race` completes an inner race and a step, and then loses the outer race.
-        When the job is replayed later, the losing branch again runs up to the point where it lost,
-        and gets the step's saved value.
+        """One branch of a `job.race` finishes a nested `job.race`, and appends a step's value to a
+        local list. That branch then loses the outer race. A later replay runs the losing branch
+        just as far, so the list contains the step's value again.
         """
 
         async def flow(job):
@@ -146,9 +146,10 @@ class TestRace(OnEveryEngine):
         assert await (await start(app, flow)).result(timeout=0) == [7]
 
     async def test_signal_stops_a_map_at_the_same_item_in_every_run(self, app):
-        """One branch of `job.race` sets a flag when a "stop" signal arrives. The other runs a
-        `job.map` that skips each item once the flag is set. The signal arrives during the second of
-        four items. That item is completed and the last two are skipped, in replays as well.
+        """A workflow processes four items in turn with `job.map`, while a concurrent branch sets a
+        flag when a "stop" signal arrives. Items that start after the flag is set are skipped. The
+        signal arrives during the second item. Despite later replays, the first two items are
+        completed and the last two never start.
         """
         calls = []
 

@@ -184,8 +184,8 @@ class TestAsyncioBranches(OnEveryEngine):
     @pytest.mark.parametrize("how", ["gather", "group", "collect", "later", "wrapped"])
     async def test_one_redrive_retries_every_failed_branch(self, app, store, shop, how):
         """Two steps and a child job fail in three concurrent asyncio branches, and the job dies. A
-        single redrive retries all three. This holds whether the task let the first failure
-        propagate, re-raised it later or wrapped it in another exception.
+        single redrive runs all three again, and the job succeeds. The cases vary how the task
+        awaits the branches and re-raises their failure.
         """
         shop.broken = dict.fromkeys(("a", "b", "child"), Fail())
 

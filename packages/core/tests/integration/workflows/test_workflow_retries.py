@@ -152,11 +152,11 @@ class TestUsing(OnEveryEngine):
     """The timeout, attempts and backoff of one step."""
 
     @pytest.mark.parametrize("kind", ["step", "transaction"])
-    async def test_options_replace_those_of_the_task(self, app, clock, kind):
-        """A step or transaction is run through `job.using` with its own `timeout`, `backoff` and
-        `max_attempts`, and always hangs. It times out and is retried according to those options
-        instead of the task's. The retry happens although the task's `retry_on` does not include
-        timeouts.
+    async def test_step_options_override_those_of_the_task(self, app, clock, kind):
+        """A task allows five attempts, and retries only on `KeyError`. It uses `job.using` to give
+        a hanging step a timeout of 10 ms, two attempts and a long backoff. The step times out, is
+        retried once after that backoff, and then fails for good. A second case does the same with
+        `job.transaction`.
         """
         times = []
 

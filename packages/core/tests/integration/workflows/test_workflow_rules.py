@@ -122,8 +122,9 @@ class TestAwaits:
     @pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
     @pytest.mark.parametrize("mistake", ["plain", "async", "last", "returned", "refund"])
     async def test_checkpoint_that_is_never_awaited_holds_the_job(self, site, mistake):
-        """A workflow that calls a checkpoint without awaiting it is held with the advice to await
-        it, and none of its effects happen.
+        """A workflow calls a checkpoint such as `job.step`, but forgets the `await`. The job is
+        held with the advice to await the call, and no step with a side effect runs. The cases vary
+        where the `await` is missing.
         """
 
         def plain(job):
@@ -157,9 +158,10 @@ class TestAwaits:
     @pytest.mark.usefixtures("dropped_coroutines")
     @pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
     async def test_checkpoints_may_be_awaited_later(self, site):
-        """A workflow builds a list of checkpoints, and then awaits them one by one. It is
-        interrupted partway by a suspension, a timeout or losing a `job.race`. The checkpoints that
-        remain unawaited do not count as a forgotten `await`, so the job is not held.
+        """A workflow builds a list of checkpoint calls, and awaits them one by one. A wait in the
+        middle of the list times out, so the last call is never awaited. This is not treated as a
+        forgotten `await`: the job succeeds instead of being held. The same goes for a branch that
+        loses a `job.race` partway through such a list.
         """
 
         async def in_turn(job, limit):
@@ -213,8 +215,9 @@ class TestAwaits:
 
     @pytest.mark.parametrize("shape", ["future", "request", "finally"])
     async def test_hold_after_a_possible_effect_needs_run_now(self, site, shape):
-        """A workflow is held for awaiting I/O outside a step, which may already have sent a
-        request. A deploy of corrected code does not run the job again, but `run_now` does.
+        """A workflow is held because it awaits I/O outside a step. That I/O could already have had
+        an effect, so a deploy of corrected code does not restart the job automatically. The job
+        finishes only after `run_now` is called.
         """
 
         async def body(job):
@@ -371,9 +374,10 @@ class TestBranches:
         await site.start(body, decorator)
         assert await site.result() == [-1, -2]
 
-    async def test_branches_get_the_given_items(self, site):
-        """`map` passes the workflow's own item objects to its branches, not copies, in every run.
-        After a suspension, the workflow therefore still sees what the branches changed in them.
+    async def test_changes_to_map_items_are_visible_after_a_replay(self, site):
+        """A workflow passes an order line to `job.map`, whose branch sets the line's `tax`
+        attribute from a step's value. The workflow then sleeps. After the replay, its own line
+        object has that tax, because `map` gives branches the original objects instead of copies.
         """
 
         async def body(job):
@@ -405,8 +409,9 @@ class TestBranches:
         assert await site.result() == "[ValueError(7)]"
 
     async def test_clean_up_step_in_a_race_loser_holds_the_job(self, site):
-        """When a race's loser calls a step in `finally`, the step does not run, and the job is held
-        with the advice to clean up after the race.
+        """A branch of `job.race` loses while it waits for a signal, and calls a clean-up step in
+        its `finally` block. Losing branches may not start steps, so the step does not run. The job
+        is held, with the advice to clean up after the race.
         """
 
         async def body(job):
@@ -485,9 +490,10 @@ async def test_skip_and_changed_work_in_a_direct_call():
 
 
 @pytest.mark.slow
-def test_lenient_code_is_not_loaded():
-    """A process that runs only `@app.workflow` jobs never imports the `lenient` package, which
-    supports checkpoints in `@app.task`.
+def test_workflow_does_not_import_the_checkpoint_code_for_tasks():
+    """The internal `lenient` package is needed only for checkpoints in an `@app.task`. A fresh
+    Python process runs an `@app.workflow` job to its end, and has not imported that package
+    afterwards.
     """
     command = [sys.executable, "-c", WITHOUT_LENIENT]
     output = subprocess.check_output(command, text=True)

@@ -140,9 +140,9 @@ class TestDelivery(OnEveryEngine):
     async def test_worker_that_backs_off_still_delivers_signals(
         self, app, store, order, monkeypatch
     ):
-        """When other workers keep resuming signalled jobs first, a worker starts to react to
-        signals with a delay. Here the only worker is forced into that mode. It still resumes each
-        job that gets a signal.
+        """A worker delays its reaction to signals if other workers keep resuming the signalled jobs
+        before it can. The test forces this delay on a worker that runs alone. Three jobs are then
+        sent a signal in turn, and the worker still resumes and finishes each one.
         """
         monkeypatch.setattr(watcher, "DELAYS_S", (0.01, 0.02))
         monkeypatch.setattr(watcher.Watcher, "_score", lambda own, **_: setattr(own, "_losses", 1))
@@ -240,8 +240,9 @@ class TestInvalidSignals(OnMemory):
     """Signals that the sender or the job rejects."""
 
     async def test_redrive_waits_again_after_a_timeout_or_bad_value(self, app, store):
-        """A job that has died of a `wait_for` timeout, or of a signal value of the wrong type,
-        waits again after a redrive and accepts a new signal.
+        """A job waits for a signal with an integer value, and dies when the wait times out. After a
+        redrive it waits again, is sent a string, and dies again. After a second redrive it is sent
+        an integer, and succeeds.
         """
 
         @app.task(keep_result=60)

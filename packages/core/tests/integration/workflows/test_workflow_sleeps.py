@@ -59,8 +59,9 @@ class TestSleeps(OnEveryEngine):
 
 
 async def test_sleep_on_the_system_clock_is_never_shortened():
-    """A job calls `sleep_sync` for 1,000 seconds on the system clock, which has fractions of a
-    second. The stored wake-up time is at least 1,000 seconds away, and at most 1,002.
+    """A job sleeps for 1,000 seconds, using the real clock instead of a test clock. Its wake-up
+    time is stored in whole seconds, and rounding must not make it early. The stored time is between
+    1,000 and 1,002 seconds away.
     """
     async with open_store("mem:") as store:
         app = App(store)

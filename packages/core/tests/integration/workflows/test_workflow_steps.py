@@ -210,8 +210,9 @@ class TestInterruptedSteps(OnEveryEngine):
     """Steps during a shutdown, a cancellation, an outage or an expired claim."""
 
     async def test_overlapping_runs_use_the_value_saved_first(self, app, store, clock):
-        """When a claim expires and two runs execute the same step, both continue with the value
-        that was saved first.
+        """A worker stalls inside a step until its claim expires. A second worker takes the job
+        over, runs the same step and saves its value. When the first worker's step then returns a
+        different value, that worker too continues with the saved one.
         """
         began, proceed, seen = asyncio.Event(), asyncio.Event(), []
 
@@ -327,8 +328,9 @@ class TestInterruptedSteps(OnEveryEngine):
     @pytest.mark.interpreter
     @engine_independent
     async def test_failure_after_an_expired_claim_is_ignored(self, app, store, clock):
-        """When a step fails in a run whose claim has expired, the failure is not saved, and the run
-        that took the job over succeeds.
+        """A worker stalls inside a step until its claim expires, and a second worker starts the
+        same step. The first worker's step then fails. That failure is ignored, so the second worker
+        completes the step and continues the job.
         """
         gates, calls = [], []
 
@@ -360,8 +362,9 @@ class TestDirectCall(OnMemory):
     """Checkpoints in a task that is called without a job."""
 
     def test_direct_call_runs_steps_and_rejects_waits(self):
-        """When a task is called as an ordinary function, a step just calls its function, and a
-        sleep raises an error that recommends `drain`.
+        """A task is called as an ordinary function, without a job. `step_sync` then simply runs its
+        function and returns the value. `sleep_sync` raises a `RuntimeError` that recommends running
+        the task with the test helper `drain`.
         """
 
         @App(MemStore()).task

@@ -89,7 +89,10 @@ class TestTaskOptions(OnEveryEngine):
 
     @on_memory
     async def test_rate_limit_applies_to_each_run(self, app, clock):
-        """Each run after a sleep counts as a start against the task's `rate_limit`."""
+        """A task is limited to one start every 100 seconds, and its job sleeps twice for one
+        second. Resuming after a sleep counts as a start, so the second run comes no sooner than 100
+        seconds in, and the third no sooner than 200.
+        """
         start, times = clock.now(), []
 
         @app.task(rate_limit="1/100s", visibility_timeout=10**6)
@@ -130,8 +133,9 @@ class TestPendingCheckpoints(OnMemory):
     """Other checkpoints of a run that a wait is ending."""
 
     async def test_catching_the_suspension_does_not_prevent_it(self, app):
-        """If the function catches the exception with which `sleep` ends the run, the job is still
-        suspended, and a step in `finally` runs only after the sleep.
+        """`job.sleep` suspends a job by raising an exception. A task swallows that exception, and
+        then calls a clean-up step in a `finally` block. The job is suspended all the same, and the
+        clean-up step runs only once the sleep is over.
         """
         calls = []
 

@@ -25,10 +25,9 @@ class TestSwitchingDecorators:
         ],
     )
     async def test_switching_the_decorator_repeats_no_work(self, site, client, first, second):
-        """A job has finished a `map`, a `parallel` and a child job, and is suspended. A deploy
-        changes its decorator from `@app.task` to `@app.workflow`, or the reverse. The job finishes
-        without repeating any of that work, even if the `@app.task` version ran its branches without
-        steps.
+        """A job has finished a `map`, a `parallel` and a child job, and waits for a signal. A
+        deploy changes its function's decorator from `@app.task` to `@app.workflow`. The job
+        finishes without repeating any of that work. Some cases switch in the other direction.
         """
 
         async def blocking(effect):

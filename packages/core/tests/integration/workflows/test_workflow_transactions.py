@@ -70,10 +70,13 @@ def _booked(engine):
 
 
 @pytest.mark.parametrize("kind", ["engine", "session", "store", "objects", "returned"])
-async def test_plain_function_in_an_async_transaction(store, engine, async_engine, kind):
-    """A `def` function is passed to `job.transaction` with an async connection or session. If the
-    function calls `execute`, which it cannot await, the job fails with the advice to use
-    `async def`. If it returns a coroutine or only adds ORM objects, its write commits.
+async def test_def_function_that_cannot_await_its_write_fails_the_transaction(
+    store, engine, async_engine, kind
+):
+    """A task passes a `def` function to `job.transaction` with an async connection. The function
+    calls `execute` but cannot await it, so nothing is written, and the job fails with the advice to
+    use `async def`. Control cases show that a `def` function commits if it leaves nothing
+    unawaited, as with `session.add`.
     """
     app, session = App(store), async_sessionmaker(async_engine).begin
 
@@ -271,9 +274,10 @@ async def test_step_that_leaves_a_write_uncommitted_fails_the_job(
 
 
 async def test_step_without_uncommitted_writes_succeeds(store, engine):
-    """A step that leaves a write uncommitted fails its job, but three similar cases do not. One
-    step only reads, and one writes in autocommit mode. The third commits a session whose connection
-    stays in an outer transaction, as in an application's tests.
+    """A job fails if one of its steps returns with an uncommitted write. Here three steps use
+    SQLAlchemy without making that mistake, and the job succeeds. The first writes in autocommit
+    mode, and the second only reads. The third commits a session that runs inside an outer
+    transaction, as in an application's tests.
     """
     app, other = App(store), create_engine("sqlite://")
 
@@ -304,8 +308,9 @@ async def test_step_without_uncommitted_writes_succeeds(store, engine):
 )
 @pytest.mark.usefixtures("engine")
 async def test_only_a_write_on_psycopg_fails_the_step(store, url, connect):
-    """On psycopg, a step that leaves a transaction open after a read succeeds, but one that leaves
-    a write uncommitted fails the job.
+    """A task runs two steps on a psycopg connection, and neither commits. The first only reads, and
+    is accepted. The second inserts a row, so the job fails with an error that names that step. The
+    cases vary the driver.
     """
     app, connection = App(store), await done(connect(url))
 
@@ -412,9 +417,9 @@ async def test_lost_commit_uses_no_attempt(store, commits):
 
 
 def test_step_runs_in_the_context_of_its_task(tmp_path):
-    """In a worker process that gevent has patched, an async task overrides Django's language and
-    time zone, and then runs a `def` step. The step sees that language and time zone. A `def` task
-    can run a step in that worker too.
+    """An async task overrides Django's language and time zone, and then runs a step whose function
+    is a `def`. The step sees the overridden language and time zone. The worker runs in a process
+    that gevent has patched.
     """
     script = Path(__file__).parents[1] / "procs" / "step_in_context.py"
     output = subprocess.check_output([sys.executable, script, tmp_path / "a.db"], text=True)
