@@ -112,7 +112,9 @@ async def test_claiming_zero_jobs_does_not_call_the_engine(engine, queue):
 
 
 async def test_a_huge_claim_is_capped_at_100000_jobs(engine, queue, monkeypatch):
-    """`claim_batch` for 2**63-1 jobs makes one engine call, for 100,000 jobs."""
+    """`claim_batch` is asked for 2**63-1 jobs. It makes a single engine call, which asks for only
+    100,000 jobs.
+    """
     limits = []
 
     async def claim(queue, worker, limit):
@@ -145,8 +147,8 @@ async def test_claim_batch_returns_handles_in_order(queue):
 
 
 async def test_an_acked_handle_does_nothing_more(engine, queue):
-    """`ack` deletes the job. Every later call on the handle returns `False` without calling the
-    engine.
+    """Calling `ack` on a claimed job's `JobHandle` deletes the job. Later calls on that handle,
+    such as `retry` or a second `ack`, return `False` without calling the engine.
     """
     handle = await claimed(queue)
     assert not handle.settled
@@ -180,8 +182,8 @@ async def test_a_failed_ack_can_be_repeated(engine, queue):
 
 
 async def test_calls_on_an_expired_claim_return_false(clock, queue):
-    """After a claim has expired, `ack`, `retry`, `fail` and `heartbeat` return `False` and leave
-    the job as it is.
+    """Jobs are claimed, and their claims then expire. Calling `ack`, `retry`, `fail` or `heartbeat`
+    on their handles returns `False`, and does not change any job's state.
     """
     await queue.enqueue_many([1, 2, 3, 4])
     ack, retry, fail, beat = await queue.claim_batch("w", 4)
@@ -199,9 +201,8 @@ async def test_calls_on_an_expired_claim_return_false(clock, queue):
 
 
 async def test_retry_waits_with_backoff(queue):
-    """`JobHandle.retry` is called without a delay on a job's first attempt. The job becomes pending
-    with the given error. It is due after a random delay between half of the queue's backoff base
-    and the whole of it.
+    """On a job's first attempt, `JobHandle.retry` is called without a delay. The queue's
+    `backoff_base_s` is 8, so the job becomes pending and is due in 4 to 8 seconds.
     """
     handle = await claimed(queue)
 
@@ -214,8 +215,8 @@ async def test_retry_waits_with_backoff(queue):
 
 @pytest.mark.parametrize(("delay", "run_at"), [(30, 1_030), (0, 1_000), (-(2**63), 1_000)])
 async def test_retry_after_a_given_delay(queue, delay, run_at):
-    """`retry(delay=...)` uses that delay instead of the backoff. With 0 or less, the job is ready
-    at once.
+    """`JobHandle.retry(delay=30)` makes a claimed job due again in exactly 30 seconds. With a delay
+    of 0 or less, the job is due at once.
     """
     handle = await claimed(queue)
 
@@ -227,8 +228,8 @@ async def test_retry_after_a_given_delay(queue, delay, run_at):
 
 @pytest.mark.parametrize(("error", "last_error"), [("e", "e"), (None, "max attempts exceeded")])
 async def test_retry_on_the_last_attempt_dead_letters_the_job(queue, error, last_error):
-    """`retry` without attempts left makes the job dead, with the given error or "max attempts
-    exceeded".
+    """`JobHandle.retry` is called on a job's last attempt. The job becomes dead instead of being
+    retried. If the call gave no error text, the stored error is "max attempts exceeded".
     """
     handle = await claimed(queue)
     await handle.retry(delay=0)
@@ -242,7 +243,9 @@ async def test_retry_on_the_last_attempt_dead_letters_the_job(queue, error, last
 
 @pytest.mark.parametrize(("error", "last_error"), [("e", "e"), ("", ""), (None, "failed")])
 async def test_fail_dead_letters_the_job_at_once(queue, error, last_error):
-    """`fail` makes the job dead although it has attempts left, with the given error or "failed"."""
+    """`JobHandle.fail` is called on a claimed job that still has attempts left. The job becomes
+    dead at once. If the call gave no error text, the stored error is "failed".
+    """
     handle = await claimed(queue)
 
     assert await handle.fail(error)
@@ -252,8 +255,8 @@ async def test_fail_dead_letters_the_job_at_once(queue, error, last_error):
 
 
 async def test_an_unstorable_error_text_is_escaped_and_truncated(queue):
-    """`fail` succeeds with a huge error text that contains NUL and a surrogate, which is escaped
-    and cut to 8,192 characters.
+    """`JobHandle.fail` is given a very long error text that contains a NUL character and a lone
+    surrogate. The text is stored with those two characters escaped, and is cut to 8,192 characters.
     """
     handle = await claimed(queue)
 
@@ -265,7 +268,9 @@ async def test_an_unstorable_error_text_is_escaped_and_truncated(queue):
 
 
 async def test_an_exception_is_stored_as_its_type_and_message(queue):
-    """Given an exception, `retry` stores its type and message as the job's `last_error`."""
+    """`JobHandle.retry` is given the exception `ValueError("no")` as a job's error. The job's
+    `last_error` becomes the text "ValueError: no".
+    """
     handle = await claimed(queue)
 
     await handle.retry(ValueError("no"))
@@ -299,7 +304,9 @@ async def test_release_restores_the_attempt(queue):
 
 
 async def test_an_expired_claim_cannot_be_released(clock, queue):
-    """After a claim has expired, `release` returns `False` and the attempt stays used."""
+    """A job is claimed, and the claim then expires. `JobHandle.release` returns `False`, and the
+    claim still counts as one of the job's attempts.
+    """
     handle = await claimed(queue)
     await clock.advance(11)
 
@@ -358,8 +365,8 @@ async def test_ack_batch_works_in_batches_of_1000(engine, queue):
 
 
 async def test_ack_batch_that_failed_can_be_repeated(engine, queue):
-    """After `ack_batch` has raised a database error, a second call with the same handles acks all
-    of the jobs.
+    """`ack_batch` is given the handles of 1,500 claimed jobs, and raises a database error. A second
+    call with the same handles acks all 1,500 jobs.
     """
     await queue.enqueue_many(range(1_500))
     handles = await queue.claim_batch("w", 1_500)
@@ -420,9 +427,9 @@ async def test_heartbeat_batch_works_in_batches_of_1000(engine, queue):
 
 
 @pytest.mark.parametrize("extend", [0, -1, True, 1.5])
-async def test_heartbeat_batch_checks_its_arguments(queue, extend):
-    """`heartbeat_batch` rejects a duration that is not a positive integer, and ids in place of
-    handles.
+async def test_heartbeat_batch_rejects_invalid_durations_and_job_ids(queue, extend):
+    """`heartbeat_batch` raises `DatabaseError` if the number of seconds by which to extend claims
+    is not a positive integer. It also raises if it is given job ids instead of job handles.
     """
     with pytest.raises(DatabaseError, match="extend must be"):
         await queue.heartbeat_batch([], extend)
@@ -451,8 +458,8 @@ async def test_sweep_expired_works_in_batches(engine, clock, store):
 
 
 async def test_jobs_are_listed_by_state_limit_and_id(queue):
-    """`Queue.jobs` filters by state, starts after `after_id`, returns at most `limit` jobs and
-    rejects an unknown state.
+    """A queue holds pending, running and dead jobs. Given a state, `Queue.jobs` lists only the jobs
+    in that state, in id order. It returns at most `limit` jobs, all with ids above `after_id`.
     """
     await queue.enqueue_many(range(5))
     handle = await queue.claim_one("w")
@@ -485,8 +492,8 @@ async def test_redrive_makes_a_fresh_job(queue):
 
 
 async def test_purge_dead_deletes_jobs_that_died_before_a_time(engine, clock, queue):
-    """When 1,200 jobs have died in the same second, `purge_dead(before=...)` deletes none of them
-    if given that second, and all of them if given the next.
+    """1,200 jobs all die at second T. `purge_dead(before=T)` deletes none of them, and
+    `purge_dead(before=T + 1)` deletes them all.
     """
     await queue.enqueue_many(range(1_200), EnqueueOpts(expires=5))
     await clock.advance(5)
@@ -497,9 +504,9 @@ async def test_purge_dead_deletes_jobs_that_died_before_a_time(engine, clock, qu
     assert 0 == await queue.purge_dead()
 
 
-async def test_cancel_deletes_a_live_job_of_this_queue(store, queue):
-    """`Queue.cancel` deletes a pending or claimed job, and returns `False` for an unknown id or
-    another queue's job.
+async def test_cancel_deletes_a_pending_or_claimed_job_of_its_own_queue(store, queue):
+    """Given the id of a pending or claimed job, `Queue.cancel` deletes that job and returns `True`.
+    It returns `False` if the id is unknown or belongs to another queue's job.
     """
     handle = await claimed(queue)
     await queue.enqueue(2)

@@ -68,7 +68,9 @@ def test_the_next_run_time_is_clamped_to_64_bits():
 
 
 def test_the_largest_run_time_is_never_due():
-    """A run time of 2**63-1 means never: it is not due even when the clock has that value."""
+    """A schedule's next run time is 2**63-1, which stands for "never". `due_boundaries` reports no
+    run as due, even when the current time is also 2**63-1.
+    """
     assert due_boundaries(LAST, 10, LAST) == ((), LAST)
 
 

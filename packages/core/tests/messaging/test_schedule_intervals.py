@@ -106,9 +106,9 @@ def test_invalid_spec_survives_pickling():
 
 
 @given(st.text(max_size=20))
-def test_any_text_is_parsed_or_raises_invalid_spec(spec):
-    """For any text after `@every`, `parse_every` returns a positive interval or raises
-    `InvalidSpec`.
+def test_random_text_never_causes_an_unexpected_parser_error(spec):
+    """`parse_every` is given schedule specs made of `@every` and random text. The only exception
+    that it ever raises is `InvalidSpec`, and any interval that it returns is positive.
     """
     try:
         seconds = parse_every(f"@every {spec}")

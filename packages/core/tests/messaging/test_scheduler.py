@@ -112,14 +112,16 @@ async def test_a_non_json_payload_is_rejected(engine, store):
 
 
 async def test_unschedule_reports_whether_it_deleted(store):
-    """`unschedule` returns `True` for an existing schedule, and `False` when called again."""
+    """`Store.unschedule` deletes an existing schedule and returns `True`. A second call with the
+    same name returns `False`.
+    """
     await store.schedule("s", "@every 1s", "q", 1)
 
     assert [True, False] == [await store.unschedule("s"), await store.unschedule("s")]
 
 
-async def test_nothing_fires_without_a_runner(clock, engine, store):
-    """A due schedule enqueues no job unless `run_schedules` is running."""
+async def test_a_due_schedule_enqueues_nothing_without_a_scheduler(clock, engine, store):
+    """A schedule is stored and comes due, but nothing calls `run_schedules`. No job is enqueued."""
     await store.schedule("s", "@every 1s", "q", 1)
     await clock.advance(10)
 
@@ -153,8 +155,9 @@ async def test_each_run_time_enqueues_one_job(clock, engine, store, run):
 
 
 async def test_at_most_64_missed_runs_are_enqueued(clock, engine, store, run):
-    """A scheduler that starts late enqueues up to 64 missed runs per schedule, then continues with
-    the next future run time.
+    """A schedule has missed 105 runs by the time `run_schedules` starts. Only 64 jobs are enqueued
+    for it, and its next run moves into the future. Another schedule has missed 10 runs, and gets
+    all 10 jobs.
     """
     await store.schedule("few", "@every 10s", "few", 1)
     await store.schedule("many", "@every 1s", "many", 1)
@@ -168,7 +171,7 @@ async def test_at_most_64_missed_runs_are_enqueued(clock, engine, store, run):
     assert [1_110, 1_106] == [s.next_fire_at for s in await store.schedules()]
 
 
-async def test_fired_jobs_wake_workers(clock, engine, store, run):
+async def test_a_scheduled_job_wakes_the_listeners_of_its_queue(clock, engine, store, run):
     """A caller is listening for changes to a queue with `wakes()`. When a schedule comes due and
     `run_schedules` enqueues its job on that queue, the caller receives a wake.
     """
@@ -376,8 +379,8 @@ async def test_an_invalid_stored_schedule_does_not_stop_the_others(
 async def test_a_failing_schedule_does_not_stop_the_others(
     clock, engine, store, run, caplog, monkeypatch
 ):
-    """When one schedule's job cannot be inserted, that is logged and the other schedules due at
-    that time still fire.
+    """Three schedules come due at once, and the database rejects the job of one of them.
+    `run_schedules` logs that error, and still enqueues the jobs of the other two.
     """
     for name in ("a", "b", "c"):
         await store.schedule(name, "@every 10s", name, 1)
@@ -417,8 +420,9 @@ async def test_a_short_outage_does_not_stop_the_scheduler(clock, engine, store, 
 
 
 async def test_a_long_outage_raises_leadership_lost(clock, engine, store, run, monkeypatch):
-    """When a scheduler holds the scheduler lock and the database keeps failing for longer than that
-    lock's lease, `run_schedules` raises `LeadershipLost`, caused by the `DatabaseError`.
+    """`run_schedules` holds a lock so that only one scheduler is active. Its database queries then
+    keep failing for longer than that lock's lease. It raises `LeadershipLost`, with the
+    `DatabaseError` as the cause.
     """
     monkeypatch.setattr(scheduler_module, "LEASE_S", 0)
     monkeypatch.setattr(scheduler_module, "RETRY_S", 0)
@@ -429,9 +433,11 @@ async def test_a_long_outage_raises_leadership_lost(clock, engine, store, run, m
     assert isinstance(caught.value.__cause__, DatabaseError)
 
 
-async def test_a_standby_raises_the_error_of_a_long_outage(engine, store, run, monkeypatch):
-    """When a scheduler's attempts to take the scheduler lock keep failing with `DatabaseError` for
-    as long as the lock's lease would last, `run_schedules` raises that error.
+async def test_a_scheduler_that_keeps_failing_to_take_its_lock_raises(
+    engine, store, run, monkeypatch
+):
+    """`run_schedules` must take a lock before it enqueues jobs, but every try fails with a
+    `DatabaseError`. It retries for a limited time, and then raises that error.
     """
     monkeypatch.setattr(scheduler_module, "LEASE_S", 0)
     monkeypatch.setattr(scheduler_module, "RETRY_S", 0)
@@ -456,8 +462,10 @@ async def test_closing_the_store_ends_the_scheduler_and_releases_its_lock(clock)
     assert "close" == engine.calls[-1]
 
 
-async def test_runner_leaves_no_task(engine, store):
-    """After `run_schedules` has ended, none of its asyncio tasks or subscriptions remain."""
+async def test_runner_leaves_no_asyncio_task_after_run_schedules_ends(engine, store):
+    """`run_schedules` is started and then stopped. Afterwards, none of the asyncio tasks that it
+    started is still running, and it no longer listens for notifications.
+    """
     before = asyncio.all_tasks()
     runner = Running(store)
     await leading(engine)

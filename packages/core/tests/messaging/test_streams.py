@@ -50,7 +50,9 @@ async def test_a_batch_with_a_non_json_payload_publishes_nothing(engine, stream)
 
 
 async def test_reading_zero_events_does_not_call_the_engine(engine, stream):
-    """A read with a limit of 0 or less returns an empty list without calling the engine."""
+    """A stream's `read_since` and `read_from_consumer` are called with a limit of 0 or less. They
+    return an empty list without calling the engine, although the stream has an event.
+    """
     await stream.publish(1)
     engine.calls.clear()
 
@@ -101,7 +103,7 @@ async def test_a_subscription_starts_after_the_saved_offset(stream):
         assert [1, 2, 3, 4] == await received(all_events, 4)
 
 
-async def test_new_events_wake_the_receiver(store, stream):
+async def test_a_new_event_wakes_a_waiting_subscription(store, stream):
     """A stream subscription has no unread events, so its `recv` is waiting. When an event is
     published in a transaction, `recv` returns the event after the transaction commits.
     """
@@ -206,10 +208,10 @@ async def test_failed_read_loses_no_event(engine, stream):
         assert [1, 2] == await received(events, 2)
 
 
-async def test_a_receiver_ends_when_notifications_have_ended_and_reads_fail(engine, stream):
-    """When a database read fails, a stream subscription's `recv` normally raises `DatabaseError`.
-    If the engine has already stopped sending notifications, as it does on closing, a failed read
-    ends the subscription instead: `recv` returns `None` from then on.
+async def test_a_failed_read_ends_a_subscription_once_the_engine_is_closing(engine, stream):
+    """A stream subscription's database read fails, and its `recv` raises `DatabaseError`. The
+    engine then shuts down its notifications, as it does on closing, and a read fails again. This
+    time the subscription ends: `recv` returns `None` instead of raising.
     """
     async with stream.subscribe("c") as events:
         engine.faults["read"] += [DatabaseError("lost"), DatabaseError("lost")]
@@ -232,7 +234,7 @@ async def test_concurrent_recv_calls_each_get_a_different_event(stream):
         assert [1, 2, 3, 4] == sorted(e.offset for e in await asyncio.gather(*tasks))
 
 
-async def test_iteration_ends_with_the_receiver(stream):
+async def test_iteration_ends_when_the_subscription_is_closed(stream):
     """An `async for` loop over a stream subscription yields the events in order, and ends when the
     subscription is closed.
     """
@@ -247,7 +249,7 @@ async def test_iteration_ends_with_the_receiver(stream):
     assert [1, 2, 3] == offsets
 
 
-async def test_a_closed_receiver_returns_no_buffered_events(stream):
+async def test_a_closed_subscription_returns_no_buffered_events(stream):
     """A stream subscription is closed after returning the first of three events. Its `recv` then
     returns `None`, although it had already fetched the others. A new subscription starts at the
     first event again, since no offset was saved.
@@ -272,7 +274,7 @@ async def test_a_failed_subscribe_leaves_no_subscription(engine, stream):
     assert {} == engine.signals._topics
 
 
-async def test_a_receiver_reads_again_after_a_reconnect(engine, stream):
+async def test_a_subscription_reads_again_after_a_reconnect(engine, stream):
     """A stream subscription is waiting in `recv`. An event is stored, but its notification is lost.
     When the engine reports that it has reconnected, `recv` reads the stream again and returns the
     event.

@@ -70,8 +70,9 @@ def asynchronous(seen):
 
 @pytest.mark.parametrize("kind", [asynchronous, plain])
 async def test_a_trace_runs_from_the_request_to_the_handler(traced, telemetry, tracing, runs, kind):
-    """A job is enqueued in a transaction during a traced request. The enqueue span is a child of
-    the request's span, and the handler's span is a child of the enqueue span.
+    """A job is enqueued inside an OpenTelemetry span for a request, and a traced worker then
+    handles it. The span for enqueuing is a child of the request's span. The span for handling is a
+    child of the span for enqueuing.
     """
     seen = []
     with telemetry.tracer.start_as_current_span("request"):
@@ -106,7 +107,8 @@ async def _wait_for(happened):
 
 
 async def test_each_attempt_is_a_span(traced, telemetry, tracing, runs):
-    """Each attempt of a job has its own span under the enqueue span, with the attempt's number and
+    """A traced job is retried twice and then succeeds. Each of the three attempts gets its own
+    span, as a child of the span that enqueued the job. Each attempt's span records its number and
     outcome.
     """
     await traced.queue("work").enqueue(1)
@@ -240,9 +242,8 @@ async def test_an_enqueue_in_a_handler_is_a_child_span(traced, telemetry, tracin
 async def test_spans_and_metrics_record_the_outcome_of_a_job(
     engine, store, runs, clock, telemetry, tracing, scene
 ):
-    """A traced job ends in each possible way, such as succeeding, being retried or losing its
-    claim. Its span and the OpenTelemetry metrics record that outcome and the type of any error. The
-    span's status is an error only if the job was retried, died or lost its claim.
+    """A traced worker handles one job. The job's span and the OpenTelemetry metrics record the same
+    outcome, such as `retried`, and the type of any error. The cases vary how the job ends.
     """
     await Scenes(engine, store, runs, clock).play(scene, [tracing])
     await until(lambda: telemetry.spans)
@@ -308,9 +309,9 @@ async def test_link_only_starts_a_new_trace(traced, telemetry, runs):
 async def test_a_span_around_the_worker_becomes_a_link_or_the_parent(
     traced, telemetry, runs, link_only
 ):
-    """A traced worker is started inside a span of the application. By default, a handler's span is
-    a child of the span that enqueued the job, and links to the application's span. With
-    `link_only=True`, it is a child of the application's span instead.
+    """An application starts a traced worker inside one of its own spans, and the worker handles a
+    job. By default, the span for handling the job only links to the application's span. With
+    `link_only=True`, it is a child of the application's span.
     """
     tracing = otel.trace_jobs(link_only=link_only, **telemetry.providers)
     await traced.queue("work").enqueue(1)

@@ -196,8 +196,9 @@ async def test_oversized_baggage_is_dropped_but_the_trace_context_is_sent(engine
     ],
 )
 async def test_tracing_replaces_no_header_of_the_caller(engine, traced, own, added):
-    """If a caller enqueues a job with its own `traceparent` or `baggage` header, tracing leaves
-    that header unchanged. It adds only a `traceparent`, and only if the caller gave none.
+    """A job is enqueued on a traced store, with a `baggage` header that differs from the current
+    OpenTelemetry baggage. The caller's header is stored unchanged. The same holds for a
+    `traceparent` header that the caller gives.
     """
     token = context.attach(baggage.set_baggage("tenant", "ours"))
     try:
@@ -244,7 +245,9 @@ async def test_a_batch_is_one_span(engine, traced, telemetry):
 
 
 async def test_a_failed_enqueue_marks_its_span_as_an_error(engine, traced, telemetry):
-    """When the database rejects an enqueue, the caller gets the error and the span records it."""
+    """An enqueue on a traced store fails with a `DatabaseError`. The caller gets that error, and
+    the span for the enqueue has an error status with the error's message.
+    """
     engine.faults["insert_jobs"].append(DatabaseError("the disk is full"))
     with pytest.raises(DatabaseError, match="the disk is full"):
         await traced.queue("work").enqueue(1)
@@ -257,7 +260,9 @@ async def test_a_failed_enqueue_marks_its_span_as_an_error(engine, traced, telem
 
 
 async def test_sent_messages_and_call_durations_are_measured(traced, telemetry):
-    """The metrics count the messages sent to a queue, and record one duration per enqueue call."""
+    """A traced store enqueues one job, and then a batch of three. Its OpenTelemetry metrics count
+    four sent messages, and record two call durations.
+    """
     await traced.queue("work").enqueue(1)
     await traced.queue("work").enqueue_many([1, 2, 3])
     said = {

@@ -131,9 +131,9 @@ async def test_a_broken_tracer_does_not_change_the_outcome_of_a_job(
 
 @each_end
 async def test_a_job_is_traced_even_if_its_error_cannot_be_printed(store, runs, telemetry, end):
-    """A traced handler returns or raises, in some cases an exception whose `__str__` itself raises.
-    The job is always counted in the metrics. If the job failed, its span's status has the same
-    error text that is stored with the job.
+    """A traced job's handler raises an exception whose `__str__` itself raises. The job still gets
+    a span, with a placeholder as its error text, and is counted in the metrics. Other cases cover
+    ordinary errors and a successful job.
     """
     await handled(store, runs, telemetry, end)
     span = telemetry.one("process work")
@@ -159,11 +159,11 @@ async def test_a_failing_span_call_does_not_prevent_the_span_or_metrics(
     assert ("dead", 1) == (said["messaging.alkstore.outcome"], count)
 
 
-async def test_a_message_whose_context_cannot_be_read_begins_a_trace(
+async def test_a_job_whose_trace_context_cannot_be_read_starts_a_new_trace(
     store, runs, telemetry, breaking
 ):
-    """When extracting the trace context from a job's headers raises, the handler still gets a span,
-    without a parent.
+    """A traced worker handles a job, and OpenTelemetry raises while reading the trace context from
+    the job's headers. Handling the job still produces a span, which has no parent.
     """
     breaking(["extract"])
     await handled(store, runs, telemetry, "returns")
@@ -195,8 +195,9 @@ async def test_a_broken_tracer_does_not_prevent_sending(engine, store, telemetry
 async def test_a_broken_tracer_does_not_replace_a_database_error(
     engine, store, telemetry, breaking, points
 ):
-    """When an enqueue fails and OpenTelemetry raises too, the caller gets only the
-    `DatabaseError`.
+    """An enqueue on a traced store fails with a `DatabaseError`, and the OpenTelemetry functions
+    that trace it raise too. The caller gets the `DatabaseError`, with no tracing error chained to
+    it.
     """
     otel.instrument(store, **telemetry.providers)
     breaking(points)
@@ -208,8 +209,8 @@ async def test_a_broken_tracer_does_not_replace_a_database_error(
 
 
 async def test_an_unprintable_enqueue_error_is_raised_and_traced(engine, store, telemetry):
-    """When an enqueue raises an exception whose `str` fails, the caller gets that exception and the
-    span ends as an error.
+    """An enqueue on a traced store fails with an exception whose `__str__` itself raises. The
+    caller gets the original exception, and the span for the enqueue has an error status.
     """
     otel.instrument(store, **telemetry.providers)
     engine.faults["insert_jobs"].append(UnspeakableError())

@@ -95,9 +95,9 @@ def test_an_outage_logs_one_start_one_reminder_and_one_end(rig):
 
 
 def test_an_outage_is_not_logged_as_over_while_writes_still_fail(rig):
-    """During a database outage, one of a worker's background loops fails every time that it tries
-    to save. Meanwhile other loops sometimes succeed. The log reports the start of the outage, but
-    no recovery, since saving has not worked again.
+    """A worker retries a database write that keeps failing with a connection error. Its reads
+    succeed in between. The log reports the start of an outage once. It reports no recovery, because
+    the failing write has never succeeded.
     """
     read, chore, save = rig.loop("read"), rig.loop("chore"), rig.loop("save")
     for _ in range(5):
@@ -109,9 +109,9 @@ def test_an_outage_is_not_logged_as_over_while_writes_still_fail(rig):
 
 
 def test_a_pause_between_slow_failures_does_not_end_an_outage(rig):
-    """With a `busy_timeout` of 20 s, a write to a locked database waits that long before it fails.
-    A background write fails twice, 25 s apart, and the quiet time in between is not logged as a
-    recovery. A recovery is logged only after the write succeeds.
+    """With a `busy_timeout` of 20 s, a database write can wait that long before it fails. A
+    worker's write fails twice, 25 s apart. The log treats both failures as one outage, and reports
+    a recovery only after the write succeeds.
     """
     store = Runtime(SimpleNamespace(busy_timeout=20)).outages
     chore, save = rig.loop("chore", store), rig.loop("save", store)
@@ -175,7 +175,7 @@ def test_a_listener_that_cannot_connect_is_not_an_outage(rig):
     ]
 
 
-async def test_a_cancelled_loop_keeps_no_outage_open(rig):
+async def test_a_failure_after_a_cancelled_retry_is_logged_as_a_new_outage(rig):
     """A worker's background loop cannot reach the database, logs an outage, and is cancelled while
     it retries. No recovery is logged. When another loop fails 20 s later, that is logged as the
     start of a new outage.
@@ -209,9 +209,10 @@ def test_each_shard_has_its_own_outage(rig):
     ]
 
 
-def test_synchronous_callers_share_an_outage(caplog):
-    """Two overlapping synchronous calls cannot reach the same database. One outage is logged,
-    without the URL's password, and its end is logged only when both calls have succeeded.
+def test_overlapping_synchronous_calls_log_one_outage(caplog):
+    """Two overlapping synchronous calls both fail to reach one database. The log reports a single
+    outage, and reports its end only after both calls have succeeded. The password in the database's
+    URL is not logged.
     """
     caplog.set_level(logging.INFO, LOG.name)
     url = "postgresql://shop:secret@db/shop"

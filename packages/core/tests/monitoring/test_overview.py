@@ -35,8 +35,9 @@ async def test_a_queue_and_an_outbox_with_one_name_are_listed_separately(store):
     [(0, 0, 5), (2, 0, 3), (5, 0, 0), (9, 0, 0), (1, 3, 2), (0, 5, 0)],
 )
 async def test_lag_counts_the_stored_events_after_the_offset(store, saved, trimmed, lag):
-    """A consumer's lag is the number of events after its saved offset that have not
-    been trimmed.
+    """A stream has five events, and a consumer has saved offset 2. The store's `overview` gives
+    that consumer a lag of 3, the number of events after its offset. Events that `trim_to` has
+    deleted do not count towards the lag.
     """
     stream = store.stream("s")
     await stream.publish_many(range(5))

@@ -28,8 +28,9 @@ async def shown(store, **options):
 
 
 async def test_queue_metrics_count_jobs_by_state(clock, store):
-    """The metrics show a queue's job count in each state, and the age of the oldest ready job of
-    each queue and outbox.
+    """A queue has one ready, one delayed, one running and one dead job. The store's Prometheus
+    metrics give a count of 1 for each of those states. They also show how long the ready job has
+    waited.
     """
     queue = store.queue("mails")
     await queue.enqueue_many([1, 2, 3])
@@ -50,8 +51,8 @@ async def test_queue_metrics_count_jobs_by_state(clock, store):
 
 
 async def test_the_oldest_ready_age_is_0_without_ready_jobs(store):
-    """A queue with only delayed jobs reports an oldest ready age of 0 instead of omitting the
-    series, so that alerts can clear.
+    """A queue's only job is delayed. The Prometheus metric for the age of its oldest ready job is 0
+    instead of missing, so that an alert on that metric can clear.
     """
     await store.queue("mails").enqueue(1, EnqueueOpts(delay=60))
     seen = await shown(store)
@@ -61,8 +62,8 @@ async def test_the_oldest_ready_age_is_0_without_ready_jobs(store):
 
 
 async def test_stream_metrics_show_events_offsets_and_lag(store):
-    """The metrics show a stream's event count and last offset, and each consumer's
-    offset and lag.
+    """A stream has five events, and a consumer has saved offset 2. The store's Prometheus metrics
+    show five events, a last offset of 5, and the consumer at offset 2 with a lag of 3.
     """
     stream = store.stream("orders")
     await stream.publish_many(range(5))
@@ -77,7 +78,9 @@ async def test_stream_metrics_show_events_offsets_and_lag(store):
 
 
 async def test_metrics_show_held_locks_and_next_schedule_runs(store):
-    """The metrics show how many locks are held and when each schedule fires next."""
+    """A store has one held lock and a daily schedule. Its Prometheus metrics count one lock, and
+    give the time of the schedule's next run.
+    """
     await store.try_lock("l", "me", 5)
     await store.schedule("nightly", "@every 1d", "q", None)
     seen = await shown(store)

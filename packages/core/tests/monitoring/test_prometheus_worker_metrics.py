@@ -23,9 +23,9 @@ def metrics(registry):
 
 @pytest.mark.parametrize("scene", ENDINGS)
 async def test_jobs_are_counted_by_outcome(engine, store, runs, clock, registry, metrics, scene):
-    """A worker with the `WorkerMetrics` middleware handles one job. `alkstore_jobs_handled_total`
-    is then 1 for that job's outcome, such as retried, and 0 for every other outcome. One job
-    duration is recorded.
+    """A worker with the `WorkerMetrics` middleware handles one job. The counter
+    `alkstore_jobs_handled_total` is then 1 for that job's outcome, such as `retried`, and 0 for
+    every other outcome. The cases vary how the job ends.
     """
     await Scenes(engine, store, runs, clock).play(scene, [metrics.jobs])
     outcome, timed_out, _ = ENDINGS[scene]
@@ -43,8 +43,8 @@ async def test_jobs_are_counted_by_outcome(engine, store, runs, clock, registry,
 
 
 async def test_outbox_messages_are_counted_as_their_own_kind(store, runs, registry, metrics):
-    """A handled outbox message is counted under the outbox's name, with the label
-    `kind="outbox"`.
+    """An `OutboxWorker` with the `WorkerMetrics` middleware handles a message. The counter
+    `alkstore_jobs_handled_total` counts it under the outbox's name, with the label `kind="outbox"`.
     """
     await store.outbox("mail").enqueue(1)
 
@@ -84,9 +84,8 @@ async def test_events_are_counted_by_outcome(store, runs, registry, metrics):
 async def test_consumers_that_share_a_middleware_are_counted_by_name(
     store, runs, registry, metrics
 ):
-    """When two stream consumers share the `metrics.events` middleware, each one's events are
-    counted under its own name. Called outside a consumer, the middleware counts under an empty
-    name.
+    """Two stream consumers share one `WorkerMetrics` middleware, and each handles one event. The
+    Prometheus metrics count one handled event under each consumer's name.
     """
     await store.stream("orders").publish(1)
 

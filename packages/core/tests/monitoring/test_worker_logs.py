@@ -73,8 +73,8 @@ async def test_raising_retry_is_logged_without_a_traceback(engine, scenes, caplo
     ],
 )
 async def test_a_dead_job_is_logged_as_dead(scenes, caplog, scene, attempts, text):
-    """When a failure dead-letters a job, the `job.failed` line says "marked as dead" and includes
-    the error.
+    """A job fails and will not be retried. The worker's `job.failed` log line says "marked as
+    dead", and includes the job's error.
     """
     await scenes.play(scene, [])
     record = told(caplog, "job.failed")
@@ -138,8 +138,8 @@ async def test_jobs_released_at_shutdown_are_logged(scenes, caplog):
 
 
 async def test_a_lost_claim_is_logged_without_a_failure(scenes, caplog):
-    """When a running job loses its claim, `job.lost` is logged with the reason, and `job.failed` is
-    not.
+    """A job is deleted while its handler is running, so the worker's next heartbeat finds that its
+    claim is gone. The worker logs `job.lost` with a reason, and does not log `job.failed`.
     """
     await scenes.play("lost", [])
     record = told(caplog, "job.lost")

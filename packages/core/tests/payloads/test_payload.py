@@ -187,7 +187,7 @@ def test_a_value_that_json_would_change_is_rejected(value, message):
         ([collections.OrderedDict(line=Line("s"))], b'[{"line":{"sku":"s","count":1,"tags":[]}}]'),
     ],
 )
-def test_a_subclass_that_equals_its_plain_value_is_stored_as_it(value, data):
+def test_enum_members_and_dict_subclasses_are_encoded_as_plain_values(value, data):
     """`StrEnum` and `IntEnum` members and dict subclasses are encoded as the plain string, integer
     or dict.
     """
@@ -269,7 +269,7 @@ def test_cycles_are_refused():
             encode_payload(value)
 
 
-def test_shared_references_are_no_cycle():
+def test_a_repeated_list_is_not_mistaken_for_a_cycle():
     """A payload that contains the same list several times is encoded with a copy at
     each position.
     """
@@ -434,8 +434,9 @@ def test_a_type_error_names_the_actual_and_expected_type(data, target, told):
     ids=range(7),
 )
 def test_no_error_quotes_the_payload(attempt):
-    """A `CodecError` from encoding or decoding includes no payload value, in its message or in a
-    chained exception.
+    """Encoding or decoding a payload that contains a secret fails with `CodecError`. The error's
+    message does not contain the secret, and its traceback shows no chained exception that could
+    reveal it.
     """
     with pytest.raises(CodecError) as caught:
         attempt()

@@ -286,9 +286,9 @@ def test_every_well_typed_value_round_trips(typed, data):
 @seed(1)
 @settings(max_examples=200, deadline=None)
 @given(st.recursive(TYPED | LOSSY, _unions, max_leaves=4), st.data())
-def test_every_value_is_preserved_or_rejected(typed, data):
-    """Payloads are generated with random field types, including unions and subclasses that are hard
-    to preserve. Each one is either rejected with `CodecError` on encoding, or decoded without
+def test_a_payload_that_encodes_without_an_error_loses_no_data(typed, data):
+    """Payloads are generated with random field types, including unions and subclasses that JSON
+    cannot always preserve. Every payload that encodes without a `CodecError` is decoded without
     losing data.
     """
     value = holder(typed[0])(data.draw(typed[1]))
@@ -330,9 +330,9 @@ def test_an_invalid_union_member_is_not_decoded_as_another():
 
 
 def test_sqlmodel_rows_round_trip():
-    """A SQLModel row is encoded as a payload after a commit has made its loaded attributes stale.
-    While its session is open, the row is reloaded and decodes to the same values. Once the session
-    is closed, encoding a stale row raises `CodecError`.
+    """A SQLModel row is committed, which makes its session expire the row's attributes. Encoding
+    the row as a payload reloads them, and decoding gives the same values. If the session has been
+    closed, encoding an expired row raises `CodecError`.
     """
     fields = {"id": ID, "total": PRICE, "due": DAY}
     engine = sqlmodel.create_engine("sqlite://")
@@ -351,9 +351,9 @@ def test_sqlmodel_rows_round_trip():
 
 
 def test_attrs_converters_get_a_value_they_accept():
-    """A payload is decoded into an attrs class whose fields have converters. The converter `UUID`
-    accepts only the raw JSON string, whereas `abs` needs its string turned into the field's type,
-    `Decimal`, first. Each converter gets the form that it accepts.
+    """A payload is decoded into an attrs class. One field has `converter=UUID`, which needs the raw
+    JSON string. A `Decimal` field has `converter=abs`, which needs the string turned into a
+    `Decimal` first. Both fields get the right value.
     """
 
     @attrs.define
@@ -378,9 +378,9 @@ def test_attrs_converters_get_a_value_they_accept():
         int | complex,
     ],
 )
-async def test_an_undecodable_annotation_fails_at_construction(store, annotation):
-    """`Worker` and `Consumer` raise `TypeError` on construction if the handler's payload annotation
-    cannot be decoded from JSON.
+async def test_a_handler_with_an_undecodable_payload_type_is_rejected(store, annotation):
+    """A handler's payload parameter is annotated with a type that cannot be decoded from JSON, such
+    as `complex`. Creating a `Worker` or a `Consumer` with that handler raises `TypeError`.
     """
 
     async def handle(payload: annotation):

@@ -27,9 +27,8 @@ def gives_rows(compiler, statement):
     "change", [insert(table).values(v=1), update(table).values(v=1), delete(table)]
 )
 def test_a_write_returns_rows_only_with_returning(dialect, change):
-    """The SQL compiler tells the driver whether to fetch rows after a statement. For an INSERT,
-    UPDATE or DELETE, rows are fetched only if it has RETURNING, even when one compiler sees the
-    same statement both with and without RETURNING.
+    """The SQL compiler tells the database driver whether to fetch rows after a statement. For an
+    INSERT, UPDATE or DELETE, it says to fetch them only if the statement has a RETURNING clause.
     """
     compiler = Compiler(dialect)
     assert not gives_rows(compiler, change)

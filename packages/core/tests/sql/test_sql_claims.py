@@ -27,7 +27,9 @@ def small_chunks(monkeypatch):
 
 
 def test_jobs_are_claimed_by_priority_then_run_time_then_id(db, put, take):
-    """A claim returns jobs in order of descending priority, then run time, then id."""
+    """A queue has several ready jobs. Those with a higher priority are claimed first. Within one
+    priority, the job with the earlier `run_at` goes first, and then the one with the lower id.
+    """
     low = put(priority=-5)
     late = put(run_at=900)
     early = put(run_at=100)
@@ -114,8 +116,8 @@ def test_a_job_whose_claim_expired_keeps_its_place_in_the_order(db, put, take):
 
 def test_an_expired_claim_without_attempts_left_is_dead_lettered(db, put, take):
     """A worker's claim expires during a job's last attempt. The next request to claim from the
-    queue marks that job as dead. This happens even though the request asks for only one job, and
-    gets a different one with a higher priority.
+    queue returns a different job, and marks the first job as dead with the error "max attempts
+    exceeded".
     """
     exhausted = put(max_attempts=1, priority=-1)
     take()
@@ -158,9 +160,9 @@ def test_a_job_expires_in_the_second_of_its_expiry(db, put, take):
 
 
 def test_an_expired_job_without_attempts_left_is_marked_expired_not_dead(db, put, take):
-    """A worker's claim expires during a job's last attempt, and the job is also past its `expires`
-    time. The next request to claim jobs does not return that job, and marks it as expired instead
-    of dead.
+    """A worker's claim expires during a job's last attempt, which would normally make the job dead.
+    The job is also past its own `expires` deadline, so the next request to claim jobs marks it as
+    expired instead, and does not return it.
     """
     put(max_attempts=1, expires=10)
     take()
@@ -190,9 +192,9 @@ def test_a_pending_job_without_attempts_left_is_dead_lettered_by_a_claim(db, put
 
 
 def test_priority_order_holds_when_more_jobs_come_due_than_fit_a_chunk(db, put, take, small_chunks):
-    """Before claiming, delayed jobs that have come due are marked as ready in chunks, here of three
-    rows. When ten jobs come due at once, they are still claimed in priority order across all
-    chunks.
+    """Ten delayed jobs with different priorities come due at once. Before they can be claimed, they
+    are marked as ready in chunks, here of three rows. The ten jobs are still claimed strictly from
+    highest priority to lowest.
     """
     for priority in (1, 5, 2, 9, 3, 7, 4, 8, 6, 0):
         put(delay=10 - priority, priority=priority)
@@ -228,9 +230,12 @@ def test_a_claim_finds_work_behind_any_number_of_expired_jobs(db, put, take, sma
     assert [*plain, *late] == ids(take(5))
 
 
-def test_a_claim_finds_work_behind_any_number_of_exhausted_jobs(db, put, take, small_chunks):
-    """Ten jobs that have no attempts left are ahead of one that can still run. A claim that
-    examines three rows at a time returns that one job, and the ten all end up dead.
+def test_a_claim_finds_a_runnable_job_behind_jobs_without_attempts_left(
+    db, put, take, small_chunks
+):
+    """The claims on eleven jobs expire, and only the last job has attempts left. A request to claim
+    a job returns that last one, although it examines only three rows at a time. The other ten end
+    up dead.
     """
     put(*[b"1"] * 10, max_attempts=1, visibility_timeout_s=1)
     good = put(visibility_timeout_s=2)
@@ -243,8 +248,8 @@ def test_a_claim_finds_work_behind_any_number_of_exhausted_jobs(db, put, take, s
 
 
 def test_a_batch_larger_than_a_chunk_is_filled(db, put, take, small_chunks):
-    """When 20 delayed jobs have just come due, a claim for 15 jobs returns 15, although it makes
-    due jobs ready only three rows at a time.
+    """Twenty delayed jobs come due at once. Before they can be claimed, they are marked as ready in
+    chunks, here of three rows. A single request to claim 15 jobs still returns 15.
     """
     put(*[b"1"] * 20, delay=5)
     db.now = 1_005
@@ -276,8 +281,8 @@ def test_delayed_jobs_add_no_statements_to_a_claim(db, put, take):
 
 
 def test_an_expired_claim_cannot_ack_a_reclaimed_job(db, put, take):
-    """When the same worker claims a job again after its claim expired, only the claim with the new
-    attempt number can ack it.
+    """A worker's claim on a job expires, and the same worker claims the job again. An `ack` with
+    the first claim does nothing, and an `ack` with the second deletes the job.
     """
     put()
     (old,) = take(worker="me")

@@ -82,7 +82,9 @@ def test_sweep_moves_every_expired_job_in_any_state(db, put, take):
 
 
 def test_sweep_respects_its_limit(db, put):
-    """Each `sweep` dead-letters at most as many expired jobs as its limit."""
+    """Five jobs are past their `expires` time. Repeated calls of `sweep` with a limit of 2 mark two
+    of them as dead, then two more, and then the last one.
+    """
     put(*[b"1"] * 5, expires=1)
     db.now = 1_001
     assert [2, 2, 1, 0] == [db(dead_letters.sweep, "q", 2) for _ in range(4)]

@@ -28,8 +28,9 @@ def pauses(busy, gap, groups):
 
 
 def test_continuous_writing_pauses_regularly():
-    """When a writer takes the database's write lock again and again without a gap, `LockFairness`
-    makes it pause for 3 ms after every `MAX_HOLD_SECONDS`.
+    """A writer takes the database's write lock again and again without a gap. Each time it has held
+    the lock for more than 50 ms, `LockFairness` makes it pause for 3 ms, so that other processes
+    can write.
     """
     found = pauses(0.01, 0.0, 61)
     assert 10 == len(found)
@@ -86,10 +87,10 @@ def test_writers_that_share_an_instance_pause_together():
 
 
 @pytest.mark.parametrize(("waits", "pause"), [([0.01] * 50, 0.15), ([0.01] * 9, 0), ([2], 0)])
-def test_competing_writers_pause_at_the_end_of_the_period(waits, pause):
-    """`SharedPause` makes writers that compete for the database's write lock all pause at the end
-    of a fixed period of clock time. A writer that had 50 short waits for the lock in one period
-    pauses at the end of that period only. Nine short waits, or a single long one, cause no pause.
+def test_a_writer_that_often_waited_for_the_write_lock_pauses(waits, pause):
+    """`SharedPause` divides time into periods, and makes writers that compete for the database's
+    write lock pause at the end of a period. A writer that waited for the lock 50 times in one
+    period is told to pause then. Nine short waits, or one long wait, cause no pause.
     """
     shared = SharedPause()
     shared.pause(24.1)

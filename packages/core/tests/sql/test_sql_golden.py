@@ -68,8 +68,8 @@ def check(name, content):
 
 @pytest.mark.parametrize("noun", NOUNS)
 def test_statements_match_their_golden_files(noun):
-    """The statements of each `sql.ops` module compile, for SQLite, to the SQL in that module's
-    golden file.
+    """Each module of `sql.ops` has a golden file, which records its expected SQL. Compiling the
+    module's statements for SQLite gives exactly the text in that file.
     """
     dialect = sqlite.dialect(paramstyle="named")
     content = "\n".join(
@@ -93,9 +93,9 @@ def test_the_schema_matches_its_golden_file():
 
 
 @pytest.mark.parametrize("noun", NOUNS)
-def test_no_statement_binds_a_constant(noun):
-    """No SQL statement in `sql.ops` holds a constant as a bind parameter. The drivers bind only the
-    arguments of a call and the current time, so such a constant would never reach the database.
+def test_no_bind_parameter_has_a_preset_value(noun):
+    """No bind parameter of a SQL statement in `sql.ops` has a preset value. alkstore's drivers send
+    only a call's arguments and the current time, so a preset value would never reach the database.
     """
     dialect = sqlite.dialect()
     for name, statement in statements(noun).items():

@@ -11,9 +11,9 @@ FOREVER = 2**63 - 1
 
 @pytest.mark.parametrize("claimed_before", [False, True], ids=["before a claim", "after one"])
 def test_stats_count_each_job_in_exactly_one_state(db, put, take, claimed_before):
-    """A queue has jobs in every state, and `stats` counts each job under exactly one. Claiming
-    updates the stored state of jobs that have come due or expired, and the counts are correct
-    whether or not that has happened yet.
+    """A queue has ready, delayed, running, expired and dead jobs. `stats` returns the right count
+    for each state, and counts no job twice. A delayed job that has come due counts as ready, even
+    before a worker has tried to claim it.
     """
     put(visibility_timeout_s=5_000, priority=9)
     put(visibility_timeout_s=5_000, priority=9, expires=10)
@@ -128,8 +128,9 @@ def test_next_due_ignores_expired_jobs(db, put, take):
 
 
 def test_next_due_does_not_overflow(db, put, take):
-    """With a delay or visibility timeout of 2**63-1 seconds, `next_due` returns a huge number
-    instead of failing.
+    """`next_due` returns the seconds until a queue will next have a job to claim. For a job that is
+    delayed by 2**63-1 seconds, it returns a number close to 2**63 instead of overflowing. The same
+    holds for a claim that lasts that long.
     """
     put(delay=FOREVER)
     assert {"q": FOREVER - 1_000} == db(inspection.next_due, ["q"])

@@ -206,9 +206,9 @@ def skewed(db, put, take):
 @pytest.mark.parametrize("analyze", [False, True], ids=["no statistics", "analyzed"])
 @pytest.mark.parametrize("fill", [one_queue, skewed])
 def test_frequent_statements_use_their_indexes(db, put, take, fill, analyze):
-    """SQLite's query plan for each frequently run SQL statement matches a recorded plan that uses
-    the intended indexes. This holds for tens of thousands of jobs, in one state or in many, and
-    with or without statistics from `ANALYZE`.
+    """A SQLite database holds tens of thousands of jobs. The query plan of each frequently run SQL
+    statement matches an expected plan, which uses the intended indexes. The cases vary the jobs'
+    states, and whether `ANALYZE` has run.
     """
     fill(db, put, take)
     if analyze:

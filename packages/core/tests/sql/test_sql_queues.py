@@ -15,8 +15,8 @@ def claim_of(job):
 
 
 def test_a_new_job_is_pending_with_its_fields(db, put):
-    """A job without a delay or expiry is stored as pending and due now, with the given payload and
-    options and no claim.
+    """A job is inserted without a delay. Reading it back shows a pending, unclaimed job that is due
+    now, with the payload and options that it was inserted with.
     """
     (job_id,) = put(b'{"n":1}', priority=7, headers='{"a":"b"}', dead_letter_retention_s=60)
     job = db(queues.get_job, "q", job_id)
@@ -59,12 +59,12 @@ def test_a_new_job_is_pending_with_its_fields(db, put):
         ({"delay": 5, "expires": 9}, 1_005, 1_009, "delayed"),
     ],
 )
-def test_run_time_and_expiry_are_computed_and_clamped(
+def test_delay_and_expires_are_stored_as_absolute_times(
     db, put, payloads, options, run_at, expires_at, stored
 ):
-    """A job is inserted with a `delay`, `run_at` or `expires` option. Its run time and expiry are
-    stored as absolute times, capped at 2**63-1. It is stored as delayed if its run time is in the
-    future, and otherwise as ready.
+    """A job is inserted at second 1,000 with `delay=5` and `expires=9`. It is stored as delayed, to
+    run at 1,005 and expire at 1,009. Other cases check that a time too large for 64 bits is stored
+    as 2**63-1.
     """
     put(*payloads, **options)
     expected = (run_at, "integer", expires_at, stored)
@@ -141,10 +141,10 @@ def test_ack_counts_each_job_once(db, put, take):
 
 
 @pytest.mark.parametrize("again", [[1], [0, 2], [0, 1, 2]])
-def test_a_batch_may_hold_claims_of_several_attempts(db, put, take, again):
-    """Three jobs are claimed, and some are then requeued and claimed again. A batch `ack` with the
-    original claims deletes only the jobs that were not claimed again. The newer claims delete the
-    rest.
+def test_a_batch_ack_skips_jobs_that_were_claimed_again(db, put, take, again):
+    """Three jobs are claimed, and some of them are then put back and claimed a second time. One
+    `ack` call with the three original claims deletes only the jobs that were claimed once. An `ack`
+    with the newer claims deletes the rest.
     """
     put(b"1", b"2", b"3")
     claims = [claim_of(job) for job in take()]
@@ -290,9 +290,10 @@ def test_release_unseen_releases_an_expired_claim_unless_the_job_was_reclaimed(d
     assert 2 == db(queues.get_job, "q", second.id).attempts
 
 
-def test_release_before_the_ready_time_waits_for_it(db, put, take):
-    """A delayed job comes due and is claimed, and the clock is then set back to before its
-    `run_at`. `release` stores the job as delayed instead of ready.
+def test_a_job_released_before_its_run_time_becomes_delayed(db, put, take):
+    """A delayed job comes due and is claimed. The clock is then set back to before the job's
+    `run_at`. When `release` gives the job back to its queue, it is stored as delayed instead of
+    ready.
     """
     put(delay=10)
     db.now = 1_010

@@ -204,8 +204,8 @@ async def test_calls_return_after_the_commit_only(database, start):
 
 
 async def test_a_failing_call_does_not_fail_the_others_in_its_transaction(database, start):
-    """A `Runner` runs three calls in one transaction, and one of them fails. It rolls back and
-    reruns each call in a separate transaction, so the other two succeed.
+    """A `Runner` runs three inserts in one transaction, and one of them fails. The runner rolls
+    back and reruns each insert in its own transaction, so the other two succeed.
     """
     runner = await start()
     database.faults["INSERT 2"] = [ValueError("no"), ValueError("no")]
@@ -433,9 +433,9 @@ async def test_calls_fail_while_reconnecting_fails(database, start, monkeypatch)
 
 
 async def test_a_failed_database_check_runs_no_statement(database, start):
-    """Before a transaction, a `Runner` calls its `check` function, which raises if the database
-    file was replaced. When `check` raises, no SQL runs. Each waiting caller gets the error's
-    message, followed by "Nothing was written".
+    """A `Runner` is given a `check` function to call before each transaction, such as a check that
+    the database file has not been replaced. That function raises while two inserts are waiting. No
+    SQL runs, and both callers get an error that ends with "Nothing was written".
     """
 
     def check():

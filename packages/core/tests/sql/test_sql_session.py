@@ -40,9 +40,9 @@ async def test_sql_session_implements_the_whole_session_interface(session):
 
 
 async def test_a_write_wakes_its_queue_stream_or_channel(session, spec, woken):
-    """A `SqlSession` write can name a queue, stream or channel whose listeners should be woken.
-    Each successful write sends the wakes that it names. A stream's wake includes the offset of the
-    last event written.
+    """`SqlSession` inserts a job, appends events to a stream and signals a channel. Each call
+    names, as an argument, the queue, stream or channel whose listeners to wake. Exactly those wakes
+    are sent, in order.
     """
     await session.insert_jobs("q", [b"1"], spec(), wake=(QUEUE,))
     offsets = await session.append("s", [Entry(b"1"), Entry(b"2")], wake=(STREAM,))

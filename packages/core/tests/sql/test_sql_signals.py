@@ -17,9 +17,9 @@ def look(statement, given=None):
 
 
 def test_each_notify_has_a_higher_number(db):
-    """Each `notify` stores a sequence number for its channel, higher than all earlier numbers.
-    Given such a number, the `CHANNELS_SINCE` query returns the channels that have been notified
-    since. A channel that was notified twice is returned only once.
+    """Channels `a` and `b` are notified, and then `a` again. `notify` gives each of the three
+    notifications a higher sequence number than the one before. Given the number that `b` got, the
+    `CHANNELS_SINCE` query returns only `a`, the one channel notified since.
     """
     first = db(signals.notify, [channel("a"), channel("b")])
     second = db(signals.notify, [channel("a")])

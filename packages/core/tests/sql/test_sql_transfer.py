@@ -30,9 +30,9 @@ def test_jobs_keep_their_fields(db, put, take):
         ]
 
 
-def test_pending_jobs_become_ready_or_delayed_by_the_time_of_the_load(db, put):
-    """Two delayed jobs are dumped, and are loaded after only one of them has come due. That job is
-    stored as ready, and the other as delayed.
+def test_a_job_that_came_due_since_its_dump_is_loaded_as_ready(db, put):
+    """Two delayed jobs are exported with `dump`. By the time they are imported with `load`, only
+    one has come due. That job is stored as ready, and the other as delayed.
     """
     put(delay=50)
     put(delay=500)
@@ -44,8 +44,8 @@ def test_pending_jobs_become_ready_or_delayed_by_the_time_of_the_load(db, put):
 
 
 def test_a_claimed_job_without_a_claim_expiry_is_loaded_as_pending(db, put, take):
-    """A dumped job in the processing state with no `claim_expires_at` is loaded as pending, since
-    its claim could never expire.
+    """A claimed job is exported with `dump`, and its `claim_expires_at` is removed from the
+    exported row. `load` imports the job as pending, since such a claim could never expire.
     """
     put()
     take()

@@ -180,8 +180,8 @@ async def test_cancelled_claims_leave_no_task_behind(engine, store):
 async def test_a_handle_is_unusable_after_a_release_with_an_unknown_outcome(
     engine, store, how, batch
 ):
-    """A worker releases a claimed job, and that call is cancelled or raises after the database has
-    carried it out. A second worker then claims the job. Calls such as `ack` on the first worker's
+    """A worker's call to release a job takes effect in the database, but the worker sees it fail or
+    be cancelled. A second worker then claims the job. Calls such as `ack` on the first worker's
     `JobHandle` return `False`, and the second worker can still ack the job.
     """
     queue = store.queue("q")

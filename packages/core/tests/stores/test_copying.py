@@ -113,8 +113,8 @@ async def test_consumer_offsets_are_mapped_to_the_copied_events(filled, target):
 
 
 async def test_the_source_is_only_read(engine, filled, target):
-    """`copy_store` never writes to the store that it copies from. It only reads there, and begins
-    an empty transaction that it rolls back.
+    """`copy_store` never writes to the store that it copies from. Its only calls to that store's
+    engine are reads, and beginning and rolling back an empty transaction.
     """
     engine.calls.clear()
     await copy_store(filled, target)
@@ -257,9 +257,9 @@ async def test_a_non_empty_target_is_refused(filled, target, other, use):
 @pytest.mark.parametrize("step", ["copying", "verifying"])
 @pytest.mark.parametrize("use", USES)
 async def test_a_source_that_changes_during_the_copy_is_refused(filled, target, use, step):
-    """Other code writes to a store while `copy_store` is copying from it or verifying the copy.
-    `copy_store` raises `CopyRefused`. A second try with the same two stores is refused too, with
-    advice to copy into an empty store.
+    """While `copy_store` is copying from a store, other code writes to that store, for example by
+    enqueuing a job. `copy_store` raises `CopyRefused`. Running it again with the same two stores is
+    refused too, with advice to copy into an empty store.
     """
     hits = asyncio.Event()
 
@@ -512,9 +512,11 @@ async def test_a_batch_size_below_1_is_rejected(filled, target, batch):
         await copy_store(filled, target, batch=batch)
 
 
-async def test_pages_shrink_with_large_payloads(store, target, monkeypatch, engine):
-    """With `batch=10` and payloads of one megabyte, `copy_store` goes from reading 10 rows at a
-    time to reading 4, to limit its memory use.
+async def test_fewer_rows_are_read_at_a_time_when_payloads_are_large(
+    store, target, monkeypatch, engine
+):
+    """`copy_store` copies 40 jobs with one-megabyte payloads, with `batch=10`. It starts by reading
+    10 rows at a time, and then drops to 4 to limit its memory use.
     """
     await store.queue("q").enqueue_many(["x" * 1_000_000] * 40)
     limits = []
