@@ -27,10 +27,10 @@ def test_names_that_load_on_use_are_listed():
     )
 
 
-def test_loggers_exist_before_the_worker_loads():
+def test_lazily_loaded_worker_modules_create_no_new_logger():
     """`alkstore_core.worker` loads some of its modules only on first use. Loading them creates no
-    new logger, so logging that is configured right after importing the package covers all of its
-    loggers.
+    new logger, so logging that is configured right after `import alkstore_core.worker` already
+    covers them.
     """
     code = (
         "import logging, alkstore_core.worker as w; known = logging.root.manager.loggerDict; "

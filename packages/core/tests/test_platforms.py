@@ -19,9 +19,9 @@ POSIX_ONLY = re.compile(
 LINUX_ONLY = {"process_one.py", "_log_monitor.py"}
 
 
-def test_only_the_platform_module_makes_posix_calls():
-    """The library's source is searched for POSIX calls that Windows lacks. They may appear only in
-    `platforms.py` and in the Linux-only modules. The one allowed exception is `pthread_sigmask` in
+def test_posix_only_calls_appear_only_in_the_allowed_modules():
+    """The library's source is searched for POSIX calls that Windows lacks. Outside `platforms.py`
+    and the modules that run only on Linux, the search finds just one: `pthread_sigmask` in
     `os_signals.py`.
     """
     found = {

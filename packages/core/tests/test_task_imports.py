@@ -20,9 +20,10 @@ FOR_QUEUES_AND_STREAMS = {
 }
 
 
-def test_task_names_are_the_same_under_both_paths():
-    """Every public name of `alkstore_core.worker`, except those meant only for plain queues and
-    streams, can also be imported from `alkstore_core`, and is the same object there.
+def test_worker_names_can_also_be_imported_from_the_top_package():
+    """Public names of `alkstore_core.worker`, such as `App`, can also be imported from
+    `alkstore_core`, and are the same objects there. This file lists the exceptions, which are used
+    only with plain queues and streams.
     """
     assert set(worker.__all__) - set(alkstore_core.__all__) == FOR_QUEUES_AND_STREAMS
     for name in set(worker.__all__) - FOR_QUEUES_AND_STREAMS:
@@ -38,8 +39,9 @@ def test_an_unknown_name_is_an_error():
 
 
 def test_listing_or_importing_public_names_loads_no_extra_modules():
-    """`dir(alkstore_core)` lists every public name without loading the modules for tasks. Once
-    `App` has been imported, `from alkstore_core import *` loads no further module.
+    """`alkstore_core` imports some of its public names only on first use. `dir(alkstore_core)`
+    lists them all without importing `alkstore_core.tasks`. In a program that has already imported
+    `App`, `from alkstore_core import *` loads no further module.
     """
     code = """
 import sys

@@ -11,9 +11,9 @@ from alkstore_core import spi
     "part", ["RecordSession", "SearchSession", "BatchSession", "PreviewSession"]
 )
 def test_an_abstract_mixin_can_be_combined_with_session(part):
-    """An engine's author can derive an abstract mixin from a base class of `spi.Session`, such as
-    `RecordSession`. A class that inherits from the mixin and from `Session` gets the mixin's
-    method.
+    """The author of a database engine defines `get_records` in an abstract mixin that derives from
+    `spi.RecordSession`. A class can inherit from both that mixin and `spi.Session`, and gets the
+    mixin's method. The cases vary the mixin's base class.
     """
 
     class Mixin(getattr(spi, part), ABC):

@@ -89,9 +89,9 @@ def test_a_positive_duration_passes():
         (9_223_372_036_854_775_807, -9_223_372_036_854_775_808, -1),
     ],
 )
-def test_sums_saturate(a, b, total):
-    """`saturating_add` returns the sum, or the nearest end of the 64-bit range if the sum would
-    overflow.
+def test_saturating_add_stops_at_the_64_bit_limits(a, b, total):
+    """`saturating_add` adds two integers. If their sum does not fit in 64 bits, it returns the
+    nearest 64-bit integer instead.
     """
     assert saturating_add(a, b) == total
 

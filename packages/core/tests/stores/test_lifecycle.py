@@ -178,7 +178,7 @@ async def test_close_rolls_open_transactions_back(engine, store):
         await tx.enqueue_tx("q", 1)
 
 
-async def test_close_leaves_no_task(engine):
+async def test_close_ends_the_stores_background_tasks(engine):
     """A store is closed while code is still listening to one of its queues and one of its channels.
     All background asyncio tasks that the store started come to an end.
     """
@@ -324,7 +324,9 @@ async def test_a_store_lists_its_queues_outboxes_streams_and_locks(engine, store
 
 
 async def test_two_stores_in_one_loop_are_independent(clock):
-    """Closing one store leaves another open."""
+    """Two separate stores are open on one event loop. After one of them is closed, a job can still
+    be enqueued on the other.
+    """
     async with Store(DictEngine(clock)) as one:
         async with Store(DictEngine(clock)) as two:
             await two.queue("q").enqueue(1)

@@ -109,7 +109,7 @@ def test_an_enum_member_becomes_a_plain_string():
     assert type(check_label("owner", Queue.MAIL)) is str
 
 
-def test_the_message_names_kind_value_and_problem():
+def test_an_invalid_names_error_says_what_is_wrong():
     """When `check_name` rejects a name, its message says what the name was for and what is wrong
     with it. For example, the integer 7 as a lock's name gives "lock of type int is not a str".
     """

@@ -43,7 +43,7 @@ def test_an_outbox_uses_its_own_defaults():
     assert spec.dead_letter_retention_s is None
 
 
-def test_calls_without_options_share_one_spec():
+def test_enqueues_without_options_reuse_one_resolved_object():
     """`OptionResolver.resolve` combines a queue's options with those of one enqueue. Called twice
     without enqueue options, it returns the same object instead of building a new one.
     """
@@ -167,9 +167,10 @@ def test_options_of_the_wrong_class_are_rejected(opts):
     assert isinstance(caught.value.__cause__, TypeError)
 
 
-def test_headers_are_encoded():
-    """Headers are passed to the engine as compact JSON text, with their order kept and non-ASCII
-    text unescaped.
+def test_headers_are_encoded_as_compact_json():
+    """A job's headers are given as a dict in `EnqueueOpts` or `ScheduleOpts`. They are converted
+    for storage to JSON text without spaces, which keeps the order of the keys and does not escape
+    non-ASCII characters.
     """
     headers = {"traceparent": "00-ab", "b": "é"}
     text = '{"traceparent":"00-ab","b":"é"}'
@@ -179,8 +180,8 @@ def test_headers_are_encoded():
 
 @pytest.mark.parametrize("headers", [None, {}, {"a": ""}, {"": "b"}, {"n\0": "\0\n\x1f\x7f"}])
 def test_headers_round_trip(headers):
-    """Encoding and decoding headers returns an equal value, and keeps `None` distinct from an empty
-    dict.
+    """A job's headers are encoded with `encode_headers` and decoded with `decode_headers`. The
+    result equals the original, so `None` stays `None` and an empty dict stays an empty dict.
     """
     assert decode_headers(encode_headers(headers)) == headers
 
@@ -193,8 +194,8 @@ def test_a_nul_in_a_header_is_stored_escaped():
 
 
 def test_headers_are_limited_to_4096_bytes():
-    """Headers of 4,096 bytes of encoded JSON are accepted, and one more byte raises
-    `CodecError`.
+    """`encode_headers` accepts job headers that take exactly 4,096 bytes as JSON. With one more
+    byte, it raises a `CodecError` that states the limit.
     """
     assert len(encode_headers({"k": "é" * 2044}).encode()) == 4096
     with pytest.raises(CodecError) as caught:

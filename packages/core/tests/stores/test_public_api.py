@@ -176,8 +176,8 @@ def test_deliberately_omitted_methods_do_not_exist(name):
 
 
 def test_subscribe_has_no_auto_save_option():
-    """`subscribe` takes only a consumer name and a stop token, and so has no option to save offsets
-    automatically.
+    """A stream's `subscribe` method has exactly two parameters, `consumer` and `stop`. In
+    particular, it has no option to save the consumer's position automatically.
     """
     assert "consumer, stop=None" == parameters(StreamHandle.subscribe)
 

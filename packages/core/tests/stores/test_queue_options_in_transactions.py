@@ -67,9 +67,9 @@ async def test_enqueue_tx_rejects_objects_that_are_not_queues(store):
 
 
 def test_a_str_enum_member_is_treated_as_a_queue_name(blocking):
-    """`enqueue_tx` is given a `StrEnum` member as its queue, and the job goes to the queue of that
-    name. The enum also has a member called `wrapped`, like an attribute of `SyncQueue`. That does
-    not cause the argument to be mistaken for a `SyncQueue`.
+    """`enqueue_tx` is given a `StrEnum` member with the value "mail" in place of a queue's name.
+    The job is stored in the queue "mail". The enum also has a member called `wrapped`, which must
+    not be confused with the attribute `SyncQueue.wrapped`.
     """
     names = enum.StrEnum("names", ["mail", "wrapped"])
     with blocking.transaction() as tx:
@@ -79,8 +79,8 @@ def test_a_str_enum_member_is_treated_as_a_queue_name(blocking):
 
 
 def test_enqueue_tx_applies_the_options_of_a_sync_queue(blocking):
-    """When `enqueue_tx` or `enqueue_many_tx` is given a `SyncQueue` in a synchronous transaction,
-    the jobs get that queue's options. A stream in place of the queue raises `InvalidName`.
+    """A `SyncQueue` is created with its own options, such as `max_attempts`, and passed to
+    `enqueue_tx` and `enqueue_many_tx` in a synchronous transaction. The new jobs get those options.
     """
     queue = blocking.queue("q", SHORT)
     with blocking.transaction() as tx:

@@ -73,9 +73,10 @@ def test_scheme_chooses_the_engine(installed, clock, scheme, url):
         ("", "must start with a scheme"),
     ],
 )
-def test_missing_engine_is_named_with_its_install_line(installed, url, advice):
-    """When no installed engine supports a URL, `open_store` raises an error that names the package
-    to install, or says what is wrong with the URL. The error omits the URL's password.
+def test_a_missing_engines_error_names_the_package_to_install(installed, url, advice):
+    """`open_store` is given a Postgres URL, but the Postgres engine is not installed. The error
+    says "pip install alkstore-postgres" and does not reveal the URL's password. Other cases check
+    the advice for other schemes and for malformed URLs.
     """
     with pytest.raises(DatabaseError) as caught:
         open_store(url)

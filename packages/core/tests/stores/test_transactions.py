@@ -66,8 +66,10 @@ async def test_transaction_reads_its_own_writes(store):
         assert [] == await store.stream("s").read_since(0, 10)
 
 
-async def test_empty_batches_write_nothing(store):
-    """`enqueue_many_tx` and `publish_many_tx` accept an empty list and return an empty list."""
+async def test_an_empty_batch_in_a_transaction_returns_an_empty_list(store):
+    """In a transaction, `enqueue_many_tx` and `publish_many_tx` are given an empty list of
+    payloads. Each returns an empty list instead of raising.
+    """
     async with store.transaction() as tx:
         assert [] == await tx.enqueue_many_tx("q", [])
         assert [] == await tx.publish_many_tx("s", [])
@@ -90,7 +92,7 @@ async def test_notifications_wait_for_the_commit(store):
         assert "c" == (await waiting).channel
 
 
-async def test_leaving_the_block_rolls_back(engine, store):
+async def test_leaving_a_begin_tx_block_without_a_commit_rolls_back(engine, store):
     """A job is enqueued in a `begin_tx` block, which ends without calling `commit`. The job is
     discarded, and the next enqueue on the store succeeds.
     """
@@ -204,9 +206,9 @@ async def test_calls_on_an_ended_transaction_raise(store):
 
 
 @pytest.mark.parametrize("call", ["nothing", "enqueue"])
-async def test_dropped_handle_rolls_back(engine, store, call):
-    """When an open transaction's handle is garbage-collected, the transaction is rolled back and
-    the write lock is freed.
+async def test_a_garbage_collected_transaction_is_rolled_back(engine, store, call):
+    """Code begins a transaction and drops its only reference to it, without a commit. After a
+    garbage collection, the transaction is rolled back and no longer blocks other writers.
     """
     tx = await store.begin_tx()
     if call == "enqueue":
@@ -219,10 +221,9 @@ async def test_dropped_handle_rolls_back(engine, store, call):
     assert {} == engine.data.jobs
 
 
-async def test_dropped_handle_rolls_back_though_all_tasks_are_cancelled(engine, store):
-    """When an open transaction is garbage-collected, the store starts an asyncio task to roll it
-    back. The rollback happens even if that task is cancelled at once, as a framework may do to all
-    tasks.
+async def test_cancelling_the_cleanup_task_still_rolls_back_a_dropped_transaction(engine, store):
+    """An open transaction is garbage-collected, so the store starts a background asyncio task to
+    roll it back. Other code cancels that task at once. The transaction is still rolled back.
     """
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", 1)
@@ -238,10 +239,10 @@ async def test_dropped_handle_rolls_back_though_all_tasks_are_cancelled(engine, 
     assert {} == engine.data.jobs
 
 
-async def test_task_that_dropped_its_handle_waits_for_the_rollback(engine, store):
-    """An asyncio task drops its last reference to an open transaction, so the store rolls that
-    transaction back. The task at once enqueues a job on the store, which would be refused if it
-    still had the transaction. Here the enqueue waits for the rollback and succeeds.
+async def test_an_enqueue_right_after_dropping_a_transaction_succeeds(engine, store):
+    """An asyncio task enqueues a job in a transaction, and drops that transaction without ending
+    it. The task then at once enqueues a second job directly on the store. The first job is rolled
+    back, and the second is stored without an error.
     """
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", "lost")
@@ -253,9 +254,9 @@ async def test_task_that_dropped_its_handle_waits_for_the_rollback(engine, store
     assert [b'"kept"'] == [job.payload for job in engine.data.jobs.values()]
 
 
-async def test_handle_dropped_after_a_failed_call_rolls_back(engine, store):
+async def test_a_transaction_dropped_after_a_failed_write_is_rolled_back(engine, store):
     """A write in a transaction fails, and the caller drops the transaction without ending it. After
-    a garbage collection, the transaction is rolled back and the write lock is free.
+    a garbage collection, the transaction is rolled back and no longer blocks other writers.
     """
     engine.faults["insert_jobs"].append(DatabaseError("disk full"))
     tx = await store.begin_tx()
@@ -268,7 +269,7 @@ async def test_handle_dropped_after_a_failed_call_rolls_back(engine, store):
     assert set() == engine.open_transactions
 
 
-async def test_failed_checks_leave_the_transaction_usable(clock):
+async def test_invalid_arguments_leave_the_transaction_usable(clock):
     """Several calls in a transaction are rejected for bad input, such as an empty queue name or an
     oversized payload. The same transaction can still enqueue a job and commit.
     """
@@ -287,9 +288,9 @@ async def test_failed_checks_leave_the_transaction_usable(clock):
     assert (4, 5) == (caught.value.limit, caught.value.size)
 
 
-async def test_notify_limit_is_checked_before_any_call(clock):
-    """`notify` with a payload above the engine's limit raises `PayloadTooLarge` without calling the
-    engine.
+async def test_an_oversized_notification_is_rejected_before_reaching_the_engine(clock):
+    """A store's engine allows notification payloads of at most 4 bytes. `notify` with a larger
+    payload raises `PayloadTooLarge` without calling the engine.
     """
     engine = DictEngine(clock, notify_limit=4)
     async with Store(engine) as store:
@@ -317,8 +318,9 @@ async def test_failed_call_forbids_the_commit(engine, store):
 
 
 async def test_failed_commit_frees_the_write_lock(engine, store):
-    """A transaction holds the store's write lock, and its commit fails. The caller gets the error
-    and the lock is freed, so the next enqueue succeeds.
+    """A transaction holds the store's write lock, which keeps other writers waiting. Its commit
+    fails with a database error. The caller gets that error and the lock is freed, so the next
+    enqueue succeeds.
     """
     engine.faults["commit"].append(DatabaseError("disk full"))
     with pytest.raises(DatabaseError, match="disk full"):
@@ -330,8 +332,8 @@ async def test_failed_commit_frees_the_write_lock(engine, store):
 
 
 async def test_failed_rollback_frees_the_write_lock(engine, store):
-    """A transaction holds the store's write lock, and its rollback fails in the database.
-    `rollback` raises that error, but frees the lock anyway.
+    """A transaction holds the store's write lock, which keeps other writers waiting. Its `rollback`
+    fails with a database error. The caller gets that error, and the lock is still freed.
     """
     engine.faults["rollback"].append(DatabaseError("connection lost"))
     tx = await store.begin_tx()
@@ -353,7 +355,9 @@ async def test_failed_rollback_does_not_hide_the_error(engine, store):
 
 
 async def test_failed_begin_frees_the_write_lock(engine, store):
-    """When the engine cannot begin a transaction, `begin_tx` raises and the write lock is free."""
+    """`begin_tx` takes the store's write lock, which keeps other writers waiting. The database then
+    fails to begin the transaction. `begin_tx` raises that error and frees the lock.
+    """
     engine.faults["begin"].append(DatabaseError("no such file"))
     with pytest.raises(DatabaseError, match="no such file"):
         await store.begin_tx()
@@ -362,7 +366,7 @@ async def test_failed_begin_frees_the_write_lock(engine, store):
 
 
 @pytest.mark.parametrize("when", ["before", "after"])
-async def test_cancelled_begin_ends_and_is_rolled_back(engine, store, when):
+async def test_cancelling_begin_tx_rolls_the_new_transaction_back(engine, store, when):
     """An asyncio task is cancelled while its `begin_tx` call is waiting for the engine to begin a
     transaction. The call lets the engine finish, rolls the new transaction back, and only then
     raises `CancelledError`.
@@ -388,8 +392,8 @@ async def test_cancelled_begin_ends_and_is_rolled_back(engine, store, when):
 
 @pytest.mark.parametrize("when", ["before", "after"])
 async def test_a_cancelled_commit_still_completes(engine, store, when):
-    """When a task is cancelled during `commit`, even twice, the commit completes before
-    `CancelledError` is raised.
+    """An asyncio task is cancelled twice while it waits for a transaction's `commit`. The commit
+    still completes, and only then does the task raise `CancelledError`.
     """
     gate = engine.hold(when, "commit")
     tx = await store.begin_tx()
@@ -410,8 +414,8 @@ async def test_a_cancelled_commit_still_completes(engine, store, when):
 
 
 async def test_a_cancelled_rollback_still_completes(engine, store):
-    """When a task is cancelled during `rollback`, the rollback completes before `CancelledError` is
-    raised.
+    """An asyncio task is cancelled while it waits for a transaction's `rollback`. The task raises
+    `CancelledError`, but the transaction is still rolled back.
     """
     gate = engine.hold("before", "rollback")
     tx = await store.begin_tx()
@@ -428,8 +432,8 @@ async def test_a_cancelled_rollback_still_completes(engine, store):
 
 
 async def test_cancelled_call_rolls_the_transaction_back(engine, store):
-    """When a call on a transaction is cancelled midway, the transaction is rolled back and `commit`
-    raises an error that says why.
+    """An asyncio task is cancelled in the middle of `enqueue_tx`. The whole transaction is rolled
+    back. A later `commit` raises a `DatabaseError` that names the cancelled call as the reason.
     """
     gate = engine.hold("after", "insert_jobs")
     tx = await store.begin_tx()

@@ -58,9 +58,9 @@ def test_unescaped_passwords_are_fully_masked(template):
 
 
 def test_hiding_locals_clears_only_the_frames_of_the_new_error():
-    """To keep passwords out of error reports, `hiding_locals` clears the local variables in the
-    traceback of any error raised in its block. Here it is used inside an `except` clause that
-    handles an earlier error. The earlier error's traceback keeps its variables.
+    """`hiding_locals` is a context manager that clears the local variables in an error's traceback,
+    to keep passwords out of reports. While a first error is being handled, a second is raised in a
+    `hiding_locals` block. Only the second error's variables are cleared.
     """
 
     def fail(value):
@@ -98,8 +98,9 @@ def test_a_url_in_an_enum_uses_its_value():
 
 
 def test_hiding_locals_does_not_close_a_suspended_generator():
-    """`hiding_locals` clears the local variables in an error's traceback. If one of those frames
-    belongs to a suspended generator, the generator can still be resumed afterwards.
+    """`hiding_locals` is a context manager that clears the local variables in an error's traceback.
+    A generator catches an error and yields it, and the caller raises that error in a
+    `hiding_locals` block. The generator can still be resumed afterwards.
     """
 
     def background():

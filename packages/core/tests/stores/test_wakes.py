@@ -82,8 +82,9 @@ async def test_cancelled_recv_loses_no_wake(store):
 
 
 async def test_a_reconnect_wakes_every_receiver(engine, store):
-    """When the engine reports that it has reconnected, code that waits on `listen` or on a queue's
-    `wakes()` gets a wake whose channel is `RECONNECTED`.
+    """One receiver listens to a channel, and another to a queue's `wakes()`. The engine then
+    reports that it has reconnected to the database. Both receivers get a wake marked `RECONNECTED`,
+    since they could have missed a notification.
     """
     async with store.listen("x") as wakes, store.queue("q").wakes() as due:
         engine.signals.fire_all(Fired.RECONNECTED)
@@ -94,8 +95,9 @@ async def test_a_reconnect_wakes_every_receiver(engine, store):
 
 @pytest.mark.parametrize("kind", ["listen", "wakes", "subscribe"])
 async def test_stop_token_ends_a_receiver(store, kind):
-    """A receiver from `listen`, `wakes` or `subscribe` is given a `StopToken`, which another thread
-    then stops. From then on `recv` returns `None`, also on a new receiver with the same token.
+    """A receiver is created with `listen(channel, stop)`, and waits in `recv` for a notification.
+    Another thread stops that `StopToken`. The waiting `recv` returns `None`, and so does every
+    later one. The cases also cover a queue's `wakes` and a stream's `subscribe`.
     """
     stop = StopToken()
     make = {
@@ -133,10 +135,10 @@ async def test_close_ends_a_receiver(store):
 
 
 @pytest.mark.parametrize("way", ["close", "drop", "cancel"])
-async def test_receivers_leave_nothing_behind(engine, store, way):
-    """`listen`, `wakes` and `subscribe` create 300 receivers of wakes or events, all with the same
-    `StopToken`. The receivers are then closed, dropped, or cancelled while they wait. No background
-    asyncio task or subscription remains, and nothing still waits on the token.
+async def test_finished_receivers_leak_no_task_or_subscription(engine, store, way):
+    """Code creates 300 receivers that listen to a channel, a queue or a stream, and then closes
+    them all. No background asyncio task or subscription remains. In two other cases, the receivers
+    are garbage-collected or cancelled instead of closed.
     """
     before = asyncio.all_tasks()
     stop = StopToken()
@@ -232,8 +234,9 @@ async def test_outbox_wakes_by_its_backing_queue(store):
 
 
 async def test_one_query_finds_the_due_times_of_all_queues(engine, store):
-    """While code waits on `wakes()`, the store asks the engine when the next job is due. It makes
-    one such query for three receivers on two queues, and none before the first receiver exists.
+    """To wake code that listens to a queue's `wakes()`, the store asks the database when the next
+    job is due. With three listeners on two queues, the store sends one such query in all. Before
+    anything listens, it sends none.
     """
     await store.queue("a").enqueue(1)
     assert "next_due" not in engine.calls
@@ -259,9 +262,9 @@ async def test_a_burst_of_enqueues_causes_few_due_time_queries(engine, store):
 
 
 async def test_a_woken_worker_claims_before_due_times_are_queried_again(engine, store, monkeypatch):
-    """While a worker listens to a queue's `wakes()`, the store queries the engine in the background
-    for the time when the next job is due. When an enqueue wakes the worker, it gets to claim the
-    new job before that query is repeated.
+    """While a worker listens to a queue's `wakes()`, the store repeatedly asks the database when
+    the next job is due. A job is enqueued, which wakes the worker. The worker claims that job
+    before the store repeats its query, so the query does not delay the claim.
     """
     monkeypatch.setattr("alkstore_core._runtime.queue_wakes.ASK_AGAIN", 1e6)
     monkeypatch.setattr("alkstore_core._runtime.queue_wakes.ASK_AT_MOST", 3600)
@@ -311,8 +314,8 @@ async def test_closing_the_store_before_the_first_due_time_query_logs_nothing(
 
 
 async def test_a_queue_receiver_ends_when_the_engine_ends_notifications(engine, store):
-    """When the engine shuts down its notifications, a `recv` that is waiting on a queue's `wakes()`
-    returns `None` instead of hanging.
+    """Code waits in `recv` on a queue's `wakes()`. The store's engine then closes all of its
+    notification subscriptions. `recv` returns `None` instead of hanging.
     """
     async with store.queue("q").wakes() as wakes:
         task = waiting(wakes)
@@ -323,10 +326,10 @@ async def test_a_queue_receiver_ends_when_the_engine_ends_notifications(engine, 
 
 
 @pytest.mark.parametrize("begun", [False, True])
-async def test_queue_receivers_whose_tasks_are_cancelled_end(store, begun):
-    """When other code cancels the background asyncio tasks behind `Queue.wakes()`, `recv` on the
-    existing receivers returns `None`. A receiver created afterwards is woken by an enqueue as
-    usual.
+async def test_cancelling_background_tasks_ends_existing_queue_receivers(store, begun):
+    """`Queue.wakes()` returns a receiver that depends on background asyncio tasks. Other code
+    cancels those tasks, and the receiver's `recv` returns `None` instead of hanging. A receiver
+    created afterwards is woken by an enqueue as usual.
     """
     before = asyncio.all_tasks()
     async with store.queue("x").wakes() as wakes, store.queue("y").wakes() as others:
@@ -342,10 +345,10 @@ async def test_queue_receivers_whose_tasks_are_cancelled_end(store, begun):
             assert Wake(channel="x") == await asyncio.wait_for(later.recv(), 5)
 
 
-async def test_queue_receivers_whose_timer_is_cancelled_end(store, clock):
-    """The store has a background task that watches for delayed jobs coming due. If it is cancelled,
-    `recv` on an existing `Queue.wakes()` receiver returns `None`, and a new receiver is still woken
-    when a job comes due.
+async def test_cancelling_the_delayed_job_timer_ends_existing_queue_receivers(store, clock):
+    """`Queue.wakes()` returns a receiver, which a background timer wakes when a delayed job is due.
+    Other code cancels that timer, and the receiver's `recv` returns `None` instead of hanging. A
+    receiver created afterwards is still woken when a job is due.
     """
     async with store.queue("x").wakes() as wakes:
         store._runtime.queue_wakes._timer.cancel()

@@ -56,10 +56,10 @@ async def test_waiting_transactions_begin_in_arrival_order(store, slot):
     assert ["tx1", "tx2", "tx3"] == log
 
 
-async def test_consecutive_waiting_writes_share_one_queue_entry(store, slot):
-    """An open transaction holds a store's write lock. Two writes, a transaction, a write and
-    another transaction line up for the lock, in that order. The first two writes share one place,
-    so the line has four places, and all five run in order of arrival.
+async def test_consecutive_writes_wait_for_the_write_lock_as_one_batch(store, slot):
+    """An open transaction holds a store's write lock, so five more writers must wait. The first two
+    are both plain writes outside any transaction, and wait together as one batch. When the lock is
+    freed, all five run in their order of arrival.
     """
     log = []
     tx = await store.begin_tx()
@@ -74,8 +74,8 @@ async def test_consecutive_waiting_writes_share_one_queue_entry(store, slot):
 
 
 async def test_writes_run_concurrently_while_no_transaction_is_open(engine, store, slot):
-    """While no transaction is open, three concurrent enqueues all reach the engine at the same
-    time, and none of them takes the write lock.
+    """A store's write lock makes writers wait for an open transaction. With no transaction open,
+    three concurrent enqueues all reach the engine at the same time, and none takes that lock.
     """
     gate = engine.hold("before", "insert_jobs")
     tasks = [asyncio.create_task(store.queue("q").enqueue(n)) for n in range(3)]
@@ -97,9 +97,9 @@ async def test_a_read_does_not_wait_for_an_open_transaction(store):
 
 
 async def test_a_write_beside_the_tasks_own_transaction_is_rejected(store):
-    """An asyncio task has a transaction open, and writes through the store instead of through that
-    transaction. The write would wait forever for the task's own transaction, so it raises
-    `DatabaseError` at once. The message says what to do instead, such as "use enqueue_tx()".
+    """An engine allows one writer at a time. An asyncio task opens a transaction, and then writes
+    directly on the store, outside that transaction. The write would wait forever, so it raises
+    `DatabaseError` at once, with advice such as "use enqueue_tx()".
     """
     async with store.begin_tx():
         with pytest.raises(DatabaseError, match=re.escape("use enqueue_tx() on the handle")):
@@ -218,8 +218,9 @@ async def test_a_multi_writer_engine_has_no_write_lock(clock):
 
 
 async def test_heartbeats_go_ahead_of_waiting_writers(store, slot):
-    """A transaction, an enqueue and then two heartbeats wait for the write lock. When the lock
-    becomes free, the heartbeats run first although they came last.
+    """An open transaction holds a store's write lock, and two writers wait for that lock. Two
+    heartbeats, which renew a running job's claim, then start to wait too. When the lock is freed,
+    the heartbeats run first although they came last.
     """
     log = []
     await store.queue("q").enqueue(1)
@@ -240,11 +241,10 @@ async def test_heartbeats_go_ahead_of_waiting_writers(store, slot):
     assert ["beat", "beat", "tx1", "a"] == log
 
 
-async def test_tasks_that_act_for_one_thread_are_one_caller(store):
-    """Two asyncio tasks call `act_for` to declare that they work for the same thread, and the first
-    opens a transaction. An enqueue by the second, outside that transaction, raises because the
-    thread would be waiting for itself. An enqueue by an unrelated task waits for the commit and
-    succeeds.
+async def test_a_deadlock_between_tasks_that_act_for_one_thread_is_rejected(store):
+    """`act_for` marks an asyncio task as working for a synchronous thread. One such task opens a
+    transaction, and a second task for the same thread enqueues a job outside it. The enqueue raises
+    `DatabaseError`, because the thread would wait for its own transaction forever.
     """
     thread = Thread("billing")
 

@@ -232,8 +232,8 @@ def test_a_busy_timeout_names_the_thread_that_holds_the_transaction():
 
 
 def test_transactions_of_two_threads_both_commit(blocking):
-    """A thread that begins a transaction while another thread has one open waits for it, and both
-    commit.
+    """One thread has a `SyncStore` transaction open when a second thread is started to run its own.
+    Each transaction enqueues a job. Both commit, and both jobs are stored.
     """
 
     def place(name):
@@ -250,9 +250,9 @@ def test_transactions_of_two_threads_both_commit(blocking):
 
 
 def test_leaving_a_locks_block_inside_a_transaction_is_refused(blocking):
-    """A thread with an open transaction reaches the end of a lock's `with` block. Releasing the
-    lock would wait for that transaction forever, so it raises `DatabaseError`. The lock can be
-    released after the transaction.
+    """A thread takes a named lock with `try_lock` and opens a transaction. The lock's `with` block
+    then ends while the transaction is still open. Releasing the lock is a write that would wait
+    forever for that transaction, so it raises `DatabaseError`.
     """
     lock = blocking.try_lock("l", "me", 60)
     with blocking.transaction(), pytest.raises(DatabaseError, match="releasing the lock"):

@@ -9,9 +9,10 @@ from interrupting import interrupt_at, interrupt_twice_at, opened
 from alkstore_core._blocking import calls
 
 
-def test_an_interrupted_claim_strands_no_job(engine, blocking, interrupt):
-    """Ctrl-C interrupts a synchronous `claim_one` after the database has claimed a job for it. The
-    job can be claimed again, and the interrupted claim does not count as an attempt.
+def test_an_interrupted_claim_puts_its_job_back(engine, blocking, interrupt):
+    """Ctrl-C interrupts a synchronous `claim_one` just after the database has marked a job as
+    claimed. The job can be claimed again at once, and the interrupted claim does not count as an
+    attempt.
     """
     blocking.queue("q").enqueue("tea")
     gate = engine.hold("after", "claim")
@@ -190,9 +191,9 @@ def test_a_receiver_interrupted_as_it_is_returned_is_closed(engine, blocking, la
     ids=["job", "jobs", "queue", "stream", "channel", "lock", "transaction", "block"],
 )
 def test_no_function_is_called_between_getting_a_result_and_returning_it(blocking, take):
-    """CPython can raise `KeyboardInterrupt` at any function call, which could lose a job, lock,
-    receiver or transaction that was just obtained. So once a `SyncStore` method has obtained one,
-    it returns without calling any further function.
+    """A `SyncStore` method such as `claim_one` gets its result from a background thread. A profiler
+    shows that alkstore calls no function between receiving that result and returning it. Python
+    could raise `KeyboardInterrupt` at such a call, and the result would be lost.
     """
     blocking.queue("q").enqueue_many(["tea", "milk"])
     answered, called = [], []

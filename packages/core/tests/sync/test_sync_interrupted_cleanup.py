@@ -126,10 +126,10 @@ def test_a_lock_is_released_even_if_its_exit_is_interrupted(blocking, busy):
 
 
 @pytest.mark.parametrize("begin", ["transaction", "begin_tx"])
-def test_a_block_interrupted_on_entering_exit_rolls_back(engine, blocking, begin):
-    """Ctrl-C arrives at the end of a transaction's `with` block, before the first line of
-    `__exit__` has run. The transaction is still rolled back once the caller has caught the
-    `KeyboardInterrupt`.
+def test_ctrl_c_at_the_start_of_exit_still_rolls_the_transaction_back(engine, blocking, begin):
+    """A `with` block on a `SyncStore` transaction ends, and Ctrl-C arrives before the first line of
+    the transaction's `__exit__` has run. The caller catches the `KeyboardInterrupt`, and the
+    transaction is still rolled back.
     """
     tx = None
     try:
@@ -169,9 +169,9 @@ def test_a_commit_or_rollback_interrupted_before_submission_rolls_back(
 
 
 def test_a_write_after_an_abandoned_commit_waits_for_it(engine, blocking, interrupt):
-    """Two Ctrl-Cs make a thread stop waiting for a slow commit, which continues in the background.
-    The thread then enqueues a job. That enqueue waits for the commit and succeeds, although a write
-    is normally refused while its own thread has a transaction open.
+    """Ctrl-C is pressed twice during a slow commit, so the calling thread stops waiting and the
+    commit continues in the background. That thread then enqueues another job. The enqueue waits for
+    the commit instead of raising an error, and both jobs are stored.
     """
     gate = engine.hold("before", "commit")
     thread = interrupt_twice_at(blocking, gate, interrupt)

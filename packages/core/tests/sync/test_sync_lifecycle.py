@@ -243,8 +243,8 @@ def test_a_store_left_open_is_closed_at_interpreter_exit():
 
 
 def test_an_uncaught_exception_still_closes_the_store():
-    """A program that dies of an exception with its store open closes the store, prints its own
-    traceback and exits with status 1.
+    """A program opens a `SyncStore` and then raises an exception that nothing catches. The store is
+    closed automatically. The program prints that exception and exits with status 1.
     """
     lines, stderr = program(
         """

@@ -111,9 +111,9 @@ def test_batch_methods_work_with_sync_handles(blocking):
 
 
 def test_inspection_and_maintenance_methods_work_synchronously(blocking):
-    """Inspection and maintenance methods, such as listing dead jobs, redriving a job and trimming a
-    stream, are called through a `SyncStore`. Each returns the expected result without being
-    awaited.
+    """A `SyncStore` has a dead job, a lock and a stream. Methods that inspect or change them, such
+    as `dead_jobs`, `locks` and `trim_to`, work as ordinary blocking calls: for example,
+    `dead_jobs()` returns the dead job.
     """
     queue = blocking.queue("q")
     first, second = queue.enqueue_many([1, 2])

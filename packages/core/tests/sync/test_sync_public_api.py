@@ -91,7 +91,7 @@ def translated(text):
 @each_pair
 def test_sync_classes_have_the_same_public_names(kind):
     """Each synchronous class, such as `SyncStore`, mirrors an async class, such as `Store`. The two
-    have the same public names, apart from the differences listed in `LEFT_OUT` and `ADDED`.
+    have the same public attribute names, apart from the intended differences that this file lists.
     """
     expected = public(kind) - LEFT_OUT.get(kind, {}).keys() | ADDED.get(kind, set())
 
@@ -101,8 +101,8 @@ def test_sync_classes_have_the_same_public_names(kind):
 @each_pair
 def test_sync_methods_have_matching_signatures(kind):
     """Each synchronous class, such as `SyncStore`, mirrors an async class, such as `Store`. Their
-    methods have the same signatures, except that synchronous types replace the async ones and a few
-    differences are listed in `DIFFERENT`.
+    methods have the same signatures, with synchronous types in place of async ones. The only
+    exception is `recv`, whose synchronous version takes a timeout.
     """
     for name in public(kind) - LEFT_OUT.get(kind, {}).keys():
         expected = DIFFERENT.get((kind, name)) or translated(signature(kind, name))

@@ -85,7 +85,7 @@ def test_save_offset_saves_the_last_event_received(blocking):
         assert 2 == events.recv(timeout=10).payload_as(int)
 
 
-def test_a_stop_token_ends_the_loop(blocking):
+def test_a_stop_token_ends_iteration_over_a_listener(blocking):
     """A `for` loop waits for notifications from `SyncStore.listen`. It ends when another thread
     stops the `StopToken` that was passed to `listen`.
     """
@@ -166,7 +166,9 @@ def test_a_garbage_collected_receiver_unsubscribes(engine, blocking):
 
 
 def test_a_closed_receiver_gives_none(blocking):
-    """After a receiver is closed, even twice, every `recv` returns `None`."""
+    """A receiver from `SyncStore.listen` is closed twice, which raises no error. Its `recv` then
+    returns `None` instead of waiting for a notification.
+    """
     wakes = blocking.listen("c")
     wakes.close()
     wakes.close()

@@ -96,10 +96,10 @@ def test_every_tx_method_works_synchronously(blocking):
     assert ["o"] == blocking.outboxes()
 
 
-def test_call_reaches_the_asynchronous_handle(blocking):
-    """A synchronous transaction wraps an async `TxHandle`, and `tx.call(function)` passes that
-    handle to the function. A job that the function enqueues through the handle commits with the
-    transaction.
+def test_tx_call_runs_async_code_in_a_sync_transaction(blocking):
+    """In a `SyncStore` transaction, `tx.call(function)` passes the async version of that
+    transaction to the function. A job that the function enqueues there is stored when the
+    synchronous transaction commits.
     """
     with blocking.transaction() as tx:
         job_id = tx.call(lambda inner: inner.enqueue_tx("q", "tea"))
@@ -120,8 +120,8 @@ def test_an_invalid_argument_leaves_the_transaction_usable(blocking):
 
 
 def test_a_failed_call_leaves_nothing_to_commit(engine, blocking):
-    """After a call in a transaction has failed in the database, `commit` raises "nothing was
-    committed".
+    """In a `SyncStore` transaction, `enqueue_tx` fails with a database error. A later `commit`
+    raises a `DatabaseError` that says "nothing was committed", and no job is stored.
     """
     engine.faults["insert_jobs"].append(DatabaseError("disk full"))
     tx = blocking.begin_tx()

@@ -29,8 +29,8 @@ def tell(number):
 
 
 def test_an_app_runs_until_its_token_is_stopped(blocking):
-    """`SyncStore.run` runs an app's handlers until its `StopToken` is stopped. Meanwhile, a
-    synchronous handler can enqueue a job through the same store, and that job is handled too.
+    """`SyncStore.run` runs an app with two handlers. The first enqueues a job for the second, which
+    stops the `StopToken` that was passed to `run`. Both jobs are handled, and `run` returns.
     """
     app, stop = App(), StopToken()
 
@@ -119,9 +119,9 @@ def test_a_second_signal_ends_the_grace_period(blocking):
 
 
 def test_signals_are_logged_with_their_effect(blocking, caplog):
-    """`SyncStore.run` gets SIGINT twice while a job is running. For the first signal it logs how
-    long running jobs have left, and for the second that it is cancelling them. It then logs
-    "ended".
+    """`SyncStore.run` gets SIGINT twice while a job is running. After the first signal, it logs how
+    many seconds running jobs have to finish. After the second, it logs that it is cancelling those
+    jobs.
     """
     caplog.set_level("INFO", "alkstore_core")
     stop = StopToken()
@@ -205,8 +205,9 @@ def test_run_works_outside_the_main_thread(blocking):
 @pytest.mark.parametrize("asynchronous", [True, False])
 @pytest.mark.parametrize("kind", ["job", "event"])
 def test_keyboard_interrupt_from_a_handler_does_not_end_the_run(blocking, kind, asynchronous):
-    """Under `SyncStore.run`, a handler raises `KeyboardInterrupt` itself. That counts as a failure
-    of the handler's job or event, and `run` goes on to the next job or event.
+    """Under `SyncStore.run`, a handler's own code raises `KeyboardInterrupt` for the first of two
+    jobs. That job's attempt fails with this error, and `run` goes on to the second job. The cases
+    also cover stream events.
     """
     app, stop = App(concurrency=1), StopToken()
 
@@ -269,8 +270,9 @@ def test_schedules_run_until_stopped(engine, blocking):
 
 @pytest.mark.parametrize("where", ["entered", "left"])
 def test_a_signal_cancels_a_lifespan_that_hangs(blocking, where):
-    """Under `SyncStore.run`, an app's lifespan hangs. The lifespan is cancelled by one SIGTERM if
-    it hangs on startup, or by two if it hangs on shutdown. In both cases `run` returns.
+    """`SyncStore.run` runs an app whose lifespan (its context manager for startup and shutdown)
+    hangs on startup. A SIGTERM cancels the lifespan, and `run` returns. In a second case, the
+    lifespan hangs on shutdown and gets two SIGTERMs.
     """
     told, stop = [], StopToken()
 
@@ -310,8 +312,9 @@ def test_a_signal_cancels_a_lifespan_that_hangs(blocking, where):
 
 
 def test_a_consumers_error_is_raised_even_if_the_lifespan_is_cancelled(blocking):
-    """Under `SyncStore.run`, a stream consumer fails with `PoisonedEvent`. The app's lifespan then
-    hangs on shutdown, until two SIGTERMs cancel it. `run` still raises the `PoisonedEvent`.
+    """A stream consumer gives up on an event with a `PoisonedEvent` error, so `SyncStore.run` shuts
+    down. The app's lifespan (its startup and shutdown code) then hangs until two SIGTERMs cancel
+    it. `run` raises the `PoisonedEvent`, which the cancellation does not hide.
     """
 
     @contextlib.asynccontextmanager
@@ -334,9 +337,10 @@ def test_a_consumers_error_is_raised_even_if_the_lifespan_is_cancelled(blocking)
         blocking.run(app, schedules=False)
 
 
-def test_a_signal_after_a_failure_ends_the_grace_period(blocking, caplog):
-    """A consumer has failed, so `SyncStore.run` is shutting down and waiting for a worker's running
-    job. A single SIGTERM then cancels and releases that job, and `run` raises the consumer's error.
+def test_one_sigterm_cancels_running_jobs_after_a_consumer_has_failed(blocking, caplog):
+    """`SyncStore.run` runs a stream consumer and a worker. The consumer fails, so `run` starts to
+    shut down and waits for the worker's running job. One SIGTERM then cancels that job and puts it
+    back in its queue, and `run` raises the consumer's error.
     """
     caplog.set_level("INFO", "alkstore_core.worker._service")
     begun = StopToken()
@@ -370,8 +374,8 @@ def test_a_signal_after_a_failure_ends_the_grace_period(blocking, caplog):
 
 
 def test_a_signal_delivered_to_another_thread_stops_the_run(blocking):
-    """A SIGTERM that is delivered to a handler's thread instead of the main thread still stops
-    `SyncStore.run`.
+    """`SyncStore.run` runs in the main thread, and a job's handler runs in another thread. A
+    SIGTERM is delivered to the handler's thread. `run` still stops and returns.
     """
     app, stop = App(), StopToken()
 

@@ -119,8 +119,8 @@ async def test_current_job_works_in_a_directly_called_task():
 )
 def test_cron_runs_are_neither_lost_nor_doubled_by_daylight_saving(cron, day, expected):
     """A daily cron schedule is set for 02:30. On the day when clocks skip that time, it runs at
-    03:00. On the day when 02:30 occurs twice, it runs only the first time. An hourly schedule,
-    however, runs at both occurrences of 02:00.
+    03:00. On the day when 02:30 occurs twice, it runs only the first time. Other cases check
+    schedules that run several times a day.
     """
     zone, timetable = ZoneInfo("Europe/Berlin"), Timetable(cron, "Europe/Berlin", 1)
     start = int(datetime.fromisoformat(f"2025-{day}T01:10").replace(tzinfo=zone).timestamp())

@@ -92,7 +92,9 @@ async def test_logging_in_starts_a_session(client):
 
 
 async def test_the_session_cookie_is_secure_over_https(client):
-    """Logging in over HTTPS sets the `Secure` attribute on the session cookie."""
+    """A browser logs in to the status page over HTTPS. The session cookie that it gets has the
+    `Secure` attribute.
+    """
     browser = await client(bearer=None, base="https://page.test")
     answer = await browser.post("/login", data={"token": TOKEN})
     assert "secure" in answer.headers["set-cookie"].lower().split("; ")
@@ -161,7 +163,9 @@ async def test_a_forged_session_cookie_is_rejected(client, forged):
 
 
 async def test_a_session_cookie_with_a_changed_expiry_is_rejected(logged_in):
-    """A valid session cookie whose expiry time has been edited gets 401."""
+    """A browser logs in to the status page, and the expiry time in its signed session cookie is
+    then edited. The browser's next request gets 401.
+    """
     browser, _ = await logged_in()
     end, nonce, mac = browser.cookies["alkstore_status"].split(".")
     browser.cookies.set("alkstore_status", f"{int(end) + 1}.{nonce}.{mac}", domain="page.test")
@@ -180,7 +184,9 @@ async def test_a_second_cookie_of_the_same_name_does_not_hide_the_session(logged
 
 
 async def test_logging_out_ends_the_session(logged_in):
-    """After a POST to `/logout`, the browser's next request gets 401."""
+    """A browser is logged in to the status page and posts to `/logout`. Its next request for the
+    page gets 401.
+    """
     browser, token = await logged_in()
     answer = await browser.post("/logout", data={"form_token": token})
     assert 303 == answer.status_code

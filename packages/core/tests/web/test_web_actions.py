@@ -48,7 +48,9 @@ async def test_redriving_one_job_shows_its_new_id(send, store, dies):
 
 
 async def test_redriving_from_a_jobs_page_leads_to_the_new_job(send, store, dies):
-    """Redriving a job from its own page redirects to the page of the new job."""
+    """An operator views a dead job on the status page and redrives it from there. The redrive gives
+    the job a new id, and the browser is redirected to the page for that id.
+    """
     await dies("q")
     page = await send("/redrive?queue=q", {"one": "1", "from": "job"})
     assert "Job 1 was redriven as job 2." == told(page.text)
@@ -56,7 +58,9 @@ async def test_redriving_from_a_jobs_page_leads_to_the_new_job(send, store, dies
 
 
 async def test_only_the_selected_jobs_are_redriven(send, store, dies):
-    """The redrive form redrives the jobs that were ticked, and the other dead jobs stay dead."""
+    """The status page lists five dead jobs, and an operator ticks two and submits them for a
+    redrive. Those two are redriven, and the other three stay dead.
+    """
     await dies("q", 5)
     page = await send("/redrive?queue=q", {"id": ["2", "4"], "shown": ["1", "2", "3", "4", "5"]})
     assert "2 jobs were redriven with new ids." == told(page.text)
@@ -64,8 +68,9 @@ async def test_only_the_selected_jobs_are_redriven(send, store, dies):
 
 
 async def test_redrive_all_covers_only_the_jobs_shown(send, store, dies):
-    """The redrive form's "all" button redrives every job that the page listed, and no other dead
-    job.
+    """A queue has four dead jobs, and the status page's form lists three of them. An operator
+    presses the button that redrives all. The three listed jobs are redriven, and the fourth stays
+    dead.
     """
     await dies("q", 4)
     page = await send("/redrive?queue=q", {"shown": ["1", "2", "3"], "id": ["1"], "all": "yes"})
@@ -82,8 +87,9 @@ async def test_redrive_all_covers_only_the_jobs_shown(send, store, dies):
     ],
 )
 async def test_jobs_that_are_no_longer_dead_are_reported_separately(send, store, dies, ids, said):
-    """An operator submits jobs for a redrive, but some are no longer dead. The confirmation message
-    gives two counts: jobs redriven now, and jobs already redriven or deleted.
+    """On the status page, an operator submits two jobs for a redrive, but one has already been
+    redriven. The confirmation says that one job was redriven now, and that one was "already
+    redriven or deleted". The cases vary the submitted ids.
     """
     await dies("q", 2)
     await store.queue("q").redrive(1)
@@ -91,14 +97,18 @@ async def test_jobs_that_are_no_longer_dead_are_reported_separately(send, store,
 
 
 async def test_repeated_ids_count_once(send, dies):
-    """A job id that appears twice in the redrive form is redriven and counted once."""
+    """A redrive request to the status page lists the dead jobs 1, 1 and 2. The confirmation says
+    that two jobs were redriven, not three.
+    """
     await dies("q", 2)
     page = await send("/redrive?queue=q", {"id": ["1", "1", "2"]})
     assert "2 jobs were redriven with new ids." == told(page.text)
 
 
 async def test_a_dead_outbox_message_can_be_redriven(send, store):
-    """Posting to `/redrive?outbox=...` makes a dead outbox message ready again."""
+    """An outbox has a dead message, and an operator redrives it on the status page. The message
+    becomes ready for delivery again.
+    """
     outbox = store.outbox("hooks")
     await outbox.enqueue(1)
     await (await outbox.backing.claim_one("w")).fail()
@@ -112,7 +122,9 @@ async def test_a_dead_outbox_message_can_be_redriven(send, store):
     [{}, {"all": "yes"}, {"id": ["x"]}, {"id": ["1", "-1"]}, {"one": ""}, {"shown": ["1"]}],
 )
 async def test_a_redrive_without_valid_ids_is_rejected(send, store, dies, fields):
-    """A redrive form that selects no job, or has an invalid id, gets 400 and redrives nothing."""
+    """A redrive request to the status page selects no job, or has an invalid job id such as "x".
+    The response is 400, and every dead job stays dead.
+    """
     await dies("q", 2)
     assert 400 == (await send("/redrive?queue=q", fields)).status_code
     assert (2, 0) == await left(store)
@@ -136,8 +148,8 @@ async def test_a_redrive_without_valid_ids_is_rejected(send, store, dies, fields
     ],
 )
 async def test_a_malformed_action_changes_nothing(send, store, dies, path, fields):
-    """A redrive or purge request with invalid, repeated or missing parameters gets 400 and leaves
-    all dead jobs in place.
+    """A request asks the status page to redrive or delete dead jobs, but has malformed parameters:
+    for example, it names no queue. The response is 400, and every dead job stays as it was.
     """
     await dies("q", 2)
     assert 400 == (await send(path, fields)).status_code
@@ -170,7 +182,8 @@ async def test_a_redrive_that_fails_midway_reports_its_progress(send, store, die
 async def test_purge_deletes_dead_jobs_older_than_the_chosen_age(
     send, store, dies, clock, age, deleted
 ):
-    """The purge form deletes the jobs that died longer ago than the chosen age, and the
+    """Three jobs died at different times. On the status page, an operator asks to delete the dead
+    jobs that are older than a chosen age, such as one hour. Only those jobs are deleted, and the
     confirmation says how many.
     """
     await dies("q")
@@ -252,8 +265,9 @@ async def test_a_post_from_another_site_is_rejected(logged_in, store, dies, site
 
 
 async def test_a_page_without_a_login_still_requires_a_form_token(client, store, dies):
-    """Even with `insecure_without_token=True`, which turns off the login, a redrive gets 403 unless
-    it includes the anti-forgery token from one of the page's forms.
+    """A status page is created with `insecure_without_token=True`, so it needs no login. A redrive
+    request without an anti-forgery token still gets 403. The same request succeeds with the token
+    from one of the page's forms.
     """
     await dies("q", 2)
     open_to_all = {"token": None, "insecure_without_token": True, "actions": True}

@@ -29,10 +29,10 @@ from alkstore_core.web._error_groups import error_groups
         "signal",
     ],
 )
-async def test_actions_are_protected(client, logged_in, action):
-    """Each action of the status page, such as pausing a queue, returns 404 unless the page was
-    created with `actions=True`. An enabled action still rejects a request that is not logged in,
-    has a wrong anti-forgery token, comes from another site, or uses GET.
+async def test_actions_must_be_enabled_and_reject_unauthorized_requests(client, logged_in, action):
+    """A request for an action, such as pausing a queue, gets 404 unless the status page was created
+    with `actions=True`. With that option, a request without a login gets 401, a forged form gets
+    403, and a GET gets 405. The cases vary the action.
     """
     url = f"/{action}?queue=q&id=1"
     browser, token = await logged_in(actions=True)
@@ -60,9 +60,8 @@ async def test_actions_are_protected(client, logged_in, action):
     ],
 )
 async def test_pages_work_on_an_engine_without_records(client, dies, url, text):
-    """The status page runs on an older engine that cannot store records (key-value data). Pages
-    such as `/workers` and `/errors` still load for an authenticated client, and return 401 to any
-    other.
+    """The status page runs on an older engine that cannot store records (key-value data, such as
+    the list of workers). Pages such as `/workers` and `/errors` still load instead of failing.
     """
     await dies("q")
     assert (await (await client(bearer=None)).get(url)).status_code == 401
@@ -105,8 +104,8 @@ async def test_a_bad_filter_stays_in_the_form(look, name):
 
 
 async def test_a_search_that_times_out_can_be_continued(look, dies, monkeypatch):
-    """When a job search times out, the page shows the jobs found so far and a link that continues
-    the search.
+    """A job search on the status page matches two jobs, but times out after finding one. The page
+    shows that job and a link to continue. Following the link shows the other job.
     """
     await dies("q", 2)
     search = Fleet.search
@@ -126,9 +125,9 @@ async def test_a_search_that_times_out_can_be_continued(look, dies, monkeypatch)
 
 
 async def test_the_raw_body_of_a_celery_message_is_never_shown(look, store):
-    """A Celery message has a password in its raw body, but not in the summary of arguments in its
-    headers. The status page never reveals that body, in a job list, on the job's own page or in a
-    download. The job's page still shows the Celery task's name.
+    """A queue holds a Celery message whose encoded body contains a password. Neither the body nor
+    the password appears in the status page's job lists, job details or payload download. The job's
+    details still show the Celery task's name.
     """
     body = base64.b64encode(b'[["hunter2"], {}, {}]').decode()
     message = {

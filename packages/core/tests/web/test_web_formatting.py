@@ -50,8 +50,8 @@ def test_a_time_is_shown_relative_to_now(moment, text):
     ],
 )
 def test_a_time_is_shown_as_a_date_if_it_is_in_range(moment, text):
-    """`calendar` shows a time from 1970 to 9999 as a UTC date and time, and any other as Unix
-    seconds.
+    """`calendar` formats a Unix timestamp for the status page. A time in the years 1970 to 9999
+    becomes a UTC date and time. Any other timestamp is shown as a number, such as "unix -1".
     """
     assert text == shown.calendar(moment)
 
@@ -109,8 +109,9 @@ def test_an_integer_beyond_pythons_digit_limit_is_shown():
 
 
 def test_an_excerpt_is_the_start_of_the_text_on_one_line():
-    """`excerpt` cuts a long payload to its first `EXCERPT` characters. `shortened` turns line
-    breaks and runs of whitespace into single spaces.
+    """The status page shows one-line previews of long texts. `excerpt` cuts a long payload to a
+    fixed number of characters, and `shortened` turns line breaks and repeated spaces into single
+    spaces.
     """
     payload = json.dumps({"text": "é" * 500}, ensure_ascii=False).encode()
     assert '{"text": "ééé' == shown.excerpt(payload)[:13]
@@ -122,8 +123,9 @@ def test_an_excerpt_is_the_start_of_the_text_on_one_line():
 @pytest.mark.parametrize("text", ["<b>.&amp;_{0}@<i>%s  '\"", "..", "@", "a.", "a@b.c", "é_\n"])
 @pytest.mark.parametrize("repeats", [1, 30])
 def test_text_with_line_break_hints_is_escaped(mark, text, repeats):
-    """`breakable` and `long_name` prepare a text for the status page by adding `<wbr>` and `<span>`
-    tags, for wrapping and styling. The text itself is HTML-escaped and otherwise unchanged.
+    """`breakable` and `long_name` add HTML tags such as `<wbr>` to a text, so that it can wrap on
+    the status page. Given a text that itself contains HTML, they escape that HTML and lose none of
+    the text.
     """
     escaped = re.sub(r'<wbr>|<span class="\w+">|</span>', "", str(mark(text * repeats)))
     assert "<" not in escaped

@@ -35,8 +35,8 @@ def links(page):
 
 
 async def test_the_overview_lists_everything_in_the_store(look, store, dies, clock):
-    """The overview page has a row for each queue, outbox, schedule, stream and lock, with its
-    counts and times.
+    """A store has queues, an outbox, a schedule, a stream and a lock. The status page's overview
+    shows one row for each, with figures such as a queue's number of ready jobs.
     """
     await store.queue("mail").enqueue_many([1, 2])
     await store.queue("mail").enqueue(3, EnqueueOpts(delay=60))
@@ -58,7 +58,9 @@ async def test_the_overview_lists_everything_in_the_store(look, store, dies, clo
 
 
 async def test_an_overdue_schedule_is_marked(look, store, clock):
-    """The overview marks a schedule whose run time has passed as overdue, and says by how long."""
+    """A schedule was due 100 seconds ago and has not run. The status page's overview shows it as
+    "overdue, 1 min 40 s ago".
+    """
     await store.schedule("digest", "@every 15m", "mail", None)
     await clock.advance(1000)
     assert ["digest for mail @every 15m none recorded overdue, 1 min 40 s ago Run now"] == rows(
@@ -76,8 +78,9 @@ async def test_an_empty_store_shows_one_empty_notice(look):
 
 
 async def test_a_queue_page_lists_jobs_with_their_status(look, store, clock):
-    """A queue's page lists its jobs by id, each with a description of its status, and can be
-    filtered by state.
+    """A queue has a running job, a delayed job and an expired job. The status page lists each with
+    its status, such as "running, claim expires in 4 min 50 s". The list can be filtered by job
+    state.
     """
     queue = store.queue("q")
     await queue.enqueue({"n": 1})
@@ -134,7 +137,9 @@ async def test_a_queue_page_fetches_only_one_page_of_jobs(look, store, engine, m
 
 
 async def test_a_job_page_shows_its_details(look, store, clock):
-    """A job's page shows its indented payload, headers, times, attempts and last error."""
+    """A job has failed once and waits for a retry. The status page's view of that job shows its
+    payload, its headers, its error and "1 of 3" attempts.
+    """
     queue = store.queue("q")
     await queue.enqueue({"to": ["ada"]}, EnqueueOpts(headers={"tenant": "north"}, expires=90))
     await (await queue.claim_one("worker-1")).retry("first line\n  second line", 60)
@@ -152,8 +157,9 @@ async def test_a_job_page_shows_its_details(look, store, clock):
 
 @pytest.mark.parametrize("name", NAMES)
 async def test_links_work_for_names_with_special_characters(look, store, dies, name):
-    """For names with slashes, dots, markup or other special characters, the overview's links lead
-    to the right queue, outbox or stream.
+    """A queue, an outbox and a stream have a name with special characters, such as slashes or HTML.
+    Each link to them on the status page's overview loads a page with that exact name in its
+    heading.
     """
     await dies(name)
     await store.queue(name).enqueue(1)
@@ -178,8 +184,9 @@ async def test_links_work_for_names_with_special_characters(look, store, dies, n
 
 @pytest.mark.parametrize("path", ["/", "/queue?queue=q", "/queue?queue=q&state=dead"])
 async def test_stored_text_is_html_escaped(look, store, path):
-    """A script tag in a payload, header, worker id, error or schedule is escaped on the overview,
-    queue and job pages.
+    """A `<script>` tag is stored in a job's payload, headers and error, and in a worker id and a
+    schedule. The status page never outputs that tag unescaped, in its overview or in its queue and
+    job views.
     """
     queue = store.queue("q")
     await queue.enqueue_many([{NASTY: NASTY}] * 3, EnqueueOpts(headers={NASTY: NASTY}))
@@ -227,14 +234,18 @@ async def test_a_malformed_request_gets_400(look, path):
     ],
 )
 async def test_an_unknown_job_event_or_path_gets_404(look, store, path):
-    """A request for a job, event or path that does not exist returns 404."""
+    """A request asks the status page for a job, a stream event or a URL path that does not exist.
+    The response is 404.
+    """
     await store.queue("q").enqueue(1)
     await store.stream("s").publish(1)
     assert 404 == (await look(path)).status_code
 
 
 async def test_a_job_is_not_found_under_another_queue(look, store):
-    """Requesting an existing job's id under the name of another queue returns 404."""
+    """Job 1 is in the queue "mine". A request that asks the status page for job 1 of the queue
+    "yours" gets 404.
+    """
     await store.queue("mine").enqueue("secret")
     assert 404 == (await look("/job", queue="yours", id=1)).status_code
 
@@ -282,8 +293,9 @@ async def test_a_stream_page_shows_consumers_and_latest_events(look, store, cloc
 
 @pytest.mark.parametrize(("others", "burst"), [(0, 1), (30, 1), (1, 300), (400, 7)])
 async def test_latest_events_are_found_despite_gaps_in_offsets(look, store, others, burst):
-    """When two streams are written alternately, the offsets of each have gaps. A stream's page
-    still shows at least its 25 latest events, newest first.
+    """Two streams draw their event offsets from one counter, so publishing to them in turn leaves
+    gaps in each stream's offsets. The status page's view of one stream still shows at least its 25
+    latest events, newest first.
     """
     mine, theirs = store.stream("mine"), store.stream("theirs")
     offsets = []
@@ -414,9 +426,9 @@ async def test_a_mounted_page_stays_below_its_prefix(store, make_app, dies, pref
 
 @pytest.mark.parametrize("code", [0x061C, 0x200F, 0x202E, 0x2067])
 async def test_bidirectional_controls_are_shown_as_escapes(store, look, dies, code):
-    """A queue's name, a job's error or an event's payload contains a Unicode character that changes
-    the direction of text. The status page displays that character as a visible escape sequence. Its
-    form fields still hold the original name.
+    """A queue's name contains an invisible Unicode character that changes the direction of text.
+    The status page displays that character as a visible escape sequence, but keeps the real name in
+    its form fields. Stream names, errors and payloads are displayed in the same way.
     """
     name = f'"><i>{chr(code)}pay'
     (job_id,) = await dies(name, error=name)

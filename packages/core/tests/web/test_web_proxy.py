@@ -10,8 +10,9 @@ PROXIES = ["Basic dXNlcjpwYXNz", "Bearer the.proxys.token", "Negotiate abc"]
 
 @pytest.mark.parametrize("credentials", PROXIES)
 async def test_a_proxys_authorization_header_is_ignored(client, dies, credentials):
-    """A proxy adds its own `Authorization` header to each request. That header does not grant
-    access to the status page, and does not prevent a normal login or a form submission.
+    """A proxy adds its own `Authorization` header to each request for the status page. That header
+    alone gives no access. A browser behind the proxy can still log in with the page's access token
+    and redrive a job.
     """
     await dies("q")
     browser = await client(bearer=None, actions=True)
@@ -46,9 +47,9 @@ async def test_a_script_can_send_the_token_in_its_own_header(client, token, stat
     ],
 )
 async def test_the_cookie_is_secure_if_the_browser_uses_https(client, headers, secure):
-    """A browser logs in to the status page through a proxy. The session cookie is marked `Secure`
-    only if the `Origin` header or the proxy's forwarding headers show that the browser uses HTTPS.
-    If those headers disagree, `Origin` decides.
+    """A browser logs in to the status page through a proxy that forwards the request over plain
+    HTTP. If a header such as `X-Forwarded-Proto` shows that the browser used HTTPS, the session
+    cookie is marked `Secure`. Otherwise it is not. The cases vary the headers.
     """
     answer = await (await client(bearer=None)).post(
         "/login", data={"token": TOKEN}, headers=headers

@@ -166,8 +166,9 @@ async def test_a_sqlite_url_accepts_every_form_of_windows_path(project):
 
 
 async def test_a_schedule_follows_daylight_saving_time():
-    """A cron task in Europe/Berlin follows the change to summer time, although Windows has no time
-    zone database.
+    """On Windows, which has no system time zone database, a task is scheduled daily for 09:00 in
+    Europe/Berlin. It runs at 08:00 UTC on the day before summer time begins, and at 07:00 UTC the
+    next day.
     """
     start = int(datetime(2030, 3, 30, tzinfo=UTC).timestamp())
     async with MemStore(clock=ManualClock(start=start)) as store:
@@ -213,9 +214,10 @@ def test_eager_mode_runs_a_job_without_a_worker(url):
 
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
-def test_a_task_that_cannot_start_a_subprocess_learns_why(url):
-    """On Windows, `eager` runs tasks on an event loop that supports psycopg but not subprocesses. A
-    task that starts an asyncio subprocess gets an error that says so and suggests `to_thread`.
+def test_a_subprocess_in_eager_mode_fails_with_advice(url):
+    """On Windows, `eager(app)` runs jobs as soon as they are enqueued, on an event loop that cannot
+    start subprocesses. A task that tries to start an asyncio subprocess gets a
+    `NotImplementedError` that suggests `to_thread`.
     """
     app = App(url)
 
@@ -307,10 +309,10 @@ def test_errors_give_advice_that_works_on_windows(url, capsys):
     assert r'"{\"to\": \"ada\"}"' in capsys.readouterr().err
 
 
-def test_unsupported_parts_refuse_in_one_sentence(project, capsys):
-    """`LocalKv` and `LocalQueue` are not supported on Windows, and constructing either raises an
-    error that says so. The command-line tools for inspecting them and for testing an engine's
-    conformance each fail with a similar one-line message.
+def test_features_unsupported_on_windows_fail_with_a_clear_message(project, capsys):
+    """On Windows, creating a `LocalKv` or a `LocalQueue` raises an error that says they do not run
+    on Windows. Two command-line tools that are also unsupported there each fail with a one-line
+    message that says the same.
     """
     for store in (LocalKv, LocalQueue):
         with pytest.raises(LocalStoreError, match="not run on Windows"):

@@ -43,8 +43,8 @@ def get(port, path):
 
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
 def test_ctrl_c_lets_a_job_finish(start, send):
-    """On Windows, a worker runs three jobs: one uses async psycopg, one starts a subprocess, and
-    one keeps running. On Ctrl+C, the worker lets that last job finish and exits with status 0.
+    """On Windows, a worker on Postgres gets Ctrl+C while a job is still running. The worker lets
+    that job finish, and then exits with status 0.
     """
     for name in ("use_psycopg", "program_in_thread", "hold"):
         send(name)
@@ -58,7 +58,7 @@ def test_ctrl_c_lets_a_job_finish(start, send):
     assert "released" in worker.output
 
 
-def test_ctrl_break_stops_and_a_second_key_cancels(start, send):
+def test_ctrl_c_after_ctrl_break_cancels_the_running_job(start, send):
     """On Windows, Ctrl+Break starts a worker's graceful shutdown. A following Ctrl+C cancels the
     job that is still running, and the worker exits with 0.
     """
@@ -72,9 +72,9 @@ def test_ctrl_break_stops_and_a_second_key_cancels(start, send):
     assert "cancelling and releasing" in worker.output
 
 
-def test_reload_is_graceful(start, send):
-    """A source file is edited while `alkstore worker --reload` runs a job. The old process finishes
-    the job, and a new process then runs the edited code.
+def test_reload_lets_the_running_job_finish(start, send):
+    """On Windows, a source file is edited while `alkstore worker --reload` runs a job. The worker
+    process finishes that job, and is then replaced by a new process that runs the edited code.
     """
     send("hold")
     worker = start(*WORKER, "--reload")
@@ -91,9 +91,10 @@ def test_reload_is_graceful(start, send):
     assert "ERROR" not in worker.output
 
 
-def test_supervision_survives_a_crash_and_leaves_no_process(start, send):
-    """With `--processes 1`, a worker process that crashes is replaced by its supervising process.
-    When the supervisor is killed, no worker process is left running.
+def test_a_crashed_worker_is_replaced_and_ends_with_its_supervisor(start, send):
+    """On Windows, `alkstore worker --processes 1` runs a supervisor with one worker process. That
+    process crashes, and the supervisor starts a replacement. When the supervisor is then killed,
+    the replacement ends too.
     """
     send("crash_once")
     worker = start(*WORKER, "--processes", "1", "--health-port", "0")
@@ -104,9 +105,9 @@ def test_supervision_survives_a_crash_and_leaves_no_process(start, send):
     worker.finish()
 
 
-def test_keys_end_a_blocking_call_the_status_page_and_top(start):
-    """On Windows, Ctrl+C interrupts a waiting `result_sync` call, and also stops `alkstore web`.
-    Pressing q ends `alkstore top`.
+def test_blocking_calls_and_commands_can_be_ended_from_the_keyboard(start):
+    """On Windows, Ctrl+C interrupts a `result_sync` call that is waiting for a job's result. Ctrl+C
+    also stops the `alkstore web` server, and pressing q ends the `alkstore top` monitor.
     """
     program = start("-m", "interactive")
     program.expect("waiting")

@@ -13,8 +13,9 @@ pytestmark = pytest.mark.usefixtures("every_signal_counts")
 
 
 async def test_an_app_runs_its_handlers(engine, store, start):
-    """`App.run` passes a job, an outbox message and a stream event to the handlers registered for
-    them. The app's middleware wraps the job and the message, but not the event.
+    """An app has a handler for a queue, one for an outbox and one for a stream. `App.run` calls
+    each with the payload that was sent to it. The app's middleware runs around the queue and outbox
+    handlers, but not around the stream handler.
     """
     around = []
 
@@ -85,8 +86,7 @@ async def test_runners_can_be_selected_by_queue_outbox_or_consumer(store, chosen
 
 async def test_an_app_runs_only_the_selected_queues(store, caplog):
     """An app has handlers for the queues "mine" and "other", and each queue has a job.
-    `App.run(queues=["mine"])` handles only the job in "mine". With `queues=[]`, it warns that only
-    schedules will run, or raises `ValueError` if schedules are off too.
+    `App.run(queues=["mine"])` handles the job in "mine", and leaves the job in "other" waiting.
     """
     app, stop, seen = App(), StopToken(), []
 
@@ -110,8 +110,9 @@ async def test_an_app_runs_only_the_selected_queues(store, caplog):
 
 
 async def test_runners_concurrency_overrides_only_the_apps_default(store):
-    """`App.runners(concurrency=7)` gives 7 slots to a worker whose handler sets no concurrency,
-    while a handler declared with `concurrency=1` keeps 1. `concurrency=0` raises `ValueError`.
+    """`App.runners` builds a worker for each of an app's handlers. With `concurrency=7`, the worker
+    of a handler that sets no concurrency can run 7 jobs at once. The worker of a handler declared
+    with `concurrency=1` keeps that limit.
     """
     runners = app_of_four().runners(store, concurrency=7)
 

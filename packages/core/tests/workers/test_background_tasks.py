@@ -41,8 +41,9 @@ async def test_start_task_never_starts_eagerly(traced):
 
 
 async def test_a_task_cancelled_before_it_starts_closes_its_coroutine(traced):
-    """Cancelling a task from `start_task` before it runs closes its coroutine, so Python does not
-    warn that it was never awaited.
+    """The library's `start_task` helper creates an asyncio task for a coroutine, and the task is
+    cancelled before it starts. The coroutine is closed, so Python does not warn that it was never
+    awaited.
     """
     task = start_task(work := nothing(1))
     task.cancel()
@@ -51,8 +52,10 @@ async def test_a_task_cancelled_before_it_starts_closes_its_coroutine(traced):
     assert inspect.CORO_CLOSED == inspect.getcoroutinestate(work)
 
 
-async def test_a_worker_claims_with_eager_tasks(traced, engine, store, work):
-    """On an event loop with an eager task factory, a worker still claims and completes a job."""
+async def test_a_worker_runs_a_job_with_an_eager_task_factory(traced, engine, store, work):
+    """An event loop is set to start asyncio tasks eagerly, as soon as they are created. A worker on
+    that loop still claims and completes a job.
+    """
     await store.queue("q").enqueue(1)
     work(nothing)
     await until(lambda: not engine.data.jobs)

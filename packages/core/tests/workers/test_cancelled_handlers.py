@@ -109,9 +109,9 @@ class First:
 
 @pytest.mark.parametrize("first", CANCELLED)
 async def test_a_job_whose_handler_cancelled_itself_is_retried(engine, store, runs, first):
-    """A handler cancels its own asyncio task. Its job is left pending for a retry, even if the
-    handler returns before asyncio has raised `CancelledError`. A middleware around the handler is
-    also told that the job will be retried.
+    """A job's handler cancels the asyncio task that it runs in. The attempt counts as failed, and
+    the job is left pending for a retry. This holds even if the handler returns before asyncio has
+    raised `CancelledError`.
     """
     queue = store.queue("q", QueueOpts(backoff_base_s=10))
     await queue.enqueue_many([1, 2])
@@ -175,8 +175,9 @@ async def test_a_transaction_whose_handler_cancelled_itself_is_rolled_back(
 async def test_a_handler_with_extra_parameters_that_cancels_itself_is_retried(
     engine, store, runs, clock, first
 ):
-    """A handler that takes a `Job` or `StreamEvent` as well as the payload cancels its own asyncio
-    task. The worker or consumer treats that as a failed attempt, to be retried.
+    """A job's handler takes two parameters, the payload and the `Job`, and cancels its own asyncio
+    task. The attempt counts as failed and is scheduled for a retry. The same holds for a stream
+    handler that takes the payload and the `StreamEvent`.
     """
     by_job, by_event = two(first)
     await store.queue("q", QueueOpts(backoff_base_s=10)).enqueue(1)
@@ -192,9 +193,9 @@ async def test_a_handler_with_extra_parameters_that_cancels_itself_is_retried(
 
 @pytest.mark.parametrize("first", DONE)
 async def test_a_handler_that_handles_its_own_cancellation_succeeds(engine, store, runs, first):
-    """A handler's asyncio task is cancelled from within: directly, by `asyncio.timeout` or by a
-    `TaskGroup`. If the handler catches the resulting exception and returns, its job or event
-    succeeds.
+    """A job's handler cancels its own asyncio task, catches the `CancelledError` and returns. The
+    job succeeds, and so does a stream event that is handled in the same way. In other cases, the
+    cancellation comes from an `asyncio.timeout` or a `TaskGroup` in the handler.
     """
     await store.queue("q").enqueue_many([1, 2])
     await store.stream("s").publish_many([1, 2])
@@ -255,8 +256,9 @@ async def test_a_handler_that_cancels_itself_and_raises_fails_with_its_own_error
 
 
 async def test_a_middleware_that_cancels_its_task_fails_the_attempt(engine, store, runs):
-    """When a middleware cancels its own task after the handler has succeeded, the job fails with
-    the cancellation as its error.
+    """A job's handler returns normally, and a middleware around it then cancels the asyncio task
+    that both run in. The attempt is recorded as failed, with an error that says the handler was
+    cancelled.
     """
 
     async def middleware(_, call_next):
