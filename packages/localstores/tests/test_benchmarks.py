@@ -18,8 +18,8 @@ def _bench(*arguments):
 
 @pytest.mark.timeout(300)
 def test_every_workload_is_measured(tmp_path):
-    """The benchmark command is run at a tiny scale. It reports a positive figure for every workload
-    that its `--list` option names.
+    """The benchmark command is asked to list its workloads, and then to run all of them at a tiny
+    scale. Its results have a positive measurement for each workload.
     """
     names = {line.split()[0] for line in _bench("--list").splitlines()}
     output = tmp_path / "bench.json"

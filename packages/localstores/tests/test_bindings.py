@@ -21,15 +21,17 @@ def environ(**bindings):
 
 
 def test_the_variable_name_is_derived_from_the_binding_name():
-    """The binding `my-first_Queue` is read from the environment variable
-    `ALIEN_MY_FIRST_QUEUE_BINDING`: the name is put in capitals, and hyphens become underscores.
+    """A binding is a store's settings in an environment variable. For a binding named
+    `my-first_Queue`, that variable is `ALIEN_MY_FIRST_QUEUE_BINDING`: the name is put in capitals,
+    and hyphens become underscores.
     """
     assert "ALIEN_MY_FIRST_QUEUE_BINDING" == variable("my-first_Queue")
 
 
 def test_queue_binding_returns_endpoint_and_token():
-    """An environment variable configures a queue with an endpoint, a token and an unknown field.
-    `queue_binding` returns the endpoint and token, in an object whose repr hides credentials.
+    """An environment variable holds a queue's settings as JSON, including a server URL (the
+    endpoint) and a bearer token. `queue_binding` returns those two values, in an object whose repr
+    does not reveal the token.
     """
     found = queue_binding("jobs", environ(jobs=QUEUE | {"region": "here"}))
     assert ("http://127.0.0.1:1/q", "secret") == tuple(found)
@@ -38,7 +40,9 @@ def test_queue_binding_returns_endpoint_and_token():
 
 
 def test_from_binding_reads_the_process_environment(monkeypatch):
-    """`LocalHttpQueue.from_binding` takes its endpoint from `os.environ` by default."""
+    """A variable in `os.environ` holds a queue's settings, including a server URL.
+    `LocalHttpQueue.from_binding` is given only the queue's name, and returns a client for that URL.
+    """
     for name, value in environ(jobs=QUEUE).items():
         monkeypatch.setenv(name, value)
     assert "http://127.0.0.1:1/q" == LocalHttpQueue.from_binding("jobs").endpoint
@@ -55,7 +59,9 @@ async def test_kv_from_binding_uses_the_data_dir(tmp_path):
 
 
 def test_kv_binding_returns_the_data_dir():
-    """`kv_binding` returns the `dataDir` of a valid key-value binding."""
+    """An environment variable holds a key-value store's settings as JSON, with `dataDir` set to
+    `/data`. `kv_binding` reads that variable and returns `/data`.
+    """
     assert "/data" == kv_binding("cache", environ(cache=KV))
 
 
@@ -105,8 +111,9 @@ def without(field):
     ids=lambda binding: repr(binding)[:50],
 )
 def test_a_malformed_queue_binding_is_invalid(binding):
-    """A malformed queue binding raises BINDING_CONFIG_INVALID. The error quotes none of the
-    binding, which may contain a credential.
+    """The environment variable with a queue's settings (its binding) is malformed: for example, it
+    is not JSON. `LocalHttpQueue.from_binding` raises BINDING_CONFIG_INVALID. The error does not
+    quote the variable's value, which may contain a credential.
     """
     given = environ(jobs=binding, good=QUEUE)
     with pytest.raises(LocalStoreError, match="ALIEN_JOBS_BINDING") as caught:
@@ -122,7 +129,9 @@ def test_a_malformed_queue_binding_is_invalid(binding):
 
 @pytest.mark.parametrize("binding", ["", "{", KV | {"dataDir": ""}, {"service": "local-kv"}, QUEUE])
 def test_a_malformed_kv_binding_is_invalid(binding):
-    """A malformed key-value binding raises BINDING_CONFIG_INVALID."""
+    """The environment variable with a key-value store's settings (its binding) is malformed: for
+    example, it is not JSON or names no directory. `kv_binding` raises BINDING_CONFIG_INVALID.
+    """
     with pytest.raises(LocalStoreError) as caught:
         kv_binding("cache", environ(cache=binding))
     assert "BINDING_CONFIG_INVALID" == caught.value.code

@@ -50,9 +50,8 @@ def test_help_explains_every_argument():
 
 
 def test_kv_get_and_scan_print_what_kv_put_stored(run, tmp_path, driver):
-    """A text value and a binary value are stored with `kv put`. `kv get` prints each byte for byte.
-    `kv scan` lists them in a table with binary bytes escaped, and `kv scan --json` gives values in
-    base64.
+    """A text value and a binary value are stored with the `kv put` command. `kv get` prints each
+    value byte for byte. `kv scan` lists both in a table, with unprintable bytes escaped.
     """
     where = ("--data-dir", tmp_path, "--driver", driver)
     assert run("kv", "put", *where, "k:1", "tea")[0] == 0
@@ -99,7 +98,9 @@ def test_errors_are_printed_as_text_or_json(run, tmp_path):
 
 
 def test_inspect_reports_format_counts_and_damage(run, tmp_path):
-    """`inspect` prints a store's format and row counts, and exits with 1 for a damaged file."""
+    """The `inspect` command is run on a key-value file with one entry, and prints the file's format
+    and a count of 1. After the file is damaged, the same command exits with 1.
+    """
     path = tmp_path / "localkv.sqlite"
     run("kv", "put", "--data-dir", tmp_path, "k", "v")
     status, out, _ = run("inspect", path)

@@ -44,8 +44,8 @@ async def send(endpoint, token) -> None:
 
 
 def test_queue_commands_work_without_a_server(tmp_path, capsys):
-    """`create-queue`, `stats` and `delete-queue` work while no server runs, and print tables or
-    JSON.
+    """No queue server is running. The `create-queue` command still creates a queue in a given
+    directory, `stats` lists that queue as empty, and `delete-queue` removes it.
     """
     status, out, _ = run(capsys, "create-queue", "jobs", "--state-dir", tmp_path, "--json")
     made = json.loads(out)
@@ -74,8 +74,8 @@ def test_an_unknown_queue_exits_with_1(tmp_path, capsys, command):
 
 
 def test_stats_reports_a_queue_that_cannot_be_opened(tmp_path, capsys):
-    """If one queue cannot be opened, `stats` lists the others, prints the error and
-    exits with 1.
+    """A directory has two queues, and one of them cannot be opened. The `stats` command still lists
+    the working queue, prints an error about the broken one, and exits with 1.
     """
     for resource in ("good", "bad"):
         run(capsys, "create-queue", resource, "--state-dir", tmp_path)

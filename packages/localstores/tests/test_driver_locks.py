@@ -88,9 +88,9 @@ def test_turso_cannot_open_a_file_that_sqlite_has_open(tmp_path, path, spawn, ot
 )
 @pytest.mark.parametrize("order", [("sqlite3", "turso"), ("turso", "sqlite3")])
 def test_drivers_exclude_each_other_through_a_symlink(tmp_path, spawn, names, order):
-    """Two processes open one store's file, one with sqlite3 and one with Turso, and one of them
-    uses a symlink. The later process is rejected until the earlier one exits, and then reads every
-    row.
+    """One process has a store's file open with sqlite3, and a second tries to open it with Turso
+    through a symlink. The second process is rejected until the first exits, and then reads what the
+    first wrote. Other cases swap the drivers or the paths.
     """
     (tmp_path / "link").mkdir()
     (tmp_path / "link" / "localkv.sqlite").symlink_to(tmp_path / "real" / "localkv.sqlite")
@@ -347,8 +347,9 @@ async def test_an_unreadable_lock_file_is_an_error(tmp_path, path, driver):
 
 @pytest.mark.parametrize("suffix", ["-tshm", "-shm"])
 def test_a_fifo_as_lock_file_does_not_block(path, suffix):
-    """A named pipe lies where a database's `-shm` or `-tshm` lock file belongs. Opening a pipe can
-    block forever, but `is_locked` and `is_live` both return False without blocking.
+    """A database's `-shm` or `-tshm` lock file is in fact a named pipe, and opening a pipe can
+    block forever. The checks for whether the database is in use (`is_locked` and `is_live`) both
+    return False without blocking.
     """
     os.mkfifo(f"{path}{suffix}")
     assert not is_locked(f"{path}{suffix}")

@@ -23,7 +23,10 @@ from alkstore_localstores import LocalStoreError, errors
     ],
 )
 def test_each_code_has_a_status_and_a_retryable_flag(code, status, retryable):
-    """An error's code determines its HTTP status and whether the call may be retried."""
+    """A `LocalStoreError` gets its HTTP status and its `retryable` flag from its error code. For
+    example, INVALID_INPUT has the status 400 and is not retryable, while KV_OPERATION_FAILED has
+    502 and is retryable.
+    """
     error = LocalStoreError(code, "no")
     assert (status, retryable, False) == (
         error.http_status_code,

@@ -15,7 +15,9 @@ from alkstore_localstores._storage import files
 
 @pytest.mark.parametrize("how", ["delete", "replace"])
 async def test_a_deleted_or_replaced_file_is_an_error(tmp_path, driver, how):
-    """If an open store's file is removed or replaced, calls raise and no new file is created."""
+    """While a `LocalKv` is open, its database file is removed or replaced by another file. `put`
+    and `get` raise an error that says "deleted or replaced", and do not recreate a missing file.
+    """
     async with LocalKv(tmp_path, driver=driver) as kv:
         await kv.put("k", b"v")
         path = tmp_path / "localkv.sqlite"
@@ -79,7 +81,9 @@ def test_a_full_disk_loses_no_successful_put(tmp_path, driver, spawn):
 
 @pytest.mark.slow
 def test_open_on_a_full_disk_leaves_no_partial_file(tmp_path, driver, spawn):
-    """If there is no space to create the file, `open` raises and the directory stays empty."""
+    """The disk has no space for a new store's database file. `LocalKv.open` raises
+    LOCAL_FILESYSTEM_ERROR, and leaves the store's directory empty.
+    """
     actor = spawn("actor.py", "kv", driver, tmp_path / "kv")
     actor.do("limit_files", 8192)
     with pytest.raises(Refused, match="LOCAL_FILESYSTEM_ERROR"):

@@ -184,9 +184,9 @@ async def test_no_operation_is_retried(wire, queue, fault):
 
 @pytest.mark.parametrize("fault", FAULTS)
 async def test_a_failed_batch_request_affects_only_its_own_items(wire, queue, fault):
-    """The HTTP client splits a large batch into requests of ten items, and one request fails. The
-    other requests succeed. Only the failed request's items get the status "unknown" in
-    `send_batch`, or "failed" in `ack_batch`.
+    """The HTTP client's `send_batch` splits 25 messages into three requests, and the second request
+    fails. That request's ten messages get the status "unknown", and the other 15 get "sent". A
+    failed request of `ack_batch` likewise affects only its own items.
     """
     ten, five = (b"[%s]" % b",".join([b'{"status":"sent"}'] * count) for count in (10, 5))
     wire.script += [reply(ten), FAULTS[fault], reply(five)]
@@ -318,7 +318,10 @@ async def test_consecutive_calls_share_a_connection(wire, queue):
 
 
 async def test_send_posts_the_documented_request(wire, queue):
-    """`send` and `send_text` POST the documented JSON to the endpoint, with a bearer token."""
+    """The HTTP client's `send` makes a POST request to the queue's URL, with the client's bearer
+    token. The JSON body names the operation "send" and contains the message, whose type is "json".
+    With `send_text`, the type is "text".
+    """
     wire.script += [reply()] * 2
     await queue.send({"b": 1, "a": "é"})
     await queue.send_text('"')

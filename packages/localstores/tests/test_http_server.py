@@ -67,7 +67,9 @@ BAD = [
 
 @pytest.mark.parametrize("body", BAD, ids=lambda body: repr(body[:60]))
 async def test_an_invalid_body_gets_400(served, body):
-    """A malformed or invalid request body gets 400 with an error envelope, and stores nothing."""
+    """The queue server gets a request with an invalid body, such as broken JSON or an unknown
+    operation. It answers with 400 and a JSON error, and the queue stays empty.
+    """
     reply = await served.talk(served.head(len(body), "Connection: close") + body)
     head, _, content = reply.partition(b"\r\n\r\n")
     assert head.startswith(b"HTTP/1.1 400 ")
@@ -77,9 +79,10 @@ async def test_an_invalid_body_gets_400(served, body):
     assert 0 == (await served.ask("stats"))[1]["total"]
 
 
-async def test_limit_errors_have_the_librarys_code(served):
-    """An HTTP request sends an oversized message, or asks for 11 messages when the limit is 10. The
-    response has the error code BINDING_SETUP_FAILED, which `LocalQueue` also uses for these limits.
+async def test_exceeding_a_queue_limit_gets_binding_setup_failed(served):
+    """The queue server gets one request that sends an oversized message, and one that asks for 11
+    messages when the limit is 10. Both responses have the error code BINDING_SETUP_FAILED, which
+    the Python class `LocalQueue` also uses for these limits.
     """
     large = {"type": "json", "data": "x" * 65_535}
     assert "BINDING_SETUP_FAILED" == (await served.ask("send", message=large))[1]["code"]
@@ -183,7 +186,9 @@ async def test_other_paths_get_401_or_404(served, tmp_path, path, snapshot):
 
 
 async def test_a_path_may_be_percent_encoded(served):
-    """A queue's name is recognized when the path has it percent-encoded."""
+    """A request for the queue `jobs` uses the path `/queues/%6aobs`, in which `%6a` encodes the
+    letter j. The server finds the queue and answers with 200.
+    """
     body = b'{"operation":"stats"}'
     request = served.head(len(body), "Connection: close", path="/queues/%6aobs") + body
     assert (await served.talk(request)).startswith(b"HTTP/1.1 200 ")
@@ -244,8 +249,9 @@ async def test_a_stalled_pipelined_request_gets_408(served):
 
 
 async def test_a_408_waits_for_the_previous_response(served, monkeypatch):
-    """A client sends a slow request and, on the same connection, the start of a second request that
-    it never completes. The server sends the first request's 200 before the second one's 408.
+    """On one connection, a client sends a complete request and only the start of a second. The
+    second request times out while the server is still working on the first. The server sends 200
+    for the first request before it sends 408 for the second.
     """
     going = asyncio.Event()
 
@@ -270,7 +276,10 @@ async def test_a_silent_connection_is_closed(served):
 
 
 async def test_an_idle_connection_is_kept(served):
-    """A connection stays open between requests for longer than the request timeout."""
+    """The queue server limits how long a request may take to arrive. A client makes one request,
+    and then leaves its connection idle for longer than that limit. A second request on the same
+    connection still gets 200.
+    """
     body = b'{"operation":"stats"}'
     request = served.head(len(body)) + body
     reader, writer = await asyncio.open_connection(served.host, served.port)
@@ -293,8 +302,8 @@ async def test_oversized_headers_get_431(served, endless):
 
 
 async def test_expect_100_continue_depends_on_the_token(served):
-    """A request with `Expect: 100-continue` gets 100 with a valid token, and 401 with a
-    wrong one.
+    """A client sends a request's headers with `Expect: 100-continue`, and holds back the body. With
+    a valid bearer token, the server answers "100 Continue". With a wrong token, it answers 401.
     """
     body = b'{"operation":"stats"}'
     head = served.head(len(body), "Expect: 100-continue", "Connection: close")
@@ -444,8 +453,9 @@ async def test_an_unexpected_exception_gets_500_without_its_text(served, monkeyp
 
 
 async def test_a_queue_that_cannot_be_opened_gets_503(tmp_path, served):
-    """A queue cannot be opened, because an older release left a directory for a queue of the same
-    name. Requests for the queue get 503 with that directory's path, and succeed once it is removed.
+    """The queue server finds a directory that an older release left for the queue `jobs`, and
+    therefore refuses to open that queue. A request for the queue gets 503 with the directory's
+    path. Once the directory is removed, the request gets 200.
     """
     await served.owner.close()
     legacy = tmp_path / "state" / "queue" / "jobs"
@@ -510,7 +520,9 @@ async def test_a_client_that_stops_reading_does_not_block_shutdown(tmp_path):
 
 @pytest.mark.parametrize("line", [b"X: y\r\n", b"yyyyyy"])
 async def test_endless_trailers_close_the_connection(served, line):
-    """The server drops a connection whose chunked body is followed by megabytes of trailers."""
+    """A client sends a chunked request, and follows its body with megabytes of trailers (headers
+    that come after the body). The queue server closes the connection.
+    """
     head = served.head(0).replace(b"Content-Length: 0", b"Transfer-Encoding: chunked")
     with pytest.raises(ConnectionError):
         await served.talk(head, b"0\r\nX: ", *[line * 100_000] * 60)

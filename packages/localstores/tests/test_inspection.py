@@ -23,8 +23,8 @@ async def fill(home, driver):
 
 
 async def test_a_kv_file_is_reported_without_changes(tmp_path, driver, snapshot):
-    """`inspect_file` reports a key-value file's format and its live and expired rows, and changes
-    no file.
+    """A key-value store has two unexpired entries and one expired entry. `inspect_file` reports
+    these counts and the format `localkv.v2`, and changes nothing in the store's directory.
     """
     await fill(tmp_path, driver)
     before = snapshot(tmp_path)
@@ -38,7 +38,9 @@ async def test_a_kv_file_is_reported_without_changes(tmp_path, driver, snapshot)
 
 
 async def test_a_queue_file_is_counted_by_state(tmp_path, driver):
-    """`inspect_file` counts a queue's visible, in-flight and delayed messages."""
+    """A queue's file has two messages that can be received now, one that a receiver holds, and one
+    that is due later. `inspect_file` counts them as two visible, one in flight and one delayed.
+    """
     async with StoreFile(tmp_path, QUEUE, driver=driver):
         pass
     with contextlib.closing(sqlite3.connect(tmp_path / "localqueue.sqlite")) as connection:

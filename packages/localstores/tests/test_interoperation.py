@@ -120,8 +120,9 @@ def test_kills_on_alternating_drivers_lose_nothing(tmp_path, path, spawn):
 
 
 def test_turso_sees_sqlite_writes_after_its_own_checkpoint(tmp_path, path, spawn):
-    """Turso checkpoints a store's file and exits, leaving its `-tshm` shared-memory file behind.
-    The sqlite3 driver then adds a row. When Turso opens the store again, it sees that row.
+    """Turso copies a store's write-ahead log into the database file (a checkpoint) and exits,
+    leaving its `-tshm` shared-memory file behind. The sqlite3 driver then adds a row. When Turso
+    opens the store again, it sees that row.
     """
     turso = spawn("actor.py", "turso-multi", path)
     turso.do("open")

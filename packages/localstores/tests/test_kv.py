@@ -185,9 +185,9 @@ async def test_if_absent_and_if_version_are_exclusive(kv):
 
 
 async def test_delete_checks_the_version_only_if_given(kv, clock):
-    """Without `if_version`, `delete` returns True even for a missing key. With `if_version`, it
-    returns False if the entry has been rewritten or has expired since that version was read, and
-    otherwise deletes the entry.
+    """`delete(key, if_version=...)` deletes an entry only if the given version is the entry's
+    current one, and otherwise returns False. Without `if_version`, `delete` returns True even for a
+    missing key.
     """
     assert await kv.delete("k") is True
     await kv.put("k", b"1")
@@ -258,9 +258,10 @@ async def test_paging_is_stable_under_concurrent_changes(kv):
     assert seen == [f"k:{number}" for number in range(100, 200, 2)]
 
 
-async def test_expired_rows_do_not_count_for_a_page(kv, clock):
-    """Every second entry has expired. `scan_prefix` still returns a full page of unexpired entries,
-    and gives no `next_cursor` when only expired entries remain.
+async def test_expired_entries_do_not_count_toward_a_scans_limit(kv, clock):
+    """Of a store's 20 entries, every second one has expired. `scan_prefix` with `limit=9` skips
+    those and still returns nine entries. The next page has the last unexpired entry, and is marked
+    as the final page.
     """
     for number in range(20):
         await kv.put(f"k{number:02}", b"v", ttl=1 if number % 2 else None)

@@ -74,9 +74,10 @@ def test_processes_that_open_together_all_succeed(tmp_path, driver, spawn):
     assert len(actors[0].do("page", "k:", 1000)) == rounds * len(actors)
 
 
-async def test_a_concurrent_checkpoint_is_not_reported_as_damage(tmp_path, monkeypatch):
-    """`open` checks a file's integrity while the file is half written, as during another process's
-    checkpoint. `open` notices that the file changed during the check, checks again and succeeds.
+async def test_a_file_that_is_being_written_is_not_reported_as_damaged(tmp_path, monkeypatch):
+    """`LocalKv.open` checks a database file for damage while the file is half written, as if
+    another process were in the middle of writing it. The writing then finishes. `open` notices that
+    the file has changed, checks it again and succeeds.
     """
     async with LocalKv(tmp_path) as kv:
         await kv.put("k", b"v" * 20_000)

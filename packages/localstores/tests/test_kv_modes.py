@@ -44,10 +44,10 @@ async def test_single_process_turso_excludes_other_processes(tmp_path):
         assert 0 == await kv.len()
 
 
-async def test_the_store_checkpoints_its_own_log(tmp_path, monkeypatch):
-    """On a SQLite version whose automatic checkpoints are unsafe, `LocalKv` checkpoints the
-    write-ahead log itself. With a threshold of 100 KB, the log is under 200 KB after 600 KB of
-    writes.
+async def test_the_store_keeps_its_write_ahead_log_small(tmp_path, monkeypatch):
+    """On an old SQLite version, `LocalKv` empties the write-ahead log itself instead of leaving
+    that to SQLite. It is set to do so when the log reaches 100 KB. After 600 KB of writes, the log
+    is under 200 KB.
     """
     monkeypatch.setattr(sqlite3, "sqlite_version_info", (3, 40, 1))
     monkeypatch.setattr(_sqlite_wal, "CHECKPOINT_BYTES", 100_000)

@@ -69,10 +69,10 @@ def test_a_cursor_round_trips(prefix, last_key):
 
 
 @given(KEYS, st.integers(0), st.characters())
-def test_a_changed_token_is_refused_or_still_of_this_key(key, place, char):
-    """A version token encodes an entry's key and version. One character of a token is replaced at
-    random. `read_version` must raise `LocalStoreError`, unless the altered token still encodes the
-    original key.
+def test_an_altered_version_token_is_accepted_only_for_the_key_it_encodes(key, place, char):
+    """A version token is a string that encodes an entry's key and version. One character of a token
+    is replaced at random, and `read_version` is given that token and the original key. It never
+    accepts a token that now encodes a different key.
     """
     token = version_token(key, "0f" * 16, None)
     place %= len(token)

@@ -244,7 +244,10 @@ def test_a_failed_sync_after_the_move_reports_the_move(state, monkeypatch):
 
 
 def test_the_queue_is_locked_during_migration(state, monkeypatch, spawn):
-    """While `migrate_legacy` makes its backup, neither sqlite3 nor Turso can change the queue."""
+    """`migrate_legacy` copies a queue as a backup before moving it. During that copy, two other
+    processes try to delete the queue's messages, one with sqlite3 and one with Turso. Both fail,
+    and the moved queue still has its messages.
+    """
     path = state / "queue" / "jobs" / "localqueue.sqlite"
     actors = [spawn("actor.py", engine, path) for engine in ("sqlite", "turso-single")]
     copy = shutil.copytree

@@ -369,7 +369,9 @@ async def test_one_process_cannot_open_a_file_on_both_drivers(tmp_path):
 
 
 async def test_a_store_object_can_be_reopened(tmp_path, driver):
-    """A `LocalKv` can be opened after `close` or a failed `open`, but not while it is open."""
+    """The first `open` of a `LocalKv` fails because of an unsupported file, which is then removed.
+    The same object can then be opened, written to and closed repeatedly, and keeps its entries.
+    """
     kv = LocalKv(tmp_path, driver=driver)
     make(tmp_path / "localkv.sqlite", *marked("localkv.v1"))
     with pytest.raises(LocalStoreError):
@@ -441,9 +443,9 @@ async def test_a_store_is_created_without_hard_links(home, path, driver, no_link
 
 
 async def test_the_wal_is_checked_without_hard_links(path, refuses, tmp_path, no_links):
-    """`LocalKv.open` normally uses hard links to check a write-ahead log without changing it. On a
-    file system without hard links, a log records the unsupported format `localkv.v1`. `open` still
-    finds that format and rejects the database.
+    """A database's unsupported format, `localkv.v1`, is recorded only in its write-ahead log.
+    `LocalKv.open` normally reads such a log through a hard link, but this file system has no hard
+    links. `open` still finds the format and rejects the database.
     """
     source = tmp_path / "other" / "db"
     make(source, "PRAGMA journal_mode=wal")

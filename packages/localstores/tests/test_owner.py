@@ -19,8 +19,9 @@ TEXT = {"type": "text", "data": "x"}
 
 
 async def test_every_operation_answers_as_documented(served, clock):
-    """Each queue operation over HTTP returns exactly the status and JSON that the
-    protocol defines.
+    """A client calls each operation of a queue server over HTTP, such as `send`, `receive` and
+    `ack`. Each response has the documented status and JSON body. For example, `receive` returns
+    each message's payload, receipt and attempt number.
     """
     assert (200, None) == await served.ask("send", message={"type": "json", "data": {"b": 1}})
     sent = await served.ask("sendBatch", messages=[TEXT, {"type": "text", "data": ""}])
@@ -107,9 +108,9 @@ async def test_a_dangling_legacy_symlink_blocks_its_queue(tmp_path):
         assert "BINDING_SETUP_FAILED" == await code_of(owner.create("jobs"))
 
 
-async def test_a_state_directory_has_one_owner(tmp_path):
-    """While one `QueueOwner` runs on a state directory, starting a second there raises an error
-    with the first one's process id. The first keeps working.
+async def test_a_second_queue_owner_cannot_start_on_the_same_directory(tmp_path):
+    """A `QueueOwner` manages the queues in one directory. Starting a second `QueueOwner` on that
+    directory raises an error with the first one's process id, and the first keeps working.
     """
     async with QueueOwner(tmp_path) as owner:
         await owner.create("jobs")
@@ -197,8 +198,9 @@ async def test_start_finishes_an_interrupted_deletion(tmp_path):
 
 
 async def test_a_failed_directory_removal_still_deletes_the_queue(tmp_path, monkeypatch):
-    """`QueueOwner.delete` cannot remove a queue's directory. It raises an error, but the queue is
-    no longer listed and its bearer token is deleted. A restart removes the leftover files.
+    """`QueueOwner.delete` is denied permission to remove a queue's directory, and raises an error.
+    The queue is nevertheless no longer listed, and its bearer token is deleted. The next
+    `QueueOwner` to start there removes the leftover files.
     """
 
     def refuse(path) -> None:
@@ -333,9 +335,9 @@ async def test_a_cancelled_creation_is_not_left_half_done(owner, monkeypatch):
 
 
 async def test_a_cancelled_close_closes_every_queue(tmp_path):
-    """`QueueOwner.close` is cancelled while a caller still uses one of its two queues. It keeps the
-    state directory locked against other `QueueOwner` objects, closes both queues once that caller
-    is done, and raises `CancelledError`.
+    """`QueueOwner.close` is cancelled while it waits for a caller that still uses one of two
+    queues. Once that caller is done, `close` closes both queues all the same, and only then raises
+    `CancelledError`.
     """
     before = runners()
     owner = QueueOwner(tmp_path)
@@ -379,7 +381,7 @@ async def test_a_cancelled_start_releases_the_directory(tmp_path, monkeypatch, l
         assert owner.resources == ["jobs"]
 
 
-async def test_a_full_disk_lets_an_owner_start(tmp_path, monkeypatch):
+async def test_a_queue_owner_starts_even_on_a_full_disk(tmp_path, monkeypatch):
     """The disk is full, so a `QueueOwner` cannot write its process id to the lock file of its state
     directory. It starts anyway, and still keeps a second `QueueOwner` from starting there.
     """

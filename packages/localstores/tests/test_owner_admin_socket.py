@@ -13,9 +13,9 @@ from alkstore_localstores.owner.server import serving
 
 
 async def test_admin_commands_work_with_and_without_a_server(tmp_path, driver):
-    """The queue server's admin commands `create` and `stats` work whether or not a server is
-    running. They go through a running server's private Unix socket, and otherwise open the queues'
-    files directly.
+    """The admin commands `create` and `stats` are run on a queue server's data directory. While the
+    server is running, they are sent to it through a Unix socket. While no server is running, they
+    still work, by opening the queues' files directly.
     """
     state = tmp_path / "state"
     made = await asyncio.to_thread(ask, state, {"command": "create", "resource": "before"})

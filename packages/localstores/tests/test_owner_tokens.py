@@ -81,10 +81,10 @@ def test_a_symlinked_token_file_is_an_error(tmp_path):
         Tokens(tmp_path).issue("other")
 
 
-async def test_an_unusable_token_blocks_only_http_access_to_its_queue(tmp_path, caplog):
-    """The file with one queue's bearer token is world-readable. The server still starts and can
-    count that queue's messages, but logs the problem and answers HTTP requests for the queue with
-    401 until the file is private again.
+async def test_a_world_readable_token_file_blocks_http_access_to_its_queue(tmp_path, caplog):
+    """The file with a queue's bearer token has been made world-readable. A queue server still
+    starts, and can count that queue's messages. It answers HTTP requests for the queue with 401,
+    even with the right token, until the file is private again.
     """
     async with QueueOwner(tmp_path) as owner:
         await owner.create("good")

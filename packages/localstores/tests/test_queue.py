@@ -73,7 +73,9 @@ async def test_send_time_takes_precedence_over_id(queue, clock):
 
 
 async def test_a_redelivered_message_keeps_its_place(queue, clock):
-    """A nacked message is delivered before messages that were sent after it."""
+    """One message is received, and a second message is sent. The first is then returned to the
+    queue with `nack`. The next `receive` delivers the first message ahead of the second.
+    """
     await queue.send("first")
     (first,) = await queue.receive()
     clock.now += 1
@@ -97,7 +99,9 @@ async def test_a_leased_message_is_hidden_for_thirty_seconds(queue, clock):
 
 
 async def test_a_receipt_is_the_id_and_the_uuid_of_the_row(queue):
-    """A receipt is `<row id>:<UUID>`, where the UUID is stored in the message's row."""
+    """A received message comes with a receipt, the string with which it is acknowledged. That
+    string is `<row id>:<UUID>`, and both parts match the message's row in the database.
+    """
     await queue.send("x")
     (message,) = await queue.receive()
     ((id_, stored),) = await rows(queue, "SELECT id, receipt_handle FROM messages")
@@ -105,9 +109,9 @@ async def test_a_receipt_is_the_id_and_the_uuid_of_the_row(queue):
     assert str(uuid.UUID(stored)) == stored
 
 
-async def test_receive_takes_one_to_ten(queue):
-    """`receive` returns one message by default and up to ten on request, and rejects
-    other counts.
+async def test_receive_returns_one_to_ten_messages(queue):
+    """A queue has 12 messages. `receive()` returns one of them, and `receive(10)` returns ten. A
+    count that is not an integer from 1 to 10 raises an error.
     """
     for n in range(12):
         await queue.send(n)
@@ -120,7 +124,9 @@ async def test_receive_takes_one_to_ten(queue):
 
 
 async def test_ack_deletes_the_message(queue, clock):
-    """An acknowledged message is not delivered again after its lease would have ended."""
+    """A message is received and acknowledged with `ack`. Thirty seconds later, when an
+    unacknowledged message would be delivered again, the queue is empty.
+    """
     await queue.send("x")
     (message,) = await queue.receive()
     await queue.ack(message.receipt_handle)
@@ -248,10 +254,10 @@ async def test_renew_counts_from_now(queue, clock):
     assert 2 == (await queue.receive())[0].attempt
 
 
-async def test_renew_needs_a_lease(queue, clock):
-    """`renew` raises QUEUE_OPERATION_FAILED unless its receipt belongs to a lease that is still
-    running. For example, it raises after the lease has expired, and after `ack` or `nack` of the
-    message.
+async def test_renew_fails_once_a_messages_lease_has_ended(queue, clock):
+    """A received message is hidden from other receivers for a time (its lease), which `renew`
+    extends. After the lease has ended, by expiry, `ack` or `nack`, `renew` raises
+    QUEUE_OPERATION_FAILED.
     """
     await queue.send("x")
     assert "QUEUE_OPERATION_FAILED" == await code_of(queue.renew(f"1:{uuid.uuid4()}", 1))
@@ -267,8 +273,11 @@ async def test_renew_needs_a_lease(queue, clock):
     assert "QUEUE_OPERATION_FAILED" == await code_of(queue.renew(new.receipt_handle, 1))
 
 
-async def test_renewals_are_one_to_six_hundred_seconds(queue, clock):
-    """`renew` rejects anything but a whole number from 1 to 600, and leaves the lease unchanged."""
+async def test_renew_rejects_a_duration_outside_1_to_600_seconds(queue, clock):
+    """A message is received, and `renew` is called to keep it hidden from other receivers for
+    longer. A duration that is not a whole number of seconds from 1 to 600 raises INVALID_INPUT, and
+    the message stays hidden.
+    """
     await queue.send("x")
     (message,) = await queue.receive()
     for seconds in (0, 601, -1, 1.5, True, "1", None):
@@ -301,8 +310,9 @@ async def test_ids_are_never_used_again(queue):
 
 
 async def test_stats_counts_messages_by_state(queue, clock):
-    """`stats` counts visible, in-flight and delayed messages. An expired lease counts
-    as visible.
+    """A queue has two messages that can be received now, one that was just received, and one that
+    is due later. `stats` counts two visible, one in flight and one delayed. Thirty seconds later,
+    with none acknowledged, it counts all four as visible.
     """
     for n in range(3):
         await queue.send(n)
@@ -318,8 +328,10 @@ async def test_stats_counts_messages_by_state(queue, clock):
     assert QueueStats(total=4, visible=4, in_flight=0, delayed=0) == await queue.stats()
 
 
-async def test_the_largest_message_fits(queue):
-    """A message of 65,536 stored UTF-8 bytes is accepted, and a larger one is rejected."""
+async def test_a_message_may_have_at_most_65536_bytes(queue):
+    """A message that takes exactly 65,536 bytes once encoded is sent and received unchanged.
+    Sending a message that is one byte longer raises an error.
+    """
     await queue.send("x" * 65_534)
     await queue.send_text("é" * 32_768)
     assert "BINDING_SETUP_FAILED" == await code_of(queue.send("x" * 65_535))
@@ -426,9 +438,9 @@ async def test_a_closed_queue_rejects_calls(tmp_path, driver):
         assert "QUEUE_OPERATION_FAILED" == caught.value.code
 
 
-async def test_each_message_goes_to_one_of_many_handles(tmp_path, driver, clock):
-    """When ten `LocalQueue` objects receive from one file at once, each message is
-    delivered once.
+async def test_concurrent_receivers_get_each_message_once(tmp_path, driver, clock):
+    """Ten `LocalQueue` objects are open on one file with 200 messages, and all receive from it at
+    once. Each message is delivered exactly once.
     """
     handles = [LocalQueue(tmp_path, driver=driver, clock=clock) for _ in range(10)]
     for handle in handles:
@@ -454,8 +466,9 @@ async def test_each_message_goes_to_one_of_many_handles(tmp_path, driver, clock)
 
 
 async def test_a_cancelled_receive_leases_all_or_nothing(queue, clock):
-    """`receive(5)` is cancelled while it runs. Either all five messages are leased or none is, and
-    all five can be received once the lease time has passed.
+    """A queue has five messages, and a `receive(5)` call is cancelled while it runs. The call never
+    leaves only some of the messages leased (hidden from other receivers). Thirty seconds later, all
+    five can be received.
     """
     await queue.send_batch(range(5))
     task = asyncio.create_task(queue.receive(5))
@@ -469,8 +482,10 @@ async def test_a_cancelled_receive_leases_all_or_nothing(queue, clock):
     assert list(range(5)) == payloads(await queue.receive(10))
 
 
-async def test_messages_are_plain_values(queue):
-    """A `QueueMessage` compares by its fields, and its repr shows the payload."""
+async def test_a_message_compares_by_its_fields_and_shows_its_payload(queue):
+    """A received message equals a `QueueMessage` that is built from the same field values. Its repr
+    shows the payload.
+    """
     await queue.send({"a": 1})
     (message,) = await queue.receive()
     assert QueueMessage("json", {"a": 1}, message.receipt_handle, 1) == message

@@ -35,9 +35,12 @@ def hearing():
 
 
 @pytest.mark.parametrize("scene", ENDINGS)
-async def test_ending_gives_the_outcome_of_a_job(engine, store, runs, clock, hearing, scene):
-    """A middleware calls `ending()` to learn what will happen to its job. For each way that a
-    handler can end, it gets the outcome that the worker will apply, and whether the job timed out.
+async def test_ending_tells_a_middleware_the_outcome_of_its_job(
+    engine, store, runs, clock, hearing, scene
+):
+    """After a job's handler has ended, a middleware calls `ending()`. The result gives the job's
+    outcome, such as `ACKED` after a return or `DEAD` after `Fail`, and says whether the handler
+    timed out.
     """
     await Scenes(engine, store, runs, clock).play(scene, [hearing])
     outcome, timed_out, _ = ENDINGS[scene]
@@ -82,9 +85,9 @@ EVENTS = {
 
 
 @pytest.mark.parametrize("scene", EVENTS)
-async def test_ending_gives_the_outcome_of_an_event(store, runs, hearing, scene):
-    """A consumer's middleware calls `ending()` to learn what will happen to its event. Depending on
-    how the handler ended, it is told that the event is acked, retried or dead.
+async def test_ending_tells_a_middleware_the_outcome_of_its_event(store, runs, hearing, scene):
+    """After a stream consumer's handler has ended, a middleware calls `ending()`. The result gives
+    the event's outcome, such as `ACKED` after a return or `DEAD` after `Fail`.
     """
     error, options, outcome = EVENTS[scene]
     await store.stream("s").publish(1)
@@ -106,10 +109,9 @@ async def test_ending_gives_the_outcome_of_an_event(store, runs, hearing, scene)
 async def test_ending_reports_a_cancelled_event_as_lost_or_released(
     engine, store, runs, clock, hearing, cut, outcome, raised
 ):
-    """A stream consumer cancels its running handler, and a middleware calls `ending()` to learn the
-    event's outcome. It gets `LOST` if the consumer had lost its lock on the stream, or `RELEASED`
-    if the consumer is shutting down. This holds even if the cancelled handler raises a different
-    error.
+    """A stream consumer cancels its running handler because it has lost its lock on the stream. A
+    middleware that then calls `ending()` is told that the event's outcome is `LOST`. When the
+    handler is cancelled for a shutdown instead, the outcome is `RELEASED`.
     """
     await store.stream("s").publish(1)
     begun = []
@@ -155,11 +157,10 @@ def test_outside_a_worker_ending_depends_only_on_the_error(error, outcome):
     assert Ending(outcome=outcome) == ending(error)
 
 
-async def test_ends_the_loop_is_false_for_a_handlers_own_exceptions():
-    """`ends_the_loop` tells a worker whether an exception must propagate instead of only failing a
-    job. It is true for exceptions from outside a handler: Ctrl-C in the main thread, or Python
-    closing a coroutine. It is false for those that a handler must have raised itself, such as
-    `KeyboardInterrupt` in another thread.
+async def test_ends_the_loop_tells_ctrl_c_from_a_handlers_own_exception():
+    """`ends_the_loop(error, task)` says whether an exception must stop a worker instead of only
+    failing a job. It is true for `KeyboardInterrupt` in the main thread, which means Ctrl-C. It is
+    false in another thread, where only a handler can have raised that exception.
     """
     task = asyncio.current_task()
     other = asyncio.ensure_future(asyncio.sleep(0))

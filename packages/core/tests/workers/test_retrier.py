@@ -30,9 +30,9 @@ async def test_backoff_grows_and_resets():
 
 @pytest.mark.parametrize("kind", [NotSupported, Closed, KeyError, asyncio.CancelledError])
 async def test_fatal_and_unrelated_errors_are_not_retried(kind):
-    """`Retrier` retries a call after a temporary database error. Other exceptions propagate at
-    once, without being passed to its error callback. Examples are a class listed in its `fatal`
-    option, `Closed`, `KeyError` and `CancelledError`.
+    """`Retrier` repeats a call after a temporary database error. When a call raises an unrelated
+    exception such as `KeyError`, the exception reaches the caller without a retry. So does an error
+    whose class is listed in the retrier's `fatal` option.
     """
     reported = []
 

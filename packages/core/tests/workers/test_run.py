@@ -34,12 +34,12 @@ def handler():
     return Handler()
 
 
-async def test_workers_consumers_and_schedules_run_until_the_stop(
+async def test_run_runs_a_worker_a_consumer_and_schedules_until_stopped(
     engine, store, start, handler, clock
 ):
-    """`run` is given a worker, a stream consumer and a store's schedules, and runs all three. When
-    its `StopToken` is stopped, it returns. The locks that the consumer and the scheduler take while
-    they run have been released.
+    """`run` is given a worker, a stream consumer and a store's schedules. An enqueued job, a
+    published event and a scheduled job are all handled. When `run` is told to stop, it returns and
+    leaves no alkstore lock held.
     """
     await store.schedule("tick", "@every 10s", "q", "tick")
     stop = StopToken()
@@ -137,8 +137,9 @@ async def test_a_signal_handler_installed_during_the_run_is_kept(store, start, h
 
 
 async def test_signals_are_logged_with_their_effect(store, start, handler, caplog):
-    """`run` gets SIGINT twice while a job is running. For the first signal it logs how long running
-    jobs have left, and for the second that it is cancelling them. It then logs "ended".
+    """`run` gets SIGINT twice while a job is running. After the first signal, it logs that it is
+    shutting down and gives running jobs 7 seconds to finish. After the second, it logs that it is
+    cancelling them.
     """
     caplog.set_level("INFO", "alkstore_core.worker._service")
     handler.go.clear()
@@ -200,9 +201,9 @@ async def test_run_works_outside_the_main_thread(engine, handler):
     assert [1] == ended
 
 
-async def test_a_failing_runner_stops_the_others_gracefully(engine, store, start, handler):
-    """When a consumer fails, `run` lets the worker beside it finish its running job, and then
-    raises the consumer's error.
+async def test_a_failing_consumer_stops_a_worker_gracefully(engine, store, start, handler):
+    """`run` is running a worker and a stream consumer, and the consumer fails while the worker is
+    in the middle of a job. `run` lets that job finish, and then raises the consumer's error.
     """
     handler.go.clear()
 
@@ -274,8 +275,7 @@ async def test_two_failing_consumers_raise_an_exception_group(store, start):
 
 async def test_cancelling_run_releases_jobs_at_once(engine, store, start, handler):
     """The asyncio task that executes `run` is cancelled while a job is running. `run` puts the job
-    back to pending without waiting for it to finish, and raises `CancelledError`. The lock that
-    `run` took for running schedules is released too.
+    back to pending without waiting for it to finish, and raises `CancelledError`.
     """
     handler.go.clear()
     await store.queue("q").enqueue(1)
@@ -359,7 +359,8 @@ async def test_a_hanging_scheduler_and_worker_time_out_concurrently(
     engine, store, start, handler, clock, caplog, unanswered
 ):
     """`run` is stopped while its scheduler and its worker both hang in database calls. It waits for
-    the two at the same time instead of one after the other, then gives up and logs each.
+    the two at the same time, not one after the other. It then returns, having logged for each that
+    the database is not responding.
     """
     gate = engine.hold("before", "claim")
     stop = StopToken()

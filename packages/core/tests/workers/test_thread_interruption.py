@@ -59,10 +59,10 @@ def running(function):
 
 
 @pytest.mark.parametrize("logs_again", [True, False])
-def test_a_thread_that_waits_for_a_handler_is_interrupted_after_its_log_call(log, logs_again):
-    """A job's thread is interrupted by raising `JobInterrupted` in it. If the thread is waiting for
-    a `logging` handler's lock, the exception is delayed until that log call has finished. The lock
-    is therefore not left held.
+def test_a_thread_blocked_in_a_log_call_is_interrupted_after_that_call(log, logs_again):
+    """A job's thread is inside a log call, waiting for a lock of the `logging` module, when it is
+    interrupted. `JobInterrupted` is raised in the thread only after the message has been written,
+    so that lock is not left held.
     """
     (handler,), waiting = log.handlers, threading.Event()
     handler.addFilter(lambda _: waiting.set() or True)

@@ -16,7 +16,9 @@ from alkstore_core.worker import Worker
 
 
 async def test_a_job_is_deleted_when_its_handler_returns(engine, store, work):
-    """A worker passes the payload to the handler, and acks the job when the handler returns."""
+    """A job is enqueued, and a worker calls its handler with the job's payload. When the handler
+    returns, the job is deleted from the queue.
+    """
     await store.queue("q").enqueue({"to": "ada"})
     seen = []
 
@@ -30,8 +32,8 @@ async def test_a_job_is_deleted_when_its_handler_returns(engine, store, work):
 
 
 async def test_a_worker_is_woken_by_an_enqueue(engine, store, work):
-    """A worker on an empty queue stops querying the database after two tries to claim a job. When a
-    job is then enqueued, the worker wakes up and handles it.
+    """A worker finds its queue empty and goes idle, without polling the database. When a job is
+    then enqueued, the worker wakes up and handles it.
     """
     done = asyncio.Event()
 

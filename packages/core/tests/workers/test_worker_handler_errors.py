@@ -34,12 +34,11 @@ from alkstore_core.worker import Fail, Retry
     ],
     ids=lambda value: type(value).__name__ if isinstance(value, BaseException) else None,
 )
-async def test_the_exception_decides_between_retry_and_dead_letter(
+async def test_fail_makes_a_job_dead_and_other_exceptions_leave_it_pending(
     engine, store, work, raised, state, error
 ):
-    """When a handler raises `Fail`, its job becomes dead, and any other exception leaves the job
-    pending for a retry. Either way, the job stores the error and the worker goes on to the next
-    job.
+    """A handler raises an exception, and its job stores an error message. The job becomes dead if
+    the exception is `Fail`. After any other exception, it is pending for a retry.
     """
     queue = store.queue("q", QueueOpts(backoff_base_s=10))
     await queue.enqueue("first")
@@ -111,12 +110,11 @@ def with_a_delay(delay):
     ],
     ids=lambda value: type(value).__name__ if isinstance(value, BaseException) else None,
 )
-async def test_a_malformed_exception_still_settles_the_job(
+async def test_a_malformed_exception_does_not_leave_the_job_claimed(
     engine, store, work, raised, state, error
 ):
-    """A handler raises a badly behaved exception, such as one that is falsy, or a `Retry` subclass
-    that skips the base constructor. The job still becomes pending or dead instead of staying
-    claimed.
+    """A handler raises a malformed exception, such as a `Retry` subclass that never calls its base
+    class's constructor. The worker still ends the attempt, so the job does not stay claimed.
     """
     await store.queue("q", QueueOpts(backoff_base_s=10)).enqueue("first")
 
@@ -138,9 +136,9 @@ class Unspeakable:
 
 
 @pytest.mark.parametrize("control", [Fail, Retry])
-async def test_an_unprintable_reason_still_settles_the_job(engine, store, work, control):
+async def test_an_unprintable_reason_does_not_leave_the_job_claimed(engine, store, work, control):
     """A handler raises `Fail(reason)` or `Retry(reason)`, where `str(reason)` itself raises. The
-    job still gets an error text and does not stay claimed, and the worker handles the next job.
+    job still gets an error message, and does not stay claimed.
     """
     await store.queue("q").enqueue_many([1, 2])
 

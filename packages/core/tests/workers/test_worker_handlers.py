@@ -124,8 +124,8 @@ class Sender:
     ],
 )
 async def test_any_callable_can_be_a_handler(store, engine, work, handler, expected):
-    """Callable objects, methods and partials work as handlers, and their bound or default arguments
-    keep their values.
+    """A worker's handler is a callable object, a method or a `functools.partial`. The worker calls
+    that handler for a job, and arguments that are already bound or have defaults keep their values.
     """
     await store.queue("q").enqueue(Mail("ada"))
     seen = []
@@ -166,9 +166,9 @@ async def test_a_handler_without_parameters_is_called(store, engine, work):
     await until(lambda: not engine.data.jobs)
 
 
-async def test_a_handler_that_settles_its_handle_is_left_alone(engine, store, work):
-    """When a handler calls `handle.fail` and returns, the job keeps that error and the worker does
-    not ack it.
+async def test_a_job_that_its_handler_failed_explicitly_is_not_acked(engine, store, work):
+    """A handler marks its own job as failed with `handle.fail(message)`, and then returns normally.
+    The worker does not ack the job as successful, and the job keeps that message as its error.
     """
     await store.queue("q").enqueue(1)
     done = asyncio.Event()
@@ -215,9 +215,11 @@ PROMISES = {
 
 @pytest.mark.parametrize("promise", PROMISES)
 @pytest.mark.parametrize("kind", ["plain", "async", "async without parameters"])
-async def test_a_handler_that_returns_unfinished_work_fails(engine, store, work, promise, kind):
-    """When a handler returns a coroutine, generator or future, its job fails with an error that
-    explains why, instead of being acked.
+async def test_a_handler_that_returns_a_coroutine_generator_or_future_fails(
+    engine, store, work, promise, kind
+):
+    """A handler returns a coroutine, a generator or a future, which nothing would run or wait for.
+    Its job is not acked as successful, but fails with an error that says what the handler returned.
     """
     await store.queue("q").enqueue(1)
     make, told = PROMISES[promise]
@@ -248,8 +250,8 @@ async def returns_a_task(_, call_next):
 async def test_a_middleware_that_does_not_await_call_next_fails_the_job(
     engine, store, work, middleware
 ):
-    """When a middleware returns the coroutine or task of `call_next` without awaiting it, the job
-    fails with advice to await it.
+    """A middleware returns `call_next()`, the call that runs a job's handler, without awaiting it.
+    The job fails with an error that tells the developer to add the `await`.
     """
     await store.queue("q").enqueue(1)
 
@@ -263,10 +265,9 @@ async def test_a_middleware_that_does_not_await_call_next_fails_the_job(
     assert "await it in the middleware" in job(engine).last_error
 
 
-async def test_middlewares_wrap_the_handler(engine, store, work):
-    """A worker calls its middlewares in list order, each with the job's handle, and then the
-    handler. When a payload cannot be decoded, the middlewares still run, and `call_next` raises
-    `CodecError`.
+async def test_middlewares_run_in_list_order_before_the_handler(engine, store, work):
+    """A worker has a list of two middlewares. For each job, it calls the first, then the second,
+    and then the handler. Both middlewares run even for a job whose payload cannot be decoded.
     """
     await store.queue("q").enqueue_many([{"to": "ada"}, 5])
     seen = []

@@ -125,11 +125,12 @@ async def test_the_worker_keeps_renewing_a_claim_that_the_handler_shortened(
     assert [] == handler.cancelled
 
 
-async def test_a_longer_heartbeat_of_the_handler_is_not_shortened(
+async def test_the_worker_does_not_shorten_a_claim_that_the_handler_extended(
     engine, store, work, clock, endless
 ):
-    """After a handler extends its claim with `heartbeat(120)`, the worker's own 30 s heartbeats
-    never move the expiry earlier.
+    """A worker normally renews a running job's claim for 30 seconds at a time. The job's handler
+    extends the claim to 120 seconds with `heartbeat(120)`. The worker's own renewals do not make
+    that claim expire any earlier.
     """
     await store.queue("q", QueueOpts(visibility_timeout_s=30)).enqueue_many([1, 2])
     handler = Extending(120)
@@ -156,12 +157,12 @@ async def test_a_longer_heartbeat_of_the_handler_is_not_shortened(
     assert [] == handler.cancelled
 
 
-async def test_after_concurrent_heartbeats_the_worker_assumes_the_shorter(
+async def test_after_two_concurrent_renewals_the_worker_assumes_the_shorter_claim(
     engine, store, work, clock
 ):
-    """A worker's 300-second heartbeat is in progress when the handler calls `heartbeat(30)`. The
-    worker cannot know which was applied last, so it schedules its next heartbeat 10 seconds later,
-    in time for a 30-second claim.
+    """A worker is renewing a job's claim for 300 seconds just as the handler renews it for 30. The
+    worker cannot know which renewal the database applied last. It therefore schedules its next
+    renewal 10 seconds later, in time for a 30-second claim.
     """
     await store.queue("q", QueueOpts(visibility_timeout_s=300)).enqueue(1)
     begun, beat, extended, go = (asyncio.Event() for _ in range(4))
@@ -247,10 +248,10 @@ async def test_a_handler_is_cancelled_before_its_claim_expires_if_heartbeats_fai
     assert JobState.PROCESSING == job(engine).state
 
 
-async def test_a_late_heartbeat_does_not_interrupt_the_clean_up(engine, store, work, clock):
-    """A heartbeat hangs until the job's claim expires, so the worker cancels the handler. When that
-    heartbeat finally reports the claim as lost, the handler, which is still cleaning up, is not
-    cancelled again.
+async def test_a_late_heartbeat_does_not_cancel_a_handler_twice(engine, store, work, clock):
+    """A worker's heartbeat hangs until a job's claim expires, so the worker cancels the job's
+    handler. The heartbeat finally returns while the handler is still in its `finally` block. The
+    worker does not cancel the handler a second time.
     """
     await store.queue("q", QueueOpts(visibility_timeout_s=30)).enqueue(1)
     gate, cleaned_up, tasks = engine.hold("before", "extend"), asyncio.Event(), []
@@ -503,11 +504,11 @@ async def test_a_job_whose_claim_is_about_to_expire_is_not_started(
     assert JobState.PROCESSING == job(engine).state
 
 
-async def test_an_engine_bug_does_not_stop_the_heartbeats(
+async def test_an_unexpected_exception_does_not_stop_the_heartbeats(
     engine, store, work, clock, endless, monkeypatch, caplog
 ):
-    """When a heartbeat raises an unexpected exception, the worker logs its traceback and sends the
-    next heartbeat.
+    """A worker's call to renew a job's claim raises an unexpected `ZeroDivisionError`. The worker
+    logs the exception, tries again and renews the claim.
     """
     monkeypatch.setattr(heartbeat, "TRY_AGAIN_S", 0.001)
     await store.queue("q", QueueOpts(visibility_timeout_s=30)).enqueue(1)
@@ -522,7 +523,9 @@ async def test_an_engine_bug_does_not_stop_the_heartbeats(
     assert "ZeroDivisionError: a bug" in caplog.text
 
 
-async def test_a_closed_store_cancels_at_the_next_heartbeat(engine, store, work, clock, endless):
+async def test_closing_the_store_cancels_a_handler_at_the_next_heartbeat(
+    engine, store, work, clock, endless
+):
     """A worker's store is closed while a handler is running. When the job's claim is next due for
     renewal, the worker cancels the handler with the reason "the store was closed".
     """

@@ -65,8 +65,9 @@ def crash(store, clock):
 async def test_jobs_run_alone_after_two_crashes_or_before_their_last_attempt(
     store, work, crash, times, max_attempts, expected
 ):
-    """Three jobs were running when their worker crashed. A new worker runs them one at a time if
-    this has happened twice, or if they have only one attempt left. Otherwise it runs them together.
+    """Three jobs were running in each of two worker crashes. Any of them may be the cause, so a new
+    worker starts only one at a time. After a single crash, it does so only if the jobs are on their
+    last attempt.
     """
     await crash("abc", times, max_attempts=max_attempts)
     work(handler := Gated())
@@ -76,9 +77,9 @@ async def test_jobs_run_alone_after_two_crashes_or_before_their_last_attempt(
 
 
 async def test_jobs_that_crashed_twice_run_alone_across_queues(store, runs, work, crash):
-    """Jobs A and B were both running in each of two worker crashes, so each must now run alone in
-    the process. They wait until a running job of another queue has finished. Newer jobs of both
-    queues wait until A and B have run.
+    """Jobs A and B were running in each of two worker crashes, so each must now run alone in its
+    process. That process is already running job X from another queue. X, A and B run one after
+    another, and only then do newer jobs of either queue start.
     """
     await crash("ab", 2)
     await store.queue("other").enqueue("x")
@@ -96,9 +97,9 @@ async def test_jobs_that_crashed_twice_run_alone_across_queues(store, runs, work
 async def test_a_job_that_must_run_alone_waits_for_one_about_to_start(
     store, runs, work, crash, monkeypatch
 ):
-    """A worker crashed twice while running job A, so A must now run alone in the process. Another
-    worker in the process has claimed job X but not yet started it. A starts only after X has
-    finished.
+    """Job A was running in each of two worker crashes, so it must now run alone in its process.
+    That process has already claimed job X from another queue, but has not yet started it. A starts
+    only after X has finished.
     """
     claimed, may_start = asyncio.Event(), asyncio.Event()
 
@@ -119,10 +120,12 @@ async def test_a_job_that_must_run_alone_waits_for_one_about_to_start(
     await handler.after("x", "a")
 
 
-async def test_long_jobs_do_not_stall_the_process(store, runs, work, crash, monkeypatch):
-    """Jobs A and B were both running in each of two worker crashes, so each should now run alone in
-    the process. When jobs take too long, ordinary jobs and these two stop waiting for each other. A
-    and B still never run at the same time.
+async def test_a_job_that_should_run_alone_starts_anyway_after_a_time_limit(
+    store, runs, work, crash, monkeypatch
+):
+    """Job A was running in each of two worker crashes, so it should now run alone in its process. A
+    job from another queue is already running there, and does not finish. After waiting for a
+    limited time, A starts beside that job.
     """
     monkeypatch.setattr(_isolation, "DRAIN_S", 0.01)
     monkeypatch.setattr(_isolation, "PAUSE_S", 0.02)
@@ -138,10 +141,10 @@ async def test_long_jobs_do_not_stall_the_process(store, runs, work, crash, monk
     await handler.after("a", "bcxy")
 
 
-async def test_a_stopped_worker_passes_its_turn_on(store, runs, work, crash):
-    """Two queues have jobs that must run alone in the process because of earlier crashes. The first
-    queue's worker is stopped while it runs one. When that job finishes, the second queue's worker
-    starts one of its own.
+async def test_a_stopped_worker_lets_another_worker_run_a_job_alone(store, runs, work, crash):
+    """Two workers in one process each have jobs that must run alone, because those jobs were
+    running in earlier crashes. The first worker is stopped while it runs such a job. Once that job
+    has finished, the second worker starts one of its own.
     """
     await crash("ab", 2)
     await crash("xy", 2, "other")
@@ -153,7 +156,7 @@ async def test_a_stopped_worker_passes_its_turn_on(store, runs, work, crash):
     await handler.after("a", "x")
 
 
-async def test_isolation_resumes_after_a_failed_claim(engine, work, crash):
+async def test_jobs_still_run_alone_after_a_failed_claim(engine, work, crash):
     """A worker runs three jobs one at a time, because all three were running in each of two earlier
     crashes. Its claim of the second job fails with a database error. It claims again, and still
     runs that job alone.

@@ -16,7 +16,9 @@ from alkstore_core.worker import App, Consumer, OutboxWorker, Worker
 
 
 def test_a_sync_store_is_rejected_with_advice(store):
-    """Given a `SyncStore`, `Worker(...)` raises a `TypeError` that points to `SyncStore.run`."""
+    """`Worker(...)` needs an async `Store`, but is given the blocking `SyncStore`. It raises a
+    `TypeError` that advises calling the `SyncStore`'s own `run(app)` method instead.
+    """
     with pytest.raises(TypeError, match=r"not a SyncStore; with a SyncStore, call its run\(app\)"):
         Worker(SyncStore(store), "q", print)
 
@@ -81,8 +83,8 @@ def test_options_of_the_wrong_type_are_rejected(store, kind, option, value):
     ],
 )
 def test_option_errors_state_the_rule(store, kind, options, error, message):
-    """For an invalid option, `Worker(...)` and `OutboxWorker(...)` raise an error that states the
-    rule and the given value.
+    """`Worker(...)` or `OutboxWorker(...)` is given an invalid option, such as `concurrency=0`. The
+    error says what is allowed and what was given: "concurrency must be at least 1, not 0".
     """
     with pytest.raises(error, match=message):
         kind(store, "q", returned_coroutine, **options)
@@ -115,9 +117,9 @@ def test_a_middleware_outside_a_list_is_rejected():
             give()
 
 
-def test_a_source_of_the_wrong_kind_is_rejected(store):
-    """`Worker` is given an outbox or a stream in place of a queue, or `OutboxWorker` is given a
-    queue in place of an outbox. Each raises a `TypeError` that says what to use instead.
+def test_a_queue_outbox_or_stream_in_the_wrong_worker_is_rejected(store):
+    """`Worker` is given an outbox or a stream in place of a queue, and raises a `TypeError` that
+    says what to use instead. `OutboxWorker` does the same when given a queue.
     """
     with pytest.raises(TypeError, match="'o' is an outbox; use an OutboxWorker"):
         Worker(store, store.outbox("o"), returned_coroutine)
@@ -127,7 +129,7 @@ def test_a_source_of_the_wrong_kind_is_rejected(store):
         OutboxWorker(store, store.queue("q"), returned_coroutine)
 
 
-def test_a_source_of_another_store_is_rejected(engine, store):
+def test_a_queue_outbox_or_stream_of_another_store_is_rejected(engine, store):
     """A `Worker` is given one store, and a queue that belongs to a different store. It raises
     `ValueError`. So do `OutboxWorker` and `Consumer` for another store's outbox or stream.
     """

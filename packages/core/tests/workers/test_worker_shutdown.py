@@ -132,7 +132,8 @@ async def test_heartbeats_continue_during_the_grace_period(engine, store, work, 
 
 
 async def test_cancelling_run_releases_jobs_at_once(engine, store, work, endless):
-    """Cancelling `Worker.run` cancels the handlers, releases their jobs and raises
+    """The asyncio task that executes `Worker.run` is cancelled while a job is running. The worker
+    cancels the job's handler, puts the job back to pending with no attempt used, and raises
     `CancelledError`.
     """
     await store.queue("q").enqueue(1)
@@ -201,8 +202,8 @@ async def test_a_failed_release_at_shutdown_is_not_retried(engine, store, work, 
 
 
 async def test_jobs_claimed_during_the_stop_are_released(engine, store, work, endless):
-    """When a claim returns a job after the worker was stopped, the job is released and its handler
-    never starts.
+    """A worker is told to stop while it is claiming a job from the database. The claim succeeds,
+    but the worker never starts the handler. The job becomes pending again with no attempt used.
     """
     await store.queue("q").enqueue(1)
     gate = engine.hold("after", "claim")
