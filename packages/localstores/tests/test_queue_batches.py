@@ -39,8 +39,9 @@ async def test_an_empty_batch_returns_no_outcomes(queue):
 
 
 async def test_ack_batch_fails_only_stale_receipts(queue, clock):
-    """`ack_batch` is given valid, repeated and unknown receipts, and one whose message has since
-    been delivered again. Only that outdated receipt is reported as "failed".
+    """Twelve messages are received, and each delivery has a receipt that acknowledges it. One
+    message was also received earlier, so its earlier receipt is stale. `ack_batch` is given that
+    stale receipt together with current ones, and reports only the stale one as "failed".
     """
     await queue.send_batch(range(12))
     stale = (await queue.receive())[0].receipt_handle

@@ -64,8 +64,10 @@ async def test_a_queue_on_turso_excludes_other_processes(tmp_path, spawn, other)
         assert 2 == (await queue.stats()).total
 
 
-async def test_a_queue_on_sqlite_keeps_turso_away(tmp_path, spawn):
-    """While a queue is open on sqlite3, another process cannot open its file with Turso."""
+async def test_turso_cannot_open_a_file_that_a_sqlite_queue_has_open(tmp_path, spawn):
+    """A `LocalQueue` has its file open with the sqlite3 driver. Another process tries to open that
+    file with the Turso driver, and gets an error. The queue keeps working.
+    """
     async with LocalQueue(tmp_path) as queue:
         actor = spawn("taker.py", "file", tmp_path, "turso")
         assert "BINDING_SETUP_FAILED" == await asyncio.to_thread(actor.do, "refused")
@@ -76,7 +78,7 @@ async def test_a_queue_on_sqlite_keeps_turso_away(tmp_path, spawn):
         assert 1 == (await queue.stats()).total
 
 
-async def test_turso_keeps_a_queue_on_sqlite_away(tmp_path, spawn):
+async def test_a_sqlite_queue_cannot_open_a_file_that_turso_has_open(tmp_path, spawn):
     """Another process has a queue's file open with Turso. Opening that file as a `LocalQueue` with
     the sqlite3 driver raises, and the other process still sees all the messages.
     """

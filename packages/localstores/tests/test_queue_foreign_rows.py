@@ -118,9 +118,9 @@ class Growing(set):
 
 
 async def test_concurrently_found_broken_rows_hide_no_message(queue):
-    """A queue remembers the ids of rows that it cannot decode, so that `receive` can skip them.
-    Five such rows precede one valid message, and their ids are recorded in the middle of a
-    `receive`, as a concurrent call would do. That `receive` still returns the valid message.
+    """A queue has five rows that cannot be decoded, followed by one valid message. While a
+    `receive` is running, the five rows are added to the queue's list of rows to skip, as a
+    concurrent call would do. The `receive` still returns the valid message.
     """
     await queue.send_batch(range(6))
     await change(queue, "UPDATE messages SET payload_type = 'odd' WHERE id < 6")

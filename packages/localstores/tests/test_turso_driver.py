@@ -60,7 +60,9 @@ def test_commit_and_rollback_end_the_transaction(connection):
 
 
 def test_a_locked_database_is_classified_as_busy(connection, tmp_path):
-    """A lock conflict is classified as `Fault.BUSY`, and a syntax error as `Fault.STATEMENT`."""
+    """One Turso connection holds a database's write lock, and a second connection's BEGIN IMMEDIATE
+    therefore fails. The driver classifies that error as `Fault.BUSY`.
+    """
     other = TursoConnection(str(tmp_path / "db"), "multiprocess_wal")
     other.execute("BEGIN IMMEDIATE")
     with pytest.raises(TursoError) as caught:

@@ -295,8 +295,10 @@ async def test_a_wrong_count_fails(store):
     assert "25 jobs in queue 'mails', expected 0" == lines[0]
 
 
-async def test_assertions_search_beyond_the_first_page(store):
-    """`assert_enqueued` and `assert_published` find the last of 1,001 jobs or events."""
+async def test_assertions_find_the_last_of_1001_items(store):
+    """A queue has 1,001 jobs, and a stream has 1,001 events. `assert_enqueued` finds the last job,
+    and `assert_published` finds the last event.
+    """
     await store.queue("q").enqueue_many(range(1_001))
     await store.stream("s").publish_many(range(1_001))
 

@@ -409,8 +409,8 @@ async def test_an_outbox_is_drained(store):
 
 
 def test_drain_is_synchronous_on_a_sync_store(clock):
-    """With a `SyncStore`, `drain` needs no await. Synchronous handlers run in the test's thread and
-    may use the store.
+    """`drain` is called on a `SyncStore` without `await`. It runs the ready jobs and returns their
+    results. A synchronous handler runs in the thread that called `drain`.
     """
     with SyncStore(MemStore(clock=clock)) as store:
         store.queue("q").enqueue(1)

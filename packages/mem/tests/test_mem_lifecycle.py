@@ -146,8 +146,8 @@ async def test_diagnose_reports_nothing():
         assert [] == await store.diagnose()
 
 
-async def test_the_engine_is_found_by_its_url(clock):
-    """`open_store("mem:")` gives an unopened store with a database of its own."""
+async def test_the_mem_url_gives_a_working_memstore(clock):
+    """`open_store("mem:")` returns a `MemStore`, which can be opened and can store a job."""
     store = open_store("mem:", clock=clock)
 
     assert isinstance(store, MemStore)
@@ -185,9 +185,9 @@ async def test_a_transaction_has_no_connection(store):
         assert not hasattr(tx, "connection")
 
 
-async def test_time_is_the_hosts_unless_a_clock_is_given(store):
-    """A store reads the system time in whole seconds, or the time of the clock that it
-    was given.
+async def test_a_store_uses_the_system_time_unless_a_clock_is_given(store):
+    """A `MemStore` that is created without a clock reports the system time. A `MemStore` that is
+    given a manual clock reports that clock's time.
     """
     async with MemStore() as by_the_host:
         before = int(time.time())
@@ -195,7 +195,7 @@ async def test_time_is_the_hosts_unless_a_clock_is_given(store):
     assert 1_000 == await store._runtime.engine.now()
 
 
-async def test_notify_has_no_limit(store):
+async def test_notify_accepts_a_large_payload(store):
     """`notify` accepts a payload of 100,000 characters on the memory engine."""
     await store.notify("c", "x" * 100_000)
 

@@ -153,8 +153,8 @@ def test_a_loop_of_ones_own(alk_store):
 
 @pytest.mark.parametrize("beside", [(), (*ASYNCIO, "-o", "asyncio_mode=auto", *ANYIO)])
 def test_sync_tests_need_no_async_plugin(suite, beside):
-    """Synchronous tests that use alkstore's pytest fixtures pass when no async plugin is loaded.
-    They also pass when pytest-asyncio and AnyIO are both loaded.
+    """Pytest runs synchronous tests that use alkstore's fixtures, without loading pytest-asyncio or
+    AnyIO. The tests pass. A second case checks that they also pass with both plugins loaded.
     """
     suite(BLOCKING_TESTS, *OURS, *beside, passed=3)
 
@@ -195,7 +195,9 @@ def test_a_failed_assertion_points_at_the_test(suite):
 
 
 def test_a_suite_can_override_alk_clock(suite):
-    """If a test suite defines its own `alk_clock` fixture, the store uses that clock."""
+    """A user's test suite defines its own `alk_clock` fixture, with a clock that starts at time 5.
+    A job that is enqueued through the `alk_sync_store` fixture gets the creation time 5.
+    """
     suite(
         """
         import pytest

@@ -38,9 +38,10 @@ async def test_stores_share_what_is_committed(store, other):
 
 
 @pytest.mark.parametrize("cause", ["delay", "expired claim"])
-async def test_a_claim_announces_the_due_jobs_that_it_leaves(store, other, clock, cause):
-    """Two jobs have come due, and a store claims only one of them. A second store that is waiting
-    on the same queue is woken, so that it can take the other job.
+async def test_a_claim_that_leaves_a_due_job_wakes_another_store(store, other, clock, cause):
+    """Two stores share one `MemDatabase`, in which a queue has two jobs that have come due. The
+    first store claims only one of them. The second store, which is waiting on that queue, is woken
+    so that it can take the other job.
     """
     queue = store.queue("q")
     for payload in range(2):
@@ -208,9 +209,9 @@ async def test_a_task_that_blocks_itself_gets_an_error(impatient):
 
 
 async def test_heartbeats_go_before_transactions_that_wait(store, other, database, clock):
-    """While a transaction is open on a `MemDatabase`, a second transaction starts waiting to write,
-    and after it a job's heartbeat. When the first transaction ends, the heartbeat runs ahead of the
-    second transaction.
+    """A transaction is open on a `MemDatabase`, so other writes must wait. A second transaction
+    starts to wait, and then a job's heartbeat starts to wait too. When the first transaction ends,
+    the heartbeat runs first, ahead of the second transaction.
     """
     done = []
     async with MemStore(clock=clock, database=database) as third:
@@ -367,8 +368,8 @@ def test_a_database_can_move_to_a_new_event_loop():
 
 
 def test_a_transaction_left_by_a_closed_loop_is_rolled_back():
-    """A transaction that was still open when its event loop ended commits nothing and blocks no
-    writer.
+    """A transaction on a `MemDatabase` enqueues a job, and is still open when its event loop ends.
+    A store in a new event loop can write to that database, and does not find the uncommitted job.
     """
     database = MemDatabase()
 

@@ -19,10 +19,10 @@ def app(alk_store):
         yield app
 
 
-async def test_helpers_match_task_arguments_and_store_results(app, alk_store):
-    """A task is enqueued with positional arguments, and `assert_enqueued` finds its job from a dict
-    of parameter names and values. After `drain` has run the job, the task's return value and
-    progress message can be read from the job's ref.
+async def test_a_task_is_found_by_its_arguments_and_drain_stores_its_result(app, alk_store):
+    """A task is enqueued with positional arguments. `assert_enqueued` finds its job when given
+    those arguments as a dict by parameter name. After `drain` has run the job, `ref.result()` gives
+    the task's return value.
     """
 
     @app.task(keep_result=60)
@@ -44,10 +44,10 @@ async def test_helpers_match_task_arguments_and_store_results(app, alk_store):
         current_job()
 
 
-def test_sync_drain_runs_a_whole_app(alk_sync_store):
-    """`drain` is given a `SyncStore` and an App. It enters the App's lifespan, runs a task's job
-    and then the outbox message that the task enqueued, each through the App's middleware, and exits
-    the lifespan. The outbox's synchronous handler runs in the calling thread.
+def test_sync_drain_runs_an_apps_jobs_with_its_lifespan_and_middleware(alk_sync_store):
+    """An App has a lifespan (startup and shutdown code), a middleware, and a task that enqueues an
+    outbox message. `drain` runs this App on a `SyncStore`. Between startup and shutdown, it runs
+    the task and then the message's handler, each through the middleware.
     """
     log = []
 
@@ -103,9 +103,8 @@ async def test_a_snooze_under_drain_uses_no_attempt(app, alk_clock):
 
 
 async def test_drain_runs_a_cron_task_once_per_scheduled_time(app, alk_clock):
-    """A task is scheduled daily with `cron`. The test moves a manual clock forward by one day, and
-    `drain(advance=...)` moves it by two more. `drain` runs the task exactly once for each of the
-    three days.
+    """A task is scheduled daily with `cron`. Three days pass on a manual clock, over several calls
+    of `drain`. The task runs exactly three times, once for each day's scheduled time.
     """
     start = alk_clock.now()
 

@@ -145,10 +145,10 @@ async def test_a_transaction_without_writes_is_not_replayed(store, statements):
     assert [] == statements
 
 
-async def test_a_long_transaction_that_is_looked_at_often(store, statements):
-    """The memory engine rolls an open transaction back to serve a read from outside it, and replays
-    its writes when it is next used. A transaction with 3,000 writes is interrupted in this way 20
-    times. Its writes are replayed exactly 20 times, and all of them are committed.
+async def test_a_transaction_that_is_looked_at_often_is_replayed_once_per_read(store, statements):
+    """To serve a read from outside an open transaction, the memory engine undoes the transaction's
+    writes and later replays them. A transaction makes 3,000 writes, and is then used after each of
+    20 outside reads. Its writes are replayed exactly 20 times, and all of them are committed.
     """
     async with store.transaction() as tx:
         for number in range(1_500):
@@ -223,8 +223,8 @@ async def test_a_failed_statement_leaves_no_transaction(store, database, undone)
 
 
 async def test_a_direct_write_during_a_transaction_is_rejected(store, database):
-    """`MemDatabase.write` raises while a transaction is open, and that transaction
-    still commits.
+    """A store has a transaction open on a `MemDatabase`. A call of `MemDatabase.write`, which
+    writes to the database directly, raises `DatabaseError`. The open transaction can still commit.
     """
     async with store.begin_tx() as tx:
         await tx.enqueue_tx("q", 1)

@@ -34,10 +34,10 @@ async def fail():
 
 
 @pytest.mark.parametrize("how", ["gather", "group", "wait", "as_completed", "task", "semaphore"])
-async def test_parent_waits_with_its_branches(app, how):
-    """A workflow starts concurrent coroutines (branches) that call `current_job().sleep`, which
-    suspends the job. It waits for them with `gather`, a `TaskGroup` or another asyncio function.
-    The job succeeds, and the code after that wait runs exactly once.
+async def test_code_after_sleeping_branches_runs_once(app, how):
+    """A workflow starts coroutines (branches) that each call `current_job().sleep`, and waits for
+    them to finish. The job succeeds, and the code after the wait runs exactly once. The cases vary
+    how the workflow waits, such as with `asyncio.gather` or a `TaskGroup`.
     """
     ends, limit = [], asyncio.Semaphore(1 if how == "semaphore" else 2)
 

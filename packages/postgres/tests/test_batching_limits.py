@@ -81,10 +81,10 @@ async def test_traced_calls_share_commits(store, sql):
         assert 15 == await sql.fetchval(f"SELECT count(DISTINCT headers) FROM {table}")
 
 
-async def test_statements_are_bounded_by_bytes(store, sql, inserts, monkeypatch):
-    """One INSERT may carry only a limited number of payload bytes. An `enqueue_many` or
-    `publish_many` that exceeds the limit is sent as several INSERTs with one commit. Concurrent
-    `enqueue` or `publish` calls, which are merged into shared INSERTs, obey the same limit.
+async def test_large_batches_are_split_into_several_inserts(store, sql, inserts, monkeypatch):
+    """The payload limit for one INSERT is set to 25,000 bytes, and `enqueue_many` is given seven
+    payloads of 90,000 bytes in total. It stores them with four INSERTs and one commit.
+    `publish_many` and concurrent single calls are split in the same way.
     """
     monkeypatch.setattr(coalescing, "MAX_BYTES", 25_000)
     monkeypatch.setattr(session, "MAX_BYTES", 25_000)

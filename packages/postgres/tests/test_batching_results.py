@@ -27,8 +27,9 @@ CREATE TRIGGER counted AFTER INSERT OR DELETE ON alkstore.__alkstore_jobs
 
 
 async def test_a_rejected_row_fails_only_its_own_call(store, sql):
-    """Of fifty concurrent enqueues or publishes, exactly those whose row a trigger rejects raise,
-    and the rest are stored.
+    """Fifty `enqueue` calls run concurrently, and a database trigger rejects the rows of five of
+    them. Only those five calls raise, and the other 45 jobs are stored. The same holds for
+    `publish`.
     """
     await sql.execute(PICKY)
     payloads = [f"bad {n}" if n % 10 == 0 else f"good {n}" for n in range(50)]
@@ -83,9 +84,10 @@ async def test_only_one_concurrent_ack_of_a_claim_succeeds(store):
     assert 1 == sum(counts)
 
 
-async def test_a_statement_notifies_once_and_only_if_it_did_something(store, sql):
-    """An `enqueue_many` of five jobs sends one notification for the queue. A `retry` that changes
-    nothing, because its job is already acknowledged, sends no notification.
+async def test_enqueue_many_notifies_once_and_an_ineffective_retry_not_at_all(store, sql):
+    """A Postgres connection listens for a queue's notifications. An `enqueue_many` of five jobs
+    sends it exactly one. A `retry` of a job that is already acknowledged changes nothing, and sends
+    none.
     """
     queue = store.queue("q")
     await queue.enqueue(1)

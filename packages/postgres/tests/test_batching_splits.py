@@ -102,11 +102,11 @@ async def test_calls_share_one_statement_after_a_slow_batch(server):
     assert list(range(MANY)) == await second
 
 
-async def test_a_split_batch_is_timed_over_the_calls_of_both_halves(server):
+async def test_a_batch_after_a_fast_split_batch_is_split_too(server):
     """Concurrent calls are merged into batches, and a batch is split into two statements if the
-    previous one took little time per call. The time per call of a split batch is its duration
-    divided by the calls in both statements. So after a split batch that is just fast enough by that
-    measure, the next batch is split too.
+    previous batch was fast per call. A split batch of 40 calls takes a time that is fast for 40
+    calls, but would be slow for the 20 in one statement. It counts as fast, so the next batch is
+    split too.
     """
     second = await after(server, SWIFT / 2)
     assert [MANY / 2, MANY / 2] == await server.sizes()
@@ -139,9 +139,9 @@ async def test_few_calls_are_one_statement(server):
 
 
 async def test_calls_are_not_split_while_other_calls_are_waiting(server):
-    """Concurrent calls of one kind are merged into a batch, and a batch that follows a fast one is
-    normally split into two statements. If a batch of another kind is also waiting, neither is
-    split, and each is sent as one statement.
+    """Concurrent calls are merged into batches, and a batch that follows a fast one is normally
+    split into two statements. Here two batches that cannot be merged with each other are waiting at
+    once. Neither is split: each is sent as one statement.
     """
     second = await after(server, SWIFT / 2)
     others = server.call(MANY, "other")

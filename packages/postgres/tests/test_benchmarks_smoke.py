@@ -22,9 +22,11 @@ def _workloads(engine):
 
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("also_on_sqlite", [False, pytest.param(True, marks=pytest.mark.repeat)])
-def test_every_workload_is_measured(tmp_path, server_url, monkeypatch, also_on_sqlite):
-    """The benchmark script is run on Postgres at a tiny scale, with every workload except the one
-    named `contract`. Each of those workloads reports a measurement above zero.
+def test_benchmark_workloads_report_measurements_in_a_tiny_run(
+    tmp_path, server_url, monkeypatch, also_on_sqlite
+):
+    """The benchmark script runs a list of its workloads on Postgres, at a tiny scale. Every
+    workload in the list reports a measurement above zero.
     """
     monkeypatch.setenv("ALKSTORE_TEST_POSTGRES", server_url)
     shared = _workloads("sqlite")

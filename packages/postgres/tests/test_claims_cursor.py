@@ -62,9 +62,9 @@ async def claimed(queue, n=1):
 
 
 async def test_later_claims_resume_from_the_cursor(always, behind, store):
-    """When a claim is slow, the store remembers the position of the last job that it claimed (the
-    cursor). The next claims search from that position instead of from the start of the queue, and
-    still return the jobs in order.
+    """After a slow claim, a store remembers the queue position of the last job that it took (the
+    cursor). With every claim treated as slow, three claims take five jobs in order. The second and
+    third claims find their jobs by searching from the cursor, not from the start of the queue.
     """
     queue = store.queue("q")
     await queue.enqueue_many(range(6))
@@ -160,9 +160,9 @@ async def test_a_job_skipped_while_locked_is_claimed_when_no_others_remain(
 async def test_jobs_claimed_after_the_cursor_are_returned_if_the_rescan_fails(
     always, monkeypatch, store
 ):
-    """A claim finds too few jobs after its remembered position (the cursor), so it searches again
-    from the start of the queue. If that second search fails, the claim returns the jobs that it
-    already took, and raises only if it took none.
+    """A store resumes each claim from the last job that it claimed (the cursor). A claim for three
+    jobs takes two after the cursor, and then searches for a third from the start of the queue. That
+    second search fails with a database error. The claim returns its two jobs instead of raising.
     """
     queue = store.queue("q")
     await queue.enqueue_many(range(3))
@@ -222,9 +222,9 @@ async def test_an_expired_cursor_is_ignored(always, monkeypatch, store, postgres
 
 @pytest.mark.parametrize("seed", range(6))
 async def test_each_claim_returns_the_first_job_in_order(always, behind, postgres_url, seed):
-    """Two stores enqueue, claim, release, retry and ack at random, and each resumes its claims from
-    a remembered position. Every claim still returns the job that is first by priority, run time and
-    id.
+    """Two stores run 250 random operations on one queue, such as enqueuing, claiming and retrying.
+    Each store speeds up its claims by resuming from the last job that it claimed. Every claim still
+    returns the ready job that is first by priority, run time and id.
     """
     chance = random.Random(seed)
     clock = ManualClock(1_700_000_000)
@@ -298,9 +298,10 @@ async def test_a_claim_from_the_cursor_reads_few_pages(store, sql, postgres_url)
 async def test_a_job_rescheduled_during_the_claim_does_not_set_the_cursor(
     always, store, sql, postgres_url
 ):
-    """The SQL statement that claims jobs returns a marker with each job, which lets later claims
-    resume from that job's place in the queue (the cursor). If a job's run time changes while the
-    statement runs, its place is unreliable, so its marker is NULL.
+    """The SQL statement that claims jobs returns a marker with each job, so that a later claim can
+    resume from that job's place in the queue (the cursor). One of four jobs is given a new run time
+    in the same transaction as that statement, as if during the claim. Only that job's marker is
+    NULL.
     """
     queue = store.queue("q")
     await queue.enqueue_many(range(4))
@@ -319,9 +320,9 @@ async def test_a_job_rescheduled_during_the_claim_does_not_set_the_cursor(
 
 
 async def test_the_cursor_is_the_last_job_that_has_a_position(store):
-    """`ClaimCursors.put` is given the jobs of a claim, and records the place in the queue where the
-    next claim resumes (the cursor). Some jobs come without a position, because resuming from them
-    is unsafe. It records the last job that has a position, or changes nothing if none has one.
+    """`ClaimCursors` stores the place in a queue where the next claim resumes (the cursor). It is
+    given three claimed jobs, of which only the first two come with a position to resume from. It
+    stores the second job's position as the cursor.
     """
     queue = store.queue("q")
     await queue.enqueue_many(range(3))

@@ -62,9 +62,9 @@ async def claim(store, shares):
 async def test_many_due_jobs_become_ready_in_steps_and_are_sorted_once(
     store, sql, clock, shares, used
 ):
-    """When 120 delayed jobs come due at once, repeated claims return them in order. Claims change
-    due jobs to the state "ready" a few at a time, not all together. The costly statement that sorts
-    all due jobs runs only once while the first 90 are claimed.
+    """A queue has 120 delayed jobs that come due at once, and repeated claims return them in order.
+    The claims change the jobs' state to "ready" in small steps, not all together. While the first
+    90 jobs are claimed, the costly SQL statement that sorts all due jobs runs only once.
     """
     ids = await store.queue("a").enqueue_many([1] * 120, EnqueueOpts(delay=1))
     await clock.advance(1)
@@ -79,9 +79,10 @@ async def test_many_due_jobs_become_ready_in_steps_and_are_sorted_once(
 
 
 @shapes
-async def test_claim_order_holds_throughout_a_burst(store, sql, clock, shares):
-    """While many delayed jobs come due and more are enqueued, every claim returns the due jobs that
-    are first by priority, run time and id.
+async def test_claim_order_holds_while_delayed_jobs_come_due(store, sql, clock, shares):
+    """A queue has many jobs with random delays and priorities. They are claimed three at a time,
+    while the clock advances and more jobs are enqueued. Every claim returns the due jobs that are
+    first by priority, run time and id.
     """
     rng, queue = random.Random(1), store.queue("a")
     for _ in range(25):
@@ -113,9 +114,9 @@ async def test_locked_jobs_hide_no_others(store, sql, clock):
 
 
 async def test_a_claim_that_waited_for_another_transaction_keeps_priority_order(store, sql, clock):
-    """Fifty low-priority and four high-priority delayed jobs are due. Another transaction is
-    changing only the 50 to the state "ready", and a claim has to wait for it. After the wait, the
-    claim returns a high-priority job, not one of the 50.
+    """Fifty low-priority and four high-priority delayed jobs have come due. Another transaction
+    marks only the low-priority jobs as "ready", and holds a lock that makes a claim wait. After
+    that transaction commits, the claim returns a high-priority job.
     """
     oldest = await store.queue("a").enqueue_many([1] * 50, EnqueueOpts(delay=1))
     urgent = await store.queue("a").enqueue_many([1] * 4, EnqueueOpts(delay=2, priority=1))
@@ -153,9 +154,9 @@ async def test_due_jobs_of_many_queues_are_made_ready_together(store, clock, use
 
 
 async def test_claim_order_holds_when_jobs_come_due_in_many_queues(store, sql, clock, monkeypatch):
-    """Delayed jobs come due in eight queues, but one statement may mark jobs as ready in only three
-    queues. One queue has over 200 due jobs, and its newest has a higher priority than all others. A
-    claim across the eight queues returns that job first, and then the oldest unlocked jobs.
+    """Delayed jobs come due in eight queues, and one SQL statement is allowed to mark due jobs as
+    "ready" in only three queues. One queue has over 200 due jobs, and the newest of them has the
+    highest priority of all. A claim across the eight queues still returns that job first.
     """
     monkeypatch.setattr(promotion, "MOST_QUEUES", 3)
     (held, *ids), shares = await spread(store, 8, 30)
@@ -171,9 +172,9 @@ async def test_claim_order_holds_when_jobs_come_due_in_many_queues(store, sql, c
 async def test_a_claim_holds_no_queue_lock_while_it_waits_for_another(
     store, sql, clock, used, promotes
 ):
-    """A claim takes a queue's advisory lock in order to mark its due jobs as ready. A claim across
-    20 queues must wait, because another transaction holds ten of those locks. It holds none of the
-    other ten locks while it waits, and afterwards returns every due job.
+    """To mark a queue's due jobs as "ready", a claim takes a Postgres advisory lock for that queue.
+    Another transaction holds the locks of ten queues, so a claim across those and ten more has to
+    wait. While it waits, the claim holds none of the locks. Afterwards it returns every due job.
     """
     ids, shares = await spread(store, 20, 30)
     await clock.advance(1)

@@ -96,9 +96,9 @@ async def test_a_queue_whose_jobs_are_all_locked_is_reported_empty(store, sql, s
 @shapes
 @pytest.mark.parametrize("state", ["due", "lapsed", "expired"])
 async def test_an_open_transaction_delays_only_its_own_job(store, sql, clock, shares, state):
-    """Another transaction has locked a job whose state a claim would normally update, such as a
-    delayed job that is now due. `claim_many` does not wait for that lock. It skips the locked job,
-    and returns a second job from the same queue.
+    """Two delayed jobs in a queue have come due, and another transaction holds a row lock on the
+    first. `claim_many` does not wait for that lock, and returns the second job. The cases vary the
+    state of the locked job.
     """
     queue = store.queue("a")
     opts = {"due": EnqueueOpts(delay=1), "expired": EnqueueOpts(expires=1)}.get(state)
@@ -160,10 +160,10 @@ async def test_concurrent_workers_claim_every_job_once(request, store, clock, me
 
 
 @shapes
-async def test_the_byte_limit_wakes_other_workers(store, monkeypatch, shares):
+async def test_a_claim_stopped_by_max_bytes_wakes_other_workers(store, monkeypatch, shares):
     """A queue has two jobs, and `claim_many` takes only one because of its `max_bytes` limit on
-    payloads. It briefly locked both, so other workers may have skipped the second. It therefore
-    schedules a notification that wakes the queue's workers.
+    payloads. It then schedules a notification for the queue, so that other workers wake and can
+    take the second job.
     """
     await store.queue("a").enqueue_many(["xxxx"] * 2)
     deferred = []
@@ -200,9 +200,9 @@ async def test_claimed_jobs_survive_a_later_failure(store, sql, monkeypatch):
 
 
 async def test_a_cursor_misses_no_job(cursors, store, sql):
-    """`claim_many` resumes from a remembered position in each queue (a cursor). It still finds two
-    jobs before that position: one that was locked earlier, and one whose transaction committed
-    late.
+    """`claim_many` resumes from the last job that it claimed in a queue (the cursor). The cursor
+    moves past two jobs that cannot be claimed yet: one has a row lock, and one is not committed.
+    Once the lock is released and the commit is done, `claim_many` returns both jobs.
     """
     shares = [Share({"a": 1, "b": 1}, 1)]
     async with store.begin_tx() as tx:
@@ -216,7 +216,9 @@ async def test_a_cursor_misses_no_job(cursors, store, sql):
 
 
 @pytest.mark.parametrize("shape", ["a share each", "one share"])
-async def test_cursors_skip_what_an_old_snapshot_keeps(cursors, store, sql, postgres_url, shape):
+async def test_a_cursor_saves_page_reads_when_deleted_jobs_cannot_be_vacuumed(
+    cursors, store, sql, postgres_url, shape
+):
     """An open snapshot keeps thousands of deleted jobs from being vacuumed. When `claim_many`
     resumes from a remembered position in each queue (a cursor), it reads under a third as many
     pages as when it searches from the start.

@@ -36,12 +36,12 @@ async def claim(store, queues):
     return job.payload_as(int)
 
 
-async def test_claims_do_not_rescan_the_deadlines_of_finished_jobs(
+async def test_claims_do_not_reread_the_index_entries_of_finished_jobs(
     store, sql, postgres_url, queues
 ):
-    """An old open transaction keeps Postgres from removing the index entries of 500 finished jobs.
-    The first claim reads all those entries while it searches for jobs whose claims have expired.
-    The next three claims together read fewer than 500 entries.
+    """Every claim searches an index for running jobs whose workers have stopped sending heartbeats.
+    An old open transaction keeps the entries of 500 finished jobs in that index. One claim reads
+    all 500 entries, but the next three claims together read fewer than 500.
     """
 
     async def entries_read():
@@ -65,10 +65,10 @@ async def test_claims_do_not_rescan_the_deadlines_of_finished_jobs(
     await reader.close()
 
 
-async def test_a_claim_that_expires_later_is_found(store, queues):
-    """Each claim also searches for jobs whose claims have expired, resuming where the previous
-    search stopped. One search runs in the last second in which a job's claim is valid, and leaves
-    that job alone. The search one second later still finds the job, and claims it again.
+async def test_a_job_is_claimed_again_just_after_its_claim_expires(store, queues):
+    """A job is claimed with a visibility timeout of ten seconds, and is never acknowledged. A claim
+    that is made exactly ten seconds later leaves that job alone and takes another. A claim one
+    second after that takes the first job again.
     """
     clock = store._runtime.engine.clock
     await store.queue("a", OPTS).enqueue_many(range(5))
@@ -85,9 +85,9 @@ async def test_a_claim_that_expires_later_is_found(store, queues):
 def test_a_cursor_lives_longer_after_a_slow_scan_up_to_a_limit(
     queues, monkeypatch, scan, age, expired
 ):
-    """A store remembers where in a queue its next claim should resume (a cursor), and normally
-    forgets that after `LIFE_SECONDS`. If the scan that found the position was slow, the cursor is
-    kept longer. However slow the scan, the cursor is gone after 11 times `LIFE_SECONDS`.
+    """A store remembers where in a queue its next claim should resume (a cursor). A cursor normally
+    expires after `LIFE_SECONDS`, but one that took a slow scan to find is still valid at twice that
+    age. However slow the scan was, the cursor has expired at 11 times that age.
     """
     monkeypatch.setattr(claim_cursor, "LIFE_SECONDS", 1000)
     cursors, found_at = claim_cursor.ClaimCursors(), time.monotonic() - 1000 * age

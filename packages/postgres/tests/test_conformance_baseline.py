@@ -25,9 +25,12 @@ def test_each_workload_runs_on_the_store_and_on_plain_asyncpg(workload, postgres
     assert found.engine > 0
 
 
-async def test_producers_share_a_pool_of_ten(store, postgres_url, sql):
-    """`raw_pool`, the plain asyncpg producer that the engine's speed is compared with, opens ten
-    connections. A job that it enqueues is counted as ready by a real store.
+async def test_the_baseline_producer_opens_ten_connections_and_enqueues_a_real_job(
+    store, postgres_url, sql
+):
+    """Benchmarks compare alkstore with a baseline producer, `raw_pool`, that is written in plain
+    asyncpg. Opening it creates ten connections. A job that it enqueues is counted as ready by a
+    real store.
     """
     count = "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database()"
     before = await sql.fetchval(count)
@@ -37,9 +40,10 @@ async def test_producers_share_a_pool_of_ten(store, postgres_url, sql):
     assert 1 == (await store.queue("bench").stats()).ready
 
 
-async def test_a_raw_claim_takes_the_jobs_that_a_claim_would_take(store, postgres_url):
-    """`raw_rows`, the plain asyncpg worker that the engine's speed is compared with, claims the
-    first three of five jobs, as a store would. A real store then claims the fourth.
+async def test_the_baseline_worker_claims_the_jobs_that_a_store_would_claim(store, postgres_url):
+    """Benchmarks compare alkstore with a baseline worker, `raw_rows`, that is written in plain
+    asyncpg. Asked for three of five jobs, it claims the first three, as a store would. A real store
+    then claims the fourth.
     """
     queue = store.queue("bench")
     ids = await queue.enqueue_many(range(5))

@@ -16,9 +16,10 @@ def harnesses(postgres_url, monkeypatch):
 
 
 @pytest.mark.slow
-async def test_two_processes_have_two_databases(harnesses):
-    """Two conformance harnesses, as in two test processes, use separate databases. Sending a
-    notification or cutting the connections in one does not wake a listener in the other.
+async def test_two_harnesses_use_separate_databases(harnesses):
+    """A harness provides the conformance suite with Postgres stores. Two harnesses each provide a
+    store, and both stores listen on a channel of the same name. A notification that the first store
+    sends does not reach the second, because each harness has its own database.
     """
     mine, other = harnesses
     async with (
@@ -43,9 +44,10 @@ async def test_two_processes_have_two_databases(harnesses):
             await asyncio.wait_for(quiet.recv(), 0.1)
 
 
-async def test_homes_of_one_process_are_in_one_database(harnesses):
-    """A conformance harness's `home` provides an empty place for one test's tables. Two calls on
-    the same harness give different places inside one database, because creating a database is slow.
+async def test_one_harness_keeps_the_tables_of_all_tests_in_one_database(harnesses):
+    """A harness provides each conformance test with an empty place for its tables, through the
+    method `home`. Two calls of `home` on one harness return two different places in the same
+    database.
     """
     async with harnesses[0].home() as one, harnesses[0].home() as two:
         assert one != two

@@ -33,10 +33,10 @@ class Recorder(Proxy):
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("store")
-async def test_jobs_need_no_set_config(postgres_url):
-    """A store with `pgbouncer=True` runs two jobs, and then a query that makes asyncpg look up an
-    array type. The store never sends `set_config`, because RDS Proxy would then stop sharing that
-    server session between clients.
+async def test_a_store_set_up_for_a_pooler_never_sends_set_config(postgres_url):
+    """A store with `pgbouncer=True` runs two jobs and a query, while its traffic to Postgres is
+    recorded. The traffic contains no call of `set_config`. Such a call would stop RDS Proxy from
+    sharing a server session between clients.
     """
     async with Recorder(postgres_url) as proxy, PostgresStore(proxy.url, opts=POOLED) as store:
         app, stop = App(store), StopToken()
@@ -54,8 +54,9 @@ async def test_jobs_need_no_set_config(postgres_url):
 
 @pytest.mark.parametrize("platform", ["x86_64-pc-linux-gnu", "aarch64-apple-darwin24.2.0"])
 async def test_tcp_user_timeout_is_set_only_on_linux_servers(postgres_url, monkeypatch, platform):
-    """The store sends `tcp_user_timeout` to a Linux server but not to a macOS one, which would log
-    a line for each transaction.
+    """A store enqueues a job on a server that reports its operating system. It sends the setting
+    `tcp_user_timeout` if that system is Linux. It omits the setting for macOS, where Postgres would
+    log a line about it for each transaction.
     """
     version = f"PostgreSQL 17.2 on {platform}, compiled by clang, 64-bit"
     monkeypatch.setattr(_engine, "check_server", lambda *_: asyncio.sleep(0, version))
@@ -65,9 +66,10 @@ async def test_tcp_user_timeout_is_set_only_on_linux_servers(postgres_url, monke
 
 
 @pytest.mark.slow
-async def test_a_quiet_listener_keeps_its_session_busy(postgres_url, sql, monkeypatch):
-    """Behind a session pooler, on a server with `idle_session_timeout`, an idle listener keeps
-    sending `SELECT 1` so that its session is not ended.
+async def test_an_idle_listener_sends_queries_to_keep_its_session(postgres_url, sql, monkeypatch):
+    """A store listens for notifications through PgBouncer in session mode, on a database that has
+    `idle_session_timeout` set. No notification arrives. The store keeps sending `SELECT 1` on its
+    LISTEN connection, so that the server does not end the session.
     """
     monkeypatch.setattr(listener, "POLL_INTERVAL", 0.01)
     database = urlsplit(postgres_url).path[1:]
@@ -82,9 +84,12 @@ async def test_a_quiet_listener_keeps_its_session_busy(postgres_url, sql, monkey
                     await until(lambda: proxy.traffic.count(b"SELECT 1") > 10)
 
 
-async def test_losing_the_test_notifications_sender_does_not_fail_the_listener(store, monkeypatch):
-    """The listener checks itself by having a pooled connection send it a test notification. When
-    that pooled connection is terminated, the listener is not marked as failing.
+async def test_the_listener_stays_healthy_when_a_test_notification_cannot_be_sent(
+    store, monkeypatch
+):
+    """A store checks its LISTEN connection by sending itself a test notification from a second
+    connection. The second connection is terminated during such a check. The store does not mark the
+    LISTEN connection as failing.
     """
     store._runtime.engine.signals._listener._liveness = 0.01
     holds, senders = probe.holds, []
@@ -101,9 +106,9 @@ async def test_losing_the_test_notifications_sender_does_not_fail_the_listener(s
 
 
 async def test_index_build_warns_without_privileges_but_raises_on_a_lock(caplog):
-    """When `build_or_warn` cannot build an index because the role lacks privileges, it logs a
-    warning and returns, so Django's `migrate` can go on. When it cannot get a lock, it raises
-    DatabaseError.
+    """`build_or_warn` builds alkstore's indexes. When it meets a Postgres error about missing
+    privileges, it logs a warning and returns. When it meets an error about an unavailable table
+    lock, it raises DatabaseError.
     """
     errors = asyncpg.InsufficientPrivilegeError("no owner"), asyncpg.LockNotAvailableError("busy")
     connect = AsyncMock(side_effect=errors)

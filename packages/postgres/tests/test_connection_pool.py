@@ -76,8 +76,9 @@ async def test_idle_connections_close(store, has_sessions, monkeypatch):
 
 
 async def test_light_load_shares_one_connection(postgres_url, proxy_to, monkeypatch):
-    """Ten short calls start on a store at the same time, and one is cancelled while it waits for a
-    connection. The other nine take turns on a single connection instead of opening more.
+    """Nine short calls start on a store at the same time. They take turns on a single database
+    connection instead of opening more. A tenth call, which is cancelled while it waits for its
+    turn, does not change that.
     """
     monkeypatch.setattr(own_pool, "WAIT_SECONDS", 600)
     monkeypatch.setattr(own_pool, "DISTANT_SECONDS", 600)
@@ -173,10 +174,10 @@ async def test_the_listener_gives_up_its_connection_for_heartbeats(limited_to, c
     assert "the pool needs this connection; polling instead" in caplog.text
 
 
-async def test_own_transactions_use_the_spare_connection(limited_to):
-    """A role may open two connections, and an open transaction holds one. An enqueue with a unique
-    key needs a transaction of its own, and runs it on the other connection. Repeating the enqueue
-    returns the same job.
+async def test_a_unique_enqueue_can_use_the_last_free_connection(limited_to):
+    """A store's database role may open two connections, and an open transaction holds one. Outside
+    that transaction, a task is enqueued twice with a unique key, which needs a short transaction
+    each time. Both calls succeed on the remaining connection, and return the same job.
     """
     async with PostgresStore(await limited_to(2), opts=PostgresOpts(pool_timeout=2)) as store:
         mail = App(store).task(lambda: None, name="mail").using(unique_key="ada")
@@ -201,9 +202,9 @@ async def test_an_applications_engine_works_at_the_connection_limit(limited_to):
     ids=["refuses clients", "keeps clients waiting"],
 )
 async def test_calls_succeed_when_the_pooler_is_full(postgres_url, settings):
-    """PgBouncer has room for only a few clients, and either rejects further ones or keeps them
-    waiting. A store's burst of 20 concurrent transactions and claims still succeeds, on the
-    connections that it could get.
+    """A store connects through a PgBouncer that has room for at most three clients. Twenty asyncio
+    tasks each enqueue, claim and acknowledge a job at the same time, and all succeed. The cases
+    vary whether PgBouncer rejects surplus clients or keeps them waiting.
     """
     with PgBouncer(postgres_url, settings) as pooler:
         async with PostgresStore(f"{pooler.url}?pgbouncer=true") as store:

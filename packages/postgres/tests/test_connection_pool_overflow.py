@@ -20,9 +20,9 @@ async def engine(postgres_url):
 
 
 async def test_concurrent_calls_reuse_a_connection(engine, monkeypatch):
-    """A store uses the application's SQLAlchemy pool, which may open temporary overflow
-    connections. Bursts of short calls take turns on the pooled connection and open no new one, even
-    if one call is cancelled while it waits.
+    """A store uses the application's SQLAlchemy pool, which is allowed to open temporary extra
+    connections. Eight `get_job` calls start at once, five times over. They take turns on a
+    connection that is already in the pool, and no new connection is opened.
     """
     monkeypatch.setattr(overflow, "WAIT_SECONDS", 600)
     opened = []

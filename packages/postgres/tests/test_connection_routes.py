@@ -47,9 +47,10 @@ def test_a_url_matches_only_if_every_connection_parameter_does(url, is_same):
     assert any(is_same_name(ROUTE, host) for host in hosts_for(ROUTE, url)) is is_same
 
 
-def test_the_environment_supplies_defaults(monkeypatch):
-    """When a URL omits the host, user and database, `hosts_for` takes them from PGHOST, PGUSER and
-    PGDATABASE to compare the URL with an open connection.
+def test_a_url_without_a_host_is_matched_by_environment_variables(monkeypatch):
+    """`hosts_for` checks whether a URL leads to the same database as an open connection. The URL is
+    a bare `postgresql://`, and PGHOST, PGUSER and PGDATABASE hold the connection's values.
+    `hosts_for` finds a match, and returns the host from PGHOST.
     """
     for name, value in {"PGHOST": "db.test", "PGUSER": "ada", "PGDATABASE": "shop"}.items():
         monkeypatch.setenv(name, value)

@@ -153,9 +153,10 @@ async def test_connections_that_died_in_the_pool_are_replaced(engine, sql):
     assert 0 == engine.pool.checkedout()
 
 
-async def test_closing_one_store_does_not_affect_another_on_the_same_engine(engine):
-    """Two stores share one SQLAlchemy engine, and one of them closes. The other still notices when
-    the connection of its transaction is invalidated, and raises "lost with its connection".
+async def test_a_store_notices_a_lost_connection_after_another_on_its_engine_closes(engine):
+    """Two stores share one SQLAlchemy engine, and one of them is closed. The other begins a
+    transaction, whose connection is then invalidated. An enqueue in that transaction raises a
+    DatabaseError that says the transaction was lost with its connection.
     """
     async with PostgresStore(engine) as store:
         async with PostgresStore(engine):

@@ -157,8 +157,9 @@ async def test_begin_tx_raises_when_every_begin_ends_the_session(postgres_url):
 
 
 async def test_a_terminated_session_with_an_open_socket_is_replaced(store, sql, postgres_url):
-    """When the server has terminated an idle session but its socket stays open, the next enqueue or
-    transaction succeeds on another connection.
+    """Postgres terminates a store's idle session, but a proxy keeps the store's socket open, so the
+    connection still looks alive. The store's next enqueue succeeds on another connection. The same
+    holds for a transaction.
     """
     async with HalfOpen(postgres_url) as proxy, PostgresStore(proxy.url) as other:
         await other.queue("q").enqueue(1)

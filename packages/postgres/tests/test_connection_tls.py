@@ -106,9 +106,9 @@ async def test_sslmode_require_fails_on_a_server_without_tls(postgres_url):
 async def test_sslrootcert_system_verifies_against_the_systems_certificates(
     secured, certificate, store_kind, tmp_path, monkeypatch
 ):
-    """With `sslrootcert=system` in the URL, a store connects only once the server's certificate is
-    among those that the operating system trusts. Even then, the store refuses to connect under a
-    host name that the certificate does not cover.
+    """A URL has `sslrootcert=system`, and connecting fails because the operating system does not
+    trust the server's certificate. After that certificate is added to the system's trusted ones,
+    connecting succeeds. It still fails under a host name that the certificate does not cover.
     """
     url = f"{secured}?sslrootcert=system"
     monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / "bundle"))

@@ -30,9 +30,8 @@ async def setting(url, name):
 
 
 async def test_a_url_with_parameters_meant_for_other_clients_works(postgres_url):
-    """A URL has the scheme `postgres+psycopg2`, and query parameters that hosting providers add for
-    other clients, such as `supa`. A store opens with this URL, enqueues a job and receives the
-    queue's wake.
+    """A URL has the scheme `postgres+psycopg2`, and query parameters that are meant for other
+    clients, such as Supabase's `supa`. A store opens with this URL and can enqueue a job.
     """
     url = postgres_url.replace("postgresql:", "postgres+psycopg2:") + (
         "?connect_timeout=30&keepalives=1&channel_binding=prefer&gssencmode=disable&schema=public"
@@ -105,9 +104,9 @@ async def test_open_raises_after_the_urls_connect_timeout():
 
 
 def test_poll_interval_and_listen_url_are_read_from_the_url():
-    """A URL has the query parameters `poll_interval` and `listen_url`, and they become the store's
-    options of the same names. If the caller has set either of these options in `PostgresOpts`, both
-    query parameters are ignored.
+    """A database URL has the query parameters `poll_interval` and `listen_url`. They set the
+    `PostgresOpts` options of the same names. If the caller has already set one of those two
+    options, the URL sets neither.
     """
     url = f"{UNOPENED}?poll_interval=0.1&listen_url=postgres%3A%2F%2Fdirect%2Fd%3Fsslmode%3Dallow"
     expected = PostgresOpts(poll_interval=0.1, listen_url="postgres://direct/d?sslmode=allow")
@@ -147,8 +146,9 @@ def test_url_parameters_set_only_options_left_at_their_default():
     ],
 )
 def test_address_parameters_are_combined_with_the_urls_host(rest, expected):
-    """When a URL has `host`, `hostaddr` or `port` query parameters, `places` combines them with the
-    URL's own host and port into the addresses to connect to. A host may be a socket directory.
+    """`places` returns the addresses to connect to for a URL. It combines the URL's host and port
+    with its query parameters: for example, `postgres://a/d?port=7` gives host "a" and port 7. Other
+    cases use the parameters `host` and `hostaddr`.
     """
     assert expected == list(places(f"postgres://{rest}"))
 
@@ -206,8 +206,9 @@ async def test_no_fallback_to_plain_text(server_url, query, message, tmp_path, m
     ],
 )
 def test_unsupported_url_parameters_are_rejected(query, message):
-    """A URL parameter that is invalid or cannot be applied raises InvalidArgument before
-    connecting, without revealing a secret.
+    """A URL has a query parameter that is invalid or unsupported, such as
+    `channel_binding=require`. `PostgresStore` raises InvalidArgument before it connects. The
+    message explains the problem, and contains no password or other secret from the URL.
     """
     with pytest.raises(InvalidArgument, match=message) as raised:
         PostgresStore(f"{UNOPENED}?{query}")
@@ -225,8 +226,9 @@ def test_an_unescaped_password_is_rejected_without_being_quoted(password):
 
 
 def test_ineffective_settings_are_logged(monkeypatch, tmp_path, caplog):
-    """Connection settings that have no effect, whether from the URL, the environment or a service
-    file, are each named in the log.
+    """A `PostgresStore` is created with connection settings that it will ignore, such as the
+    environment variable PGCHANNELBINDING. The log names each ignored setting. The settings come
+    from the environment, the URL and a Postgres service file.
     """
     (tmp_path / "services").write_text("[shop]\ngssencmode=require\n")
     monkeypatch.setenv("PGSERVICEFILE", str(tmp_path / "services"))

@@ -82,9 +82,9 @@ async def test_enqueueing_through_the_view_needs_an_explicit_grant(postgres_url,
 async def test_adding_the_view_waits_for_no_writer_and_uses_the_tables_owner(
     postgres_url, sql, role
 ):
-    """A schema upgrade adds the view through which SQL enqueues jobs, without waiting for another
-    session's open write transaction. Inserts into the view run with the rights of the role that
-    owns alkstore's tables. If the view is given to another owner, inserts raise.
+    """A schema upgrade adds the view through which SQL enqueues jobs. The upgrade finishes although
+    another session has an open transaction that writes to the jobs table. Inserts into the new view
+    run with the rights of the role that owns alkstore's tables.
     """
     await old_postgres(postgres_url, to="0003")
     for table in "jobs", "records":
@@ -121,9 +121,9 @@ async def test_the_view_rejects_a_given_ref_and_replica_sessions(sql):
 @pytest.mark.slow
 @pytest.mark.usefixtures("store")
 async def test_the_view_works_in_a_restored_and_in_a_renamed_schema(postgres_url, sql):
-    """A schema with one job is dumped and renamed, and the dump is restored under the original
-    name. In each of the two schemas, an insert into the `__alkstore_enqueue` view then adds a
-    second job. The restore itself has duplicated no job.
+    """A schema with one job is dumped with `pg_dump` and renamed, and the dump is restored under
+    the original name. A row is then inserted into each schema's `__alkstore_enqueue` view, which
+    enqueues a job. Each schema ends up with exactly two jobs.
     """
     await sql.execute(INSERT)
     dump = run("pg_dump", "--schema=alkstore", postgres_url)

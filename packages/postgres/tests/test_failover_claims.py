@@ -41,7 +41,7 @@ CALLS = {
 
 
 @pytest.mark.parametrize("call", CALLS)
-async def test_a_lost_claim_changes_nothing(reissued, call):
+async def test_the_handle_of_a_lost_job_cannot_change_a_new_job_with_its_id(reissued, call):
     """A failover loses a job that a worker had claimed. A new job is then claimed with the same id
     and attempt number. Calls such as `ack` fail with the lost job's handle, and leave the new job
     unchanged. The same calls succeed with the new job's handle.
@@ -54,9 +54,10 @@ async def test_a_lost_claim_changes_nothing(reissued, call):
 
 
 @pytest.mark.parametrize("call", ["ack_batch", "release_batch"])
-async def test_a_batch_with_both_claims_uses_the_current_one(reissued, call):
-    """After a failover, a lost job's handle and a new job's handle have the same job id. A batch
-    heartbeat, ack or release that is given both acts on the new job, whichever handle comes first.
+async def test_a_batch_with_lost_and_new_handles_acts_on_the_new_jobs(reissued, call):
+    """A failover loses two claimed jobs, and two new jobs are then claimed with the same ids.
+    `heartbeat_batch` is given the handles of all four jobs, and renews only the two new ones.
+    `ack_batch` and `release_batch` likewise act on exactly two jobs.
     """
     store, lost, current = reissued
     queue, mixed = store.queue("q"), [lost[0], *current, lost[1]]

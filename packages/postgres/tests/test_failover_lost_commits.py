@@ -67,9 +67,9 @@ async def test_a_subscriber_gets_events_with_reused_offsets(
 
 @pytest.mark.parametrize("tail", [0, 1])
 async def test_the_offset_of_a_lost_event_is_not_saved(store, sql, tail):
-    """A restore loses the last event that a subscriber has read. `save_offset` then saves nothing,
-    and the subscriber continues with the events now in the database instead of the lost ones in its
-    buffer.
+    """A subscriber has read three of a stream's events when a database restore loses the third.
+    Calling `save_offset` then leaves the subscriber's stored offset unchanged. The subscriber goes
+    on to read the events that are now in the database.
     """
     stream = store.stream("s")
     await stream.publish_many(list("abcd"))
@@ -84,9 +84,10 @@ async def test_the_offset_of_a_lost_event_is_not_saved(store, sql, tail):
         assert await stream.get_offset("c") == offset
 
 
-async def test_a_subscriber_that_has_read_nothing_goes_back(store, sql):
-    """A subscriber starts at saved offset 3, and before it reads anything a restore moves the
-    stream and the saved offset back to 1. The subscriber still gets the next event published.
+async def test_a_subscriber_gets_new_events_after_a_restore_lowers_its_offset(store, sql):
+    """A subscriber starts from its saved offset, 3. Before it reads anything, a database restore
+    cuts the stream back to one event and resets the saved offset to 1. The subscriber still
+    receives the next event that is published.
     """
     stream = store.stream("s")
     await stream.save_offset("c", (await stream.publish_many(list("abc")))[-1])
@@ -133,8 +134,9 @@ async def test_a_handler_that_outlives_its_event_saves_no_offset(store, sql):
 
 
 async def test_a_lock_handle_cannot_use_a_reissued_token(store, sql):
-    """A restore loses a held lock, and another owner then takes the lock with the same fencing
-    token. The first owner's handle can neither renew nor release it.
+    """A caller holds a lock from `try_lock`, and a database restore loses that lock. A second
+    caller then takes the lock and gets the same fencing token. The first caller can neither renew
+    nor release the lock, but the second can.
     """
     lost = await store.try_lock("report", "first", 60)
     await sql.execute("TRUNCATE alkstore.__alkstore_locks, alkstore.__alkstore_sequences")
@@ -148,9 +150,9 @@ async def test_a_lock_handle_cannot_use_a_reissued_token(store, sql):
 
 @pytest.mark.slow
 async def test_effects_happen_exactly_once_across_a_real_failover(own_server):
-    """A consumer writes one row per event, in the transaction that saves its offset. A failover
-    then loses 40 handled events. The new primary ends up with exactly one row for each event in its
-    stream.
+    """A stream consumer inserts one row for each event that it handles. It handles 40 events that
+    never reach the standby, and then the primary crashes and the consumer moves to the promoted
+    standby. That server ends up with exactly one row for each event in its own stream.
     """
 
     async def handle(word: str, tx: TxHandle):

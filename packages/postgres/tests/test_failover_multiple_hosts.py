@@ -143,9 +143,9 @@ async def test_the_store_continues_on_the_promoted_standby(pair, kind):
 
 @pytest.mark.slow
 async def test_the_store_never_uses_a_standby(own_server):
-    """When a URL lists a standby before the primary, a store connects to the primary. An
-    application's own SQLAlchemy engine may still connect to the standby after the primary stops. A
-    store on that engine then raises DatabaseError, even for reads.
+    """A URL lists a standby before the primary, and a store with that URL connects to the primary.
+    A second store uses an application's SQLAlchemy engine, which falls back to the standby when the
+    primary stops. That store's calls then raise DatabaseError instead of reading from the standby.
     """
     standby = own_server.standby()
     try:
@@ -242,8 +242,9 @@ TWO = (Place("a", 1), Place("b", 2))
     ],
 )
 def test_multiple_hosts_are_parsed_from_every_url_form(url, expected):
-    """For each way in which libpq and SQLAlchemy write a URL with several hosts, `places` returns
-    every host with its port. For a URL with one host it returns an empty tuple.
+    """`places` parses a URL that lists several servers, such as `postgresql://u:p@a:1,b:2/d`, and
+    returns each host with its port. The cases cover the ways in which libpq and SQLAlchemy write
+    such lists. For a URL without such a list, it returns an empty tuple.
     """
     assert expected == places(url)
 

@@ -31,9 +31,10 @@ async def read(store):
 
 @pytest.mark.parametrize(("consume", "severity"), [(subscribe, "warning"), (read, "error")])
 async def test_a_consumer_reports_a_sequence_that_is_behind(store, sql, caplog, consume, severity):
-    """After an incomplete restore, the Postgres sequence for event offsets is lower than a
-    consumer's saved offset. Reading logs this once, with SQL to repair it, and `diagnose` reports
-    the same. After that SQL is run, the consumer gets new events.
+    """After an incomplete restore, the Postgres sequence that numbers events is lower than a
+    consumer's saved offset, so the consumer would miss new events. Reading the stream logs this
+    problem once, with SQL that repairs the sequence. After that SQL is run, the consumer gets new
+    events.
     """
     orders = store.stream("orders")
     last = [await orders.publish(number) for number in range(3)][-1]

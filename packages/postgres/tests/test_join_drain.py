@@ -12,11 +12,10 @@ from alkstore_mem.testing import assert_enqueued, drain
 from alkstore_sqlite import SqliteStore
 
 
-def test_drain_a_blocking_join_with_an_async_handler(tmp_path):
-    """A job with a 60-second delay is enqueued in a sqlite3 transaction through `store.join`. The
-    test helper `drain`, given that joined transaction and `advance=True`, moves the clock forward
-    and runs the job with an async handler. The helper `assert_enqueued` raises TypeError if given
-    the sqlite3 connection itself.
+def test_drain_runs_an_async_handler_in_a_join_of_a_sync_connection(tmp_path):
+    """A delayed job is enqueued in an application's sqlite3 transaction, through `store.join`. The
+    test helper `drain` is given that transaction, an async handler and `advance=True`, which skips
+    the delay. `drain` runs the handler and acknowledges the job.
     """
 
     async def handler(number: int, store: SqliteStore):

@@ -263,9 +263,10 @@ async def test_a_lost_connection_is_reported_to_its_framework(app):
 
 
 @kinds("raw-aiosqlite", "raw-asyncpg", "raw-psycopg_async")
-async def test_tasks_share_an_autocommit_connection(app):
-    """Six asyncio tasks enqueue at once on one joined autocommit connection, and the first task is
-    cancelled. The other five jobs are committed, and the cancelled task's job is not.
+async def test_cancelling_one_enqueue_on_a_shared_connection_spares_the_others(app):
+    """Six asyncio tasks enqueue at once through `store.join`, all on the same autocommit
+    connection, and the first task is cancelled. The other five jobs are committed, and the
+    cancelled task's job is not.
     """
     async with app.connect(autocommit=True) as client:
         calls = [app.store.join(client.subject).enqueue_tx(app.name, n) for n in range(6)]
@@ -288,9 +289,10 @@ async def test_an_enqueue_inside_run_sync_needs_no_await(app):
 
 
 @kinds("raw-psycopg2")
-async def test_psycopg2_block_in_autocommit_mode(app):
-    """On an autocommit psycopg2 connection, joined writes inside `with connection:` are rolled back
-    when the block raises.
+async def test_a_failed_psycopg2_with_block_rolls_back_in_autocommit_mode(app):
+    """A psycopg2 connection is in autocommit mode. Inside a `with connection:` block, the
+    application writes through `store.join` and then raises an exception. None of those writes is
+    committed.
     """
     async with app.connect(autocommit=True) as client:
         app.store.join(client.subject).notify_tx(app.name)
@@ -336,9 +338,9 @@ UNPREPARED = ("connection-sqlite3", "connection-aiosqlite", "scoped-sqlite3", "s
 
 @kinds(*UNPREPARED)
 async def test_a_savepoint_before_begin_is_rejected(app):
-    """With SQLAlchemy's default SQLite settings, a savepoint can start before the driver has sent
-    BEGIN, and releasing that savepoint would commit. An enqueue through `store.join` inside such a
-    savepoint raises DatabaseError. Store calls work in a savepoint that starts after BEGIN.
+    """With SQLAlchemy's default SQLite settings, an application opens a savepoint before the driver
+    has sent BEGIN. An enqueue through `store.join` inside that savepoint raises DatabaseError,
+    because releasing the savepoint would commit the job too early.
     """
     async with app.connect() as client, client.transaction():
         async with client.savepoint(), client.savepoint():

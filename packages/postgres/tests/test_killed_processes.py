@@ -129,8 +129,8 @@ async def until(condition):
 @pytest.mark.timeout(400)
 async def test_random_kills_lose_nothing_and_repeat_nothing(spawn, store, sql, postgres_url):
     """Producer, worker, scheduler and stream consumer processes are killed at random while they
-    work. Every write that a process had reported as successful is still in effect afterwards. A
-    subscriber misses no event, and no scheduled run is enqueued twice.
+    work. Afterwards, no write that a process had reported as successful is lost, and no scheduled
+    run has been enqueued twice.
     """
     await sql.execute("CREATE TABLE done (id bigint)")
     await sql.execute('CREATE TABLE followed (who text, "offset" bigint)')

@@ -48,9 +48,9 @@ async def listening(sql, number):
 async def test_subscribe_raises_if_the_listener_task_is_cancelled_before_it_starts(
     signals_on, postgres_url
 ):
-    """If the listener's background task is cancelled before it first runs, a `subscribe` call that
-    is waiting for it raises instead of hanging. A later `subscribe` works, unless the listener was
-    closed.
+    """A `subscribe` call starts the background asyncio task that listens for Postgres
+    notifications, and waits for that task to connect. The task is cancelled before it first runs.
+    The `subscribe` call raises instead of hanging.
     """
     for closing in (True, False):
         signals = signals_on(postgres_url)
@@ -135,9 +135,9 @@ async def test_a_notification_reaches_only_the_channel_with_its_exact_name(
 
 
 async def test_topics_with_the_same_name_do_not_wake_each_other(signals_on, sql, postgres_url):
-    """A listener has four subscriptions named "x": to a channel, a queue, a stream and schedule
-    changes. A notification for one of them wakes none of the other three. A listener for another
-    schema gets only the channel's notification, since schemas share channels.
+    """A listener subscribes to four kinds of topic, such as a queue and a stream, that are all
+    named "x". A notification is sent for each topic in turn. Each notification wakes only its own
+    topic's subscription, and none of the other three.
     """
     here, there = signals_on(postgres_url), signals_on(postgres_url, schema="other")
     topics = [Topic(kind, "x") for kind in ("channel", "queue", "stream", "schedules")]
@@ -261,9 +261,9 @@ async def test_listening_works_while_transactions_hold_the_whole_pool(postgres_u
 
 
 async def test_the_listener_connects_outside_the_applications_pool(postgres_url, sql):
-    """A store listens while it uses the application's SQLAlchemy pool of one connection. It
-    receives notifications on a separate connection, so the pooled one stays free. The listening
-    connection is in no transaction, although the application's "connect" handler ran a query on it.
+    """A store uses the application's SQLAlchemy pool, which has only one connection. `store.listen`
+    receives a notification on a separate connection, so the application can still take the pooled
+    one.
     """
     engine = create_async_engine(
         sqlalchemy_url(postgres_url),

@@ -27,10 +27,12 @@ def receive(receiver):
     return asyncio.wait_for(receiver.recv(), 20)
 
 
-async def test_polling_until_listening_works(store, postgres_url, proxy_to, caplog, monkeypatch):
+async def test_a_store_polls_while_its_listen_url_is_unreachable(
+    store, postgres_url, proxy_to, caplog, monkeypatch
+):
     """A store's `listen_url`, the address that it uses for LISTEN, becomes unreachable. The store
-    polls instead, and so still notices new jobs and events. When the address works again, polling
-    stops and a `store.listen` receiver gets a RECONNECTED wake.
+    polls instead, and so still notices new jobs and events. When the address works again, the store
+    stops polling and receives notifications again.
     """
     monkeypatch.setattr("alkstore_postgres._notify.listener.RECONNECT_S", 0)
     proxy = await proxy_to(postgres_url)
@@ -52,10 +54,11 @@ async def test_polling_until_listening_works(store, postgres_url, proxy_to, capl
     assert 1 == len(caplog.messages)
 
 
-async def test_an_unreachable_pool_keeps_the_listener(store, postgres_url, proxy_to):
-    """The store's main URL becomes unreachable while its separate `listen_url` still works. The
-    listener can no longer send itself test notifications, but still receives another store's
-    notification.
+async def test_notifications_arrive_through_listen_url_while_the_main_url_is_down(
+    store, postgres_url, proxy_to
+):
+    """A store listens for notifications through a separate `listen_url`. Its main database URL
+    becomes unreachable. It still receives a notification that another store sends.
     """
     proxy = await proxy_to(postgres_url)
     async with PostgresStore(proxy.url, opts=PostgresOpts(listen_url=postgres_url)) as waiting:

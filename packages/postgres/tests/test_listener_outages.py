@@ -275,9 +275,12 @@ async def test_subscribing_during_an_outage_fails_at_once(impatient, signals_on,
     assert Fired.RECONNECTED is await soon(subscription)
 
 
-async def test_a_standby_is_not_listened_to(impatient, signals_on, caplog, own_server):
-    """When the server restarts as a standby, the listener keeps retrying, and sends its RECONNECTED
-    wake only after the promotion.
+async def test_the_listener_resumes_only_after_a_standby_is_promoted(
+    impatient, signals_on, caplog, own_server
+):
+    """A listener has a subscription when its Postgres server restarts as a standby, where LISTEN
+    fails. The subscriber is not told that the listener has reconnected until the server is
+    promoted. After that, it gets notifications again.
     """
     caplog.set_level(logging.DEBUG, listener.__name__)
     signals = signals_on(own_server.url)

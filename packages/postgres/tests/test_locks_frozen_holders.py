@@ -89,19 +89,21 @@ async def test_a_frozen_consumer_is_replaced(store, postgres_url, sql, spawn, ca
     assert "terminated it" in caplog.text
 
 
-async def test_a_call_frozen_before_its_commit_is_aborted(store, postgres_url, spawn):
-    """A process with `pgbouncer=True` calls `try_lock`, and freezes just before that call sends
-    COMMIT. Another process can still take the same lock, because the frozen call's transaction is
-    aborted.
+async def test_a_try_lock_frozen_before_its_commit_does_not_keep_the_lock(
+    store, postgres_url, spawn
+):
+    """A process calls `try_lock`, and freezes just before that call sends COMMIT. A second process
+    then calls `try_lock` for the same name. It gets the lock, because the frozen call's transaction
+    is aborted.
     """
     await spawn("freezing.py", postgres_url, "call")
     assert await store.try_lock("frozen", "parent", 60) is not None
 
 
 async def test_waiting_for_one_lock_delays_no_other(store, sql):
-    """One `try_lock` has to wait, because a transaction has locked that name's row in the locks
-    table. A `try_lock` for another name succeeds meanwhile, and gets a lower fencing token than the
-    waiting call does.
+    """A `try_lock` for the name "stuck" has to wait, because another transaction holds a Postgres
+    row lock on that name's row. Meanwhile, a `try_lock` for a different name succeeds without
+    waiting.
     """
     await store.try_lock("stuck", "first", 60)
     await sql.execute(EXPIRE)
@@ -113,10 +115,10 @@ async def test_waiting_for_one_lock_delays_no_other(store, sql):
     assert (await waiting).token > unrelated.token
 
 
-async def test_only_transactions_of_the_expired_lease_are_aborted(store, sql):
-    """One holder has two locks: one has expired and one is still valid. The holder begins a
-    transaction that is tied to the valid lock. When someone else takes over the expired lock, that
-    transaction is not aborted and still commits.
+async def test_taking_over_an_expired_lock_spares_a_transaction_under_another_lock(store, sql):
+    """A caller has taken two locks with `try_lock`, and one of them has expired. It begins a
+    transaction under the other lock, as a stream consumer does. A second caller takes over the
+    expired lock. The transaction is not aborted, and still commits.
     """
     await store.try_lock("expired", "first", 60)
     await sql.execute(EXPIRE)
@@ -132,9 +134,9 @@ async def test_only_transactions_of_the_expired_lease_are_aborted(store, sql):
 async def test_takeover_by_an_ordinary_role_terminates_only_its_own_backends(
     store, postgres_url, sql, caplog, same_role
 ):
-    """A role without special privileges takes over an expired lock whose previous holder still has
-    a transaction open. That session is terminated if it belongs to the same role. Otherwise it
-    survives, and the log says to grant `pg_signal_backend`.
+    """The holder of an expired alkstore lock still has a transaction open. A store whose database
+    role is not a superuser takes the lock over. If the old holder uses the same role, its session
+    is terminated. Otherwise the session survives, and the log advises granting `pg_signal_backend`.
     """
     role, parts = f"app_{secrets.token_hex(4)}", urlsplit(postgres_url)
     await sql.execute(

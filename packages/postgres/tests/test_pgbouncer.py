@@ -217,9 +217,9 @@ async def test_an_undeclared_transaction_pooler_is_detected(postgres_url, settin
 async def test_queue_wakes_arrive_when_pooler_detection_fails(
     postgres_url, pooled_url, monkeypatch
 ):
-    """A store connects through PgBouncer in transaction mode, where LISTEN cannot work, and its
-    check for a pooler is made to miss PgBouncer. When a job is enqueued, the store's receiver
-    waiting on that queue still wakes.
+    """A store connects through PgBouncer in transaction mode, where LISTEN cannot work. The store's
+    check for such a pooler is made to miss PgBouncer. When another store enqueues a job, a receiver
+    that waits on that queue through the first store still wakes.
     """
     monkeypatch.setattr(probe, "ROUNDS", 0)
     monkeypatch.setattr(probe, "ARRIVAL_TIMEOUT", 0.05)
@@ -247,9 +247,9 @@ class RdsProxy(Proxy):
 
 
 async def test_the_store_works_when_a_proxy_rejects_startup_parameters(postgres_url, sql):
-    """A proxy refuses logins that carry server settings as startup parameters, as RDS Proxy does. A
-    store still opens through it and receives notifications. Its enqueue still runs at READ
-    COMMITTED and with the usual statement timeout.
+    """A proxy refuses logins that carry Postgres settings as startup parameters, as RDS Proxy does.
+    A store opens through that proxy and enqueues a job. The enqueue still runs with the store's own
+    settings: READ COMMITTED, and a statement timeout of 30 seconds.
     """
     database = await sql.fetchval("SELECT current_database()")
     await sql.execute(f"ALTER DATABASE {database} SET default_transaction_isolation = serializable")
@@ -366,9 +366,10 @@ def test_missing_pooler_is_no_silent_skip(monkeypatch, tmp_path):
 
 
 async def test_an_engines_statement_cache_is_bypassed(pooled_url, sql):
-    """Behind PgBouncer, on an engine that caches prepared statements, the same INSERT runs on
-    `tx.connection` before and after its column changes from bigint to float. Both values are stored
-    correctly, because the cached statement is not reused.
+    """A store connects through PgBouncer, on a SQLAlchemy engine that caches prepared statements.
+    The application runs an INSERT in a store transaction, changes the column's type from bigint to
+    float, and runs the same INSERT again. Both values are stored correctly, because no cached
+    statement is reused.
     """
     caching = NO_STATEMENTS | {"prepared_statement_cache_size": 100}
     engine = create_async_engine(
