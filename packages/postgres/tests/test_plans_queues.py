@@ -205,9 +205,9 @@ async def plans(sql, statement):
 
 @pytest.mark.parametrize("planned", [believed_empty, known, believed_ready, tiny], indirect=True)
 async def test_worker_statements_use_only_their_expected_indexes(planned):
-    """This module lists, for each queue and stream statement, the indexes that the statement may
-    use. Whether the table statistics are accurate or misleading, Postgres's plan uses no other
-    index, and never scans the whole jobs or events table.
+    """Postgres plans each queue and stream statement of the store, with accurate or misleading
+    table statistics. Every plan uses only the indexes that are listed for its statement in `PLANS`.
+    No plan scans the whole jobs or events table.
     """
     wrong = []
     for name, (statement, expected) in PLANS.items():

@@ -32,10 +32,9 @@ ARGUMENTS = {
 
 
 @pytest.mark.parametrize("state", ["ready", "delayed"])
-async def test_other_queues_are_not_read(store, sql, state):
-    """When one queue has 5,000 jobs, the statements that search or list the jobs of another queue
-    read at most 100 rows. This also holds without the planner settings that the store gives its own
-    connections.
+async def test_searching_a_queue_does_not_read_another_queues_jobs(store, sql, state):
+    """One queue has 5,000 jobs. Each SQL statement that searches or lists the jobs of a different
+    queue reads at most 100 rows.
     """
     await fill(sql, 1, ROWS)
     await sql.execute(

@@ -75,9 +75,9 @@ def flusher(store):
 async def test_stale_plans_are_replaced_on_an_applications_engine(
     postgres_url, scenario, isolation
 ):
-    """A store uses the application's SQLAlchemy engine. Postgres caches plans for claims and acks
-    while the jobs table is tiny, so they scan the whole table even after many jobs arrive. After
-    one statement is slow, the store discards the cached plans and the scans stop.
+    """A store on the application's SQLAlchemy engine runs jobs while the jobs table is tiny, so
+    Postgres caches query plans that scan the whole table. Then 3,000 jobs arrive. Once the store
+    has measured its statements as slow, running a job no longer scans the table.
     """
     settings = {"server_settings": {"default_transaction_isolation": isolation}}
     engine = create_async_engine(
@@ -95,9 +95,9 @@ async def test_stale_plans_are_replaced_on_an_applications_engine(
 
 
 async def test_stale_plans_are_replaced_in_the_stores_transactions(postgres_url, scenario):
-    """`get_job_tx` runs in `store.transaction` while the jobs table is tiny. Postgres caches a plan
-    that scans the whole table, and keeps it after many jobs arrive. After one statement is slow,
-    the store discards the cached plan and the scans stop.
+    """A job is read in `store.transaction` while the jobs table is tiny, so Postgres caches a query
+    plan that scans the whole table. Then 3,000 jobs arrive. Once the store has measured that read
+    as slow, repeating the read no longer scans the table.
     """
     async with PostgresStore(postgres_url, opts=OPTS) as store:
 
@@ -112,9 +112,10 @@ async def test_stale_plans_are_replaced_in_the_stores_transactions(postgres_url,
 async def test_stale_plans_are_replaced_in_joined_transactions(
     postgres_url, scenario, kind, monkeypatch
 ):
-    """`get_job_tx` runs in the application's transactions while the jobs table is tiny, so Postgres
-    may cache a plan that scans the whole table. Many jobs then arrive. After one statement is slow,
-    the store discards any such plan, and the application's transactions still commit.
+    """An application reads a job through `store.join` while the jobs table is tiny, so Postgres
+    caches a query plan that scans the whole table. Then 3,000 jobs arrive. Once the store has
+    measured that read as slow, repeating the read no longer scans the table. Drivers that prepare
+    no statements avoid the scan from the start.
     """
     monkeypatch.setenv("DJANGO_ALLOW_ASYNC_UNSAFE", "1")
     async with PostgresStore(postgres_url, opts=OPTS) as store, connect(kind, postgres_url) as app:
@@ -138,9 +139,9 @@ async def test_stale_plans_are_replaced_in_joined_transactions(
 
 
 async def test_plans_are_discarded_only_if_the_table_has_grown(postgres_url, scenario, sql):
-    """A read through `store.join` is slow, which can mean that the connection's cached query plans
-    are out of date. The store keeps those plans while the jobs table has not grown. After many jobs
-    are added, the next slow read makes it discard them.
+    """Reads of a job through `store.join` are slow while the jobs table has one row. The store
+    leaves the connection's cached query plans alone. After 3,000 jobs are added, the next slow read
+    makes the store discard those plans.
     """
     async with (
         PostgresStore(postgres_url, opts=OPTS) as store,

@@ -12,9 +12,9 @@ from alkstore_postgres import PostgresOpts, PostgresStore
 
 @pytest.mark.parametrize("transactional", [False, True])
 async def test_deallocated_statements_are_prepared_anew(postgres_url, transactional):
-    """The application runs DEALLOCATE ALL on a store's only connection, which removes the store's
-    prepared statements. The next enqueue still succeeds if it runs outside a transaction. Inside a
-    transaction, that enqueue fails, and repeating the transaction succeeds.
+    """An application runs DEALLOCATE ALL on a store's only connection, which removes the store's
+    prepared statements. The next enqueue outside a transaction still succeeds. If the next enqueue
+    is inside a transaction, it fails once and succeeds in a new transaction.
     """
     async with PostgresStore(postgres_url, opts=PostgresOpts(pool_size=1)) as store:
         async with store.transaction() as tx:

@@ -45,10 +45,10 @@ async def pages_read(records, sql):
 
 
 @pytest.mark.parametrize(("rate", "concurrency"), [(None, 5), (Rate(50, 3600), None)])
-async def test_a_limit_skips_its_old_versions(records, sql, rate, concurrency):
-    """A task's rate or concurrency limit is tracked in one database row. A long transaction keeps
-    Postgres from removing 200 pages of that row's old versions. Checking the limit for ten jobs in
-    turn does not read all those pages ten times.
+async def test_checking_a_limit_does_not_reread_old_row_versions(records, sql, rate, concurrency):
+    """A task's rate or concurrency limit is stored in one row. Old versions of that row fill 200
+    pages, because a long transaction keeps Postgres from removing them. Checking the limit ten
+    times reads fewer than 800 pages in all, instead of 200 for each check.
     """
     limits = Limits("t", "limit/t", rate, concurrency)
 
@@ -69,9 +69,10 @@ async def test_a_limit_skips_its_old_versions(records, sql, rate, concurrency):
     [("value = '2'", True), ("version = 'other'", False), ("expires_at = 1", False)],
 )
 async def test_a_swap_sees_the_write_that_it_waited_for(store, sql, change, swapped):
-    """`swap_record` replaces a record that has an expected version, and here waits for another
-    transaction's update of that record. The swap fails if the update changed the version or expired
-    the record, and otherwise succeeds.
+    """`swap_record` overwrites a key-value record only if the record has an expected version. Here
+    the call has to wait for another transaction that is updating the record. If that update changes
+    the version or expires the record, the swap returns False. If it changes only the value, the
+    swap succeeds.
     """
     session = Records(store).reader()
     await session.put_records([RecordWrite("k", "1", "v", None, None)])

@@ -219,8 +219,8 @@ async def test_a_missing_schema_is_refused_without_migrate(engine):
 
 
 async def test_an_older_schema_is_not_upgraded_without_migrate(engine, tmp_path):
-    """A schema is one revision behind the newest migration script. With `migrate=False`,
-    `ensure_schema` accepts the schema and leaves it at its revision.
+    """A schema is at today's newest revision, and the test adds one later migration script. With
+    `migrate=False`, `ensure_schema` raises no error and does not apply that script.
     """
     await ensure_schema(engine, "alkstore", migrate=True)
     newer = later_versions(tmp_path / "versions", "pass")
@@ -246,8 +246,9 @@ async def test_a_newer_schema_is_refused_only_if_incompatible(engine, postgres_u
 
 
 async def test_a_killed_migration_is_rolled_back(engine, postgres_url, tmp_path):
-    """After a process is killed in the middle of a migration, the next open applies that revision
-    from the start.
+    """A process is killed halfway through a schema migration, after it has run a CREATE TABLE. The
+    next `ensure_schema` call can create the same table and complete the migration, because the
+    first attempt was rolled back.
     """
     await ensure_schema(engine, "alkstore", migrate=True)
     slow = "operations.execute('CREATE TABLE alkstore.half (x int)'); time.sleep(60)"
@@ -290,8 +291,9 @@ def tables_in(schema):
 
 
 async def test_migrations_create_the_declared_tables(engine):
-    """Alembic finds no difference between the migrated schema and the table definitions that the
-    statements are compiled from.
+    """The tables of alkstore are declared in SQLAlchemy metadata, and created by migration scripts.
+    After all migrations have run, Alembic finds no difference between the database and that
+    metadata.
     """
     await ensure_schema(engine, "alkstore", migrate=True)
     expected = tables_in("alkstore")
@@ -312,8 +314,8 @@ async def test_migrations_create_the_declared_tables(engine):
 
 
 async def test_migrations_create_the_declared_indexes(engine):
-    """The migrated schema has exactly the indexes that the table definitions declare, including
-    their conditions.
+    """One schema is created by alkstore's migration scripts, and a second directly from alkstore's
+    SQLAlchemy table definitions. Both schemas have the same indexes, with the same definitions.
     """
     await ensure_schema(engine, "alkstore", migrate=True)
     declared = tables_in("declared")
@@ -375,8 +377,9 @@ with SyncStore(PostgresStore({postgres_url!r})):
 
 
 def test_revision_lookups_without_alembic_agree_with_alembic():
-    """`is_current` and `added_indexes` answer without loading Alembic. The revision that they treat
-    as the newest, and the indexes that they list, match Alembic's migration scripts.
+    """Two helpers describe the schema migrations without loading Alembic. `is_current` is true only
+    for the revision that Alembic considers the newest. `added_indexes` lists the same indexes as it
+    does when it reads the migrations through Alembic.
     """
     known = migrations.scripts()
     current = [s.revision for s in known.walk_revisions() if migrations.is_current(s.revision)]

@@ -266,7 +266,7 @@ async def test_owner_migrates_without_create_on_the_database(roles):
     await dba.close()
 
 
-async def test_grants_come_with_later_tables(roles):
+async def test_the_documented_grants_cover_tables_created_later(roles):
     """The application's database role has the grants that the manual lists. The role that owns
     alkstore's schema then creates a further table, as a future upgrade would. The application's
     role can insert into that table without a new grant.

@@ -70,9 +70,10 @@ def query(path, sql):
 async def test_calls_that_need_the_records_table_work_only_after_the_upgrade(
     kind, request, tmp_path, monkeypatch
 ):
-    """The schema of release 0.1 has no table for internal key-value records. On every driver, calls
-    that need that table raise NotSupported and leave the transaction usable. They work once another
-    store has upgraded the schema.
+    """A database has the schema of release 0.1, which lacks the table for alkstore's key-value
+    records. Reading or writing such records in a transaction raises NotSupported, and that
+    transaction can still enqueue a job. After a second store upgrades the schema, the same calls
+    succeed. The cases vary the driver.
     """
     monkeypatch.setenv("DJANGO_ALLOW_ASYNC_UNSAFE", "1")
     if "sqlite" in kind:
@@ -104,10 +105,10 @@ async def test_calls_that_need_the_records_table_work_only_after_the_upgrade(
             assert [2] == [job.payload_as(int) for job in await use(store.join(client.subject))]
 
 
-async def test_postgres_concurrent_upgrades(postgres_url, sql):
-    """Eight stores open a schema from release 0.1 at the same time. All succeed, and the schema is
-    upgraded without rewriting the jobs table. The version number that release 0.1 checks on opening
-    is unchanged, so that release can still use the schema.
+async def test_postgres_concurrent_upgrades_all_succeed(postgres_url, sql):
+    """Eight stores open a schema from release 0.1 at the same time, and each tries to upgrade it.
+    No store raises an error, and `alkstore-postgres check` then reports the schema as up to date.
+    Postgres has not had to rewrite the jobs table.
     """
     await old_postgres(postgres_url)
     file = "SELECT pg_relation_filenode('alkstore.__alkstore_jobs')"
@@ -127,10 +128,9 @@ async def test_postgres_concurrent_upgrades(postgres_url, sql):
 async def test_postgres_store_works_while_a_long_transaction_blocks_an_index_build(
     postgres_url, sql, monkeypatch, ending
 ):
-    """Opening a store starts a schema upgrade, whose index build is blocked by another session's
-    long transaction. The store still runs jobs, and `diagnose` reports that the schema is behind.
-    After that transaction ends, `alkstore-postgres upgrade` succeeds, even if the build was
-    interrupted.
+    """A store opens an old schema and starts to upgrade it. The upgrade builds an index, which has
+    to wait for another session's open transaction. Meanwhile the store can enqueue, claim and ack a
+    job. After that transaction ends, `alkstore-postgres upgrade` succeeds.
     """
     monkeypatch.setattr(_engine, "OPEN_WAIT_S", 0)
     monkeypatch.setattr(cli, "LOCK_TIMEOUT", 0.1)
@@ -173,9 +173,9 @@ async def test_postgres_store_works_while_a_long_transaction_blocks_an_index_bui
 async def test_postgres_upgrade_lowers_the_default_fillfactor(
     postgres_url, sql, monkeypatch, before, expected
 ):
-    """Upgrading a schema from release 0.1 lowers the jobs table's fillfactor from 70 to 50. A
-    fillfactor that an administrator has chosen is kept. If the table is locked as by a vacuum, the
-    upgrade goes ahead and leaves the fillfactor at 70.
+    """Release 0.1 created the jobs table with a fillfactor of 70. Upgrading the schema lowers it to
+    50. The fillfactor is left alone if an administrator has changed it, or if another session holds
+    a table lock during the upgrade.
     """
     monkeypatch.setattr(_engine, "OPEN_WAIT_S", 0)
     monkeypatch.setattr(_schema, "OPTIONAL_TIMEOUT", 0.1)
@@ -216,9 +216,10 @@ async def test_postgres_upgrade_by_sql_script_gives_a_current_schema(postgres_ur
     assert 0 == await command("check", postgres_url)
 
 
-async def test_sqlite_killed_then_concurrent_upgrades(tmp_path):
-    """An upgrade of a SQLite file that is killed before its commit changes nothing. Eight
-    concurrent upgrades then give the same schema as a new file has.
+async def test_sqlite_upgrade_succeeds_after_a_killed_upgrade(tmp_path):
+    """A process is killed while it upgrades the schema of an old SQLite file, and the schema stays
+    unchanged. Eight stores then upgrade the file concurrently. The resulting schema equals that of
+    a newly created file.
     """
 
     def schema(path):

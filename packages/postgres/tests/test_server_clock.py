@@ -2,8 +2,9 @@
 
 
 async def test_a_fast_client_clock_expires_no_claim_or_lock(store, monkeypatch):
-    """When the client's clock is ten minutes ahead, existing claims and locks stay valid and cannot
-    be taken over.
+    """One worker holds a claimed job and a 60-second named lock. The Python process's clock then
+    jumps ten minutes ahead. Expiry follows the Postgres server's clock, so a second worker can take
+    neither the job nor the lock.
     """
     await store.queue("q").enqueue(1)
     handle = await store.queue("q").claim_one("slow")

@@ -29,9 +29,9 @@ def offsets(events):
 
 
 async def test_repeated_joins_take_one_lock_per_stream(store, connection):
-    """A transaction that publishes takes an advisory lock, which hides its uncommitted offsets from
-    readers. Publishing twice to each of 70 streams, with a new `store.join` each time, takes only
-    70 such locks. In the connection's next transaction, an uncommitted event is still hidden.
+    """Publishing to a stream takes a Postgres advisory lock until the commit. One transaction
+    publishes twice to each of 70 streams, and calls `store.join` anew for every event. The
+    transaction then holds 70 advisory locks, not 140.
     """
     streams = [f"s{n}" for n in range(70)]  # More than there are settings.
     async with connection.begin():
@@ -43,9 +43,9 @@ async def test_repeated_joins_take_one_lock_per_stream(store, connection):
 
 
 async def test_a_joined_read_sees_only_its_own_events_after_an_uncommitted_one(store, connection):
-    """Transaction A has an uncommitted event in a stream, which hides all later events from
-    ordinary readers. Transaction B, used through `store.join`, then publishes to the stream and
-    reads it. B gets its own events, but not one that a third party committed after A's.
+    """Transaction A publishes to a stream and stays open, which hides all later events from
+    ordinary readers. Transaction B then publishes two events through `store.join`, and a third
+    writer commits an event between them. When B reads the stream, it gets only its own two events.
     """
     async with store.begin_tx() as slow, connection.begin():
         await slow.publish_tx("s", "uncommitted")
@@ -62,10 +62,12 @@ async def test_a_joined_read_sees_only_its_own_events_after_an_uncommitted_one(s
 
 
 @pytest.mark.parametrize("by_offset", [False, True])
-async def test_a_joined_reader_waits_for_the_consumer(store, connection, sql, by_offset):
-    """While one transaction has read a stream as a named consumer, a joined transaction that reads
-    as the same consumer waits. After the first saves its offset and commits, the second gets the
-    next event. Reading as another consumer does not wait.
+async def test_a_joined_reader_waits_for_another_reader_with_the_same_consumer_name(
+    store, connection, sql, by_offset
+):
+    """A stream has two events, and transaction A reads the first as consumer "c". Transaction B,
+    used through `store.join`, also reads as "c" and has to wait. After A saves its offset and
+    commits, B gets the second event.
     """
 
     async def read(tx, consumer="c"):

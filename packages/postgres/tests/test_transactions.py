@@ -26,8 +26,9 @@ async def fail(connection):
 
 
 async def test_commit_after_a_failed_statement_raises(store, sql):
-    """After the application has ignored a failed statement, `tx.commit` raises "nothing was
-    committed" and no job is stored.
+    """A transaction enqueues a job. One of the application's own SQL statements then fails in that
+    transaction, and the application ignores the error. `tx.commit` raises "nothing was committed",
+    and the job is not stored.
     """
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", 1)
@@ -100,8 +101,9 @@ async def test_statements_on_tx_connection_commit_or_roll_back_with_the_transact
 
 
 async def test_transactions_keep_the_default_planner_settings(store):
-    """Inside `store.transaction`, the application's statements run with the default
-    `plan_cache_mode` and `enable_seqscan`.
+    """The store changes Postgres's planner settings for its own queries, but not for the
+    application's. Inside `store.transaction`, `plan_cache_mode` and `enable_seqscan` have their
+    default values.
     """
     async with store.transaction() as tx:
         assert "auto" == await tx.connection.scalar(text("SHOW plan_cache_mode"))

@@ -107,9 +107,12 @@ async def test_committed_acks_are_not_sent_again(store, sql):
     await asyncio.gather(*(check_unknown(handle.ack()) for handle in handles))
 
 
-async def test_a_workflow_finds_its_committed_transaction(store, sql):
-    """A workflow's `transaction` step commits, but the server answers the commit with an error. The
-    step's row is written only once, and the workflow returns the step's result.
+async def test_a_workflow_step_is_not_repeated_if_its_commit_succeeds_but_reports_an_error(
+    store, sql
+):
+    """A job inserts a row in a workflow step, using `current_job().transaction`. Postgres commits
+    the step, but the client gets an error in reply to the commit. The row is inserted only once,
+    and the job returns the step's result.
     """
     await sql.execute("CREATE TABLE charges ()")
     await on_commit(sql, "INSERT ON charges")
@@ -158,9 +161,9 @@ async def test_transactions_and_joined_connections_report_an_unknown_outcome(sto
     "action", [None, "PERFORM pg_cancel_backend(pg_backend_pid()), pg_sleep(30)"]
 )
 async def test_a_certain_rollback_sets_not_written(store, sql, action):
-    """An enqueue fails while it commits, because a deferred constraint is violated or because it is
-    cancelled inside a deferred trigger. Either error proves a rollback. No job is stored, and the
-    DatabaseError has `not_written` set to True.
+    """An enqueue fails during its commit, in a way that proves that Postgres rolled it back, such
+    as a violated deferred constraint. No job is stored. The DatabaseError says so by having
+    `not_written` set to True.
     """
     if action:
         await on_commit(sql, f"INSERT ON {JOBS}", action)
@@ -189,10 +192,12 @@ async def test_a_timeout_behind_a_table_lock_sets_not_written(direct, sql, setti
     assert await sql.fetchval(f"SELECT array_agg(attempts) FROM {JOBS}") == [0]
 
 
-async def test_the_second_waiter_for_a_row_fails_only_its_own_ack(direct, postgres_url, sql):
-    """One session has locked a claimed job's row, and a second session is waiting for that row. A
-    store acks this job and two others concurrently, in one batch that times out. Only the locked
-    job's ack raises, with `not_written` set, and the other two succeed.
+async def test_a_locked_row_fails_only_its_own_ack_even_if_another_session_waits_first(
+    direct, postgres_url, sql
+):
+    """Three jobs are claimed. One session locks the first job's row, and a second session waits for
+    that row. A store then acks all three jobs concurrently. The first job's ack times out, with
+    `not_written` set to show that it changed nothing. The other two acks succeed.
     """
     ids = await direct.queue("q").enqueue_many(range(3))
     handles = await direct.queue("q").claim_batch("w", 3)
@@ -214,9 +219,9 @@ async def test_the_second_waiter_for_a_row_fails_only_its_own_ack(direct, postgr
 async def test_a_job_stored_despite_a_cancel_request_is_not_reported_as_not_written(
     direct, sql, listen
 ):
-    """Another session calls `pg_cancel_backend` while an enqueue is committing, so the job may be
-    stored anyway. If the job is stored, the enqueue never raises an error with `not_written` set,
-    which would wrongly say that a retry is safe.
+    """Another session calls `pg_cancel_backend` while an enqueue is committing. Whenever the job is
+    stored despite this, the caller does not get a DatabaseError with `not_written` set. That flag
+    would wrongly tell the caller that a retry is safe.
     """
     await on_commit(sql, f"INSERT ON {JOBS}", "NOTIFY own")
     await configure(direct, "SET commit_delay = 100000", "SET commit_siblings = 0")

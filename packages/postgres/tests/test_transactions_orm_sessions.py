@@ -40,10 +40,10 @@ async def stored(store, sql):
 
 
 @pytest.mark.parametrize("how", ["session", "connection", "failed flush"])
-async def test_a_rollback_undoes_everything(store, sql, stored, how):
-    """Inside a store's transaction, the application rolls back `tx.connection` or an ORM session
-    bound to that connection, and then writes another row. `tx.commit` raises. Nothing written
-    before or after the rollback is stored.
+async def test_a_rollback_on_tx_connection_makes_the_commit_raise(store, sql, stored, how):
+    """A store's transaction `tx` enqueues a job. The application calls `rollback` on
+    `tx.connection`, and then inserts a row. `tx.commit` raises, and neither the job nor the row is
+    stored. Other cases roll back through an ORM session on that connection.
     """
     async with store.begin_tx() as tx, AsyncSession(tx.connection) as session:
         await tx.enqueue_tx("q", 1)
@@ -93,10 +93,10 @@ async def test_begin_on_the_connection_is_a_savepoint(store, stored):
     assert await stored() == (0, 1)
 
 
-async def test_closing_the_connection_keeps_its_transaction_out_of_the_pool(store, stored):
-    """The application inserts a row on `tx.connection` and then closes that connection. An enqueue
-    outside the transaction commits its own job, but not the application's row. `tx.commit` raises
-    DatabaseError.
+async def test_closing_tx_connection_discards_its_uncommitted_row(store, stored):
+    """In a store's transaction `tx`, the application inserts a row on `tx.connection` and then
+    closes that connection. A later enqueue outside `tx` commits its job without also committing
+    that row. `tx.commit` raises DatabaseError.
     """
     async with store.begin_tx() as tx:
         await tx.connection.execute(text("INSERT INTO orders VALUES (1)"))

@@ -110,8 +110,8 @@ async def none_running(sql):
 @pytest.mark.parametrize("schema", ["alkstore", 'My "jobs" 100%'])
 async def test_vacuums_let_the_jobs_table_reuse_its_space(postgres_url, sql, schema):
     """In each of three rounds, many rows are added to the jobs table and deleted, and a store then
-    runs a job. The store vacuums the table in each round, so the space is reused. The table ends at
-    least as large as after the first round, but under 2.5 times that size.
+    runs a job. The store vacuums the table once in each round. Because the space is reused, the
+    table ends at less than 2.5 times its size after the first round.
     """
     table, sizes = qualified(schema, "__alkstore_jobs"), []
     async with PostgresStore(postgres_url, opts=PostgresOpts(schema=schema, pool_size=1)) as store:
@@ -124,9 +124,9 @@ async def test_vacuums_let_the_jobs_table_reuse_its_space(postgres_url, sql, sch
 
 
 async def test_trimming_a_stream_vacuums_its_large_values(store, sql):
-    """Ten large events have been deleted, which leaves few dead rows in the events table but many
-    in its TOAST table. The next `trim_to` makes the store vacuum the events table, and not the jobs
-    table.
+    """Ten large stream events are deleted. That leaves only ten dead rows in the events table, but
+    many in the TOAST table where Postgres keeps large values. The next call of `stream.trim_to`
+    makes the store vacuum the events table.
     """
     stream = store.stream("s")
     await stream.publish_many([secrets.token_hex(40_000) for _ in range(10)])
@@ -149,8 +149,9 @@ async def test_a_claim_that_finds_no_job_starts_no_vacuum(store, sql, monkeypatc
 
 @pytest.mark.parametrize("how", ["option", "url", "table"])
 async def test_vacuuming_can_be_turned_off(postgres_url, sql, how):
-    """The store does not vacuum if `vacuum` is false in the options or the URL, or if autovacuum is
-    disabled for the table.
+    """A store runs a job while the jobs table has enough deleted rows to need a vacuum. With
+    `vacuum=False` in its options or URL, the store does not vacuum. Nor does it when autovacuum is
+    disabled for that table.
     """
     url = postgres_url + ("&" if "?" in postgres_url else "?") + f"vacuum={how != 'url'}"
     async with PostgresStore(url, opts=PostgresOpts(vacuum=how != "option")) as store:
@@ -160,7 +161,7 @@ async def test_vacuuming_can_be_turned_off(postgres_url, sql, how):
         assert await vacuums(sql) == 0
 
 
-def test_an_invalid_url_value_is_named():
+def test_an_invalid_vacuum_value_in_the_url_is_rejected():
     """A `vacuum` value in the URL that is not a boolean raises InvalidArgument, which quotes the
     value.
     """
@@ -182,9 +183,10 @@ async def test_a_backlog_raises_the_threshold(store, sql):
     assert await vacuums(sql) == 1
 
 
-async def test_processes_share_the_pause(postgres_url, sql, monkeypatch):
-    """When four stores find many dead rows in the jobs table at once, only one vacuums. During the
-    pause that follows each vacuum, none of the four vacuums again, although more dead rows appear.
+async def test_only_one_of_several_stores_vacuums(postgres_url, sql, monkeypatch):
+    """The jobs table needs a vacuum, and four stores claim jobs at the same time. Only one store
+    vacuums. More rows are then deleted, but all four stores observe the pause that follows a
+    vacuum, so there is no second vacuum.
     """
     monkeypatch.setattr(_vacuum, "REST", 1e9)
     monkeypatch.setattr(_vacuum, "FUTILE_REST", 1e9)
@@ -215,8 +217,8 @@ async def test_an_old_snapshot_suspends_vacuums(store, sql, postgres_url):
 
 async def test_a_futile_vacuum_is_followed_by_a_long_pause(store, sql, postgres_url, monkeypatch):
     """A store's vacuum frees nothing, because an open REPEATABLE READ transaction can still see the
-    deleted rows. That transaction ends, a new one like it begins, and more rows are deleted. The
-    store does not vacuum again, because it pauses for a long time after a useless vacuum.
+    deleted rows. The store then pauses vacuuming for a long time. During that pause it starts no
+    vacuum, even after that transaction has ended and more rows have been deleted.
     """
     monkeypatch.setattr(_vacuum, "FUTILE_REST", 1e9)
     await leave_dead_rows(sql)
@@ -233,8 +235,8 @@ async def test_a_futile_vacuum_is_followed_by_a_long_pause(store, sql, postgres_
 
 
 async def test_alter_table_cancels_a_running_vacuum(postgres_url, sql):
-    """While the store runs a slow vacuum, it can still run jobs with `pool_size=1`. When an ALTER
-    TABLE has to wait for the vacuum, the store cancels the vacuum.
+    """A store is running a slow vacuum of the jobs table, and another session runs ALTER TABLE on
+    that table. The store cancels its vacuum, so the ALTER TABLE completes.
     """
     async with PostgresStore(postgres_url, opts=PostgresOpts(pool_size=1)) as store:
         await slow_down(sql)
@@ -290,8 +292,8 @@ async def test_a_locked_table_is_skipped(store, sql, postgres_url):
 
 async def test_vacuum_works_through_a_pooler(store, sql, postgres_url):
     """A store connects through PgBouncer and runs a job while the jobs table needs a vacuum. The
-    store vacuums the table. Afterwards, none of PgBouncer's server sessions is left with the
-    `application_name` "alkstore vacuum".
+    store vacuums the table. The `application_name` that it sets for the vacuum does not stay behind
+    on any pooled session.
     """
     await leave_dead_rows(sql)
     with PgBouncer(postgres_url) as pooler:
@@ -303,9 +305,9 @@ async def test_vacuum_works_through_a_pooler(store, sql, postgres_url):
 
 
 async def test_vacuum_works_on_an_applications_engine(postgres_url, sql):
-    """A store uses the application's SQLAlchemy engine, whose pool has one connection. The engine's
-    "connect" handler leaves a transaction open, and VACUUM cannot run inside one. The store still
-    vacuums the jobs table when that is needed.
+    """A store uses the application's SQLAlchemy engine. The application's "connect" handler runs a
+    SET statement, which leaves each new connection inside a transaction, where VACUUM is not
+    allowed. When the jobs table needs a vacuum, the store still vacuums it.
     """
     engine = create_async_engine(sqlalchemy_url(postgres_url), pool_size=1, max_overflow=0)
 
@@ -321,9 +323,9 @@ async def test_vacuum_works_on_an_applications_engine(postgres_url, sql):
 
 
 async def test_a_role_that_may_not_vacuum_warns_once(store, sql, postgres_url, caplog):
-    """When a store's role lacks the privilege to vacuum, the store logs one warning and records
-    nothing that would make other stores skip their vacuums. Once the role is granted the privilege,
-    the store vacuums.
+    """The jobs table needs a vacuum, but a store's database role lacks the privilege for that. The
+    store runs two jobs and logs only one "may not vacuum" warning. After the role is granted the
+    privilege, running another job triggers the vacuum.
     """
     await sql.execute("CREATE ROLE worker IN ROLE pg_read_all_data, pg_write_all_data")
     await leave_dead_rows(sql)

@@ -71,9 +71,9 @@ async def joined(store, url):
 async def test_only_one_transaction_at_a_time_runs_notify_for_its_writes(
     store, postgres_url, gate_holder, heard
 ):
-    """A transaction runs NOTIFY for its jobs and events only if it gets a database-wide advisory
-    lock. While one transaction holds that lock, other enqueues and publishes run no NOTIFY
-    themselves. An explicit `notify_tx` call is still delivered.
+    """To wake workers, a transaction that enqueues or publishes runs NOTIFY, but only one open
+    transaction at a time may do so. While one such transaction stays open, other enqueues and
+    publishes commit without running NOTIFY themselves. After it commits, enqueues run NOTIFY again.
     """
     await store.queue("q").enqueue(1)
     await asyncio.gather(store.queue("q").enqueue(1), store.queue("r").enqueue(1))
@@ -91,10 +91,12 @@ async def test_only_one_transaction_at_a_time_runs_notify_for_its_writes(
 
 
 @pytest.mark.usefixtures("gate_holder")
-async def test_deferred_wakes_reach_a_plain_listener(store, postgres_url, heard):
-    """While another transaction holds the advisory lock that permits NOTIFY, a write leaves its
-    notification to be sent after its commit. A session that runs LISTEN still receives it, whether
-    the write was a single call or part of a transaction.
+async def test_a_deferred_notification_reaches_a_session_that_runs_listen(
+    store, postgres_url, heard
+):
+    """Only one open transaction at a time may run NOTIFY to announce its jobs or events. While one
+    such transaction stays open, a store enqueues and publishes, and must send those notifications
+    after committing. A separate session that runs LISTEN receives each of them.
     """
     await asyncio.gather(store.queue("q").enqueue(1), store.queue("r").enqueue(1))
     assert {"q", "r"} == {(await heard()).name, (await heard()).name}
@@ -116,10 +118,11 @@ async def test_deferred_wakes_reach_a_plain_listener(store, postgres_url, heard)
 
 
 @pytest.mark.usefixtures("gate_holder")
-async def test_open_and_rolled_back_transactions_wake_nobody(store, heard):
-    """Another session holds the advisory lock that permits NOTIFY, so a store sends its writes'
-    notifications later, in the background. A write's notification is not sent while its transaction
-    is open, only after the commit. For a rolled-back write it is never sent.
+async def test_a_deferred_notification_is_sent_only_after_a_commit(store, heard):
+    """A store has to send its notifications of new work in the background, because an unrelated
+    transaction holds the advisory lock that permits NOTIFY. A job enqueued in a transaction is
+    announced only after that transaction commits. An event whose transaction rolls back is not
+    announced.
     """
     async with store.begin_tx() as slow:
         await slow.enqueue_tx("q", 1)
@@ -134,8 +137,9 @@ async def test_open_and_rolled_back_transactions_wake_nobody(store, heard):
 
 @pytest.mark.usefixtures("gate_holder")
 async def test_close_sends_pending_wakes(postgres_url, heard, monkeypatch):
-    """When an enqueue has left its notification to be sent in the background and the store closes
-    first, `close` sends the notification.
+    """A store enqueues a job, and leaves the NOTIFY that announces the job to be sent later in the
+    background. The store is closed before that happens. A session that runs LISTEN still receives
+    the notification.
     """
     monkeypatch.setattr(Notifier, "_start", lambda _: None)
     monkeypatch.setattr("alkstore_postgres._notify.notifier.CLOSE_TIMEOUT", 20)
@@ -144,9 +148,10 @@ async def test_close_sends_pending_wakes(postgres_url, heard, monkeypatch):
     assert QUEUE == await heard()
 
 
-async def test_a_claim_that_leaves_locked_jobs_wakes_the_queue(store, heard):
-    """When a claim reaches its limit on payload bytes and leaves jobs unclaimed, it notifies the
-    queue. Other workers may have skipped those jobs while the claim had them locked.
+async def test_a_claim_that_stops_at_its_byte_limit_notifies_the_queue(store, heard):
+    """A worker asks to claim three jobs, but a limit on payload bytes lets it take only one. The
+    store then sends a notification for that queue, so that other workers come for the remaining two
+    jobs.
     """
     await store.queue("q").enqueue_many(["x" * 100] * 3)
     assert QUEUE == await heard()
@@ -181,9 +186,9 @@ async def test_a_failed_notification_is_retried(caplog):
 
 @pytest.mark.usefixtures("dead_notifier", "gate_holder")
 async def test_lost_wakes_are_recovered(store, postgres_url, monkeypatch):
-    """When the notification for an enqueue or publish is never sent, another store's periodic poll
-    finds the write and wakes its subscriber. This works even while that store's only pooled
-    connection is busy.
+    """One store enqueues a job or publishes an event, but the NOTIFY that announces the write is
+    lost. A second store is waiting on that queue or stream. It is woken anyway, because it also
+    polls the database periodically.
     """
     monkeypatch.setattr(listener, "POLL_INTERVAL", 0.02)
     other = PostgresStore(postgres_url, opts=PostgresOpts(pool_size=1))
@@ -218,9 +223,10 @@ async def test_the_poll_reports_each_commit_once(store, poll):
 
 
 async def test_the_poll_survives_a_locked_or_missing_table(store, postgres_url, poll):
-    """A store polls the jobs and events tables for writes whose notification was lost. While the
-    events table is locked, a poll reports nothing, and a new job is reported by the first poll
-    after the unlock. If that table is dropped, a poll reports every watched queue and stream.
+    """A store polls the jobs and events tables for writes whose notification was lost. A job is
+    enqueued, and another session locks the events table. A poll then reports nothing, and the first
+    poll after the unlock reports the job's queue. After the events table is dropped, a poll reports
+    every watched queue and stream instead of raising.
     """
     await poll()
     await store.queue("q").enqueue(1)
@@ -235,8 +241,9 @@ async def test_the_poll_survives_a_locked_or_missing_table(store, postgres_url, 
 
 
 async def test_the_poll_does_not_read_the_backlog(store, sql, poll):
-    """The listener polls for writes whose notification was lost. With 300 watched queues and
-    thousands of old rows, a poll reads at most ten rows to find one new job.
+    """A store polls the database for writes whose notification was lost. It watches 300 queues, and
+    its tables hold thousands of old jobs and events. After one new job is enqueued, the next poll
+    reports that job's queue and reads at most ten rows.
     """
     topics = [STREAM, *(Topic("queue", f"q{n}") for n in range(300))]
     await store.stream("s").publish_many(range(1000))

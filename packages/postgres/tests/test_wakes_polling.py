@@ -94,10 +94,10 @@ async def test_a_polling_subscriber_gets_every_event_in_order(polling, other):
 
 
 @pytest.mark.parametrize("ends", ["commit", "rollback"])
-async def test_late_commits_are_seen(polling, other, ends):
-    """On a store that polls instead of listening, a subscriber gets no event while the transaction
-    of an earlier event is still open. Once that transaction commits or rolls back, the subscriber
-    gets every committed event in order.
+async def test_a_polling_subscriber_waits_for_an_earlier_uncommitted_event(polling, other, ends):
+    """A store polls the database instead of using LISTEN, and subscribes to a stream. One event is
+    published in a transaction that stays open, and a second event is committed. The subscriber gets
+    nothing until that transaction ends, and then gets every committed event in order.
     """
     async with polling.stream("s").subscribe("c") as events:
         tx = await other.begin_tx()
@@ -125,7 +125,7 @@ async def test_a_schedule_change_wakes_a_polling_store(polling, other):
     subscription.close()
 
 
-async def test_schedules_are_run(polling, other):
+async def test_a_polling_scheduler_runs_a_schedule_that_another_store_adds(polling, other):
     """A store polls the database instead of using LISTEN, and runs the scheduler. When a second
     store adds a schedule that is due every second, the scheduler enqueues that schedule's job.
     """
@@ -150,7 +150,7 @@ async def test_listen_raises_on_a_polling_store(polling):
     await polling.notify("x", 1)
 
 
-async def test_core_channels_wake_after_a_commit(polling, other):
+async def test_an_internal_channel_wakes_a_polling_store(polling, other):
     """A store polls the database instead of using LISTEN, and subscribes to a channel that alkstore
     uses internally. The subscription is woken each time a second store sends on that channel.
     """
@@ -231,8 +231,8 @@ async def test_an_outage_ends_in_a_reconnect_wake(tables, monkeypatch):
 
 async def test_the_delay_between_polls_stays_short_in_a_long_outage(tables, monkeypatch):
     """A store polls the database for changes, and 40 polls in a row fail. The delay between polls
-    stays short, so that workers recover quickly after the outage. That delay and a worker's own
-    longest pause after an error add up to less than five seconds.
+    stays under five seconds, even when a worker's longest back-off after an error is added to it.
+    Workers can therefore resume soon after an outage.
     """
     pauses, sleep = [], asyncio.sleep
     subscription = await tables.signals.subscribe(S)
@@ -263,9 +263,9 @@ async def test_polling_resumes_after_a_server_restart(own_server):
 
 
 async def test_ending_the_poller_closes_every_subscription(tables):
-    """A store polls the database for changes, and `signals.end` shuts that polling down. Waiting on
-    a subscription then returns CLOSED, whether it was opened before or after the shutdown. No more
-    polls run in the background.
+    """A store's subscriptions are served by a background loop that polls the database. After that
+    loop is shut down with `signals.end`, waiting on a subscription returns CLOSED. So does waiting
+    on a subscription that is opened later.
     """
     subscription = await tables.signals.subscribe(S)
     await tables.signals.end()

@@ -33,9 +33,9 @@ def cooling(monkeypatch):
 
 
 async def test_notifications_are_merged_after_repeated_empty_claims(cooling):
-    """An idle worker is repeatedly notified of new jobs on a queue, but each claim finds nothing.
-    The first few notifications wake the worker at once. To avoid more useless claims, the next ten
-    are merged into one delayed wake.
+    """An idle worker is repeatedly notified of new jobs on a queue, but finds no job to claim each
+    time. The first few notifications each wake the worker at once. To avoid more useless claims,
+    the next ten notifications cause only one wake, after a delay.
     """
     hub, wakes = cooling
     for _ in range(cooldown.FREE_MISSES + 10):

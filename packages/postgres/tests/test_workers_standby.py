@@ -153,9 +153,9 @@ async def test_only_the_worker_on_duty_claims(fleet, store, monkeypatch, kind):
 
 
 async def test_a_few_workers_do_not_take_turns(fleet, store):
-    """In a large group of idle workers, the workers exchange messages to take turns at watching for
-    jobs. A small group skips this. Its workers send each other only an initial "hello", and a newly
-    enqueued job still runs.
+    """When many workers are idle, they take turns at watching for jobs. Here there are too few
+    workers for that to be worthwhile. They send each other no message except an initial "hello",
+    and a newly enqueued job still runs.
     """
     await fleet.add(rotation.FEW)
     await until(lambda: all(len(m._rotation.others) == rotation.FEW - 1 for m in fleet.members))
@@ -191,7 +191,9 @@ async def test_others_claim_for_a_frozen_worker(fleet, store, monkeypatch):
     await until(lambda: fleet.started)
 
 
-async def test_others_watch_due_times_for_a_frozen_worker(fleet, store, sql, monkeypatch):
+async def test_another_worker_runs_a_due_job_when_the_watching_worker_freezes(
+    fleet, store, sql, monkeypatch
+):
     """Among many idle workers, one watches for jobs on behalf of the rest. When that worker
     freezes, another runs a delayed job that has come due, although no notification announces it.
     """
@@ -237,10 +239,10 @@ def test_unknown_messages_are_ignored(text):
     assert rotation.Message.parse(text) is None
 
 
-async def test_a_worker_that_was_on_duty_does_its_next_check(store):
-    """Idle workers take turns "on duty" to poll the database, and the others may skip their
-    periodic checks. A worker goes on duty and then off again. `can_skip_check` returns False for
-    that worker until a full check interval has passed, so that not all workers skip the same check.
+async def test_a_worker_that_was_recently_on_duty_may_not_skip_its_periodic_check(store):
+    """Idle workers take turns being "on duty", which means polling the database for the others.
+    `can_skip_check` normally tells an off-duty worker to skip its own periodic poll. For a worker
+    that was on duty within the last polling interval, it returns False.
     """
     records, wakes = Records(store), store._runtime.queue_wakes
     wakes.stand_by(print, ["q"])

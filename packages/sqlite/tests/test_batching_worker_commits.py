@@ -9,8 +9,8 @@ from alkstore_sqlite import SqliteStore
 
 
 async def test_acknowledgements_and_the_next_claim_share_a_commit(path, monkeypatch):
-    """A worker that runs forty jobs, ten at a time, commits each batch of acks together with its
-    next claim.
+    """A worker runs 40 jobs, ten at a time. It acknowledges each batch of ten in the same commit as
+    its request for more jobs. That makes four such commits, and none that only acknowledges.
     """
     groups = collections.Counter()
     execute = Runner._execute

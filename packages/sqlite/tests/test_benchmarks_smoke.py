@@ -19,9 +19,8 @@ def _bench(*arguments):
 
 @pytest.mark.timeout(300)
 def test_every_workload_is_measured(tmp_path):
-    """The benchmark script runs on SQLite at a tiny scale, with every workload except `contract`,
-    which launches a separate benchmark tool. Each selected workload reports a measurement above
-    zero.
+    """The SQLite benchmark script is run at a tiny scale, and each workload reports a measurement
+    above zero. The workload named `contract` is left out, because it launches a separate tool.
     """
     names = {line.split()[0] for line in _bench("--list").splitlines()} - {"contract"}
     if importlib.util.find_spec("alkstore_mem") is None:

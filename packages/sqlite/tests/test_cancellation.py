@@ -128,8 +128,8 @@ async def test_close_releases_the_jobs_of_cancelled_claims(path):
 
 
 async def test_a_cancelled_ack_can_be_repeated(store):
-    """After acks are cancelled at random moments, acknowledging those jobs again leaves the queue
-    empty.
+    """Many claimed jobs are acknowledged, and each `ack` call is cancelled at a random moment. The
+    jobs whose call did not return are then passed to `ack_batch`. Afterwards the queue is empty.
     """
     dice = random.Random(8)
     queue = store.queue("x")
@@ -176,8 +176,8 @@ async def test_cancelled_transactions_are_atomic(store):
 
 
 async def test_a_cancelled_begin_releases_the_write_lock(store):
-    """After `begin_tx` is cancelled while it waits for the write lock or takes it, later
-    transactions can begin and commit.
+    """Many `begin_tx` calls are cancelled, some while they wait for SQLite's write lock and some
+    just as they get it. None keeps the lock: a later transaction can enqueue a job and commit.
     """
     dice = random.Random(10)
     for _ in range(ROUNDS):
@@ -276,9 +276,10 @@ async def test_cancelled_joined_transactions_leave_no_lock(store, path, ways):
     assert [*events, 61] == jobs
 
 
-async def test_a_storm_of_cancellations_leaks_nothing(store, descriptors):
-    """Hundreds of cancelled calls of every kind leak no file descriptors, and the store still
-    works.
+async def test_many_cancelled_calls_leak_no_file_descriptors(store, descriptors):
+    """A random mix of store calls, such as enqueues, claims and subscriptions, is cancelled at
+    random moments. The process does not accumulate open file descriptors, and the store can still
+    enqueue a job afterwards.
     """
     dice = random.Random(12)
     queue, stream = store.queue("x"), store.stream("x")

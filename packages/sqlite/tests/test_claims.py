@@ -13,9 +13,9 @@ LAST = 2**63 - 1
 NOW = 1_000_000
 
 
-async def test_batches_come_in_claim_order(store):
-    """`claim_batch` returns jobs by priority, then run time, then id, including the lowest and
-    highest priorities.
+async def test_claim_batch_orders_jobs_by_priority_run_time_and_id(store):
+    """`claim_batch` returns the jobs with the highest priority first. Among equal priorities, the
+    earliest run time comes first, and then the lowest id.
     """
     queue = store.queue("x")
     for name, opts in {
@@ -87,8 +87,9 @@ async def test_an_expired_job_with_an_expired_claim_waits_for_the_sweep(store, c
 
 
 async def test_a_live_claim_outlives_its_jobs_expiry(store, clock):
-    """A valid claim can be acknowledged after its job's expiry time, unless `sweep_expired` has
-    removed the job first.
+    """A worker claims two jobs, and both then pass their `expires` time. Acknowledging the first
+    job still succeeds. `sweep_expired` then marks the second job as dead, and acknowledging that
+    one returns False.
     """
     queue = store.queue("x")
     for _ in range(2):
@@ -146,8 +147,7 @@ async def test_a_stale_handle_of_the_same_worker_does_nothing(store, clock, call
 
 async def test_an_expired_claim_stays_processing_until_the_next_claim(store, clock):
     """A job's claim expires, and no worker claims the job again. `get_job` still shows the state
-    `processing`, but `queue.stats` counts the job as `lapsed` (claim expired). Code that waits on
-    `queue.wakes` is woken.
+    `processing`. `queue.stats` counts the job as `lapsed`, which means that its claim has expired.
     """
     queue = store.queue("x", QueueOpts(visibility_timeout_s=60))
     job_id = await queue.enqueue(1)

@@ -54,9 +54,9 @@ def run(connection):
 
 
 async def test_operations_work_on_an_async_sqlalchemy_connection(run):
-    """The low-level SQL functions of alkstore for queues, dead jobs, streams and locks run on a
-    SQLAlchemy `AsyncConnection` with aiosqlite. Each returns the expected result, such as the ids
-    of the jobs that it inserted.
+    """The internal SQL functions of alkstore are run on a SQLAlchemy `AsyncConnection` with
+    aiosqlite. Jobs inserted that way can be claimed and acknowledged, and events appended to a
+    stream can be read back.
     """
     payloads = [b"1", '"\\u0000 😀"'.encode(), b"3"]
     assert [1, 2, 3] == await run(queues.insert_jobs, "q", payloads, SPEC)

@@ -84,9 +84,9 @@ def test_locked_database_is_waited_for(path, store):
 
 @pytest.mark.parametrize("through_task", [False, True])
 def test_interruption_never_leaves_a_lock_held(path, store, task, through_task):
-    """A synchronous enqueue is interrupted at each possible point in turn, as if by a signal
-    handler. The interrupting code enqueues a job of its own and raises KeyboardInterrupt. Each
-    time, SQLite's write lock is free afterwards, and the interrupted job is stored at most once.
+    """A synchronous enqueue is repeated many times, and KeyboardInterrupt is raised one step
+    further into the call each time. After every interruption, another connection can take SQLite's
+    write lock at once. No job is stored twice.
     """
     queue, before = store.queue("q"), sys.gettrace()
     enqueue = task.enqueue_sync if through_task else queue.enqueue
@@ -151,8 +151,8 @@ def test_log_is_checkpointed_and_removed_on_close(path, store, monkeypatch):
 
 
 def test_task_is_committed_in_the_calling_thread(store, task):
-    """`task.enqueue_sync` stores the job in the caller's thread with the task's options, and the
-    returned ref can cancel it.
+    """`task.enqueue_sync` runs its SQL in the caller's own thread. The stored job has the priority
+    and `max_attempts` that the task declares.
     """
     threads = []
     connection_of(store).set_trace_callback(lambda _: threads.append(threading.get_ident()))

@@ -15,9 +15,9 @@ from alkstore_core.sql.session import SqlSession
 def test_a_batch_writes_before_it_reads(
     owner: type[Session], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """An application calls `enqueue_many_sync` with unique keys in its own transaction. The call's
-    first statement on the table that holds unique keys is a write. This matters because SQLite does
-    not wait for the write lock in a transaction that has already read.
+    """An application calls `enqueue_many_sync` with unique keys in its own transaction. The call
+    writes to the table of unique keys before it reads from that table. After a read, SQLite would
+    fail a write at once if another connection held the write lock, instead of waiting.
     """
     monkeypatch.setattr(SqlSession, "add_or_lock_records", owner.add_or_lock_records)
     app = App(f"sqlite:///{tmp_path / 'jobs.db'}")

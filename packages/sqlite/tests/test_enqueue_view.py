@@ -100,9 +100,9 @@ def test_an_invalid_value_fails_the_whole_insert(client, conflict):
 def test_an_applications_trigger_still_enqueues_after_a_schema_upgrade(
     tmp_path, monkeypatch, dropped
 ):
-    """A database has alkstore's older schema revision 4, and an application's trigger that inserts
-    into the `__alkstore_enqueue` view. After opening a store upgrades the schema, the trigger
-    enqueues jobs. This holds even if someone had dropped the view before the upgrade.
+    """An application has a trigger that enqueues jobs by inserting into the `__alkstore_enqueue`
+    view of an older alkstore schema. A store opens the database and upgrades the schema. The
+    trigger still enqueues jobs, even if the view was dropped before the upgrade.
     """
     with monkeypatch.context() as patch:
         patch.setattr(_schema, "REVISION", 4)

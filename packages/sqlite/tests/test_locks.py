@@ -46,7 +46,7 @@ async def test_an_exception_in_a_lock_block_inside_a_transaction_propagates(pati
     assert ["l"] == [lease.name for lease in await patient.locks()]
 
 
-async def test_a_stale_lock_does_nothing(store, clock):
+async def test_an_old_lock_object_does_nothing_after_the_lock_is_acquired_again(store, clock):
     """A named lock expires, and the same caller acquires it again with `try_lock`. The object
     returned by the first `try_lock` can neither renew nor release the lock, which stays held.
     """

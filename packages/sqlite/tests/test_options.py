@@ -53,8 +53,8 @@ async def test_synchronous_reaches_the_stores_connections(path, level):
 @pytest.mark.parametrize("kind", ["AsyncConnection", "Connection"])
 @pytest.mark.parametrize("level", [None, "FULL", "NORMAL"])
 async def test_synchronous_reaches_prepared_engines(path, ways, kind, level):
-    """A prepared engine's connections use the `synchronous` level given to `prepare_engine`, FULL
-    by default.
+    """A SQLAlchemy engine is set up with `prepare_engine`. On its connections, SQLite's `PRAGMA
+    synchronous` has the value passed as `synchronous`, or FULL if none is passed.
     """
     engine = ways.make_engine(kind, path, prepared=False)
     prepare_engine(engine, **({} if level is None else {"synchronous": level}))
@@ -80,9 +80,9 @@ def test_synchronous_must_be_full_or_normal(level):
 
 @pytest.mark.parametrize("value", [0, -1, True, "1M", None, float("nan")])
 @pytest.mark.parametrize("name", ["poll_interval", "busy_timeout"])
-def test_seconds_are_above_zero(name, value):
-    """A `poll_interval` or `busy_timeout` that is not a positive duration raises ValueError, which
-    names the option.
+def test_poll_interval_and_busy_timeout_must_be_positive(name, value):
+    """`SqliteOpts` raises ValueError if `poll_interval` or `busy_timeout` is not a positive
+    duration. The error names the invalid option.
     """
     with pytest.raises(ValueError, match=f"SqliteOpts.{name}"):
         SqliteOpts(**{name: value})

@@ -44,10 +44,10 @@ def test_autocommit_commits_each_statement(engine, sql, of):
     assert [(1,)] == sql("SELECT x FROM t")
 
 
-def test_autocommit_waits_for_the_lock(engine, path, sql):
-    """On a SQLAlchemy engine set up with `prepare_engine`, an AUTOCOMMIT connection has a
-    `busy_timeout` of 5 s, so SQLite waits for the write lock. Switching to SERIALIZABLE sets the
-    timeout to 0, since alkstore then does the waiting, and an insert can be rolled back.
+def test_only_autocommit_connections_have_a_busy_timeout(engine, path, sql):
+    """A SQLAlchemy engine is set up with `prepare_engine`. In AUTOCOMMIT mode, a connection has a
+    `busy_timeout` of 5 s, so SQLite itself waits for the write lock. After a switch to
+    SERIALIZABLE, the timeout is 0, because alkstore does the waiting for transactions.
     """
     sql("CREATE TABLE t (x)")
     found = engine(**AUTOCOMMIT)
@@ -63,9 +63,9 @@ def test_autocommit_waits_for_the_lock(engine, path, sql):
 
 @pytest.mark.parametrize("level", ["SERIALIZABLE", "READ UNCOMMITTED", "AUTOCOMMIT"])
 def test_the_drivers_own_transactions_stay_off(engine, sql, level):
-    """`prepare_engine` turns off the implicit transactions of the sqlite3 module. They stay off
-    after a connection is given an isolation level, returned to the pool and reused. A rollback on
-    that connection therefore also undoes an insert made in a released savepoint.
+    """`prepare_engine` turns off the implicit transactions of Python's sqlite3 module. An
+    application sets an isolation level on a connection and returns it to the pool. When that
+    connection is reused, implicit transactions are still off, and a rollback undoes an insert.
     """
     sql("CREATE TABLE t (x)")
     found = engine()

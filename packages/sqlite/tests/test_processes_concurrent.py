@@ -54,8 +54,8 @@ async def start_worker(spawn, path, clock, number, form):
 @pytest.mark.timeout(240)
 @pytest.mark.slow
 async def test_each_job_is_handled_once(path, spawn, shared_clock, integrity, scaled):
-    """When four producer processes and six worker processes that claim in batches share one file,
-    every job is handled and acknowledged exactly once.
+    """Four processes enqueue jobs into one SQLite file, while six worker processes claim them in
+    batches. Every job is handled and acknowledged exactly once.
     """
     each = scaled(300, 6000)
     tally = Tally(PRODUCERS * each)

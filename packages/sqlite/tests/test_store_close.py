@@ -31,8 +31,10 @@ async def test_closing_an_unopened_store_is_harmless(path):
     assert not path.exists()
 
 
-async def test_close_rolls_open_handles_back(path):
-    """Closing a store rolls back its open transaction, whose `commit` then raises Closed."""
+async def test_close_rolls_back_an_open_transaction(path):
+    """A transaction enqueues a job, and the store is closed before the commit. `tx.commit` then
+    raises Closed, and the job is not stored.
+    """
     store = SqliteStore(path)
     await store.open()
     tx = await store.begin_tx()
@@ -76,8 +78,8 @@ async def test_closing_while_others_wait_ends_their_wait(path):
 
 
 async def test_closing_under_load_loses_no_confirmed_write(path):
-    """When a store closes while 25 tasks are writing, each task ends with Closed, and every job
-    whose write had returned is stored.
+    """A store is closed while 25 asyncio tasks keep enqueuing jobs. Each task gets a Closed error.
+    When the file is reopened, it has every job that was reported as stored.
     """
     store = SqliteStore(path)
     await store.open()

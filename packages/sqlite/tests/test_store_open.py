@@ -27,7 +27,9 @@ async def enqueue_once(path) -> list[bytes]:
 
 @pytest.mark.slow
 async def test_many_processes_open_one_new_file_at_once(tmp_path, spawn):
-    """Eight processes open the same new file in the same moment, 25 times; all succeed."""
+    """Eight processes open a store at the same moment, on a database file that does not exist yet.
+    All eight succeed. This is repeated with 25 different files.
+    """
     openers = [spawn("opener.py") for _ in range(8)]
     for opener in openers:
         await opener.expect("ready")

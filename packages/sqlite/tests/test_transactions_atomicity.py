@@ -211,7 +211,10 @@ async def test_a_released_savepoint_goes_with_the_outer_rollback(kind, ways, sto
 
 @pytest.mark.parametrize("kind", JOINED)
 async def test_a_rolled_back_savepoint_takes_only_its_own_writes(kind, ways, store, path, witness):
-    """Writes before a rolled-back savepoint are committed, those inside it are not."""
+    """An application writes a job and an event in its own transaction, through `store.join`. It
+    writes more inside a savepoint, rolls the savepoint back and commits. Only the writes made
+    before the savepoint are stored.
+    """
     async with ways.owner_of(kind, path) as owner:
         await ways.settled(owner.begin())
         tx = store.join(owner)
@@ -228,9 +231,12 @@ async def test_a_rolled_back_savepoint_takes_only_its_own_writes(kind, ways, sto
 
 
 @pytest.mark.parametrize("kind", JOINED)
-async def test_a_joined_transaction_may_begin_by_itself(kind, ways, store, path, witness):
-    """When SQLAlchemy has begun a transaction implicitly, with a first statement instead of
-    `begin`, `store.join` accepts it, and the joined writes commit with it.
+async def test_join_accepts_a_transaction_that_sqlalchemy_began_implicitly(
+    kind, ways, store, path, witness
+):
+    """An application runs a SELECT without calling `begin`, so SQLAlchemy starts a transaction
+    implicitly. The application then writes through `store.join` and commits. Another process sees
+    those writes.
     """
     async with ways.owner_of(kind, path) as owner:
         await ways.settled(owner.execute(text("SELECT count(*) FROM orders")))

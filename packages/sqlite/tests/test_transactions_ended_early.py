@@ -203,10 +203,10 @@ async def test_a_commit_after_the_connection_ended_it_is_an_error(store, sql, en
 
 
 @pytest.mark.parametrize("ending", [*ENDINGS, "a trigger"])
-async def test_the_next_writer_need_not_wait(store, begun, ending):
-    """A transaction in `with_tx` ends early, because a trigger rolls it back or the application
-    rolls back or closes `tx.connection`. `with_tx` raises and frees SQLite's write lock, so a later
-    enqueue and a later transaction both succeed.
+async def test_a_transaction_that_ends_early_frees_the_write_lock(store, begun, ending):
+    """The function passed to `with_tx` ends its transaction early, for example by rolling back
+    `tx.connection`. `with_tx` raises DatabaseError and frees SQLite's write lock, so later writes
+    succeed.
     """
 
     async def work(tx) -> None:
@@ -233,9 +233,10 @@ def with_foreign_keys(raw, _):
 
 
 @pytest.mark.parametrize("kind", ["AsyncSession", "AsyncConnection", "Session", "Connection"])
-async def test_a_commit_that_fails_frees_the_file(path, sql, ways, kind):
-    """When a deferred foreign key fails a commit on a prepared engine, the write lock is freed, the
-    row is not stored, and the next transaction commits.
+async def test_a_failed_commit_frees_the_write_lock(path, sql, ways, kind):
+    """On a SQLAlchemy engine set up with `prepare_engine`, a commit fails because a row violates a
+    deferred foreign key. Another connection can take SQLite's write lock right away, even before
+    the application rolls back. The row is not stored.
     """
     sql("CREATE TABLE parents (id INTEGER PRIMARY KEY)")
     sql(

@@ -28,9 +28,12 @@ def failing_commit(monkeypatch):
     return commits
 
 
-async def test_a_transactions_failed_commit_is_unknown_and_not_tried_again(store, failing_commit):
-    """When a commit fails with an I/O error, it is not retried, the error says that the outcome is
-    unknown, and the next transaction uses another connection.
+async def test_a_commit_with_an_io_error_reports_an_unknown_outcome_and_is_not_retried(
+    store, failing_commit
+):
+    """The commit of a `with_tx` transaction fails with an I/O error. The store does not retry the
+    commit, and raises an error that says the outcome is unknown. The next transaction succeeds on a
+    different connection.
     """
     with pytest.raises(DatabaseError, match="is unknown"):
         await store.with_tx(lambda tx: tx.enqueue_tx("x", "lost"))

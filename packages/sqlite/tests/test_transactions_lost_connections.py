@@ -27,8 +27,8 @@ async def cancelled(work, begun):
 
 
 async def test_a_writer_that_waits_gets_its_turn_when_the_holder_is_cancelled(path):
-    """When a task is cancelled during a statement in its transaction, an enqueue that was waiting
-    for the write lock succeeds.
+    """An asyncio task holds SQLite's write lock in a transaction and runs a slow statement. An
+    enqueue is waiting for that lock. When the task is cancelled, the enqueue succeeds.
     """
     begun = asyncio.Event()
 

@@ -19,7 +19,8 @@ from alkstore_sqlite._urls import parse
     ],
 )
 async def test_a_url_names_the_same_file_as_in_sqlalchemy(tmp_path, monkeypatch, url):
-    """`open_store` and SQLAlchemy open the same file for a URL with a driver name, escapes or
+    """A job is enqueued through `open_store(url)`. A SQLAlchemy engine for the same URL finds that
+    job, so both use the same file. The URLs include driver names, percent escapes and query
     parameters.
     """
     monkeypatch.chdir(tmp_path)

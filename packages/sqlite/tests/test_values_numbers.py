@@ -68,9 +68,9 @@ async def test_a_value_that_is_not_a_64_bit_integer_is_rejected(store, everythin
 
 @pytest.mark.parametrize("call", NUMBERS)
 async def test_every_64_bit_integer_is_accepted(store, everything, call):
-    """Each store method that takes an integer accepts -2**63, -1, 0, 1 and 2**63-1, except that
-    `try_lock` rejects a duration of 0 or less. Afterwards no table holds a float, which is what
-    SQLite would store after an integer overflow.
+    """Store methods that take an integer accept -2**63, -1, 0, 1 and 2**63-1. Afterwards no table
+    holds a float, which SQLite would store after an integer overflow. Only `try_lock` rejects some
+    of these values, because its duration must be positive.
     """
     for value in (FIRST, -1, 0, 1, LAST):
         await store.queue("x").enqueue(1)
@@ -262,9 +262,9 @@ async def test_long_work_does_not_hold_heartbeats_up(store, clock):
     assert max(waits) < 0.5
 
 
-async def test_numbers_are_never_given_twice(path, clock):
-    """Job ids, event offsets and lock tokens keep increasing after the tables are emptied and the
-    store is reopened.
+async def test_ids_offsets_and_fencing_tokens_are_not_reused(path, clock):
+    """A store creates jobs, events and a named lock, removes them all and is reopened. New job ids,
+    event offsets and lock fencing tokens are all higher than the ones given out before.
     """
     used = []
     for _ in range(3):

@@ -156,8 +156,8 @@ async def test_bad_names_are_refused_before_any_row(store, everything, call):
 
 @pytest.mark.parametrize("call", NAMES)
 async def test_reserved_names_are_refused(store, everything, call):
-    """Every call raises ReservedName and writes nothing for a name that starts
-    with `__alkstore_`.
+    """Names that start with `__alkstore_` are reserved. Every store method that takes a name, such
+    as a queue's or a lock's, raises ReservedName for such a name and writes nothing.
     """
     before = everything()
     with pytest.raises(ReservedName):

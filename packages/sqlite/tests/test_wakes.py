@@ -44,8 +44,8 @@ WRITES = {
 
 @pytest.mark.parametrize("write", WRITES)
 async def test_a_write_wakes_every_waiting_receiver_of_the_same_store(store, write, receiver_for):
-    """Two receivers of one store wait on the same channel, queue or stream. When that store writes
-    to it, with a notify, an enqueue or a publish, both receivers are woken.
+    """Two receivers, such as two `queue.wakes` iterators, wait on the same queue, stream or channel
+    of one store. When that store writes to the queue, stream or channel, both are woken.
     """
     async with receiver_for(write, store) as one, receiver_for(write, store) as two:
         await WRITES[write](store)
@@ -55,9 +55,9 @@ async def test_a_write_wakes_every_waiting_receiver_of_the_same_store(store, wri
 
 
 @pytest.mark.parametrize("write", WRITES)
-async def test_commits_of_another_process_wake(store, path, receiving_process, write):
-    """A notify, enqueue or publish, whether alone or in a transaction, wakes a receiver that waits
-    on that channel, queue or stream in another process.
+async def test_a_write_wakes_a_receiver_in_another_process(store, path, receiving_process, write):
+    """One process waits on a channel, a queue or a stream. When a second process notifies that
+    channel, enqueues on that queue or publishes to that stream, the first process is woken.
     """
     receiving_process.tell(path, write)
     await receiving_process.expect("waiting")
@@ -105,7 +105,10 @@ async def test_commits_of_another_store_wake(store, path):
 
 
 async def test_a_wake_names_what_was_listened_to(store):
-    """A wake's `channel` is the name of the channel or queue that the receiver was opened for."""
+    """One caller waits on `store.listen` and another on `queue.wakes`. After a notification and an
+    enqueue, each gets a wake object. Its `channel` attribute is the name of the channel or queue
+    that the caller waited on.
+    """
     async with store.listen("chan ☃") as channel, store.queue("line ☃").wakes() as queue:
         await store.notify("chan ☃", 1)
         await store.queue("line ☃").enqueue(1)
@@ -242,9 +245,9 @@ async def test_a_retry_wakes(store, path, where):
 async def test_a_waiting_receiver_ends_when_it_is_stopped_or_loses_its_store(
     path, tmp_path, kind, end
 ):
-    """An `async for` loop waits on `listen`, `subscribe` or `wakes`. The loop ends without an error
-    when the receiver is closed or its `StopToken` is stopped. It also ends when the store is
-    closed, or when the database file is deleted or replaced.
+    """An `async for` loop waits on `store.listen`, `stream.subscribe` or `queue.wakes`. When the
+    store is closed, the loop ends without an error. The same happens when the iterator is closed or
+    stopped, and when the database file is deleted or replaced.
     """
     stop = StopToken()
     store = SqliteStore(path)
@@ -338,8 +341,8 @@ async def test_a_rolled_back_savepoint_hides_no_notify(store):
 
 @pytest.mark.parametrize("way", ["publish", "publish_tx"])
 async def test_an_event_is_visible_before_its_wake_is_sent(path, sql, monkeypatch, way):
-    """When a store wakes its own subscribers after a publish, another connection can already read
-    the event.
+    """A store publishes an event, and then wakes that stream's subscribers in its own process. At
+    the moment of the wake, the event is already committed, so a separate connection can read it.
     """
     seen = []
     fire = SqliteSignals.fire

@@ -55,7 +55,10 @@ async def test_an_idle_store_takes_no_lock_and_writes_nothing(store, path, spawn
 
 
 async def test_short_lived_receivers_leak_nothing(store, descriptors, receiver_for):
-    """Opening and cancelling 300 receivers leaks no threads, file descriptors or objects."""
+    """A listener, stream subscription or `queue.wakes` iterator is opened 300 times. Each is waited
+    on briefly, and then closed or dropped. Threads, file descriptors and Python objects do not pile
+    up.
+    """
 
     async def churn(times) -> None:
         for number in range(times):
@@ -119,9 +122,9 @@ async def test_an_unread_receiver_costs_constant_memory(store, sql, scaled):
 
 @pytest.mark.alone
 @pytest.mark.realtime
-async def test_unread_receivers_do_not_slow_a_writer(path):
-    """With a hundred receivers that are never read, notifying takes less than 15 times as long as
-    with none.
+async def test_unread_listeners_slow_notify_by_less_than_15_times(path):
+    """A channel has 100 listeners that never read. Sending 1,000 notifications on it takes less
+    than 15 times as long as it does without listeners.
     """
 
     async def pace(store) -> float:
@@ -164,9 +167,10 @@ async def test_other_processes_commits_are_noticed_in_milliseconds(path, spawn):
 @pytest.mark.alone
 @pytest.mark.parametrize(("receivers", "share"), [(100, 0.25), (0, 0.02)])
 @pytest.mark.realtime
-async def test_waiting_costs_little(path, spawn, receivers, share):
-    """A process with a hundred waiting receivers uses under 25% of a core, and one with none uses
-    under 2%.
+async def test_an_idle_store_uses_little_cpu(path, spawn, receivers, share):
+    """A process has an open store with 100 receivers, such as channel listeners, and nothing is
+    sent to them. The process uses less than 25% of a CPU core. With no receivers, it uses less than
+    2%.
     """
     child = spawn("idler.py", path, receivers)
 

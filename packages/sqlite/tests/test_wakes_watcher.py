@@ -125,9 +125,9 @@ async def test_a_listener_added_during_a_poll_gets_its_notification(path, monkey
 async def test_a_listener_suspended_for_an_hour_is_still_woken(
     path, sql, monkeypatch, which, where, first
 ):
-    """The thread that watches the file is suspended for an hour, during which a notification is
-    sent and its row is deleted as too old. When the thread resumes, the channel's listener is still
-    woken.
+    """A store's background thread, which polls the file for notifications, is suspended for an
+    hour. Meanwhile a second store sends a notification, whose row is later deleted as too old. When
+    the thread resumes, the first store's listener on that channel is still woken.
     """
     stopped, go_on = threading.Event(), threading.Event()
     passed = 0.0

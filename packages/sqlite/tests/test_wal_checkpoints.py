@@ -59,9 +59,9 @@ def locked(monkeypatch, path):
 
 @pytest.mark.parametrize("way", ["auto", "own", "async engine", "sync engine"])
 async def test_every_writer_checkpoints_under_the_write_lock(store, path, locked, sql, way):
-    """Some SQLite versions can lose data when a checkpoint overlaps a write (the WAL-reset bug). On
-    those, writes through the store or a prepared engine checkpoint only while holding the write
-    lock, and the write-ahead log still stays small.
+    """Some SQLite versions can lose data if a checkpoint of the write-ahead log overlaps a write.
+    On such a version, 15 large writes cause several checkpoints, and each runs while the write lock
+    is held. The cases write through the store or through a SQLAlchemy engine.
     """
     sql("CREATE TABLE t (x)")
     insert = text("INSERT INTO t VALUES (:x)").bindparams(x=BLOCK)
@@ -130,10 +130,12 @@ async def test_the_log_shrinks_after_a_large_write(path):
     [(version, True) for version in ("3.35.0", "3.44.5", "3.45.1", "3.50.6", "3.51.2")]
     + [(version, False) for version in ("3.44.6", "3.50.7", "3.51.3", "3.53.0")],
 )
-def test_only_affected_versions_get_the_workaround(monkeypatch, path, version, affected):
-    """On SQLite versions in which a checkpoint can lose a concurrent write (the WAL-reset bug),
-    automatic checkpoints are off and `advisories` names the version. Fixed versions keep automatic
-    checkpoints and get no advisory.
+def test_only_affected_versions_get_automatic_checkpoints_turned_off(
+    monkeypatch, path, version, affected
+):
+    """Some SQLite versions can lose data if a checkpoint of the write-ahead log overlaps a write.
+    On those, alkstore turns automatic checkpoints off, and `store.advisories()` returns a warning
+    that names the version. On versions without the bug, it does neither.
     """
     pretend(monkeypatch, version)
     with closing(connect(str(path), "FULL", 5)) as connection:

@@ -130,8 +130,9 @@ async def test_job_and_lock_handles_raise_during_the_tasks_own_transaction(store
 
 @pytest.mark.parametrize("call", READS)
 async def test_reads_do_not_wait_for_a_writer(store, call):
-    """While a transaction holds the write lock, reads from its own task and from others return the
-    committed state without waiting.
+    """An asyncio task has an open transaction with uncommitted writes, so it holds SQLite's write
+    lock. Reads outside that transaction do not wait, and return only committed data. This holds for
+    reads by the same task and by another.
     """
     await store.queue("x").enqueue("before")
     expected = await READS[call](store)
@@ -166,8 +167,9 @@ async def test_other_tasks_write_after_the_transaction_ends(store):
 @pytest.mark.parametrize("call", ["enqueue", "begin_tx", "claim_one"])
 @pytest.mark.realtime
 async def test_a_write_times_out_and_names_the_task_that_holds_the_lock(impatient, call):
-    """A write that has waited `busy_timeout` for another task's transaction raises an error with
-    that task's name.
+    """One asyncio task keeps a transaction open, so it holds SQLite's write lock. A write by a
+    second task gives up after `busy_timeout`. The DatabaseError contains the name of the first
+    task.
     """
     begun, let_go = asyncio.Event(), asyncio.Event()
 

@@ -8,10 +8,9 @@ pytestmark = pytest.mark.slow
 @pytest.mark.alone
 @pytest.mark.parametrize("form", ["auto", "handle", "group"])
 @pytest.mark.realtime
-async def test_saturating_processes_share_the_file(path, spawn, scaled, form):
-    """Several processes write to one SQLite file as fast as they can, and get a fair share of its
-    write lock. By default there are six: the slowest completes at least a fifth as many writes as
-    the fastest, and every write takes less than 2.5 s.
+async def test_busy_processes_get_a_fair_share_of_the_write_lock(path, spawn, scaled, form):
+    """Six processes write to one SQLite file as fast as they can. The slowest completes at least a
+    fifth as many writes as the fastest, and every write takes less than 2.5 s.
     """
     processes, seconds, part, longest = scaled((6, 3, 0.2, 2500), (10, 8, 0.5, 1000))
     children = [spawn("saturator.py", path, seconds, form) for _ in range(processes)]

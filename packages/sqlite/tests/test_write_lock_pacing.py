@@ -38,10 +38,9 @@ def time(monkeypatch):
 @pytest.mark.parametrize("seconds", [0.01, 0.09, 0.59, 2])
 @pytest.mark.parametrize("offset", [0, 0.13, 0.29])
 async def test_bulk_write_loops_pause_at_the_same_clock_times(store, time, seconds, offset):
-    """`paced` makes a loop of bulk writes pause regularly, so that others can get the write lock.
-    No matter when the loop begins, its batches soon start only in the first part of a fixed clock
-    cycle, so loops in different processes pause together. Over 40% of the loop's time is still
-    spent writing.
+    """`paced` inserts pauses into a loop of bulk writes, so that others can get SQLite's write
+    lock. The pauses follow a fixed cycle of the clock, so that all processes pause together. No
+    matter when the loop begins, every batch after the first 30 starts outside the cycle's pause.
     """
     time.now += offset
     began, starts = time.now, []
@@ -54,9 +53,9 @@ async def test_bulk_write_loops_pause_at_the_same_clock_times(store, time, secon
 
 
 async def test_time_spent_waiting_for_the_lock_counts_towards_a_pause(time):
-    """`Pacer` tells a bulk write to pause after it has run for a set time, so that others can get
-    the write lock. When that time passes with nothing written, as during a wait for the lock,
-    `Pacer.is_pausing` still returns True.
+    """`Pacer` tells a bulk write to pause after a set time, so that others can get SQLite's write
+    lock. A batch starts, and that time passes without any write, as if the batch were waiting for
+    the lock. `Pacer.is_pausing` then returns True.
     """
     async with (pacing := pacer.Pacer()):
         assert not pacing.is_pausing()

@@ -91,8 +91,9 @@ def test_threads_take_turns_at_the_write_lock_without_errors(path, sql):
 @pytest.mark.usefixtures("no_polling")
 @pytest.mark.parametrize("end", ["commit", "rollback", "close", "invalidate"])
 async def test_the_lock_passes_over_cancelled_waiters(connections, sql, end):
-    """Several tasks wait for the write lock, and every second one is cancelled. The rest commit in
-    arrival order, whether the lock's holder commits, rolls back, closes or loses its connection.
+    """One connection holds SQLite's write lock, and several asyncio tasks wait for it. Every second
+    waiting task is cancelled. When the first connection's transaction ends, the remaining tasks
+    commit in the order in which they began to wait.
     """
     holder, *others = connections
     await holder.begin()

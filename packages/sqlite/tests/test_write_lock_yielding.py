@@ -114,9 +114,9 @@ async def test_the_stores_transactions_yield_the_write_lock(
 
 
 async def test_waiting_for_the_write_lock_resets_the_time_held(path, ways, time):
-    """A SQLAlchemy session pauses for other writers once it has held the write lock too long
-    without a break. Here it runs one transaction, waits for another connection's lock, and runs
-    three more. The wait counts as a break, so the session adds no pause of its own.
+    """A SQLAlchemy session is made to pause once it has held SQLite's write lock for too long
+    without a break. Here a session runs one transaction, waits while another connection holds the
+    lock, and runs three more. That wait counts as a break, so alkstore adds no pause.
     """
     other = sqlite3.connect(path, isolation_level=None)
 
@@ -139,9 +139,9 @@ async def test_waiting_for_the_write_lock_resets_the_time_held(path, ways, time)
 
 @pytest.mark.parametrize("kind", ["Session", "Connection"])
 async def test_a_slow_commit_counts_as_holding_the_write_lock(path, ways, time, kind):
-    """After holding the write lock for a long time without a break, a connection pauses to let
-    other processes write. The duration of its commits counts as holding the lock, so short
-    transactions with slow commits also cause pauses.
+    """A connection is made to pause once it has held SQLite's write lock for too long without a
+    break. Here a connection runs four short transactions back to back, each with a slow commit. The
+    commits count as time holding the lock, so there is a 3 ms pause between transactions.
     """
     async with ways.owner_of(kind, path) as owner:
         dialect = owner.get_bind().dialect if kind == "Session" else owner.dialect
