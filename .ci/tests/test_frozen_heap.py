@@ -17,8 +17,9 @@ assert any(found is holder for found in gc.{search})
 
 @pytest.mark.parametrize("search", ["get_objects()", "get_referrers(holder[0])"])
 def test_searches_find_objects_from_before_the_freeze(search):
-    """After the `frozen_heap` pytest plugin has frozen the garbage collector's heap,
-    `gc.get_objects` and `gc.get_referrers` still find objects that were created earlier.
+    """The `frozen_heap` pytest plugin calls `gc.freeze`, which normally hides existing objects from
+    `gc.get_objects` and `gc.get_referrers`. With the plugin, both functions still find an object
+    that was created before the freeze.
     """
     command = [sys.executable, "-c", PROGRAM.format(search=search)]
     subprocess.run(command, cwd=Path(__file__).parents[1], check=True)

@@ -71,8 +71,8 @@ def test_a_realtime_failure_is_retried_only_once(run):
 
 
 def test_many_failures_are_not_retried(run):
-    """When four tests marked `realtime` fail in one run, the CI script retries none of them, and
-    the run fails.
+    """The CI script retries failed tests that are marked `realtime`, but only if at most three have
+    failed. When four such tests fail in one run, it retries none of them, and the run fails.
     """
     assert (1, [1] * 4) == run(*[("realtime", 1)] * 4)
 

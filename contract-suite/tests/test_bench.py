@@ -161,8 +161,9 @@ def test_sqlite_is_measured_across_processes(written):
 
 @pytest.mark.parametrize("workload", WITH_RAW)
 def test_the_plain_sqlite_driver_does_every_workload(workload):
-    """The benchmark compares the SQLite engine with the same work done directly through the
-    database driver. For each workload that has such a baseline, the driver's rate is positive.
+    """`alkstore-contract bench` compares the SQLite engine with a baseline, which does the same
+    work directly through the database driver. Each workload that has such a baseline is run, and
+    the baseline completes more than zero operations per second.
     """
     assert sample(load_harness("sqlite"), BY_NAME[workload], TINY).raw > 0
 
@@ -189,8 +190,9 @@ def test_without_a_plain_driver_there_is_no_ratio(written, capsys):
 
 
 def test_an_engine_that_loses_jobs_has_no_rate(written, capsys):
-    """If an engine loses jobs, `bench` reports that workload as failed, measures the rest and exits
-    with 1.
+    """`alkstore-contract bench` runs two workloads on an engine that loses jobs: one empties a
+    queue, and one publishes events. It reports the queue workload as failed, still measures
+    publishing, and exits with 1.
     """
     only = [word for name in ("drain-1", "publish") for word in ("--only", name)]
     named = f"{__name__}:Losing"
@@ -314,9 +316,9 @@ def test_the_workloads_are_listed(capsys):
     [("claim-delayed", "GROWS with the backlog: 2.00"), ("claim-ready", "is flat: 1.00")],
 )
 def test_claim_cost_that_grows_is_reported(workload, verdict, monkeypatch):
-    """An engine is patched so that each delayed job makes claims slower. `bench` reports that the
-    cost of a claim grows with a backlog of delayed jobs, and stays flat with a backlog of ready
-    jobs.
+    """An engine is patched so that claiming a job gets slower with each delayed job in the queue.
+    The benchmark with a backlog of delayed jobs reports that the cost of a claim grows. The
+    benchmark with a backlog of ready jobs, which the patch does not slow, reports a flat cost.
     """
     costs = []
 

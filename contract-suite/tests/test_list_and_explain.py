@@ -41,8 +41,8 @@ def test_list_prints_the_properties(place):
 
 
 def test_explain_describes_a_property(place):
-    """`alkstore-contract explain ID` prints that contract property's description, contract version,
-    cases and source code. For an unknown id it exits with 2.
+    """`alkstore-contract explain ID` prints details of the contract property with that id, such as
+    its description and source code. For an unknown id, the command exits with 2.
     """
     _, said = place.cli("explain", "fake.second", check=0)
     for part in ("The second holds three times.", "Names", "0.1", "1, 2, 3", "async def second"):

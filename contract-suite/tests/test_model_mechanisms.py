@@ -120,8 +120,8 @@ def test_tick_fires_every_due_run():
 
 
 def test_tick_catches_up_at_most_64_runs():
-    """In the reference model, `tick` fires only 64 runs of a schedule that has missed 65. A
-    schedule whose next run time is the largest possible timestamp never fires.
+    """In the reference model, a schedule has missed 65 runs. `tick`, which fires the runs that are
+    due, fires only 64 of them, and moves the schedule's next run time into the future.
     """
     table = Schedules()
     table.put(100, schedule())

@@ -126,9 +126,9 @@ def test_a_job_without_attempts_left_is_not_handed_out():
 
 
 def test_a_claim_does_not_dead_letter_an_expired_job():
-    """In the reference model, a job is past its `expires` time, and the claim for its last attempt
-    has run out. The model does not allow a later `claim` call to make that job dead. Expired jobs
-    are left for `sweep`.
+    """In the reference model, a `claim` call normally makes a job dead if a worker's claim ran out
+    during the job's last attempt. If that job is also past its `expires` time, `claim` must not
+    make it dead, because expired jobs are left for `sweep`.
     """
     table = queues(job(1, expires=5, max_attempts=1, stamps=Stamps(visibility=10)))
     table.claim(100, "work", "ann", 1)
@@ -236,8 +236,8 @@ def test_a_redriven_job_is_a_fresh_one():
 
 
 def test_each_job_is_counted_once():
-    """The reference model's `stats` counts each job under exactly one state. A job that is past its
-    `expires` time counts as processing while its claim lasts, and as expired afterwards.
+    """In the reference model, a queue holds six jobs that are variously ready, delayed, claimed or
+    expired. The queue's `stats` counts each job under exactly one state.
     """
     short = Stamps(visibility=10)
     table = queues(
@@ -258,9 +258,8 @@ def test_each_job_is_counted_once():
 
 
 def test_get_and_cancel_are_limited_to_one_queue():
-    """In the reference model, `get` and `cancel` do not find a job when they are given the
-    wrong queue name. With the right name, a pending job can be cancelled, and a dead job can
-    only be read.
+    """In the reference model, `get` and `cancel` take a queue name and a job id. They find a job
+    when given the name of its queue, and not when given another queue's name.
     """
     table = queues(job(1), job(2))
     table.claim(100, "work", "ann", 1)

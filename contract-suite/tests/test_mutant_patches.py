@@ -69,9 +69,9 @@ async def _job_of_a_transaction(store):
     ],
 )
 def test_each_kind_of_patch_changes_the_claimed_jobs(patch, payloads):
-    """A fault-injection patch alters how jobs are claimed, for example by reversing their order.
-    Two jobs are enqueued and then claimed, and the result shows that fault. The cases vary what is
-    patched: an engine method, a function of alkstore-core or a SQL statement.
+    """A fault-injection patch can replace an engine method, a function of alkstore-core or a SQL
+    statement. A patch of each kind is made to break the claiming of jobs, for example by reversing
+    their order. Claiming two enqueued jobs then gives the expected wrong result.
     """
     assert under(patch, _two_jobs) == payloads
 
@@ -111,10 +111,10 @@ def test_a_patch_can_tell_whether_it_is_in_a_transaction():
     assert asked == [False, True]
 
 
-def test_subscriptions_signals_and_the_engine_can_be_patched():
-    """A fault-injection patch replaces an engine's `diagnose` method, and `store.diagnose()` then
-    returns the replacement's result. Patches also take effect on the methods that subscribe to
-    notifications and wait for them.
+def test_notification_methods_and_diagnose_can_be_patched():
+    """Fault-injection patches replace three methods of an engine in turn: subscribing to
+    notifications, waiting for one, and `diagnose`. Each time, using the store calls the
+    replacement.
     """
 
     async def wake(store):

@@ -20,8 +20,9 @@ def whole(**changes):
 
 
 def test_a_valid_table_has_no_faults():
-    """A table gives each contract property its own mutant (a deliberate engine fault), and breaks
-    none of the rules for such tables. `faults_of_tables` returns no complaint.
+    """`faults_of_tables` looks for mistakes in a table that maps contract properties to mutants
+    (deliberate engine faults), such as a property without a mutant. Given a correct table, it
+    returns an empty list.
     """
     table = whole(entries={"a.a": saboteur("a.b", stateful=False), "a.b": saboteur("a.c")})
     assert faults_of_tables(table, PROPERTIES) == []
@@ -77,9 +78,9 @@ def test_a_property_without_a_mutant_is_reported():
     ],
 )
 def test_a_mutant_must_fail_exactly_what_it_lists(held, failed, faults):
-    """A mutant (a deliberate engine fault) declares which contract properties it breaks.
-    `faults_of_saboteur` compares that declaration with the results of a run. It complains if a
-    declared property did not fail, or if an undeclared one did.
+    """A mutant (a deliberate engine fault) declares which contract properties it breaks. The
+    checker `faults_of_saboteur` is told which properties really failed with that mutant. It reports
+    a declared property that did not fail, and a failed property that was not declared.
     """
     assert faults_of_saboteur("a.a", saboteur("a.b"), held, failed) == faults
 

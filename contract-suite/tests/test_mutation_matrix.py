@@ -46,8 +46,9 @@ def test_each_mistake_of_a_table_is_reported(fault):
 
 
 def test_only_mutants_with_planted_mistakes_are_reported():
-    """`Matrix` runs mutants (deliberate engine faults) against a fake contract suite. It complains
-    about the four mutants with planted mistakes, and about no others.
+    """`Matrix` runs mutants (deliberate engine faults) against a fake contract suite, and checks
+    that each breaks the properties that it declares. Four of the mutants are set up to fail that
+    check. `Matrix` complains about those four, and about no others.
     """
     _, faults = seen_in_full()
     others = {fault.partition(":")[0] for fault in faults}
@@ -90,9 +91,9 @@ def test_a_mutant_applies_in_child_processes():
 
 
 def test_only_properties_with_the_same_prefix_run_unless_full():
-    """The mutant (deliberate engine fault) `claims.order` also breaks a property named
-    `streams.claims`, without declaring so. With `full=False`, `Matrix` runs that mutant only
-    against the properties named `claims.*`, and so has no complaint.
+    """`Matrix` runs mutants (deliberate engine faults) against contract properties. One mutant
+    breaks both `claims.order`, its target, and `streams.claims`. With `full=False`, only the
+    properties named `claims.*` are run, so only `claims.order` is seen to fail.
     """
     matrix = Matrix("fake_subject", cut=CUT)
     seen, faults = matrix.run(["claims.order"], full=False)
@@ -185,19 +186,19 @@ def test_a_bug_in_a_mutant_is_recognized(where, line, mistaken, around):
 
 
 def test_a_crashed_process_is_a_failure_not_a_mutant_bug():
-    """A process crashes while it checks a contract property against a mutant (a deliberate engine
-    fault). The result collector `Seen` records that the property failed. It does not record an
-    accidental bug in the mutant's code.
+    """`Seen` collects the results of checking contract properties against a mutant (a deliberate
+    engine fault). It is given an error that is not flagged as a bug in the mutant's own code, as
+    happens when the checking process crashes. It records an ordinary failure of the property.
     """
     seen = Seen()
     seen.note(Task("mem", "a.b", {"a.b": 1.0}), {"property": "a.b", "error": "x", "seconds": 0.1})
     assert ({}, {"a.b": "x"}) == (seen.mistaken, seen.failed)
 
 
-def test_a_later_pass_clears_a_recorded_mutant_bug():
-    """A contract property is checked twice against a mutant (a deliberate engine fault). The first
-    check hits an accidental `KeyError` in the mutant's code, which the result collector `Seen`
-    records. The second check passes, and `Seen` drops the recorded error.
+def test_a_later_result_replaces_an_earlier_error():
+    """`Seen` collects the results of checking contract properties against a deliberately broken
+    engine. It is given an error for one property, and then a pass for the same property. The pass
+    replaces the error, so no error remains recorded.
     """
     seen, task = Seen(), Task("mem", "a.b", {"a.b": 1.0})
     answer = {"property": "a.b", "seconds": 0.1, "mistaken": True}

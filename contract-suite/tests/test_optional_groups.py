@@ -71,9 +71,9 @@ async def test_stored_waits_need_settle_and_insert_many(monkeypatch, method):
 
 
 async def test_an_inherited_reads_named_fields_does_not_count(monkeypatch):
-    """An engine declares the optional feature "named fields" by setting `reads_named_fields = True`
-    in its own class. Here the engine only inherits that value from its base class, so `find_groups`
-    reports the feature as not implemented.
+    """An engine must opt in to the feature "named fields" by setting `reads_named_fields = True` in
+    its own class. If the engine merely inherits that setting, `find_groups`, which lists an
+    engine's optional features, reports the feature as not implemented.
     """
     monkeypatch.delattr(MemEngine, "reads_named_fields")
     monkeypatch.setattr(Engine, "reads_named_fields", True)
@@ -82,7 +82,7 @@ async def test_an_inherited_reads_named_fields_does_not_count(monkeypatch):
     assert {"implemented": "no", "missing": missing} == found["named fields"]
 
 
-async def test_a_store_that_cannot_open_has_no_groups(monkeypatch):
+async def test_no_features_are_reported_if_the_store_cannot_be_created(monkeypatch):
     """`find_groups` reports which optional features an engine implements. If the engine's test
     harness cannot create a store, it returns an empty dict instead of raising.
     """

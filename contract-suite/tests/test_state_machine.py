@@ -154,8 +154,9 @@ def test_the_machine_catches_each_mutant(fault, monkeypatch):
 
 
 def test_a_failing_history_is_shortened():
-    """Random calls expose a fault in an engine's locks. The error shows a sequence that has been
-    shortened to at most six calls, followed by the result that was expected.
+    """A state machine makes random calls on an engine whose locks are faulty, and finds a wrong
+    result. Its error message shows the failing sequence, shortened to at most six calls, and the
+    result that was expected.
     """
     lines = told(machine.Locks, primitive("acquire", _refreshing))
     calls, outcome = lines[1:-1], lines[-1].strip()
@@ -230,10 +231,10 @@ def test_mixins_define_no_conflicting_names():
     ],
     ids=lambda kind: kind.__name__,
 )
-def test_each_step_is_taken(kind, monkeypatch):
-    """A state machine tests the memory engine with random sequences of steps, such as enqueuing or
-    claiming a job. Within twelve sequences, it takes every kind of step that it has enabled. The
-    cases vary the state machine.
+def test_random_sequences_use_every_kind_of_step(kind, monkeypatch):
+    """Each of the contract suite's state machines tests an engine with random sequences of steps,
+    such as enqueuing or claiming a job. In twelve sequences on the memory engine, a machine uses
+    each of its enabled kinds of step at least once.
     """
     taken = set()
 

@@ -44,9 +44,9 @@ def test_duplicate_outcomes_still_conform():
     ids=["not run", "another source", "not all cases", "once another source"],
 )
 def test_a_missing_or_mismatched_outcome_is_incomplete(second, why):
-    """`judge` rates a run of the contract suite from its results. If one property has no valid
-    result, the rating is "incomplete", with the reason. In the cases, that property did not run,
-    ran with altered source code, or ran on only some of its inputs.
+    """`judge` rates a run of the contract suite from its results. One property did not run, ran
+    with altered source code, or ran on only some of its inputs. `judge` rates the run "incomplete",
+    and gives that reason.
     """
     verdict = judge(EXPECTED, [outcome(), *second])
     assert "incomplete" == verdict.status
@@ -63,7 +63,7 @@ def test_a_failure_outweighs_other_results_for_the_same_property():
     assert Standing(state="failed", cases=1, why="wrong") == verdict.standings["a.one"]
 
 
-def test_a_lost_property_is_incomplete():
+def test_a_property_whose_process_died_makes_the_run_incomplete():
     """A contract property has a passing result, but `judge` is also told that the process which
     checked it ended unexpectedly. `judge` rates the run "incomplete".
     """

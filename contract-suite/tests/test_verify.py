@@ -222,8 +222,9 @@ def test_a_report_edited_to_say_conforms_is_rejected(place):
 
 
 def test_edited_outcomes_are_rejected(place):
-    """The report of a partial run is edited to say "conforms", and to show the omitted property as
-    passed. `verify` still rejects it, because the report's checksum no longer matches.
+    """A run of the contract suite leaves out one property. Its report is then edited to show that
+    property as passed, and to say "conforms". `alkstore-contract verify` rejects the report, saying
+    that it was edited.
     """
     place.run("--select", "fake", check=3)
     report = place.work / "report.json"

@@ -57,7 +57,9 @@ def test_each_engine_requirement_is_covered_by_a_property(item):
 
 
 def test_all_23_engine_requirements_are_listed():
-    """`BACKLOG`, which lists the specification's requirements for engines, has 23 entries."""
+    """The specification makes 23 requirements of engines. `BACKLOG`, the table that maps each
+    requirement to the contract properties that test it, lists 23 distinct requirements.
+    """
     assert 23 == len({item.wanted for item in BACKLOG})
 
 

@@ -60,8 +60,8 @@ def test_following_the_guide_builds_a_conforming_engine(tmp_path):
 
 @pytest.mark.parametrize(("path", "body"), excerpts())
 def test_each_excerpt_matches_the_example(path, body):
-    """Each code excerpt in the engine guide appears in the example's source, ignoring
-    indentation.
+    """The guide to writing an engine shows excerpts from an example engine. Each excerpt appears in
+    that engine's source code, ignoring indentation.
     """
     shown, source = words(body), words((EXAMPLE / path).read_text(encoding="utf-8"))
     assert any(shown == source[at : at + len(shown)] for at in range(len(source)))

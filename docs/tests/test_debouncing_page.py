@@ -34,8 +34,9 @@ async def page(request):
 
 @pytest.mark.parametrize("page", [BOUNDED], ids=["bounded"], indirect=True)
 async def test_continuous_edits_are_reindexed_every_minute(page):
-    """A document is edited every ten seconds. The debouncing guide's example that limits the total
-    delay still reindexes it once a minute.
+    """One example in the debouncing guide postpones reindexing a document after each edit, but by
+    at most a minute in total. When the document is edited every ten seconds without a pause, it is
+    still reindexed once a minute.
     """
     runs = []
     for second in range(0, 241, 10):
@@ -47,8 +48,9 @@ async def test_continuous_edits_are_reindexed_every_minute(page):
 
 @both_examples
 async def test_retry_sees_the_last_edit(page):
-    """In the debouncing guide's examples, a reindex job fails, and is retried only after the job
-    for a later edit has run. The search index still ends up with the latest text.
+    """The debouncing guide's examples enqueue a job to reindex a document after each edit. One such
+    job fails, and is retried only after the job for a later edit has run. The retry reads the
+    document again, so the index keeps the latest text.
     """
     page.index = None  # The index is down.
     await page.save(7, "old")
@@ -66,8 +68,9 @@ async def test_retry_sees_the_last_edit(page):
 
 @both_examples
 async def test_slow_run_does_not_overwrite_the_last_edit(page):
-    """In the debouncing guide's examples, a document is edited while a slow job is indexing its old
-    text. The next job waits for the slow one, so the index ends up with the new text.
+    """The debouncing guide's examples enqueue a job to reindex a document after each edit. A
+    document is edited while a slow job is still indexing its old text. The job for this edit waits
+    for the slow one, so the index ends up with the new text.
     """
     has_read, may_write = threading.Event(), threading.Event()
 

@@ -20,7 +20,9 @@ COMMIT = "git init -q && git add . && git -c user.name=test -c user.email= commi
     "source", [pytest.param("./packages/core", marks=pytest.mark.repeat), "git+"]
 )
 def test_the_readmes_install_commands_work(source, tmp_path):
-    """The README's commands install from a checkout or a git URL, and its example then runs."""
+    """The README's install commands are run in a fresh virtual environment, from either a checkout
+    or a git URL. The README's example program then runs there, and its job succeeds.
+    """
     if source == "git+" and shutil.which("git") is None:
         pytest.skip("installing from a git URL: install git to include it")
     install = next(body for _, _, body in fences(README, "bash") if source in body)

@@ -31,8 +31,9 @@ def test_each_documented_command_parses(line):
 
 
 def test_the_documented_environment_variable_gives_the_queues_url():
-    """The page on the local queue server shows an environment variable that tells clients where
-    the queue `jobs` is. Given that variable, `queue_binding` returns the queue's URL.
+    """The manual's page on the local queue server has an `export` line, which sets an environment
+    variable to the address of a queue named `jobs`. With that variable, `queue_binding("jobs")`
+    returns that queue's URL as its endpoint.
     """
     (shown,) = re.findall(r"^export (\w+_BINDING=.+)$", SERVER.read_text(), re.MULTILINE)
     (assignment,) = shlex.split(shown)

@@ -41,9 +41,10 @@ async def test_each_documented_query_runs(postgres_url, query):
     await connection.close()
 
 
-async def test_query_finds_open_publishers(postgres_url):
-    """The Postgres guide's `pg_locks` query lists a session that has published an event in an open
-    transaction, and no longer lists it after the commit.
+async def test_the_documented_query_finds_uncommitted_publishers(postgres_url):
+    """The Postgres guide has a `pg_locks` query for finding sessions that have published a stream
+    event but not yet committed. A transaction publishes an event. The query lists that session
+    while the transaction is open, and nothing after the commit.
     """
     (query,) = [query for query in QUERIES if "pg_locks" in query]
     connection = await asyncpg.connect(postgres_url)
@@ -57,9 +58,9 @@ async def test_query_finds_open_publishers(postgres_url):
 
 
 async def test_the_documented_query_restores_the_id_sequences(postgres_url):
-    """The Postgres guide has a query that generates `setval` statements for alkstore's id
-    sequences. The query is run, and then two sequences are reset, which `store.diagnose()` reports.
-    After the generated statements are run, `diagnose` finds no problem.
+    """A query in the Postgres guide generates `setval` statements from the current state of
+    alkstore's id sequences. The test saves those statements, and then resets two sequences, so that
+    `store.diagnose()` reports two problems. Running the saved statements fixes both.
     """
     (query,) = [query for query in QUERIES if "setval" in query]
     connection = await asyncpg.connect(postgres_url)

@@ -43,9 +43,10 @@ def test_each_recipe_runs_on_postgres(line, source, postgres_url, tmp_path):
     assert done.returncode == 0, done.stderr
 
 
-async def test_retention_leaves_tasks_alone():
-    """The recipes page's `clean_up` function deletes 31-day-old dead jobs from plain queues and
-    outboxes. It changes no job that belongs to a task or to Celery.
+async def test_the_clean_up_recipe_leaves_the_jobs_of_tasks_alone():
+    """The documentation's recipes page has a `clean_up` function for old dead jobs. It is run on a
+    store whose jobs have been dead for 31 days. It deletes those in plain queues and outboxes, and
+    changes no job of an alkstore task or a Celery task.
     """
     source = next(body for _, _, body in fences(PAGE, "python") if "def clean_up" in body)
     module, recipe = ast.parse(source), {"__name__": "recipe"}

@@ -19,8 +19,9 @@ def enqueue(path):
 
 
 def test_the_removal_script_drops_only_alkstores_tables(tmp_path):
-    """The documented script for removing alkstore leaves only the application's own table. The
-    database still works afterwards: that table can be renamed, and alkstore can be set up again.
+    """A SQLite database holds alkstore's tables and one table of the application. The SQLite
+    guide's script for removing alkstore is run, and only the application's table remains. alkstore
+    can then be set up in that database again.
     """
     path = tmp_path / "app.db"
     (script,) = [body for _, _, body in fences(PAGE, "sql")]

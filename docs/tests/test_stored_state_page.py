@@ -31,8 +31,9 @@ def start_of(pattern):
 
 
 def test_the_page_lists_every_header():
-    """The stored-state reference page lists exactly the job headers that core defines in
-    `stored_names`. Every header that alkstore's Celery package defines is among them.
+    """The reference page on stored state has a list of the headers that alkstore stores with jobs.
+    That list matches the header constants in alkstore-core, and includes every header that
+    alkstore-celery defines.
     """
     assert listed("Headers") == defined(stored_names, "_HEADER")
     assert defined(celery_names, "_HEADER") <= listed("Headers")
@@ -66,9 +67,9 @@ def test_the_page_lists_every_key_suffix():
 
 
 def test_celery_key_prefixes_match_core_and_the_reference_page():
-    """The alkstore-celery package stores the names of tasks' parameters under the same key prefix
-    from which alkstore-core reads them. Its other records have the key prefix that the reference
-    page on stored state gives.
+    """alkstore-celery stores records under two key prefixes. The prefix for the parameter names of
+    tasks is the one that alkstore-core reads. The prefix for all other records is the one that the
+    reference page on stored state gives.
     """
     prefix = stored_names.EXTENSION_PREFIX
     assert f"{prefix}{celery_names.PARAMETERS_NAMESPACE}/" == stored_names.PARAMETERS_PREFIX

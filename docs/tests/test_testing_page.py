@@ -14,8 +14,8 @@ PAGE = ROOT / "docs/testing/testing.md"
 
 @pytest.mark.parametrize(("name", "fewest"), [("testing.md", 6), ("eager.md", 1)])
 def test_the_pages_tests_pass(tmp_path, name, fewest):
-    """The tests shown in the testing guides pass under pytest, with the configuration that is
-    shown.
+    """The manual's pages on testing applications show example tests and a pytest configuration.
+    Those tests are copied into files, and all of them pass under that configuration.
     """
     (configuration,) = [body for _, _, body in fences(PAGE, "toml")]
     (tmp_path / "pyproject.toml").write_text(configuration)

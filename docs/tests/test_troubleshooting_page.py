@@ -94,8 +94,8 @@ def worker(tmp_path, monkeypatch):
 
 def test_the_troubleshooting_commands_work(worker, tmp_path):
     """The shell commands on the troubleshooting page are run while a real worker serves a sample
-    application. Each has its documented effect. For example, the search finds an order's job, and
-    the signal lets a waiting workflow finish.
+    application. Each has its documented effect, such as finding a job by its arguments or redriving
+    dead jobs.
     """
     search, why, workflow, signal, schedules, run_now, redrive, drain = (
         body for _, _, body in fences(PAGE, "bash")

@@ -89,9 +89,9 @@ def test_a_shell_syntax_error_is_reported(tmp_path):
 
 @pytest.mark.parametrize("page", INSTALLING, ids=lambda page: page.stem)
 def test_framework_guides_install_from_a_checkout(page):
-    """The `pip install` commands in each framework guide take alkstore from a checkout, not
-    from PyPI. Every package that they name is installed in the test environment, and offers the
-    extras that they ask for.
+    """The `pip install` commands in each framework guide take alkstore from a checkout, not from
+    PyPI. Every package in those commands is one that the test environment has installed, and every
+    requested extra exists.
     """
     lines = [
         line

@@ -190,9 +190,9 @@ def test_wheel_installs_alone(alone, name):
 
 @each_distribution
 def test_importing_core_does_not_load_sqlalchemy(alone, name):
-    """One alkstore wheel is installed into an empty environment. Importing all of `alkstore_core`,
-    apart from optional parts such as `sql` and `cli`, does not load SQLAlchemy. The cases vary the
-    wheel, so SQLAlchemy is installed in some of them.
+    """Each alkstore wheel is installed, with its dependencies, into its own environment. Importing
+    all of `alkstore_core` there, apart from optional parts such as `sql` and `cli`, does not load
+    SQLAlchemy, even where SQLAlchemy is installed.
     """
     assert run(alone(name), IMPORT_ALL_BUT_SQL) == ["False"]
 

@@ -90,8 +90,9 @@ def test_distributions_require_core(member):
 
 @each_member
 def test_each_distribution_has_the_standard_layout(member):
-    """Each distribution has a README, changelog, licence, tests, metadata and one
-    import package.
+    """Each Python distribution in the repository has exactly one import package under `src`, named
+    after the distribution. It also has the standard files, such as a README, a changelog and a copy
+    of the repository's licence.
     """
     project = PROJECTS[member]
     package = member / "src" / project["name"].replace("-", "_")

@@ -90,9 +90,9 @@ def test_a_publish_signal_needs_no_second_connection(postgres_url, rigs):
 @pytest.mark.parametrize("broker", [{}, {"broker_url": "memory://"}])
 @pytest.mark.parametrize("fails", [False, True])
 def test_application_code_runs_without_the_write_lock(tmp_path, rigs, request, broker, fails):
-    """Completing a Celery chord calls application code, such as serializers and errbacks. SQLite's
-    write lock is free during each of those calls, which leaves the application able to write to the
-    same database.
+    """When a Celery chord completes, the result backend calls application code such as serializers
+    and error callbacks. The backend does not hold SQLite's write lock during those calls, so that
+    code can write to the same database.
     """
     free, locked = set(), set()
 
@@ -137,9 +137,9 @@ def test_application_code_runs_without_the_write_lock(tmp_path, rigs, request, b
 
 
 def test_only_one_of_two_racing_senders_commits_a_chord_body(rig):
-    """The last header task of a Celery chord finishes twice, and both runs try to send the chord's
-    body at the same time. Sending that body takes two messages. Only one run's messages are
-    committed, so the queue holds two instead of four.
+    """The last header task of a Celery chord runs twice, and both runs try to send the chord's body
+    at the same time. The body is itself a chord with two header tasks. Those two tasks are queued
+    once each, not twice.
     """
     backend, overtaken = rig.app.backend, []
 
@@ -163,9 +163,9 @@ def test_only_one_of_two_racing_senders_commits_a_chord_body(rig):
 
 
 def test_another_broker_gets_the_body_once(url, rigs, monkeypatch):
-    """Celery uses alkstore as its result backend, but has another broker. A chord's last header
-    task is recorded as finished by two threads at the same time. The chord's body is sent only
-    once.
+    """Celery uses alkstore only as its result backend, and not as its broker. Two threads record a
+    chord's last header task as finished at the same time. The chord's body is sent to the broker
+    only once.
     """
     rig = rigs(url, settings={"broker_url": "memory://"})
     both, lease, sent = threading.Barrier(2), type(rig.app.backend)._leasing, []
@@ -178,8 +178,8 @@ def test_another_broker_gets_the_body_once(url, rigs, monkeypatch):
 
 
 def test_a_nested_group_does_not_shrink_its_chord(rig):
-    """Celery tells the result backend that a chord has three header tasks, and then that it has
-    two, as can happen with a nested group. The backend keeps the larger size, and sends the chord's
+    """With a nested group, Celery can report a chord's size to the result backend twice: here first
+    as three header tasks, and then as two. The backend keeps the larger size, and sends the chord's
     body with all three results.
     """
     for size in (3, 2):
@@ -190,8 +190,9 @@ def test_a_nested_group_does_not_shrink_its_chord(rig):
 
 
 def test_a_crash_before_the_body_is_sent_loses_nothing(rig, monkeypatch):
-    """A worker exits while it sends a chord's body, so nothing is queued. When the chord's last
-    header task runs again, the body is sent once.
+    """The last header task of a Celery chord finishes, but its worker crashes while sending the
+    chord's body, so nothing is queued. The header task is then run again, as after a redelivery,
+    and the body is queued once.
     """
     rig.app.backend.set_chord_size("g", 1)
     with monkeypatch.context() as patch:
@@ -219,9 +220,9 @@ def test_a_body_that_cannot_be_sent_fails(url, rigs):
 
 
 def test_a_slow_chord_renews_its_stored_results(rig, monkeypatch):
-    """Two header tasks of a chord finish, and a third finishes a day later. Recording the third
-    also rewrites the first task's stored result, so that it does not expire while the chord is
-    still waiting.
+    """A Celery chord stores each header task's result until all of them have finished. When a
+    header task finishes a day after the earlier ones, the result backend also rewrites the oldest
+    stored result, so that it does not expire while the chord is still waiting.
     """
 
     def version():

@@ -41,9 +41,9 @@ def test_requeues_back_off(rig):
 
 @pytest.mark.parametrize("crashed", [False, True])
 def test_a_last_delivery_after_a_crash_is_processed_alone(url, rigs, monkeypatch, crashed):
-    """A consumer receives a Celery message for the last time that `max_deliveries` allows. If the
-    previous delivery ended in a crash, the consumer claims nothing else until this message is
-    acknowledged, so no other task can crash that last try. If it ended in a requeue, the consumer
+    """A Celery message has one delivery left under `max_deliveries`, and its previous delivery
+    ended in a crash. The consumer that receives it claims nothing else until it is acknowledged, so
+    that no other task can crash this last try. After a requeue instead of a crash, the consumer
     claims other messages as usual.
     """
     monkeypatch.setattr("alkstore_celery._feeder.ISOLATION_S", 10 * PATIENCE)
@@ -98,9 +98,8 @@ def test_dead_messages_fail_their_chains_and_chords(postgres_url, rigs):
 
 def test_another_worker_fails_a_chord_after_the_first_exits(url, rigs, monkeypatch, caplog):
     """The message of a Celery chord's header task is dead, so a worker must mark the chord as
-    failed. One worker stores a record that reserves this work, but exits before it is done. A
-    second worker does nothing while that record exists. Once the record is gone, it fails the chord
-    with `ChordError`.
+    failed. One worker takes a lock for this work, but exits before it is done. Another worker does
+    nothing while the lock exists, and fails the chord with `ChordError` once the lock is gone.
     """
     rig = rigs(url, max_deliveries=1)
     result = chord([rig.sig("echo", 1)], rig.sig("echo")).delay()
@@ -152,8 +151,9 @@ def test_errbacks_are_repeated_only_after_an_outage(rigs, tmp_path, monkeypatch,
 
 @slow
 def test_a_requeue_at_shutdown_is_not_counted(postgres_url, rigs):
-    """With `max_deliveries=1`, a running task requeues its message while the worker shuts down.
-    That delivery is not counted, so the message is pending with 0 attempts instead of dead.
+    """While its Celery worker is shutting down, a task raises `Reject(requeue=True)` to put its
+    message back. That delivery does not count towards `max_deliveries=1`, so the message becomes
+    pending with 0 attempts instead of dead.
     """
     rig = rigs(postgres_url, max_deliveries=1)
     rig.app.send_task("refuse_later")
@@ -169,9 +169,9 @@ def test_a_requeue_at_shutdown_is_not_counted(postgres_url, rigs):
 @slow
 @pytest.mark.parametrize("pool", ["threads", "solo", "gevent"])
 def test_a_task_is_acknowledged_before_it_starts(postgres_url, rigs, pool):
-    """Without `acks_late`, a Celery worker must acknowledge a message before it starts the task.
-    Here the task suspends the whole worker process as soon as it starts. The task's message is
-    already gone from the queue by then.
+    """Without `acks_late`, a Celery worker must acknowledge a message before it starts the task. To
+    check the order, the task suspends the whole worker process as soon as it starts, so that no
+    later acknowledgement is possible. The message is already gone from the queue.
     """
     rig = rigs(postgres_url)
     rig.app.send_task("freeze")

@@ -74,10 +74,10 @@ def test_an_application_runs_unchanged(request, tmp_path, rigs, database, pool):
 
 
 @slow
-def test_prefork_supports_time_limits_beat_and_replaced_processes(postgres_url, rigs):
-    """A prefork Celery worker runs with `--beat`, and replaces each child process after two tasks.
-    A task that exceeds its time limit fails with `TimeLimitExceeded`. Later tasks still return
-    their results, and beat's periodic task keeps running.
+def test_prefork_enforces_time_limits_and_keeps_running_tasks(postgres_url, rigs):
+    """A Celery worker with the prefork pool runs a task that exceeds its time limit, and that task
+    fails with `TimeLimitExceeded`. The worker goes on to run other tasks, including periodic ones
+    from `--beat`, while `--max-tasks-per-child` replaces its child processes.
     """
     schedule = {"tick": {"task": "note", "args": ["tick"], "schedule": 1}}
     rig = rigs(postgres_url, settings={"beat_schedule": schedule})

@@ -22,8 +22,8 @@ from alkstore_core.worker._loop.reporting import external
 @pytest.mark.parametrize("fate", ["succeeded", "running", "retried"])
 def test_a_lost_task_that_turns_up_is_not_redriven(shop, fate):
     """A Celery task is recorded as lost because its worker seems dead, and an operator prepares to
-    redrive it. Before the operator confirms, the worker reports that the task succeeded, so the
-    redrive skips the task. In the other cases, the task turns out to be running or retried.
+    redrive it. Before the operator confirms, the task turns out to have succeeded, to be still
+    running or to have been retried. The redrive then skips the task.
     """
     job, ref = acknowledged(shop)
     keep(shop, job, ref, error=external.LOST)
@@ -115,9 +115,10 @@ def test_a_redriven_task_stays_in_its_chord_only_if_it_was_lost(shop, command, t
 
 
 def test_a_task_is_reported_lost_on_the_fourth_check(shop, monkeypatch):
-    """A worker stops renewing its record of a running Celery task. `take_lost`, which looks for
-    such records periodically, reports the task as lost on the fourth check. Checks that cannot
-    write to the database, or that follow each other too quickly, are not counted.
+    """A Celery worker stops renewing the record which shows that it is running a task. Other
+    workers call `take_lost` periodically to find such records. The first three calls that see the
+    unrenewed record return nothing, and the fourth reports the task as lost. Calls that fail to
+    write to the database, or come too soon, do not count.
     """
     job, records = acknowledged(shop)[0], Records(shop.store.wrapped)
     as_worker(shop, "put_records", [started_record(job)._replace(ttl=3600)])

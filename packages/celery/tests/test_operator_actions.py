@@ -91,9 +91,10 @@ def test_a_revoke_after_a_redrive_applies_despite_clock_skew(shop, monkeypatch, 
 
 @pytest.mark.parametrize("state", ["pending", None])
 def test_a_cancel_of_pending_tasks_spares_retries(rig, state):
-    """A worker has prefetched a Celery task's message, and an operator cancels the task with
-    `cancel_matching(state="pending")`. That message is revoked, but a later retry with the same
-    task id is not. Without the `state` filter, the retry is revoked too.
+    """A Celery worker has claimed a task's message but not started it, and an operator cancels the
+    task with `Fleet.cancel_matching`. A retry with the same task id is then sent. If the cancel had
+    the filter `state="pending"`, only the claimed message is revoked. Without that filter, the
+    retry is revoked too.
     """
     as_worker(rig, "put_records", [])
     sent, held = rig.send("echo", 1), rig.queue.claim_one(WORKER).job

@@ -15,9 +15,9 @@ from alkstore_core.sync import SyncFleet
 
 
 def test_cancel_and_redrive_warn_about_chains_and_chords(rigs, tmp_path, capsys):
-    """An operator cancels a Celery task that is the first step of a chain. The command warns that
-    the later tasks will not run. Other cases check which arrangements of chains, groups and chords
-    call for a warning on a cancel or a redrive.
+    """An operator cancels a Celery task that is the first step of a chain, and gets a warning that
+    the later steps will not run. Redriving a task calls for a warning only if the task is in a
+    chord's header. A task in a plain group needs neither warning.
     """
     shop = rigs(f"sqlite:///{tmp_path}/app.db")
 
@@ -51,9 +51,9 @@ def test_cancel_and_redrive_warn_about_chains_and_chords(rigs, tmp_path, capsys)
 
 @pytest.mark.slow
 def test_a_redrive_completes_a_chord_only_if_it_has_not_failed(rigs, tmp_path, capsys):
-    """A header task of a Celery chord fails, and an operator redrives it. If the chord is still
-    waiting for another header task, its body runs in the end. If the chord has already failed with
-    `ChordError`, its body never runs. Results are stored in Celery's own database backend.
+    """A header task of a Celery chord fails, and an operator redrives it, after which it succeeds.
+    If the chord was still waiting for another header task, the chord's body runs in the end. If the
+    chord had already failed with `ChordError`, the body never runs.
     """
     settings = {"result_backend": f"db+sqlite:///{tmp_path}/results.db"}
     settings["result_chord_retry_interval"] = 0.1

@@ -174,8 +174,9 @@ def test_a_retry_shows_its_attempts_and_error(shop, command):
 
 
 def test_deliveries_and_retries_are_counted_apart(shop, command, monkeypatch):
-    """The message for a Celery task's third retry has been delivered once. `Fleet` and `alkstore
-    jobs` show 3 retries and 1 delivery, both while the job is queued and after it has finished.
+    """Each retry of a Celery task is a new message. The message for a task's third retry has been
+    delivered to a worker once. `Fleet.search` and `alkstore jobs` show two separate counts for that
+    job: 3 retries and 1 delivery.
     """
     monkeypatch.setenv("COLUMNS", "250")
     fleet, sent = SyncFleet(shop.store), shop.send("echo", 1, retries=3)
@@ -215,10 +216,10 @@ def test_retries_are_not_shown_as_crashes(shop, state):
     assert ["retried by Celery", "OSError: HTTP 503"] == [each.error for each in events[:2]]
 
 
-def test_reading_a_call_runs_no_decoder_of_the_application(shop, monkeypatch):
-    """An application has registered its own JSON decoder with kombu, and sends a Celery task with
-    an argument of that type. When alkstore reads the message to display its arguments, it does not
-    call that decoder.
+def test_displaying_arguments_does_not_call_a_custom_json_decoder(shop, monkeypatch):
+    """An application registers a JSON encoder and decoder for its own class with kombu, and passes
+    an instance of that class to a Celery task. When alkstore reads the task's message to display
+    its arguments, it does not call the application's decoder.
     """
     monkeypatch.setitem(kombu_json._encoders, Card, ("card", lambda _: 1))
     monkeypatch.setitem(kombu_json._decoders, "card", lambda _: pytest.fail("decoded"))

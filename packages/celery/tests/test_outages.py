@@ -215,8 +215,9 @@ def test_a_cold_shutdown_ends_the_wait_to_store_a_result(postgres_url, rigs, all
 
 @pytest.mark.slow
 def test_waiting_to_acknowledge_does_not_use_up_the_time_limit(postgres_url, rigs, allow):
-    """A gevent worker must wait two seconds for the database before it can acknowledge a task with
-    a time limit of one second. The wait does not count towards the limit, so the task still starts.
+    """A Celery worker with the gevent pool must acknowledge a task's message before it starts the
+    task. A database outage delays that by two seconds, and the task's time limit is one second. The
+    delay does not count towards the limit, so the task still starts.
     """
     rig = rigs(postgres_url)
     rig.app.send_task("occupy", ("a",), ignore_result=True)

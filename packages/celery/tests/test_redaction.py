@@ -102,8 +102,9 @@ def test_each_way_to_redact_hides_the_arguments(shop, monkeypatch, sender):
 
 @pytest.mark.parametrize("way", [None, "option", "object"])
 def test_a_retry_is_redacted_only_if_its_task_was(shop, monkeypatch, way):
-    """A Celery task is retried twice. Each retry displays the same arguments as the original
-    message: hidden if the sender redacted them, and in full otherwise.
+    """A Celery task is sent, and then retried twice. If the sender hid the task's arguments from
+    display, for example with `argsrepr`, they stay hidden in both retries. Otherwise both retries
+    display the arguments in full.
     """
     shop.app.conf.task_repr_maxlevels = 5
     task, args = shop.app.tasks["echo"], [[LOCAL, LONG, "pin"]]
@@ -121,9 +122,10 @@ def test_a_retry_is_redacted_only_if_its_task_was(shop, monkeypatch, way):
 
 
 def test_a_retry_hides_a_deeply_nested_custom_object(shop, monkeypatch):
-    """A Celery task's argument is a custom object, nested so deeply in lists that Celery's display
-    text leaves it out. The object is encoded as a secret string, which the worker receives and
-    passes on in a retry. A search for that secret finds neither the original message nor the retry.
+    """A Celery task is sent a custom object inside deeply nested lists. Celery's display text omits
+    the object, but the message encodes it as a secret string. The task receives that string and
+    calls `retry`. A text search for the secret matches neither the original message nor the
+    retry's.
     """
     task = shop.app.tasks["echo"]
     monkeypatch.setitem(kombu_json._encoders, Pin, (None, lambda _: "secret"))

@@ -40,8 +40,8 @@ def test_a_group_after_a_failed_task_fails(rig):
 
 
 def test_results_expire_with_another_broker(url, rigs):
-    """Celery uses alkstore as its result backend, but has another broker. With `result_expires` set
-    to one second, a task's stored state expires, and is then read as PENDING.
+    """Celery uses alkstore only as its result backend, and not as its broker. With `result_expires`
+    set to one second, a task's stored state expires, and is then read as PENDING.
     """
     rigs(url)
     app = Celery(broker="memory://", backend=f"alkstore+{url}", set_as_current=False)

@@ -16,8 +16,9 @@ slow = pytest.mark.slow
 
 @slow
 def test_a_revoke_needs_no_running_worker(postgres_url, rigs):
-    """Two queued tasks are revoked while no worker runs, one by id and one by a stamped header. A
-    worker that starts later runs neither, and fails the chord that one of them belongs to.
+    """Two queued Celery tasks are revoked while no worker runs: a chord's header task by its id,
+    and a separate task by a stamped header. A worker that starts later runs neither task, and fails
+    the chord with `ChordError`.
     """
     rig = rigs(postgres_url)
     header = rig.sig("note", "ran").set(countdown=1, task_id="header")
@@ -47,9 +48,9 @@ def test_a_revoke_is_stored_while_json_is_disabled(rig):
 
 @slow
 def test_a_discarded_task_does_not_revoke_its_id_again(postgres_url, rigs, monkeypatch):
-    """A queued Celery task is revoked. Later, when that revoke no longer covers new messages, a
-    second task is sent with the same id. A worker discards the first task without renewing the
-    revoke, and so runs the second.
+    """A queued Celery task is revoked. A revoke also covers messages sent in the next three hours,
+    but here that period is set to zero. A new task is then sent with the same id. A worker discards
+    the revoked task, and still runs the new one.
     """
     monkeypatch.setattr(_revokes, "LATER_MESSAGES_S", 0)
     rig = rigs(postgres_url)
@@ -89,9 +90,9 @@ def test_a_revoke_stays_within_its_control_exchange(url, rigs):
 
 
 def test_a_revoke_lasts_as_long_as_its_message(rig, monkeypatch):
-    """A task with a countdown of months is revoked. A week later, pruning old revokes keeps this
-    one, because the task's message is still queued. Once the queue is purged, pruning deletes the
-    revoke.
+    """A Celery task with a countdown of months is revoked, and the revoke is stored in the
+    database. A week later, the clean-up of old revokes keeps this one, because the task's message
+    is still queued. After the queue is purged, the clean-up deletes it.
     """
     store = rig.store.wrapped
     rig.send("echo", 1, task_id="x", countdown=10**7)

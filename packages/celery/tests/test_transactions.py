@@ -104,9 +104,9 @@ def test_tx_none_sends_outside_the_transaction(postgres_url, rigs):
 
 
 def test_retries_and_replacements_survive_the_rollback(postgres_url, rigs):
-    """Inside a transaction and `using(tx=...)`, a running Celery task sends a second task, and then
-    raises `self.retry()` or `self.replace()`. The exception rolls the transaction back, so the
-    second task is not queued. The retry or replacement is queued nevertheless.
+    """A running Celery task opens a transaction, and sends another task in it with `using(tx=...)`.
+    Still inside the transaction, it raises `self.retry()` or `self.replace()`, which causes a
+    rollback. The other task is not queued, but the retry or replacement is.
     """
     rig = rigs(postgres_url)
 
@@ -165,9 +165,9 @@ async def test_misusing_an_async_session_raises_invalid_argument(rig, session):
 
 
 async def test_rolling_back_a_savepoint_inside_an_async_block_raises(rig, session):
-    """Inside `async with using(tx=session)`, a Celery task is sent within a savepoint, which is
-    then rolled back. The block raises `InvalidArgument`, and the task is not queued even when the
-    session commits.
+    """`async with using(tx=session)` writes its Celery tasks only when the block ends. Inside such
+    a block, a savepoint is opened, a task is sent, and the savepoint is rolled back. Leaving the
+    block raises `InvalidArgument`, and the task is not queued even when the session commits.
     """
     with pytest.raises(InvalidArgument, match="inside the savepoint"):  # noqa: PT012
         async with using(tx=session):
@@ -193,7 +193,7 @@ def test_sends_follow_django_transactions_in_memory():
     run_django("sqlite:///:memory:")
 
 
-def test_django_on_one_pooled_connection(server_url, postgres_url):
+def test_a_send_in_a_django_transaction_needs_no_second_connection(server_url, postgres_url):
     """Django connects through a PgBouncer that has one server connection, and an `atomic` block
     occupies it. Celery tasks can still be sent inside that block, without waiting for a second
     connection.

@@ -36,9 +36,9 @@ def test_messages_are_delivered_in_priority_order(url, rigs, lowest_first, order
 
 
 def test_closing_a_connection_saves_acks_rejects_and_requeues(rig):
-    """A consumer receives four Celery messages. It acknowledges one, rejects one, requeues one, and
-    closes its connection. The first message is then deleted, the second is dead and the third is
-    pending. The fourth is pending too, and its delivery is not counted.
+    """A consumer receives four Celery messages. It acknowledges one, rejects one, requeues one and
+    leaves one untouched, and then closes its connection. The acknowledged message is deleted, the
+    rejected one is dead, and the other two are pending again.
     """
     for number in range(5):
         rig.send("echo", number)
@@ -53,9 +53,9 @@ def test_closing_a_connection_saves_acks_rejects_and_requeues(rig):
 
 
 def test_a_late_acknowledgement_prevents_a_second_delivery(rig):
-    """A consumer's claim on a message expires, and the same consumer claims the message again just
-    as it acknowledges the first delivery. The message is deleted, and is not delivered a second
-    time.
+    """A consumer claims a Celery message, loses the claim, and claims the same message again.
+    Before the message is handed to Celery a second time, the acknowledgement of its first delivery
+    arrives. The message is deleted instead of being delivered twice.
     """
     rig.send("echo", 1)
     background = Background(rig.store, lambda: None)
@@ -78,13 +78,13 @@ def test_a_late_acknowledgement_prevents_a_second_delivery(rig):
 
 
 @pytest.mark.parametrize("not_written", [True, False])
-def test_a_vanished_message_runs_only_if_its_failed_ack_may_have_been_written(
+def test_a_task_runs_after_a_failed_ack_only_if_the_ack_may_have_committed(
     rig, monkeypatch, not_written
 ):
-    """A Celery worker must acknowledge (delete) a message before running its task. That raises a
-    database error, and on a second try the message is gone. If the error leaves open whether the
-    first try was committed, the worker assumes so and runs the task. If the error says that nothing
-    was written, someone else removed the message, so the worker skips the task.
+    """A Celery worker acknowledges (deletes) a message before running its task, and gets a database
+    error. When it tries again, the message is gone. If the failed attempt may have been committed,
+    the worker runs the task. If that attempt certainly wrote nothing, someone else removed the
+    message, so the worker skips the task.
     """
     rig.send("echo", 1)
     background, ack = Background(rig.store, lambda: None), JobHandle.ack
@@ -109,8 +109,8 @@ def test_a_vanished_message_runs_only_if_its_failed_ack_may_have_been_written(
 
 
 def test_countdown_waits_in_the_database(rig):
-    """One Celery task is sent with a countdown, and another without. The first is stored as a
-    delayed job, and the second as a ready job. `control.purge` deletes both.
+    """A Celery task that is sent with a countdown is stored as a delayed job, while a task without
+    one is stored as a ready job. `control.purge` deletes both jobs.
     """
     rig.send("echo", 1, countdown=3600)
     rig.send("echo", 2)
@@ -172,10 +172,10 @@ def test_bindings_route_messages_from_other_connections(rig, caplog):
     assert "routing key 'ab'" in caplog.text
 
 
-def test_a_foreign_job_is_dead_lettered(rig):
-    """A queue holds a job that is not a Celery message, followed by one that is. A consumer marks
-    the first job as dead, and still receives the second. Unusual header values in the second, such
-    as a NUL character, arrive intact.
+def test_a_job_that_is_not_a_celery_message_is_dead_lettered(rig):
+    """A Celery queue holds an ordinary alkstore job, followed by a Celery message. A consumer marks
+    the ordinary job as dead, with the error "not a Celery message", and still receives the Celery
+    message.
     """
     rig.queue.enqueue({"order": 7})
     rig.send("echo", 1, headers={"odd": "\ud800", "big": math.inf, "nul": "\0"}, unknown=object())
@@ -185,9 +185,10 @@ def test_a_foreign_job_is_dead_lettered(rig):
     assert "not a Celery message" in rig.queue.dead_jobs()[0].last_error
 
 
-def test_prefix_separates_applications(url, rigs):
-    """With `global_keyprefix="shop:"`, the queue for tasks and the stream for control commands both
-    get names that start with `shop:`. A consumer with that prefix receives the task.
+def test_global_keyprefix_is_added_to_queue_and_stream_names(url, rigs):
+    """A Celery application with `global_keyprefix="shop:"` sends a task and a control command. They
+    are stored in a queue and a stream whose names start with `shop:`. A consumer with the same
+    prefix receives the task.
     """
     rig = rigs(url, global_keyprefix="shop:")
     rig.send("echo", 1)
@@ -228,9 +229,8 @@ def test_passwords_are_hidden():
 
 @pytest.mark.parametrize("query", ["", "?keepalives=1", "?sslpassword=key&keepalives=1"])
 def test_a_connection_rebuilt_from_info_has_the_real_url(query):
-    """A kombu connection's URL has a password. A second connection is built from the first one's
-    `info()`, and has the same URL, including the password. Further checks cover changing that
-    password with `clone`.
+    """A kombu connection has a password in its URL. The dict that its `info()` method returns is
+    used to build a new connection, which has the same URL, including the real password.
     """
     connection = Connection(url := f"alkstore+postgresql://ada:old@db/shop{query}")
     copy = Connection(**json.loads(json.dumps(connection.info())))
