@@ -32,8 +32,8 @@ def test_logging_in_opens_the_requested_page_and_logging_out_deletes_the_cookie(
 
 
 def test_the_token_is_never_shown(served, browser):
-    """The login form takes the access token in a password field. After the login, the token is in
-    neither the page's HTML nor its URL.
+    """A user logs in to the status page by typing an access token into a password field. After the
+    login, the token is in neither the page's HTML nor its URL.
     """
     browser.get(served.url)
     wait(browser, lambda b: b.switch_to.active_element.get_attribute("id") == "token")

@@ -154,7 +154,7 @@ def test_a_file_path_as_url_suggests_the_sqlite_url(path):
 def test_the_displayed_database_name_never_contains_the_password(url, name):
     """`name_of` extracts a database's name from its URL, for display. In a URL such as
     `postgresql://me:hunt/er2@host`, the end of the password looks like a database name. The
-    function then returns the neutral name "alkstore". Other cases have ordinary URLs.
+    function then returns "alkstore", so that no part of the password is shown.
     """
     assert name == name_of(url)
 

@@ -170,8 +170,9 @@ def test_the_log_escapes_control_characters(start, monkeypatch, capsys):
 
 
 def test_the_log_of_an_application_is_not_escaped(monkeypatch, capsys):
-    """If the application has configured its own log handler, the command line's logging setup
-    leaves terminal colour codes in log messages unescaped.
+    """An application has installed its own log handler before the command line sets up logging. A
+    logged message that contains a terminal colour code is then printed unchanged, without the
+    escaping that alkstore's own handler would apply.
     """
     with monkeypatch.context() as patch:
         patch.setattr(logging.root, "handlers", [logging.StreamHandler()])

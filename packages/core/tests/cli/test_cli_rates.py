@@ -30,9 +30,9 @@ def rates(**after):
 
 
 def test_the_backlog_rate_counts_all_jobs_that_are_not_dead():
-    """The command line computes rates from two snapshots of a queue, taken two seconds apart. In
-    between, one job has died, so the backlog rate is -0.5 jobs per second and the rate of dead jobs
-    is +0.5. Jobs that merely changed from ready to delayed do not affect either rate.
+    """The command line computes rates of change from two snapshots of a queue, taken two seconds
+    apart. The second has one more dead job, and one job fewer in all other states together. The
+    backlog's rate is therefore -0.5 jobs per second, and the rate of dead jobs is +0.5.
     """
     stats = evolve(STATS, ready=4, delayed=7, processing=1, dead=6)
     queue = evolve(QUEUE, stats=stats)
@@ -58,9 +58,9 @@ def test_a_new_queue_has_no_rate():
     ],
 )
 def test_the_event_rate_counts_events_instead_of_offsets(bounds, per_s):
-    """The command line compares two snapshots of a stream, taken two seconds apart. Four events
-    were added in between, but the last offset grew by 310, because offsets have gaps. The rate is
-    two events per second. In the cases where old events were deleted in between, it is `None`.
+    """The command line computes a stream's events per second from two snapshots, taken two seconds
+    apart. Four new events give a rate of two, even though gaps made the last offset grow by 310. If
+    old events were deleted between the snapshots, the rate is `None`.
     """
     assert per_s == rates().events(evolve(STREAM, bounds=bounds))
 

@@ -51,8 +51,8 @@ def test_entry_points_of_earlier_releases_still_exist(release):
 
 @pytest.mark.parametrize(("release", "line"), COMMANDS, indirect=["release"])
 def test_a_command_keeps_its_interface(release, line, request):
-    """The flags, exit codes and JSON keys of a list of command lines were recorded under each
-    earlier release. Under the current code, each command line still has all of its recorded flags
+    """For each earlier release, a recording lists sample `alkstore` commands with their flags, exit
+    codes and JSON keys. Run with the current code, each command still has all of its recorded flags
     and keys, and the same exit code.
     """
     connects = line.startswith("alkstore-postgres") and "--help" not in line

@@ -20,8 +20,9 @@ if django.VERSION >= (6,):
 @pytest.mark.slow
 @pytest.mark.parametrize("worker", ["old", "current"])
 def test_django_jobs_run_across_versions(worker, tmp_path, environment_of):
-    """A Django project enqueues jobs under release 0.2 and runs them under the current code, or the
-    reverse. The side that enqueued them reads the expected results.
+    """A Django project enqueues jobs under alkstore 0.2, and a worker with the current code runs
+    them. Under 0.2, the project then reads the expected results. A second case swaps the two
+    versions.
     """
     old = environment_of(RELEASES["0.2"])
     web, working = (None, old) if worker == "old" else (old, None)

@@ -108,9 +108,9 @@ def test_an_old_engine_passes_the_conformance_suite(release, tmp_path):
     indirect=["release"],
 )
 def test_an_old_engine_passes_the_checks_added_up_to_its_release(old, release, tmp_path):
-    """Release 0.4 added checks to the conformance suite for database engines, compared with 0.1.
-    The current suite runs only those checks on the example engine of 0.4, and all pass. A second
-    case does the same for the checks that 0.3 added to 0.2.
+    """The conformance suite checks database engines, and gained new checks between releases 0.1 and
+    0.4. The current version of those checks is run on the example engine of release 0.4, and all
+    pass. A second case does the same for releases 0.2 and 0.3.
     """
     previous = RELEASES[old]
     added = set(release.recorded("properties")["ids"]) - set(previous.recorded("properties")["ids"])
@@ -191,8 +191,9 @@ async def test_workers_run_on_an_old_engine(store, kind, worker, caplog):
 
 @each_engine(WITH_TASKS)
 async def test_tasks_run_on_an_old_engine(store):
-    """On an engine written for an earlier release, tasks run and return results. Features such as
-    unique keys, locks, rate limits, pausing and cancelling work too.
+    """A store uses a database engine that was written for an earlier release of alkstore. Tasks on
+    that store run and return results. Features such as unique keys, rate limits, pausing and
+    cancelling work too.
     """
     sample, fleet = Sample(store), Fleet(store)
     plain, capped, metered = (sample.tasks[name] for name in ("plain", "capped", "metered"))
@@ -291,8 +292,8 @@ async def test_fleet_works_on_an_old_schema(release, tmp_path):
 
 
 async def test_a_consumer_runs_on_an_old_engine(store):
-    """On an engine written for an earlier release, a stream consumer handles an event and saves its
-    offset.
+    """A store uses a database engine that was written for an earlier release of alkstore. A stream
+    consumer on that store handles an event, and saves the event's offset as its position.
     """
     stop = StopToken()
 

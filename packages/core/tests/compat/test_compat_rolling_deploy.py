@@ -147,8 +147,8 @@ def test_a_concurrency_limit_is_shared_between_versions(pair, calls, name):
 
 def test_a_rate_limit_is_shared_between_versions(pair, calls, name):
     """A task's rate limit allows two jobs. A worker of an earlier release runs one job, and a
-    current worker runs another. When more jobs are enqueued, neither worker starts them, because
-    both count towards the same limit.
+    current worker runs another. That uses up the limit for both workers, so neither starts any
+    further job of the task.
     """
     one, other = pair
     task = f"metered {name}"

@@ -71,10 +71,10 @@ async def test_unique_keys_of_old_jobs_still_apply(sample):
 
 @each_release
 async def test_a_redriven_old_job_keeps_its_once_guard_and_unique_key(sample):
-    """Under an earlier release, a job with a unique key made a write, guarded it against repeats
-    with `once`, and died. When the current code redrives the job, the write is not repeated. The
-    job dies again, and a new job takes its key. After a second redrive, the old job dies without
-    running.
+    """Under an earlier release, a job with a unique key made a write that `once` guards against
+    repeats, and then died. When the current code redrives the job, it dies again without repeating
+    the write. A new job then takes the unique key. Redriven once more, the old job dies without
+    running, because its key is taken.
     """
     queue = sample.store.queue("plain")
     (dead,) = await queue.dead_jobs()
@@ -148,8 +148,9 @@ def _times(sample):
 
 @only_0_2
 async def test_an_old_job_with_a_stored_result_counts_as_succeeded(sample, clock):
-    """A worker of 0.2 stored a job's result, and was killed before it acknowledged the job. A
-    current worker removes the job from its queue, and the job counts as succeeded with that result.
+    """A worker of release 0.2 stored a job's result, and was killed before it removed the job from
+    its queue. After a current worker has taken the job over, the queue is empty, and the job has
+    succeeded with the stored result.
     """
     await clock.advance(LEASE + 1)
     async with sample.working():

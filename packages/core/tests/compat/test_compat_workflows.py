@@ -164,8 +164,9 @@ async def test_old_workflows_reject_repeated_signals_and_keep_their_unique_keys(
 
 @pytest.mark.slow
 async def test_a_current_worker_finishes_old_workflows_and_groups(flows, clock, caplog):
-    """A worker of an earlier release was killed in the middle of workflows and groups. The current
-    code finishes each job with the right result once it is due, and repeats no saved step.
+    """A worker of an earlier release was killed, and left unfinished workflows and jobs that wait
+    for their turn in a group. A current worker finishes each of these with the expected outcome,
+    and repeats no step whose result was saved.
     """
     await _finish_what_is_free(flows)
     flows.effects.clear()

@@ -125,8 +125,8 @@ FULL = (
 
 @pytest.mark.skipif(sys.platform != "linux", reason="/dev/full exists only on Linux")
 def test_a_full_disk_on_stdout_reports_the_enqueued_jobs(alkstore, path):
-    """If stdout cannot be written, `enqueue` exits with 74 and reports on stderr which jobs it has
-    enqueued.
+    """`alkstore enqueue` stores jobs, but cannot print their ids because stdout goes to a full
+    disk. The command exits with status 74, and says on stderr which jobs it has enqueued.
     """
     told = alkstore("$A enqueue q 1 --create > /dev/full")
     lines = alkstore("printf '1\n2\n' | $A enqueue q --lines --json > /dev/full")
@@ -141,8 +141,9 @@ def test_a_full_disk_on_stdout_reports_the_enqueued_jobs(alkstore, path):
 
 
 def test_a_broken_pipe_reports_the_enqueued_jobs(alkstore, path):
-    """If the reader of stdout has gone, `enqueue` exits with 141 and reports the enqueued job on
-    stderr.
+    """`alkstore enqueue --lines` stores a job, but cannot print its id because stdout is a pipe
+    that nobody reads any more. The command exits with status 141, and says on stderr that the job
+    was enqueued.
     """
     ours, theirs = os.pipe()
     os.close(ours)

@@ -60,7 +60,7 @@ def test_invalid_input_is_explained(enqueue, mode, data, cause):
 @pytest.mark.parametrize(
     ("data", "expected", "notice"), [(b"", [], "is empty"), (b"[1,2]\n", [[1, 2]], "one job")]
 )
-def test_valid_but_unlikely_lines_get_a_notice(enqueue, data, expected, notice):
+def test_a_single_array_or_empty_input_gets_a_notice(enqueue, data, expected, notice):
     """`alkstore enqueue --lines` makes one job from each input line. Given a single line with a
     JSON array, it enqueues one job, and points that out on stderr in case one job per item was
     intended. Empty input also succeeds with a notice.
@@ -130,7 +130,7 @@ def test_the_size_limit_applies_to_each_stored_payload(enqueue):
 
 
 @pytest.mark.parametrize("end", ["", "\\", "\\\n"])
-def test_a_truncated_string_is_scanned_once(end):
+def test_an_unterminated_string_is_scanned_once(end):
     """The regular expression that finds strings in `enqueue`'s JSON input consumes an unterminated
     string in one match. It does not start again at each escaped quote, which would take quadratic
     time.

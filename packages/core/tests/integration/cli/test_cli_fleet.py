@@ -59,9 +59,9 @@ def test_a_pause_shows_in_status_and_doctor(store):
 
 
 def test_a_cancelled_job_with_a_claim_is_reported_as_possibly_running(store):
-    """A worker has claimed several jobs. `alkstore cancel` says of such a job that it may still run
-    and finish on that worker. `alkstore search --cancel` counts such a job as "asked to stop",
-    separately from the cancelled jobs.
+    """Cancelling a job that a worker has claimed cannot stop it immediately. `alkstore cancel`
+    therefore says that the job may still run and finish on that worker. `alkstore search --cancel`
+    counts a claimed job as "asked to stop", and only unclaimed jobs as cancelled.
     """
     store.queue("q").enqueue_many(range(5))
     store.queue("q").claim_batch("w", 3)
@@ -134,9 +134,9 @@ def test_commands_show_what_a_live_worker_reports(store, monkeypatch):
 
 @pytest.mark.usefixtures("store")
 def test_doctor_reports_a_late_periodic_task(tmp_path):
-    """The only worker of a task that is due every minute stopped an hour ago. `doctor` warns that
-    the task is late. The warning ends after `schedules remove` has taken the task off the list of
-    schedules.
+    """A periodic task is due every minute, but its only worker stopped an hour ago. `alkstore
+    doctor` warns that the task is late. After `alkstore schedules remove` has removed the task's
+    schedule, `doctor` no longer warns about it.
     """
     app, stop = App(), StopToken()
     app.task(name="tick", every=60)(lambda: None)
@@ -174,8 +174,9 @@ def test_jobs_and_cancel_accept_a_ref_id(store):
 
 
 def test_run_now_and_dead_accept_a_ref_id(store):
-    """`run-now`, `dead show` and `dead redrive` find a job by its `ref.id`, before and after a
-    redrive.
+    """A job's number changes with each redrive, but its `ref.id` does not. `alkstore run-now`,
+    `dead show` and `dead redrive` accept the `ref.id` in place of the number, and the `dead`
+    commands still find the job after a redrive.
     """
     ref = App(store).task(lambda: None, name="t").using(delay=999).enqueue_sync().id
     assert cli(f"run-now t {ref} --json") == {"id": 1}

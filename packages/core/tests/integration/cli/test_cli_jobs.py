@@ -29,9 +29,9 @@ def test_jobs_are_paged_and_filtered_by_state(do, told, alkstore):
 
 @pytest.mark.slow
 def test_an_empty_result_prints_a_hint(do, alkstore):
-    """`alkstore jobs` finds nothing, because the queue's name is misspelled, and suggests the
-    correct name. When it finds nothing because of a filter, it says how many jobs the queue holds
-    in total. Similar commands give the same hints.
+    """When a command such as `alkstore jobs` has nothing to list, it prints a hint on stderr. For a
+    misspelled queue name, it suggests the correct name. If a filter has excluded every job, it says
+    how many jobs the queue holds in total.
     """
     do(fill)
 

@@ -53,9 +53,9 @@ def alkstore(tmp_path):
 )
 def test_worker_flags_select_and_order_queues(alkstore, flags, queues, last):
     """Jobs wait in several named queues. `alkstore worker --in-order` finishes the jobs of one
-    queue before it starts on the next. In one case, `--queue` flags choose the queues and their
-    order. In the other, `--exclude-queue` leaves two out, and the rest are served in the order in
-    which the App declares them.
+    queue before it starts on the next. With `--queue` flags, it serves the given queues in the
+    given order. With `--exclude-queue` flags, it serves the remaining queues in the order in which
+    the App declares them.
     """
     printed = alkstore(f"worker shop:app --burst --concurrency 1 --in-order {flags}")
     assert printed.split() == [queue for queue in queues for _ in range(2)] + last

@@ -22,8 +22,9 @@ SHOWING = [
 
 
 def test_stored_control_characters_are_escaped(do, sqlite_sql, alkstore):
-    """Commands escape the terminal control sequences in stored errors, headers,
-    names and payloads.
+    """A store's errors, headers, names and payloads contain terminal control sequences. The
+    `alkstore` commands that display these values print no control character other than a newline,
+    with or without `--json`.
     """
     do(fill)
     do(lambda store: store.queue("foreign").enqueue(1))
@@ -38,8 +39,8 @@ def test_stored_control_characters_are_escaped(do, sqlite_sql, alkstore):
 
 
 def test_a_broken_pipe_exits_quietly_with_141(do, start):
-    """`stream read --follow` prints no error when the reader of its output exits, as
-    `head` does.
+    """The output of `alkstore stream read --follow` is piped to a reader that stops after one line,
+    as `head` does. The command exits with status 141, and prints no error.
     """
     do(lambda store: store.stream("big").publish_many(["x" * 1_000] * 300))
     process = start("stream", "read", "big", "--follow", "--json")

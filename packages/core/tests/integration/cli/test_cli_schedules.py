@@ -42,7 +42,9 @@ def test_schedules_are_listed_added_and_removed(do, told, alkstore):
 
 @pytest.mark.slow
 def test_a_schedule_whose_time_has_passed_is_overdue(do, sqlite_sql, alkstore):
-    """`schedules` shows a next run in the past as overdue."""
+    """A schedule's next run was due a day ago. `alkstore schedules` lists the schedule as "overdue
+    1d".
+    """
     do(fill)
     told = alkstore("schedules").stdout
     assert "in 23h59m" in told or "in 1d" in told

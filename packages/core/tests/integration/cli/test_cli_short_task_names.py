@@ -43,9 +43,9 @@ def test_pause_resolves_a_short_task_name(store):
 
 
 def test_resume_prefers_a_pause_stored_under_the_short_name(store):
-    """Both the name "invoice" and the task "shop.invoice" have been paused, and "invoice" is also
-    that task's short name. `alkstore resume invoice` resumes only the exact name, and says that
-    "shop.invoice" is still paused. Running the command again resumes the task.
+    """Two pauses are stored: one for a queue called "invoice", and one for the task "shop.invoice",
+    which commands also accept as "invoice". `alkstore resume invoice` ends only the queue's pause,
+    and says that "shop.invoice" is still paused. Running the command again resumes the task.
     """
     for name in ("invoice", "shop.invoice"):
         SyncFleet(store).pause(name)
@@ -82,9 +82,9 @@ def test_writing_commands_do_not_resolve_a_short_name(store):
 
 @pytest.mark.parametrize("payload", ["1", '{"order": 1, "pdf": true}'])
 def test_a_payload_that_fits_no_task_goes_to_the_plain_queue(store, payload):
-    """A task is called "shop.invoice", so `alkstore enqueue invoice PAYLOAD` is refused as a likely
-    mistake if the payload fits that task's parameters. Any other payload cannot be meant for the
-    task, and is enqueued in a plain queue called "invoice".
+    """A task is called "shop.invoice", and a user runs `alkstore enqueue invoice PAYLOAD`. If the
+    payload fits the task's parameters, the user probably meant the task but left out part of its
+    name, so the command refuses. Any other payload is enqueued in a plain queue called "invoice".
     """
     options = _options_of(App(store).task(name="shop.invoice")(lambda order: order)._task)
     writes = [record("options/shop.invoice", options)]
@@ -95,9 +95,9 @@ def test_a_payload_that_fits_no_task_goes_to_the_plain_queue(store, payload):
 
 
 def test_a_queue_with_the_exact_name_wins_over_a_short_name(store):
-    """The store knows a plain queue called "emails", which is also the short name of a task.
-    `pause`, `enqueue` and `sweep` take "emails" to mean the queue, even though the queue is empty
-    and has no worker.
+    """The name "emails" belongs to a plain queue, and is also the last part of a task's dotted
+    name. `alkstore pause`, `enqueue` and `sweep` take "emails" to mean the queue and not the task,
+    even though the queue is empty and has no worker.
     """
     store.call(Deaths(store._store, "emails").unreported)
     assert "queue 'emails' paused" in cli("pause emails")
@@ -105,9 +105,9 @@ def test_a_queue_with_the_exact_name_wins_over_a_short_name(store):
 
 
 def test_commands_name_the_queue_that_a_task_shares(store):
-    """A job of a `django.tasks` task waits in the queue "default", which all such tasks can share.
-    `alkstore jobs TASK` says that the task shares that queue. `alkstore pause TASK` fails, and
-    advises pausing the queue instead.
+    """Tasks of `django.tasks` have no queue of their own, and a job of one waits in the shared
+    queue "default". `alkstore jobs TASK` says that the task shares that queue. `alkstore pause
+    TASK` fails, and advises pausing the queue instead.
     """
     call = {"task": "shop.receipt", "backend": "default", "args": [], "kwargs": {}}
     store.queue("default").enqueue({"call": call})

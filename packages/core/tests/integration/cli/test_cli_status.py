@@ -12,8 +12,8 @@ pytestmark = [pytest.mark.slow, pytest.mark.oldest, pytest.mark.usefixtures("blo
 
 
 def test_status_lists_queues_streams_locks_and_schedules(do, told):
-    """`status --json` has the counts of queues and outboxes, the streams with their consumers, the
-    locks and the schedules.
+    """A store has queues, an outbox, a stream with a consumer, a lock and a schedule. `alkstore
+    status --json` lists all of them, with the job counts of the queues and the outbox.
     """
     do(fill)
 

@@ -86,7 +86,9 @@ def test_listen_exits_after_count_notifications(do, start):
 
 
 def test_listen_exits_with_1_at_its_timeout(do, alkstore):
-    """`listen --timeout` fails if no notification arrives in time."""
+    """`alkstore listen --timeout` waits for a notification on a channel. None arrives in time, so
+    the command exits with status 1.
+    """
     do(fill)
 
     assert 1 == alkstore("listen", "news", "--timeout", "0").exit_code

@@ -148,7 +148,7 @@ def test_a_worker_runs_an_app_until_a_signal(do, start, tmp_path):
 
 
 @pytest.mark.parametrize("kind", ["queue", "outbox", "consumer"])
-def test_a_worker_serves_only_the_selected_source(do, start, tmp_path, kind):
+def test_a_worker_serves_only_the_selected_queue_outbox_or_consumer(do, start, tmp_path, kind):
     """An App has a queue handler, an outbox handler and a stream consumer, and each has work
     waiting. A worker that selects one of them with `--queue`, `--outbox` or `--consumer` runs only
     that one. It logs no warning about the work that it leaves.
@@ -172,9 +172,9 @@ def test_a_worker_serves_only_the_selected_source(do, start, tmp_path, kind):
     assert [kind] == kinds
 
 
-def test_concurrency_option_overrides_the_apps(do, start, tmp_path):
-    """With `--concurrency 12`, a worker runs twelve handlers at once, more than the App's own
-    limit.
+def test_concurrency_option_overrides_the_apps_setting(do, start, tmp_path):
+    """`alkstore worker --concurrency 12` runs an App that would by default run fewer than twelve
+    jobs at once. Twelve jobs are waiting, and the worker runs all of them at the same time.
     """
     (tmp_path / "tasks.py").write_text(MANY)
     do(lambda store: store.queue("meeting").enqueue_many(range(12)))
@@ -184,8 +184,8 @@ def test_concurrency_option_overrides_the_apps(do, start, tmp_path):
 
 
 def test_sys_exit_in_a_handlers_asyncio_task_fails_only_its_job(do, start, tmp_path):
-    """If an asyncio task that a handler started calls `sys.exit`, the job fails and the worker
-    keeps running other jobs.
+    """A queue's handler starts an asyncio task, which calls `sys.exit`. The handler's job fails
+    with `SystemExit`, but `alkstore worker` does not exit, and goes on to run another job.
     """
     (tmp_path / "tasks.py").write_text(LEAVING)
     leaving = do(lambda store: store.queue("leaving").enqueue(1))

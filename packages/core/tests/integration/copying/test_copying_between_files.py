@@ -113,7 +113,9 @@ async def test_a_copy_that_is_killed_ten_times_completes(
 
 
 async def test_copy_is_refused_while_another_process_publishes(path, elsewhere, spawn_script):
-    """`copy_store` raises `CopyRefused` if another process keeps publishing to the source."""
+    """Another process keeps publishing stream events to a SQLite store while `copy_store` tries to
+    copy that store. The call raises `CopyRefused`, because its source is still in use.
+    """
     async with SqliteStore(path) as source, SqliteStore(elsewhere) as target:
         await source.stream("events").publish_many(list(range(3000)))
         child = spawn_script("publisher.py", path, 1, 1_000_000)

@@ -91,8 +91,9 @@ async def test_a_backlog_is_cancelled_in_batches(app, store, fleet, pay, monkeyp
 
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
 async def test_a_locked_job_does_not_hold_up_its_batch(store, fleet, pay):
-    """While a transaction has locked one job's row, `cancel_matching` cancels the other jobs, and
-    then waits to cancel that one.
+    """Three jobs are pending in Postgres, and an open transaction has locked the row of one.
+    `Fleet.cancel_matching` cancels the other two without waiting for the lock. It cancels the
+    locked job after the transaction has ended.
     """
     for _ in range(3):
         await pay.enqueue()
@@ -106,7 +107,9 @@ async def test_a_locked_job_does_not_hold_up_its_batch(store, fleet, pay):
     assert await cancelling == BulkResult(3, 0)
 
 
-async def test_a_cancel_reports_what_may_still_run(store, fleet, pay, clock):
+async def test_a_cancelled_job_with_a_claim_is_reported_as_possibly_running(
+    store, fleet, pay, clock
+):
     """`Fleet.cancel_matching` cancels a job that a worker has claimed. The call's result counts the
     job as possibly still running. `Fleet.search` shows the job as being cancelled, and names that
     worker.
@@ -128,10 +131,12 @@ async def test_a_cancel_reports_what_may_still_run(store, fleet, pay, clock):
 
 
 @in_memory
-async def test_cancelling_a_workflow_counts_its_running_child(app, store, fleet, pay, clock):
-    """A workflow is waiting for a child job, which a worker has claimed. A bulk cancel of pending
-    jobs selects only the workflow, but cancelling a workflow cancels its child too. The bulk cancel
-    therefore reports one job that may still be running.
+async def test_cancelling_a_workflow_reports_that_its_child_may_still_run(
+    app, store, fleet, pay, clock
+):
+    """A pending workflow is waiting for its child job, which a worker has claimed. A bulk cancel of
+    pending jobs selects only the workflow, but cancelling a workflow cancels its child too. The
+    bulk cancel's result counts that child as a job that may still be running.
     """
 
     @app.task(name="flow")
@@ -179,7 +184,7 @@ async def test_a_rerun_skips_a_job_that_was_redriven(store, fleet, pay, before_w
     assert await fleet.count_matching() == 1
 
 
-async def test_run_now_takes_only_jobs_that_can_then_start(store, fleet, pay, clock):
+async def test_bulk_run_now_skips_jobs_that_still_could_not_start(store, fleet, pay, clock):
     """A bulk "run now" ends the delay of delayed jobs, so that they are ready. It leaves out a job
     that waits for its turn in a group, because that job still could not start. It also skips a
     delayed job that expires just after being selected.
@@ -199,10 +204,10 @@ async def test_run_now_takes_only_jobs_that_can_then_start(store, fleet, pay, cl
 @in_memory
 @pytest.mark.parametrize("cleans_up", [True, False])
 async def test_a_bulk_redrive_predicts_which_workflows_die_again(app, fleet, cleans_up):
-    """A workflow's step fails, and the workflow runs a clean-up step and dies. A redrive does not
-    retry a failed step once a later step has run. The preview of a bulk redrive therefore predicts
-    that the job will die again, and it does. In a second case without the clean-up step, no death
-    is predicted and none occurs.
+    """A workflow catches the failure of a step, runs a clean-up step and dies. A redrive does not
+    retry a failed step that another step has followed, so the preview of a bulk redrive predicts
+    that the job will die again. It does. For a workflow without the clean-up step, no death is
+    predicted and none occurs.
     """
     errors = [Fail("declined")]
 
@@ -241,7 +246,9 @@ class TestSingleJobs(OnEveryEngine):
     """Cancelling a single job, running it now and redriving it."""
 
     async def test_cancel_deletes_a_pending_job(self, app, store, fleet):
-        """`Fleet.cancel` deletes a pending job, and the job's `result()` raises `TaskCancelled`."""
+        """`Fleet.cancel` removes a task's pending job from its queue. Asking for the job's result
+        with `ref.result()` then raises `TaskCancelled`.
+        """
         ref = await app.task(_nothing, name="t", keep_result=60).enqueue()
         job_id = (await fleet.task_job(ref.id)).job.id
         assert [await fleet.cancel("t", job_id) for _ in range(2)] == [True, False]
@@ -285,7 +292,9 @@ class TestSingleJobs(OnEveryEngine):
                 await reaches(ref, state="pending", attempts=attempts)
 
     async def test_redrive_restores_all_attempts(self, app, store):
-        """A redriven job is due at once and gets all its attempts again."""
+        """A job fails on all three of its attempts, and dies. After a redrive, it is attempted
+        three more times before it dies again.
+        """
         calls, queue = [], store.queue("t")
         ref = await app.task(lambda: calls.append(1) or 1 / 0, name="t", backoff=0).enqueue()
         async with running(app):

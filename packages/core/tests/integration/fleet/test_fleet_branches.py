@@ -118,8 +118,9 @@ async def test_race_losers_stay_stopped_and_the_winner_is_kept(app, store, clock
 
 @in_memory
 async def test_race_of_a_dead_job_is_shown_as_failed(app, store):
-    """When a step in one branch of `job.race` fails and makes the job dead, `Fleet.workflow` shows
-    the race and that step as failed, and the other branch's sleep as stopped.
+    """A workflow runs two branches with `job.race`. One sleeps, and the other runs a step that
+    fails for good, so the workflow's job dies. `Fleet.workflow` shows the race and that step as
+    failed, and the sleep as stopped.
     """
     ref = await started(
         app,
@@ -133,8 +134,8 @@ async def test_race_of_a_dead_job_is_shown_as_failed(app, store):
 
 @in_memory
 async def test_dead_workflow_shows_the_attempts_of_its_failed_step(app, store):
-    """When a step in a branch uses up its three attempts and makes the job dead, `Fleet.workflow`
-    shows that step as failed, with three attempts.
+    """A workflow runs a step inside `job.parallel`. The step fails on all three of its attempts, so
+    the workflow's job dies. `Fleet.workflow` shows that step as failed, with three attempts.
     """
     ref = await started(
         app, lambda job: job.parallel("p", lambda: job.step("s", throw, Retry("busy", 1)))
@@ -177,8 +178,8 @@ async def test_long_branch_path_is_returned_in_full(app, store, clock):
 @in_memory
 async def test_page_abridges_many_waiting_branches(app, store):
     """A workflow has 30 waiting branches: 25 sleep, and five wait for the same signal. The job's
-    status page sums this up by naming the signal and two sleeps, followed by "and 23 more". The
-    page's tables leave out ten branches, unless the URL has `rows=all`.
+    status page names only the signal and two sleeps, followed by "and 23 more". Its tables are
+    shortened too, and show every branch only if the URL has `rows=all`.
     """
 
     def one(n):

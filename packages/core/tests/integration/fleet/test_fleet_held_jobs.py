@@ -136,10 +136,13 @@ async def test_held_jobs_gauge_counts_each_queue(shop, store):
     assert [each async for each in Records(store).scan(HELD_PREFIX) if each.owner != one.id] == []
 
 
-async def test_the_gauges_limit_is_per_queue_and_skips_ended_holds(shop, store, monkeypatch):
-    """A Prometheus gauge counts each queue's held workflow jobs up to a limit, which is two here.
-    One queue has three held jobs and four that are no longer held, and reports two. A second queue
-    still reports its one held job.
+async def test_held_jobs_gauge_is_capped_per_queue_and_skips_formerly_held_jobs(
+    shop, store, monkeypatch
+):
+    """The Prometheus gauge of held workflow jobs stops counting at a limit, which this test sets to
+    two. A queue with three held jobs reports two, and its four formerly held jobs do not use up the
+    limit. The limit applies to each queue separately, so another queue still reports its one held
+    job.
     """
     monkeypatch.setattr(holds, "COUNTED", 2)
     monkeypatch.setattr(holds, "PAGE", 2)
@@ -168,9 +171,9 @@ async def test_the_warning_about_held_jobs_gives_the_cause_and_the_remedy(shop, 
 
 
 async def test_a_hold_that_no_deploy_can_end_offers_only_run_now(shop):
-    """A workflow's job is held, because the function that it passes to `job.map` runs no workflow
-    step. Most held jobs are retried after a deploy, but this kind is not. `Fleet.task_job`
-    therefore says that the job waits for an operator's "Run now".
+    """A function that a workflow passes to `job.map` must run a workflow step, and here it runs
+    none. The job is therefore held: it stays pending and does not run. `Fleet.task_job` says that
+    the job waits for an operator's "Run now", and not for a deploy.
     """
 
     async def effect(_):
@@ -231,9 +234,10 @@ async def test_the_page_and_timeline_show_a_hold_and_no_failure(shop, store):
 
 
 @on_sqlite
-async def test_the_commands_show_a_hold_and_end_it(shop, url):
-    """A workflow's job is held, and `alkstore jobs --id` shows it as held. `alkstore doctor`
-    suggests a command for held jobs. Running that command makes the job ready.
+async def test_commands_show_a_held_job_and_make_it_ready(shop, url):
+    """A workflow's job is held: it stays pending because its code no longer matches its saved
+    steps. `alkstore jobs --id` shows the job as held. `alkstore doctor` suggests a command for held
+    jobs, and running that command makes the job ready to run again.
     """
     [ref] = await shop.held(shop.order)
     text = await command(url, f"jobs order --id {ref.id}")
@@ -250,7 +254,7 @@ async def test_the_commands_show_a_hold_and_end_it(shop, url):
 async def test_the_timeline_shows_changes_declared_with_job_changed(shop, store, ending):
     """While a workflow's job is unfinished, new versions of its code add and remove steps, and
     declare these changes with `job.changed`. `Fleet.timeline` has a "change" entry for each of
-    those steps. The cases leave the job waiting, let it succeed, or cancel it.
+    those steps, whether the job is still waiting, has succeeded or was cancelled.
     """
     added = [f'{n}.{MARKUP}"é{"x" * 80}' for n in range(40)]
 

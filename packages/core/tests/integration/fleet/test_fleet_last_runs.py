@@ -104,9 +104,9 @@ async def test_last_run_of_a_task_schedule_describes_its_latest_job(store, clock
 
 
 async def test_last_run_of_a_queue_schedule_describes_its_latest_job(store, clock):
-    """Three schedules each enqueue a job in a queue. `Fleet.last_runs` shows the current state of
-    each schedule's job, and follows a redrive or a cancellation. A job that is enqueued by hand
-    with the same payload does not count as a run.
+    """Three schedules each enqueue a job, and `Fleet.last_runs` shows the state of each schedule's
+    latest job. When such a job is redriven or cancelled, the state that is shown changes too. A job
+    that is enqueued directly, with a schedule's payload, does not count as a run of that schedule.
     """
     app, fleet, errors, stop = App(store), Fleet(store), [Fail("broken")], StopToken()
     app.task(name="task")(lambda: None)

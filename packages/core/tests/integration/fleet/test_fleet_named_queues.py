@@ -138,7 +138,7 @@ async def test_a_job_counts_under_the_named_queue_that_its_task_moved_to(store, 
     assert "send from the task's own queue paused: mail 1 " in await page("/queue?queue=mail")
 
 
-async def test_worker_obeys_the_pause_that_is_shown(store):
+async def test_worker_runs_only_the_job_that_the_overview_shows_as_unpaused(store):
     """Two tasks each have a job in each of two named queues. One task and one queue are paused, so
     the status overview shows three of the four combinations as paused. A worker runs only the job
     of the fourth combination.
@@ -255,9 +255,10 @@ async def test_a_job_is_reached_by_its_task_or_named_queue(store, tasks, jobs, n
     ],
 )
 async def test_overview_shows_what_a_pause_stops(store, name, wholly, partly):
-    """The task `send` has jobs in two named queues, and one of them, `mail`, is paused. The status
-    overview shows `mail` as paused. It does not show `send` as paused, since some of its jobs can
-    run, but names `mail` as a pause that affects it. Other cases pause other names.
+    """The status overview shows which tasks and named queues a pause affects. For example, when the
+    named queue `mail` is paused, a task that uses only `mail` is shown as paused. A task that also
+    has jobs in another queue is not shown as paused, but its entry names `mail` as a pause that
+    affects it.
     """
     await Fleet(store).pause(name)
     seen = await overview(store)
@@ -283,9 +284,9 @@ async def test_metrics_have_series_for_tasks_and_named_queues(store):
 
 @pytest.mark.usefixtures("jobs")
 async def test_commands_name_the_paused_queue_that_stops_a_task(cli):
-    """After `alkstore pause mail` has paused a named queue, `status` and `doctor` name `mail` as
-    the reason why its tasks are stopped. `resume` for one of those tasks says that `mail` is still
-    paused.
+    """`alkstore pause mail` pauses a named queue in which some tasks have jobs. `alkstore status`
+    and `alkstore doctor` then name `mail` as the reason why those jobs cannot run. `alkstore resume
+    TASK` for one of the tasks says that `mail` is still paused.
     """
     for name in ("idle", "mail"):
         assert f"queue {name!r} paused\n" == await cli(f"pause {name}")

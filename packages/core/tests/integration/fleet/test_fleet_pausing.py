@@ -15,9 +15,9 @@ class TestPauses(OnEveryEngine):
     """What a pause stops, and what it does not."""
 
     async def test_paused_task_runs_no_job_but_keeps_its_schedule(self, app, store, fleet, clock):
-        """A periodic task is paused, and a worker is running. The task's schedule still enqueues a
-        job, and a job that passes its expiry time still dies. The worker runs none of the task's
-        jobs until the task is resumed.
+        """While a periodic task is paused, a running worker still enqueues its scheduled jobs, but
+        runs none of the task's jobs. One of them passes its expiry time during the pause, and dies.
+        After the task is resumed, a job that was waiting runs.
         """
         task = app.task(_nothing, name="t", every=10, keep_result=60)
         other = app.task(_nothing, name="other", keep_result=60)
@@ -50,8 +50,8 @@ class TestPauses(OnEveryEngine):
             assert await (await pauses.enqueue()).result()
 
     async def test_direct_claims_ignore_a_pause(self, store, fleet):
-        """`claim_one`, `claim_batch` and `Outbox.run_once` still get jobs from a paused queue or
-        outbox.
+        """A queue and an outbox are paused. A pause stops only workers, so direct calls of
+        `claim_one`, `claim_batch` and `Outbox.run_once` still get jobs from them.
         """
         queue, outbox, delivered = store.queue("q"), store.outbox("o"), []
         await queue.enqueue_many([1, 2])
@@ -96,7 +96,7 @@ class TestRunningWorkers(WithQuickReports):
                 await until(lambda: not worker.snapshot().busy)
                 job_id = await queue.enqueue(2)
 
-    async def test_a_paused_queues_crash_suspect_does_not_block_other_queues(self, store):
+    async def test_a_paused_job_that_must_run_alone_does_not_block_other_queues(self, store):
         """A job that may have crashed a worker must be retried with no other job running, so a
         worker normally stops taking jobs from its other queues first. Here, the queue of such a job
         is paused, so the job cannot start. The worker therefore goes on running jobs from another

@@ -62,9 +62,9 @@ class TestReporting(WithQuickReports):
         assert await fleet.workers() == []
 
     async def test_crash_report_unlists_the_worker_and_counts_its_job(self, store):
-        """`report_crash` is told that a worker process crashed while it ran a job that had no
-        attempts left. The process disappears from `Fleet.workers`, and `Fleet.history` counts the
-        job as dead.
+        """A worker process is listed in `Fleet.workers`. `report_crash` is called to record that
+        this process crashed during a job's last allowed attempt. The process then disappears from
+        the list, and `Fleet.history` counts the job as dead.
         """
         fleet, queue = Fleet(store), store.queue("a", QueueOpts(max_attempts=1))
         await queue.enqueue(1)
@@ -108,7 +108,9 @@ class TestReporting(WithQuickReports):
         assert "in handle" in status.errors[0].traceback
         assert "ValueError: attempt 2" in status.errors[1].traceback
 
-    async def test_failing_reports_stop_no_job_and_count_none_twice(self, store, monkeypatch):
+    async def test_errors_in_saving_statistics_neither_stop_jobs_nor_count_them_twice(
+        self, store, monkeypatch
+    ):
         """Each time a worker writes its statistics, the write commits but raises a connection
         error. The worker still runs five jobs, and `Fleet.history` counts each of them once.
         """
@@ -173,9 +175,10 @@ class TestReporting(WithQuickReports):
         assert sum(point.succeeded for point in await Fleet(store).history(period=300)) == 1
 
     async def test_history_compaction_keeps_the_totals(self, store, clock):
-        """Each worker stores its job counts for every minute, and compaction later merges them into
-        hourly records. `Fleet.history` returns the same totals before and after compaction. Counts
-        that a worker writes again after they were merged are not added twice.
+        """Workers store their job counts for every minute, and compaction later merges these into
+        hourly records. `Fleet.history` returns the same totals before and after compaction. If a
+        worker writes a minute's counts again after that minute was merged, they still count only
+        once.
         """
         fleet, records = Fleet(store), Records(store)
         counts = {"a": Totals(succeeded=1), "b": Totals(succeeded=2)}
@@ -272,8 +275,9 @@ class TestReportContents(OnEveryEngine):
 
     @pytest.mark.parametrize("kind", ["task", "handler"])
     async def test_tracebacks_are_bounded(self, app, store, fleet, kind):
-        """A job keeps the tracebacks of its last 25 attempts, each cut to its last 16,384
-        characters.
+        """A job fails 26 times, each time with a 20,000-character error message. `Fleet.job`
+        returns the tracebacks of only the last 25 attempts, and only the last 16,384 characters of
+        a traceback.
         """
 
         def fail():
@@ -293,9 +297,9 @@ class TestReportContents(OnEveryEngine):
 
     @pytest.mark.parametrize(("retention", "kept"), [(None, 7 * DAY), (DAY, DAY), (60, HOUR)])
     async def test_tracebacks_of_a_handler_expire(self, app, store, fleet, clock, retention, kept):
-        """A plain queue's handler raises, and its job dies. By default, `Fleet.job` returns the
-        job's traceback for seven days, and no longer. In the other cases, the queue keeps dead jobs
-        for a day or a minute, and the traceback lasts a day or an hour respectively.
+        """A plain queue's handler raises, and its job dies. `Fleet.job` returns the job's traceback
+        for seven days by default, and then no longer. If the queue sets `dead_letter_retention_s`,
+        the traceback lasts for that time instead, but for at least an hour.
         """
         app.handler("q")(lambda: 1 / 0)
         queue = store.queue("q", QueueOpts(dead_letter_retention_s=retention))
@@ -308,8 +312,8 @@ class TestReportContents(OnEveryEngine):
         assert found == [1, 0]
 
     async def test_redriven_job_of_a_handler_has_no_tracebacks(self, app, store, fleet):
-        """A plain queue's handler raises, and its job dies. After the job has been redriven,
-        `Fleet.job` lists no errors for it.
+        """A plain queue's handler raises, and its job dies. A redrive puts the job back in the
+        queue without its earlier tracebacks, so `Fleet.job` lists no errors for it.
         """
         app.handler("q")(lambda: 1 / 0)
         queue = store.queue("q", QueueOpts(max_attempts=1))
@@ -320,7 +324,7 @@ class TestReportContents(OnEveryEngine):
         (job,) = await queue.jobs()
         assert (await fleet.job("q", job.id)).status.errors == ()
 
-    async def test_tracebacks_of_a_task_last_as_long_as_its_job(self, app, fleet, clock):
+    async def test_tracebacks_of_a_tasks_dead_job_outlast_seven_days(self, app, fleet, clock):
         """A task's job dies from an exception. Twenty days later, `Fleet.task_job` still returns
         its traceback. By contrast, the tracebacks of jobs in plain queues expire after seven days.
         """

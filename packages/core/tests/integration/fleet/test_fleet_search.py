@@ -128,8 +128,9 @@ async def test_one_search_covers_every_state(app, store, fleet, invoice, clock):
 @pytest.mark.usefixtures("short_steps")
 @pytest.mark.parametrize("size", [1, 4])
 async def test_jobs_that_end_between_pages_are_listed_once(store, fleet, invoice, clock, size):
-    """Paging through a search lists each job once and in order, while jobs finish, die and arrive
-    between pages.
+    """A caller reads the results of `Fleet.search` page by page. Between pages, some jobs finish or
+    die, and new jobs are enqueued. Each job that existed at the start is listed exactly once,
+    newest first.
     """
     jobs = []
     for order in range(12):
@@ -149,7 +150,9 @@ async def test_jobs_that_end_between_pages_are_listed_once(store, fleet, invoice
 
 @pytest.mark.usefixtures("short_steps")
 @pytest.mark.parametrize("size", [1, 2, 3, 50])
-async def test_jobs_with_one_id_and_time_are_each_listed_once(store, fleet, invoice, size):
+async def test_jobs_with_the_same_number_and_enqueue_time_are_each_listed_once(
+    store, fleet, invoice, size
+):
     """Several pending and finished jobs have the same job number and enqueue time, as can happen
     after `copy_store`. Paging through `Fleet.search` still lists each job exactly once, whatever
     the page size.
@@ -249,8 +252,8 @@ async def test_search_matches_arguments_by_their_python_values(app, fleet):
 @pytest.mark.parametrize("defaults", [False, True])
 async def test_search_finds_jobs_of_other_frameworks(store, fleet, monkeypatch, defaults):
     """A store holds a `django.tasks` job, a Celery message and an outbox message, and
-    `Fleet.search` finds all three. One case uses the SQL engines' own search query, and the other
-    uses alkstore's fallback for engines without one.
+    `Fleet.search` finds all three. It does so both with the database engine's own search query, and
+    with the fallback for engines that have none.
     """
     if defaults:
         monkeypatch.setattr(SqlSession, "search_jobs", SearchSession.search_jobs)
@@ -291,7 +294,7 @@ async def test_a_search_that_times_out_can_be_continued(fleet, invoice):
 
 
 @in_memory
-async def test_filters_accept_what_people_type_and_the_tools_print(store, fleet, clock):
+async def test_filters_parse_typed_arguments_and_printed_times(store, fleet, clock):
     """`JobFilter.parse` builds a search filter from text. It accepts argument filters as a person
     would type them, such as `to.city=Bonn`, and times as alkstore prints them, such as "1 min 5 s
     ago". A search with each filter finds the one matching job out of two.
@@ -319,7 +322,7 @@ async def test_filters_accept_what_people_type_and_the_tools_print(store, fleet,
 
 @in_memory
 @pytest.mark.usefixtures("short_steps")
-async def test_only_the_tools_resolve_short_task_names(store, fleet, invoice):
+async def test_short_task_names_work_in_commands_and_pages_but_not_in_fleet(store, fleet, invoice):
     """The command line and the status page resolve a short task name such as `invoice` to
     `shop.invoice`, and reject it if `blog.invoice` exists too. `Fleet` methods match only the full
     name.
@@ -351,8 +354,9 @@ async def test_only_the_tools_resolve_short_task_names(store, fleet, invoice):
 
 @pytest.mark.parametrize("first", range(3))
 async def test_search_finds_each_kind_of_job_in_a_shared_queue(store, fleet, monkeypatch, first):
-    """One queue holds a plain payload, a `django.tasks` job and a Celery message. A search by task,
-    argument or text finds each of them, whichever of the three is first in the queue.
+    """One queue holds a plain payload, a `django.tasks` job and a Celery message. Each is stored in
+    a different format. Searching by task, argument or text finds all the jobs that match,
+    regardless of which format the queue's first job has.
     """
     celery = SimpleNamespace(read=lambda _: frameworks.TaskCall("shop.add", "1", {"to": "ada"}))
     monkeypatch.setattr(frameworks, "_load", lambda _: celery)
@@ -401,8 +405,8 @@ async def test_search_and_bulk_actions_reject_invalid_filters(fleet):
 
 async def test_rerun_copies_the_arguments_and_options_of_a_job(store, fleet):
     """`Fleet.rerun` enqueues a copy of a finished job, with the same arguments, queue, priority,
-    unique key and custom headers. An `on_enqueue` hook that sets headers can add a new one to the
-    copy, but cannot overwrite a copied one.
+    unique key and custom headers. If an `on_enqueue` hook sets a header that the original job
+    already had, the copy keeps the original's value.
     """
     seen, added = [], {}
     hooks = [lambda _, headers: headers.update(added)]
@@ -527,9 +531,10 @@ async def test_rerunning_a_workflow_runs_its_descendants_once(app, fleet):
 @in_memory
 @pytest.mark.parametrize("action", ["cancel", "redrive"])
 async def test_a_bulk_action_can_match_both_a_workflow_and_its_child(app, fleet, action):
-    """A workflow is waiting for its child job, and a bulk cancel matches both. Both are cancelled,
-    and neither is left dead. In a second case, both are dead and a bulk redrive matches both. The
-    child then runs one more time, and the workflow succeeds.
+    """A workflow's job and its child job are both pending, and `Fleet.cancel_matching` matches
+    both. Both end up cancelled, and neither is dead. In a second case, both jobs are dead and
+    `Fleet.redrive_matching` matches both. The child then runs one more time, and the workflow
+    succeeds.
     """
     runs = []
 
@@ -559,11 +564,11 @@ async def test_a_bulk_action_can_match_both_a_workflow_and_its_child(app, fleet,
 
 
 @in_memory
-async def test_a_rerun_alert_does_not_keep_the_arguments_of_an_unkept_task(store, fleet):
-    """An App keeps finished jobs, but one task opts out with `keep_finished=None`. That task's job
-    dies, and the App's `on_dead` option enqueues an alert job that contains the dead job's
-    arguments. The alert fails and is rerun. The finished rerun is not kept, so it does not preserve
-    those arguments.
+async def test_rerunning_an_alert_respects_the_dead_tasks_keep_finished(store, fleet):
+    """A task sets `keep_finished=None`, so its arguments must not be stored once a job has
+    finished. One of its jobs dies, and the App's `on_dead` option passes the arguments to an alert
+    job. The alert job fails, and is rerun. The finished rerun is not kept either, although the App
+    keeps other finished jobs.
     """
     app, errors = App(store, keep_finished=DAY, on_dead="alert"), ["no mail"]
 
@@ -580,7 +585,7 @@ async def test_a_rerun_alert_does_not_keep_the_arguments_of_an_unkept_task(store
     assert await refs(fleet, state=["pending", "succeeded"]) == []
 
 
-async def test_deleting_a_kept_job_leaves_nothing_of_it(app, store, fleet):
+async def test_deleting_a_finished_job_deletes_its_errors_steps_and_result(app, store, fleet):
     """`Fleet.delete_finished` deletes a succeeded job together with its stored errors, step values
     and result. Another job of the same task keeps its result.
     """
@@ -602,9 +607,9 @@ async def test_deleting_a_kept_job_leaves_nothing_of_it(app, store, fleet):
 
 
 async def test_fleet_on_a_shard_returns_refs_that_the_app_can_find(tmp_path):
-    """A cancelled job is in one of an App's shards. `Fleet.search` on that shard returns the same
-    ref id as enqueuing did. `Fleet.rerun` returns the id of a copy, and `app.ref` finds that copy
-    without being told the shard.
+    """An App has an additional database, called a shard, and a job there has been cancelled. A
+    `Fleet` on the shard finds the job by the `ref.id` that enqueuing returned. `Fleet.rerun`
+    returns the id of a copy, and `app.ref` finds that copy without being told which shard it is in.
     """
     async with open_store("mem:") as main, open_store(f"sqlite:///{tmp_path}/eu.db") as eu:
         app = App(main, shards={"eu": eu}, keep_finished=DAY)
@@ -614,7 +619,7 @@ async def test_fleet_on_a_shard_returns_refs_that_the_app_can_find(tmp_path):
         assert (await app.ref(await Fleet(eu).rerun(ref.id)).status()).state == "pending"
 
 
-async def test_a_dead_job_has_the_times_of_its_timeline():
+async def test_search_and_timeline_agree_on_a_dead_jobs_times():
     """The table of dead jobs stores times in whole seconds. `Fleet.search` still reports a dead
     job's start and end to the millisecond, with the same values as `Fleet.timeline`.
     """

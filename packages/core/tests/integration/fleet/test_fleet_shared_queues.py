@@ -29,7 +29,7 @@ async def declared(store):
     )
 
 
-async def test_attempts_count_once_for_their_task_and_queue(store, clock, monkeypatch):
+async def test_attempts_from_two_queues_are_added_up_under_their_task(store, clock, monkeypatch):
     """A worker reports three attempts of a Celery task, in two queues: two succeeded and one
     failed. `Fleet.tasks` lists the task once, with two successes and one failure. The counts stay
     the same after the per-minute statistics have been merged into hourly records.

@@ -136,9 +136,10 @@ async def test_a_task_with_jobs_is_listed_before_any_worker_has_run(store):
 
 
 async def test_a_deleted_periodic_task_is_not_late(store, clock, monkeypatch):
-    """A periodic task has not run for an hour. A worker starts with a newer version of the same
-    App, from which the task was deleted, so the task is not reported as late. It is still reported
-    if the worker lacks the task for another reason, such as running a different App.
+    """A periodic task has not run for an hour. A worker then starts with a newer version of the
+    same App, from which the task was deleted, so the task is not reported as late. If the worker
+    lacks the task for another reason, such as running a different App, the task is reported as
+    late.
     """
     fleet = Fleet(store)
     monkeypatch.setattr(sys, "path", sys.path[:])
@@ -185,7 +186,7 @@ async def test_tasks_of_an_older_worker_are_listed(store):
     assert [q.name for q in (await overview(store, idle_tasks=True)).queues] == ["a@b"]
 
 
-async def test_attempts_count_once_in_each_period(store, clock):
+async def test_task_list_adds_up_the_attempts_of_the_given_period(store, clock):
     """Two workers report how many attempts of a task succeeded and failed.
     `Fleet.tasks(period=...)` adds up the reports from the given number of past seconds, and leaves
     out older ones. Merging the per-minute reports into hourly records does not change the totals.

@@ -48,8 +48,8 @@ async def days_later(store, clock):
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
 async def test_attempt_that_a_middleware_retries_is_shown_as_failed(store):
-    """A worker's middleware postpones a job with `handle.retry`, and never calls the task's
-    function. `Fleet.timeline` shows that attempt as failed, and not as a crash of the worker.
+    """A worker's middleware ends a job's attempt with `handle.retry`, without calling the task's
+    function. Although no exception was raised, `Fleet.timeline` shows that attempt as failed.
     """
 
     async def retry(handle, _):
@@ -199,7 +199,7 @@ async def test_a_caught_step_failure_stays_in_the_timeline(store, keep):
     ]
 
 
-async def test_a_kept_workflow_has_its_timeline_but_no_step_values(app, store, clock):
+async def test_a_finished_workflow_keeps_its_timeline_but_no_step_values(app, store, clock):
     """A workflow's job is kept after it finishes, because of `keep_finished`. Days later, its
     timeline still lists its steps, waits and children. The value that a step returned and the value
     of a signal are not stored with the kept job.
@@ -253,7 +253,8 @@ async def test_a_kept_workflow_has_its_timeline_but_no_step_values(app, store, c
 
 async def test_a_cancelled_workflow_keeps_its_timeline(app, store, clock):
     """A workflow has run a step and is waiting for 101 child jobs when it is cancelled. Days later,
-    its timeline still lists that step and the first 100 children.
+    its timeline still lists that step, and 100 of the children, which is the most that a timeline
+    lists.
     """
 
     @app.task(name="child")
@@ -292,7 +293,7 @@ async def test_timeline_reads_records_of_release_0_3(app, store):
     ]
 
 
-async def test_the_command_shows_a_finished_workflow(tmp_path):
+async def test_jobs_command_shows_a_finished_workflow(tmp_path):
     """A workflow's job has finished, and both the job and its result are kept. `alkstore jobs --id`
     shows the job's arguments, result and timeline, and the value that its step returned.
     """

@@ -78,7 +78,7 @@ async def test_lists_say_which_arguments_cannot_be_shown(store, get, capsys):
     assert len([json.loads(line, parse_constant=pytest.fail) for line in lines]) == len(found)
 
 
-async def test_other_arguments_still_match(store):
+async def test_a_job_with_an_unreadable_argument_is_found_by_another_argument(store):
     """One argument of a job is nested too deeply to be displayed. A search by the value of another
     argument still finds the job.
     """
@@ -101,7 +101,7 @@ async def test_a_celery_message_is_not_shown_instead_of_its_arguments(store):
 
 
 @pytest.mark.parametrize("depth", [501, 990])
-async def test_a_kept_job_shows_deep_arguments_as_text(store, get, depth):
+async def test_deeply_nested_arguments_of_a_finished_job_are_shown_as_text(store, get, depth):
     """A finished job's JSON arguments are nested too deeply to decode. `Fleet.task_job` and the
     job's status page show them as the stored JSON text.
     """
@@ -156,8 +156,8 @@ async def test_a_bulk_rerun_skips_an_unreadable_job(store):
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
 async def test_a_copy_names_the_job_that_it_cannot_store(store, tmp_path):
-    """`copy_store` raises `CopyRefused` with the id and queue of a job whose payload
-    is not UTF-8.
+    """A store has a job whose payload is not valid UTF-8. Copying that store to SQLite with
+    `copy_store` raises `CopyRefused`, whose message gives the job's id and queue.
     """
     await insert(store, [b'{"body":"\xff"}'])
     async with open_store(f"sqlite:///{tmp_path}/target.db") as target:

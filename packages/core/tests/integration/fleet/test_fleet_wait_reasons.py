@@ -91,10 +91,10 @@ async def test_a_ready_job_names_the_pause_or_limit_that_stops_it(store, clock):
 
 @in_memory
 @pytest.mark.parametrize(("slots", "kind"), [(10, "turn"), (100, "global_concurrency")])
-async def test_a_limit_that_cannot_be_reached_is_not_the_reason(store, clock, slots, kind):
-    """A job is waiting, and its task has `global_concurrency=100`. Workers with only ten slots in
-    total cannot reach that limit, so `Fleet` does not give the limit as the reason for the wait. If
-    the workers have 100 slots, `Fleet` does name the limit.
+async def test_a_limit_that_cannot_be_reached_is_not_blamed_for_a_wait(store, clock, slots, kind):
+    """A job is waiting, and its task may run at most 100 jobs at once (`global_concurrency=100`).
+    If the only worker has ten slots, it cannot reach that limit, so `Fleet` does not give the limit
+    as the reason for the wait. If the worker has 100 slots, `Fleet` does give that reason.
     """
     ref = await App(store).task(hang, name="t").enqueue()
     await clock.advance(60)
@@ -129,9 +129,9 @@ async def test_dead_job_is_not_named_as_the_blocker_of_its_group(store):
 
 
 async def test_a_job_behind_a_lock_or_group_names_its_blocker(store, clock):
-    """A running job holds an alkstore lock that other jobs need. After they have waited for five
-    minutes, the status page warns about the wait and names the running job. It does the same for
-    jobs that wait behind a running job of their group.
+    """One running job holds an alkstore lock, and another is at the head of a group. Other jobs
+    have waited for over five minutes for that lock or that group. The status page has a warning for
+    each of the two waits, which identifies the running job that causes it.
     """
     app = App(store, grace=0)
     holder, waiter = (app.task(hang, name=name, visibility_timeout=900) for name in "hw")
@@ -185,9 +185,9 @@ async def test_fleet_says_what_each_workflow_waits_for(store, clock):
 
 @in_memory
 async def test_only_an_unlisted_alkstore_worker_counts_as_lost(store, clock):
-    """Two jobs are claimed by workers that are missing from the store's list of workers. One worker
-    has an id in alkstore's format, so its job is reported as having lost its worker. The other has
-    a Celery id. Celery workers need not be on the list, so that job is not reported.
+    """Two jobs are claimed by workers that are missing from the store's list of workers. The job
+    whose worker has an id in alkstore's format is reported as having lost its worker. The job whose
+    worker has a Celery id is not, because Celery workers need not be on that list.
     """
     queue = store.queue("q")
     await queue.enqueue_many([1, 2, 3])
@@ -201,9 +201,9 @@ async def test_only_an_unlisted_alkstore_worker_counts_as_lost(store, clock):
 
 @in_memory
 async def test_a_worker_of_release_0_3_is_assumed_to_serve_other_named_queues(store):
-    """A worker of release 0.3 reports that it serves a task in the named queue `mail`. That release
-    does not report a task's other queues. `Fleet` therefore assumes that the worker can also run
-    the task's job in the queue `video`, and does not say that the job lacks a worker.
+    """A worker of release 0.3 reports that it serves a task in the named queue `mail`. Such a
+    worker's report may leave out other queues that it serves. When a job of that task waits in the
+    named queue `video`, `Fleet` therefore does not say that the job lacks a worker.
     """
     app = App(store, queues=["mail", "video"])
     a, b, c = (app.task(hang, name=name, queue="mail") for name in "abc")
