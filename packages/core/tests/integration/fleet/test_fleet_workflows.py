@@ -154,9 +154,9 @@ class TestWorkflowDetails(OnEveryEngine):
 @pytest.mark.parametrize("traced_sender", [True, False])
 @pytest.mark.parametrize("task", ["async", "plain"])
 async def test_workflow_runs_are_linked_and_a_wait_is_no_error(task, traced_sender):
-    """A traced request enqueues a workflow, which waits for a child job and then resumes. The
-    OpenTelemetry span of the resumed run links to the span of the enqueue. Neither spans nor
-    metrics count the wait as an error. The cases also cover an untraced enqueue.
+    """With OpenTelemetry on, a workflow waits for a child job and then resumes. The span of the
+    resumed run links to the span that enqueued the workflow, or to the span of the first run if the
+    enqueue was not traced. Neither spans nor metrics count the wait as an error.
     """
     exporter, provider, registry = InMemorySpanExporter(), TracerProvider(), CollectorRegistry()
     provider.add_span_processor(SimpleSpanProcessor(exporter))

@@ -89,8 +89,8 @@ def test_backend_passes_its_cases_under_the_test_runner(run):
 @pytest.mark.repeat_on("sqlite")
 @pytest.mark.slow
 def test_keep_finished_applies_to_backend_tasks(run):
-    """With the Django setting `KEEP_FINISHED`, finished `django.tasks` jobs are kept, each under
-    the name of its function.
+    """A sample Django project sets alkstore's `KEEP_FINISHED` setting and runs `django.tasks` jobs.
+    Each job is still stored after it has finished, under the name of the function that it ran.
     """
     assert "Ran 1 test" in run("django", "test", "shop.finished_cases", SHOP_KEEP="7d")
 
@@ -127,9 +127,9 @@ def test_worker_logs_one_error_for_each_dead_job(run):
 @pytest.mark.repeat_on("sqlite")
 @pytest.mark.slow
 def test_backend_ends_attempts_like_any_task(run):
-    """A worker runs `django.tasks` jobs that end in different ways, such as returning, raising or
-    timing out. Each job is left in the state that is expected of an ordinary alkstore job that ends
-    that way. `endings_table.py` lists the expected states.
+    """A Django project uses alkstore as its `django.tasks` backend, and a worker runs jobs that
+    return, raise or time out. Each ends in the same state as a job of an `@app.task` function that
+    does the same. `endings_table.py` lists the expected states.
     """
     assert "" == run("shop.endings")
 

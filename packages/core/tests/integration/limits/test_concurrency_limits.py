@@ -174,9 +174,9 @@ async def test_prefetched_jobs_take_at_most_half_of_the_limit(store, monkeypatch
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
 async def test_copy_of_a_sent_job_counts_towards_global_concurrency(store, monkeypatch):
-    """`App.send` enqueues a job without its task's options, so a worker deletes the job and
-    enqueues a copy that has them. The deletion is confirmed late, when the copy is already running.
-    The copy still counts towards `global_concurrency=2`, so only one of two further jobs may start.
+    """`App.send` enqueues a job without its task's options, so a worker replaces it with a copy
+    that has them. The worker learns that the original was deleted only after the copy has started.
+    It still counts the copy as running: with `global_concurrency=2`, only one more job may start.
     """
     app, stop, runs, admissions = App(store), StopToken(), [], []
     committed = TaskAdmission.committed

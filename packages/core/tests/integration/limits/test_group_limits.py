@@ -70,9 +70,9 @@ class TestGroupLimits(OnEveryEngine):
     async def test_job_that_no_worker_runs_uses_one_start_of_its_groups_rate(
         self, app, store, clock
     ):
-        """A group has three jobs, which may run concurrently, and `group_rate_limit="2/100s"`. No
-        worker runs the first job's task, but that job still uses up one of the two allowed starts.
-        The second job runs at once, and the third only after the clock has advanced.
+        """A group may run its three jobs concurrently, but may start only two every 100 seconds.
+        The first job belongs to a task that no worker serves, so it never runs, but it still counts
+        as one start. The second job runs at once, and the third has to wait for the rate limit.
         """
         options = {"group": "g", "group_concurrency": 5, "group_rate_limit": "2/100s"}
         work = app.task(lambda: None, name="work", keep_result="1d").using(**options)
@@ -127,9 +127,9 @@ class TestInMemory(OnEveryEngine):
     async def test_lowest_group_concurrency_limits_the_group(
         self, app, hold, started, limits, totals
     ):
-        """The jobs of one group have different `group_concurrency` values. The lowest value among
-        the jobs in progress limits the group, and more jobs start once the job with that value
-        ends.
+        """A group's first job has `group_concurrency=2`, and its other four jobs have
+        `group_concurrency=5`. Only two jobs are in progress until the first one ends, and then the
+        remaining three start. Other cases vary the values and their order.
         """
         refs = await app.enqueue_many(
             hold.using(group="g", group_concurrency=limit).bind(n) for n, limit in enumerate(limits)

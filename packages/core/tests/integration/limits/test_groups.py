@@ -75,8 +75,9 @@ class TestGroups(OnEveryEngine):
     async def test_group_moves_past_cancelled_expired_dead_and_deleted_jobs(
         self, app, store, clock
     ):
-        """In one group, the earlier jobs are cancelled, expire, die or are deleted. The group's
-        last job still runs, and no records of the group are left.
+        """A group has many jobs. Each except the last is cancelled, expires, dies or is deleted.
+        The last job still runs, and afterwards the database holds no bookkeeping records for the
+        group.
         """
         calls = []
 
@@ -102,9 +103,9 @@ class TestGroups(OnEveryEngine):
         assert await leftovers(store) == []
 
     async def test_group_is_rechecked_when_an_expired_jobs_claim_ends(self, app, store, clock):
-        """A worker claims a job and is killed. The job passes its `expires` time while the claim
-        has ten seconds left, and the job's group cannot continue before the claim ends.
-        `Progress.expect_expiry` schedules the next check of that group for eleven seconds later.
+        """A killed worker's job is past its `expires` time, but its claim lasts ten more seconds.
+        Until the claim ends, the next job of the same group cannot start. `Progress.expect_expiry`,
+        which plans when a worker looks at that group again, chooses eleven seconds from now.
         """
         work = app.task(lambda: None, name="work", visibility_timeout=20)
         ref = await work.using(expires=5).enqueue()
@@ -205,9 +206,10 @@ async def test_group_continues_if_a_middleware_acknowledges(store):
 class TestWithoutPooler(OnEveryEngine):
     """Behaviour that depends on how an engine sorts."""
 
-    async def test_order_when_a_group_refills(self, app):
-        """A group gets three batches of jobs, and runs empty after each. All jobs run in the order
-        in which they were enqueued, although later ones have higher priorities.
+    async def test_group_keeps_its_order_after_running_empty(self, app):
+        """Three batches of jobs are enqueued in one group, each after the previous batch has
+        finished. All jobs run in the order in which they were enqueued, although later ones have
+        higher priorities.
         """
         calls = []
         work = app.task(lambda number: calls.append(number), name="work")  # noqa: PLW0108
@@ -243,9 +245,10 @@ class TestOnPostgres(OnEveryEngine):
 class TestInMemory(OnEveryEngine):
     """Behaviour that does not depend on the engine."""
 
-    async def test_groups_are_independent(self, app, hold, started):
-        """When a job finishes, only its own group's next job starts, even among groups with similar
-        names such as "a", "A" and "a/".
+    async def test_groups_with_similar_names_are_independent(self, app, hold, started):
+        """Twelve groups with similar names, such as "a", "A" and "a/", have three jobs each. The
+        first job of every group starts. Whenever a job finishes, the next job of the same group
+        starts, and no job of any other group does.
         """
         names = [1, 10, 11, 2, "a", "A", "a/", "a/b", "a%", "é", uuid.UUID(int=1), uuid.UUID(int=2)]
         refs = await app.enqueue_many(
@@ -310,10 +313,12 @@ class TestInMemory(OnEveryEngine):
         assert "".join(calls) == "".join(name * tries + name.upper() for name in "abc")
 
     @pytest.mark.parametrize("how", ["success", "death", "cancellation"])
-    async def test_each_ending_starts_the_next_job(self, app, hold, started, how):
-        """A group has twelve jobs, which run one at a time. Whenever one ends, the worker starts
-        the next, although the test's clock stands still and so no timer can fire. The cases end the
-        jobs by success, death and cancellation.
+    async def test_next_job_of_a_group_starts_as_soon_as_the_previous_one_ends(
+        self, app, hold, started, how
+    ):
+        """A group has twelve jobs, which run one at a time. When a job succeeds, dies or is
+        cancelled, the worker starts the next one. The store's clock never advances, so the worker
+        does this without waiting for a periodic check.
         """
         refs = await app.enqueue_many(hold.using(group="g").bind(n) for n in range(12))
         async with running(app):
@@ -337,8 +342,13 @@ class TestInMemory(OnEveryEngine):
             await drain(app, advance=seconds)
             assert started == expected
 
-    async def test_each_redrive_joins_at_the_back(self, app, store, hold, started):
-        """A job that dies and is redriven twice waits behind the group's other jobs both times."""
+    async def test_redriven_job_goes_to_the_end_of_its_group_each_time(
+        self, app, store, hold, started
+    ):
+        """A job in a group dies. Two more jobs are enqueued in the group, and the dead job is then
+        redriven. It runs only after those two. When it dies again and these steps are repeated, it
+        again runs last.
+        """
 
         @app.task
         def broken() -> None:
@@ -356,9 +366,10 @@ class TestInMemory(OnEveryEngine):
             await drain(app)
         assert started == ["broken", 0, 1, "broken", 2, 3, "broken"]
 
-    async def test_run_now_keeps_the_order(self, app, store, hold, started):
-        """`Fleet.run_now`, even if repeated, neither starts a group's job before its turn nor
-        changes its place.
+    async def test_run_now_does_not_change_a_groups_order(self, app, store, hold, started):
+        """A group has four jobs, which must run one at a time. `Fleet.run_now` is called for jobs
+        that are still waiting for their turn. They do not start early, and all four run in the
+        order in which they were enqueued.
         """
         refs = await app.enqueue_many(hold.using(group="g").bind(n) for n in range(4))
         for number in (2, 2, 1):
@@ -403,9 +414,9 @@ class TestInMemory(OnEveryEngine):
     async def test_group_continues_after_a_plain_queue_cancel_or_ack(
         self, app, store, clock, hold, started, how
     ):
-        """A group's first job is removed with the low-level `Queue.cancel`, instead of being run by
-        a worker. A running worker still starts the group's next job. A second case claims and
-        acknowledges the first job through `Queue`, and the next job starts within a minute.
+        """A group's current job is removed with the low-level queue API, by `Queue.cancel` or by a
+        claim and `ack`, so no worker sees it end. A running worker still starts the group's next
+        job: at once after `cancel`, and within a minute after `ack`.
         """
         remote, queue = App(store).task(lambda: None, name="remote"), store.queue("remote")
         refs = []
@@ -460,9 +471,12 @@ class TestInMemory(OnEveryEngine):
                     assert sorted(started) == list(range(number + 2))
                     await app.ref(ref.id).signal("end")
 
-    async def test_redrive_in_a_copy_joins_at_the_back(self, app, store, clock, hold, started):
-        """Two jobs of a group expire, and the store is copied. When they are redriven in the copy,
-        they wait behind the group's third job, which was enqueued after them.
+    async def test_job_redriven_in_a_copied_store_goes_to_the_end_of_its_group(
+        self, app, store, clock, hold, started
+    ):
+        """A group has three jobs, and the first two expire. The store is copied with `copy_store`,
+        and the two expired jobs are redriven in the copy. There they wait until the third job has
+        finished, although it was enqueued after them.
         """
         refs = [await hold.using(group="g", expires=5).enqueue(n) for n in range(2)]
         await drain(app)

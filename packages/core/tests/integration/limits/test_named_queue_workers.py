@@ -233,8 +233,9 @@ async def test_jobs_in_removed_queues_follow_their_task_to_its_new_queue(store):
 
 
 async def test_moved_jobs_obey_the_pause_of_the_new_queue(store):
-    """After a task moves to another named queue, its older jobs wait while the
-    new queue is paused.
+    """A job is enqueued in the named queue "old", and a deploy then moves its task to the queue
+    "new". While "new" is paused, a worker does not run that job, although it is stored in "old".
+    The job runs once "new" is resumed.
     """
     before = Site(store).task("t", queue="old")
     site, fleet = Site(store, ["new", "last"]), Fleet(store)
@@ -273,9 +274,9 @@ async def test_a_worker_looks_for_moved_jobs_every_30_seconds(store, clock, monk
 
 
 async def test_a_named_queue_is_remembered_for_about_a_week(store, clock):
-    """A worker declares the task "send" in the named queue "mail", which stores that the two belong
-    together. The worker then stops. Six days later, `Fleet.stats("mail")` still counts a delayed
-    job of that task. After nine days, the link is forgotten and the job is not counted.
+    """A worker records in the database that the task "send" uses the named queue "mail", and then
+    stops. Six days later, `Fleet.stats("mail")` still counts a delayed job of that task. After nine
+    days, that record has expired and the job is no longer counted.
     """
     site, fleet = Site(store), Fleet(store)
     site.task("send", queue="mail")

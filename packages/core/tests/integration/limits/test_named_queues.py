@@ -181,8 +181,8 @@ class TestNamedQueues(OnEveryEngine):
     @pytest.mark.parametrize("how", ["worker", "drain"])
     @pytest.mark.parametrize(("old", "new"), [(None, "b"), ("a", "b"), ("a", None)])
     async def test_moved_task_leaves_no_job_behind(self, app, store, old, new, how):
-        """After a task moves to another queue, a worker of the new queue also runs the task's job
-        that waits in the old one.
+        """A job is pending in one queue when a deploy moves its task to another queue. A worker
+        that serves only the new queue still runs that job.
         """
         ref = await Log(App(store)).task("t", queue=old).enqueue()
         await store.queue("t@foreign").enqueue({})
@@ -193,7 +193,7 @@ class TestNamedQueues(OnEveryEngine):
             assert await task.ref(ref.id).result() == "t"
         await counts(store.queue("t@foreign"), ready=1)
 
-    async def test_former_queue_is_remembered(self, app, store, clock):
+    async def test_worker_still_serves_and_cleans_a_tasks_former_queue(self, app, store, clock):
         """A deploy moves two tasks from the named queue "a" to "b", and a new worker starts. That
         worker still runs a job that was left in "a". It also deletes a dead job in "a" that is
         older than its task's `keep_dead`.
@@ -214,8 +214,8 @@ class TestNamedQueues(OnEveryEngine):
         assert log == ["by hand"]
 
     async def test_periodic_task_is_enqueued_in_its_named_queue(self, app, store, clock):
-        """A worker that serves only a periodic task's named queue enqueues the
-        task there and runs it.
+        """A periodic task is declared with `queue="q"`, and a worker serves only that named queue.
+        When the task is due, the worker enqueues its job in "q" and runs it.
         """
         queues = []
 
@@ -256,7 +256,9 @@ class TestNamedQueues(OnEveryEngine):
         assert len(calls) < 70
 
     async def test_queue_with_a_concurrency_of_one_runs_its_jobs(self, store):
-        """A named queue that is limited to one slot runs both of its jobs."""
+        """An App declares `queues={"q": 1}`, which allows one running job at a time in the named
+        queue "q". Two jobs are enqueued there, and a worker runs both to completion.
+        """
         app = App(store, queues={"q": 1})
         task = app.task(lambda: 7, queue="q", keep_result=60)
         refs = [await task.enqueue() for _ in range(2)]

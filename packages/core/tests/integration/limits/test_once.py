@@ -55,9 +55,9 @@ class TestOnce(OnEveryEngine):
             assert await ref.result() == [(ref.id, True), (ref.id, False)]
 
     async def test_once_is_remembered_while_its_job_exists(self, app, store, clock):
-        """`job.once` returns true only the first time that a job calls it. A job commits such a
-        call and then dies. Two days later, the test calls `once` again on that job's object and
-        gets false. After the dead job is purged and old records are pruned, the call raises
+        """`job.once` returns true only the first time that a job calls it. A job calls it and then
+        dies. As long as the dead job is stored, `job.once` keeps returning false, even after old
+        records are pruned. After the job is purged and records are pruned again, it raises
         `ClaimLost`.
         """
         jobs = []

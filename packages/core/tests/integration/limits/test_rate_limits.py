@@ -174,10 +174,10 @@ class TestClockCorrection:
         return ManualClock(START)
 
     @pytest.mark.parametrize("is_group", [False, True])
-    async def test_rate_limits_resume_after_a_correction(self, store, clock, is_group):
-        """A task or a group may start one job every ten seconds. A job starts while the clock is a
-        day ahead, and the clock is then corrected. The next job waits at least ten seconds, but not
-        until the next day.
+    async def test_rate_limit_recovers_after_the_clock_is_set_back(self, store, clock, is_group):
+        """A rate limit, on a task or on a group, allows one job every ten seconds. A job starts
+        while the clock is a day ahead, and the clock is then corrected. The next job waits at least
+        ten seconds, but less than an hour, instead of a whole day.
         """
         app, starts = App(store, grace=0), []
 
@@ -206,10 +206,10 @@ class TestClockCorrection:
 
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
-async def test_retry_counts_against_a_rate_from_its_real_start(store, monkeypatch):
-    """A worker is about to retry a job of a task that has a `rate_limit`. It first reads the job's
-    earlier attempts from the database, and only then counts the job as started for the rate limit.
-    The time that the read takes therefore does not shorten the wait for the next job.
+async def test_retry_counts_against_the_rate_limit_after_its_history_is_read(store, monkeypatch):
+    """A worker is about to retry a job whose task has a `rate_limit`. It reads the job's earlier
+    attempts from the database first, and only then records the job's start for the rate limit. A
+    slow read therefore cannot make two jobs start closer together than the limit allows.
     """
     app, stop, events = App(store, keep_finished="1h"), StopToken(), []
     read, started = executor.read_history, Limiter.started

@@ -111,9 +111,10 @@ class TestWaits(OnEveryEngine):
         await drain(app)
         assert done == ["a", "b", "c", "younger"]
 
-    async def test_redriven_job_joins_its_group_at_once(self, app, store):
-        """A redriven job runs before a job that is enqueued in its group after the redrive, even
-        one of higher priority.
+    async def test_redriven_job_runs_before_a_later_job_of_its_group(self, app, store):
+        """A dead job of a group is redriven, and a job with a higher priority is then enqueued in
+        the same group. The redriven job runs first, because it took its place in the group at the
+        redrive.
         """
         done = []
 
@@ -157,9 +158,10 @@ class TestWaits(OnEveryEngine):
     async def test_regular_check_reads_few_waiting_jobs_but_resumes_due_groups(
         self, app, store, clock
     ):
-        """Twenty groups each have a job that waits for a rate limit of one job an hour. While no
-        job can continue, a worker's regular check examines only a small sample of the waiting jobs.
-        After the hour has passed, a single check makes the waiting jobs of all twenty groups ready.
+        """Twenty groups may each start one job an hour, and each has a second job waiting. A worker
+        checks regularly whether waiting jobs can continue. Before the hour is over, it examines
+        only a small sample of them. Afterwards, one check makes the second job of every group
+        ready.
         """
         work = declare(app, done := [])
         limited = [work.using(group=n, group_rate_limit="1/h").bind("rate") for n in range(20)]
@@ -186,7 +188,7 @@ class TestWaits(OnEveryEngine):
     ):
         """Workers of release 0.3 can leave a group stalled, so that its next job never starts. A
         store has ten groups, and its last 0.3 worker stops. A worker of the current release then
-        checks each of the ten groups once, four at a time, for a job that should start.
+        checks each of the ten groups exactly once, to see whether it is stalled.
         """
         monkeypatch.setattr(audit, "PAGE", 4)
         work, records = declare(app, []), Records(store)
@@ -203,8 +205,10 @@ class TestWaits(OnEveryEngine):
         assert counted == [0, 0, 0, 4, 4, 2, 0, 0]
 
     @engine_independent
-    async def test_expiry_frees_a_group(self, app, store, clock):
-        """A group continues when its job expires, even if no worker serves that job's task."""
+    async def test_group_continues_when_its_first_job_expires(self, app, store, clock):
+        """A group's first job belongs to a task that no worker serves, and a second job waits
+        behind it. When the first job passes its `expires` time, the second job stops waiting.
+        """
         work, watcher = declare(app, []), Watcher(Records(store))
         await App(store).task(lambda: None, name="remote").using(group="g", expires=100).enqueue()
         ref = await work.using(group="g").enqueue("next")
@@ -217,9 +221,9 @@ class TestWaits(OnEveryEngine):
 
 @pytest.mark.parametrize("engine", ["sqlite", "postgres"])
 async def test_wait_reasons_are_reported_on_an_older_schema(engine, request, tmp_path, clock):
-    """A store uses an older schema, which has no columns for why a job is waiting. Jobs wait for a
-    lock, a signal, their group, a child or a sleep. alkstore still reports the reason and duration
-    of each wait. When the lock is freed and the signal is sent, those jobs run.
+    """A database has an older alkstore schema, which has no columns for why a job is waiting. Jobs
+    in it wait for various things, such as a lock, a signal or a child job. alkstore still reports
+    what each job is waiting for, and how long it has waited.
     """
     if engine == "sqlite":
         path = await old_sqlite(tmp_path / "app.db", revision=2)
@@ -233,10 +237,10 @@ async def test_wait_reasons_are_reported_on_an_older_schema(engine, request, tmp
 
 
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
-async def test_open_transaction_delays_only_its_own_jobs(url, store, clock):
-    """Several waiting jobs can now continue, for example because their signal has arrived. A
-    Postgres transaction deletes some of them and stays open. A worker runs the others without
-    blocking. After the transaction rolls back, the restored jobs stop waiting too.
+async def test_open_transaction_delays_only_the_waiting_jobs_that_it_locks(url, store, clock):
+    """Several waiting jobs can now continue, for example because their signal has arrived. An open
+    Postgres transaction locks some of them by deleting their rows. A worker runs the others without
+    blocking. After the transaction rolls back, the jobs that it had locked stop waiting too.
     """
     app, records = App(store), Records(store)
     work = declare(app, done := [])

@@ -178,10 +178,10 @@ class TestLocks(WithProbes):
             assert await ref.result() == 1
 
     async def test_waiter_record_of_a_job_claimed_by_release_0_2_is_kept(self, store):
-        """A worker of release 0.2 has claimed a job, and has stored a record that the job must wait
-        for a lock. Before that worker gives the job back, current code runs `promote_waiters`,
-        which hands free locks to waiting jobs. The record is not deleted, although the job is still
-        claimed.
+        """A worker of release 0.2 has claimed a job that must wait for a lock. It has stored a
+        record of that wait, but has not yet released its claim. The current release's
+        `promote_waiters`, which hands free locks to waiting jobs, runs at that moment and does not
+        delete the record.
         """
         await App(store).task(lambda: None, name="t").using(lock="a").enqueue()
         ref = (await store.queue("t").claim_one("0.2")).job.headers["alkstore-ref"]
@@ -191,8 +191,9 @@ class TestLocks(WithProbes):
         assert await records.get(key)
 
     async def test_long_backlog_at_one_lock_does_not_stall_another(self, app, store):
-        """With 40 jobs waiting for each of two locks, all jobs of one lock finish while the other
-        lock is still held.
+        """Two running jobs hold the locks "a" and "b", and 40 more jobs wait for each lock. The job
+        that holds "a" finishes. All 40 jobs that waited for "a" then run, although "b" is still
+        held.
         """
         gates, done = {"a": asyncio.Event(), "b": asyncio.Event()}, []
 
@@ -209,8 +210,9 @@ class TestLocks(WithProbes):
                 await until(lambda name=name: done.count(name) == 41)
 
     async def test_lock_stays_with_a_job_whose_claim_expired(self, app, clock):
-        """The claim of a job that holds a lock expires while its function is still running. That
-        job runs again before a higher-priority job with the same lock can start.
+        """A job holds a lock. Its worker stops before the job has finished, and the job's claim
+        expires. A higher-priority job that needs the same lock is then enqueued. The next worker
+        runs the interrupted job again first, because that job still holds the lock.
         """
         order, gate = [], threading.Event()
 

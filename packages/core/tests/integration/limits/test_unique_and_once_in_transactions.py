@@ -166,9 +166,9 @@ async def test_enqueue_fails_if_the_keys_job_ended_after_the_snapshot(
 
 @pytest.mark.parametrize("level", LEVELS)
 async def test_transaction_takes_a_key_freed_after_its_snapshot(steps, begin, level):
-    """After a transaction has begun, a job with `unique_until="started"` starts and frees its key.
-    Enqueuing with that key in the transaction creates a new job, and a second enqueue there is a
-    duplicate of the new job.
+    """A pending job has `unique_until="started"`, so it holds its unique key only until it starts.
+    A transaction begins, and then a worker starts that job. Enqueuing with the same key in the
+    transaction creates a new job, and doing so again returns the new job as a duplicate.
     """
     await steps.enqueue(unique_until="started")
     tx = await begin(level)
@@ -425,9 +425,9 @@ async def test_enqueue_waits_for_the_transaction_that_took_its_key(steps, begin,
 
 
 @pytest.mark.parametrize("level", LEVELS)
-async def test_duplicates_in_a_batch_stay_unlocked(steps, begin, level):
-    """If `enqueue_many` in an open transaction finds a duplicate, the existing job can still be
-    claimed and started.
+async def test_duplicate_in_a_batch_does_not_lock_the_existing_job(steps, begin, level):
+    """A pending job has a unique key. A transaction calls `enqueue_many` with that key, is told
+    that it is a duplicate, and stays open. A worker can still claim and start the pending job.
     """
     await steps.enqueue()
     refs = await steps.enqueue_many([7, 8], tx=await begin(level))
@@ -508,10 +508,12 @@ async def test_once_raises_after_its_record_was_pruned(store, clock, begin, leve
 @pytest.mark.parametrize("level", LEVELS)
 @pytest.mark.parametrize("lock", [None, "a"], ids=["at once", "in steps"])
 @pytest.mark.parametrize("rival", ["replace", "claim", "start"])
-async def test_replacement_that_races_with_another_leaves_one_job(steps, begin, level, lock, rival):
-    """Two transactions replace the same pending job at once with `replace=True`. The second sets
-    priority 2, and is retried if it gets a serialization failure. In the end there is exactly one
-    job, with priority 2. In other cases, the rival is a worker that claims the original job.
+async def test_replacement_that_races_with_a_replacement_or_claim_leaves_one_job(
+    steps, begin, level, lock, rival
+):
+    """A transaction enqueues with a job's unique key, `replace=True` and priority 2, and retries
+    after a serialization failure. At the same time, another transaction replaces that job, or a
+    worker claims and finishes it. In the end the queue has exactly one job, with priority 2.
     """
     first = await steps.enqueue(replace=True)
     tx, other = await begin(level), await begin()
@@ -537,9 +539,9 @@ async def test_replacement_that_races_with_another_leaves_one_job(steps, begin, 
 
 
 async def test_ready_job_is_found_again_after_a_replacement_rolls_back(steps, begin, clock):
-    """An open transaction has replaced a ready job with `replace=True`, so workers cannot claim
-    that job. The engine's `next_due` tells workers to look again in two seconds. The transaction
-    rolls back, and two seconds later the job can be claimed.
+    """An open transaction has changed a ready job with `replace=True`, which locks the job so that
+    workers cannot claim it. `next_due`, which tells a worker when to look for jobs again, answers
+    two seconds. The transaction rolls back, and two seconds later the job can be claimed.
     """
     session, tx = steps.records.reader(), await begin()
     await steps.enqueue(replace=True)
@@ -554,10 +556,10 @@ async def test_ready_job_is_found_again_after_a_replacement_rolls_back(steps, be
     assert await session.next_due(["reindex"]) == {}
 
 
-async def test_lock_passes_over_waiters_that_are_being_replaced(steps, begin):
-    """Four jobs wait for a lock that is free. An open transaction is replacing the first two with
-    `replace=True`, so the third job is made ready instead. After the transaction rolls back, the
-    first job is the next to be made ready.
+async def test_free_lock_skips_waiting_jobs_that_are_being_replaced(steps, begin):
+    """Four jobs wait for the same lock, which has become free. An open transaction is changing the
+    two oldest with `replace=True`, so they are skipped and the third job is made ready. After the
+    transaction rolls back, the oldest job is the next to be made ready.
     """
     tx, gate, options = await begin(), digest("a"), {"replace": True, "lock": "a"}
     refs = await steps.enqueue_many(range(4), **options)

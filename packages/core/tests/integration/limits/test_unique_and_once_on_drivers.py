@@ -172,8 +172,9 @@ async def test_batch_reports_only_held_keys_as_duplicates(sites, kind):
 
 @pytest.mark.parametrize("kind", KINDS)
 async def test_batches_and_schedules_commit_with_the_caller(sites, kind):
-    """With each driver, `enqueue_many`, `schedule` and `unschedule` take effect when the caller
-    commits, and leave nothing after a rollback.
+    """`enqueue_many`, `schedule` and `unschedule` are called with `tx=` in an application's
+    transaction. If the transaction rolls back, no job or schedule is stored. If it commits, all
+    their changes are stored. The cases vary the database driver.
     """
     caller = Caller(sites, kind)
     task, name = caller.site.task, caller.name
@@ -359,9 +360,9 @@ FROM pg_class WHERE relname = '__alkstore_records'"""
 @pytest.mark.parametrize("level", LEVELS[1:])
 @pytest.mark.parametrize("committed", [False, True])
 async def test_repeated_calls_add_no_locks_or_row_versions(sites, level, committed):
-    """One Postgres transaction makes the same calls 15 times, each time in a savepoint. They are
-    enqueues with unique keys, and `job.once`, which guards writes against being repeated. Postgres
-    has no more locks or row versions after the 15th time than after the 10th.
+    """One Postgres transaction repeats the same work in 15 savepoints: it enqueues with the same
+    unique keys and calls `job.once`, which guards writes against being repeated. Locks and row
+    versions do not pile up: there are as many after the 15th savepoint as after the 10th.
     """
     caller = Caller(sites, "raw-psycopg")
     async with caller.connect() as client:
@@ -379,10 +380,10 @@ async def test_repeated_calls_add_no_locks_or_row_versions(sites, level, committ
 
 
 @pytest.mark.parametrize("kind", KINDS)
-async def test_last_committed_replacement_wins(sites, kind):
-    """A transaction sets a job's priority by enqueuing with `replace=True`. It then sets another
-    priority in a savepoint, rolls the savepoint back and commits. With each driver and isolation
-    level, the job has the priority from before the savepoint.
+async def test_savepoint_rollback_undoes_a_replacement(sites, kind):
+    """A transaction sets a job's priority by enqueuing with the job's unique key and
+    `replace=True`. Inside a savepoint it sets another priority in the same way, and then rolls the
+    savepoint back. After the commit, the job has the priority from before the savepoint.
     """
     caller, refs = Caller(sites, kind), set()
 

@@ -77,8 +77,9 @@ class TestUniqueJobs(OnEveryEngine):
         await take()
 
     async def test_unique_until_started_frees_the_key_at_the_start(self, app):
-        """A running job still holds its key with `unique_until="finished"`, but not with
-        `unique_until="started"`.
+        """A job has a unique key. While it runs, it enqueues another job with the same key. If the
+        running job has `unique_until="finished"`, the enqueue is a duplicate. With
+        `unique_until="started"`, the key is already free, so a new job is created.
         """
 
         @app.task(keep_result=60)

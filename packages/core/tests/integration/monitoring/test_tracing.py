@@ -127,7 +127,9 @@ class TestOnSqlite:
         assert handled.context.span_id == enqueued.parent.span_id
 
     async def test_a_rolled_back_enqueue_has_a_span_but_no_job(self, traced, exporter):
-        """An enqueue in a transaction that does not commit still exports its span."""
+        """With OpenTelemetry tracing on, a job is enqueued in a transaction that ends without a
+        commit. No job is stored, but the span for the enqueue is still exported.
+        """
         async with traced.begin_tx() as tx:
             await tx.enqueue_tx("work", 1)
 

@@ -214,10 +214,10 @@ async def test_a_long_clean_up_is_left_to_the_next_burst(store, monkeypatch):
     assert await burst(store, {}) == [0]
 
 
-async def test_burst_polls_less_often_for_an_unclaimable_job(monkeypatch):
-    """A burst worker exits only when no job is ready, and polls the store to find out. Here a job
-    stays ready for twenty polls. The pause between polls grows, until the last pause is ten times
-    as long as the first.
+async def test_burst_polls_less_often_while_a_backlog_remains(monkeypatch):
+    """A burst worker polls the store to learn whether any jobs remain, and exits when none do. Here
+    twenty polls in a row report that jobs remain. The worker slows its polling, so that the last
+    pause between polls is ten times as long as the first.
     """
     watched, sleep = activity.Activity([], None), AsyncMock()
     monkeypatch.setattr(watched, "_backlog", AsyncMock(side_effect=[True] * 20 + [False]))

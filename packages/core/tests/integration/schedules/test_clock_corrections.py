@@ -91,9 +91,10 @@ async def test_a_frozen_worker_does_not_rewind(store, kind):
     assert await frozen.runs_at(DAY) == []
 
 
-async def test_signal_ends_a_copied_wait_after_a_clock_correction(store, clock):
-    """The clock is set back a few seconds just before a workflow starts to wait for a signal. The
-    store is then copied. When the signal is sent in the copy, the workflow finishes there.
+async def test_workflow_in_a_copied_store_gets_its_signal_after_a_clock_correction(store, clock):
+    """While a workflow runs, the clock is set back by seven seconds, and the workflow then waits
+    for a signal. The store is copied with `copy_store`, and the signal is sent in the copy. The
+    workflow resumes there and succeeds.
     """
     app = App(store)
 

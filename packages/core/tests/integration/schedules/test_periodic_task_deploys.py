@@ -134,8 +134,9 @@ async def test_frozen_worker_does_not_catch_up_on_a_replaced_schedule(store, clo
 
 
 async def test_replaced_schedule_stays_in_the_record_for_a_few_minutes(store, clock):
-    """A deploy changes a periodic task's schedule. The database record that tracks the task's runs
-    lists both the old and the new schedule for seven minutes. After that, it lists only one.
+    """Each periodic task has a database record that lists the task's schedules. A deploy changes a
+    task from nightly to monthly. For the next seven minutes, the record lists both schedules. After
+    that, it lists only one.
     """
 
     async def known():
@@ -152,9 +153,9 @@ async def test_replaced_schedule_stays_in_the_record_for_a_few_minutes(store, cl
 
 @pytest.mark.parametrize(("latest", "runs"), [(NIGHTLY, [15 * HOUR]), (MONTHLY, [])])
 async def test_only_the_latest_schedule_in_a_0_2_record_catches_up(store, clock, latest, runs):
-    """A task's schedule was changed under release 0.2, whose stored record lists both versions:
-    nightly and monthly. After a day of downtime, a worker with the nightly schedule starts. It
-    enqueues the missed night's run only if the record names the nightly schedule as the latest.
+    """Release 0.2 stored a record that lists a periodic task's nightly and monthly schedules, and
+    marks one as the latest. After a day of downtime, a worker whose code has the nightly schedule
+    starts. It enqueues the missed nightly run only if that schedule is marked as the latest.
     """
     since = {f"{each['cron']} (UTC)": START for each in (NIGHTLY, MONTHLY)}
     state = {"last": START, "since": since, "spec": f"{latest['cron']} (UTC)", "listed": True}

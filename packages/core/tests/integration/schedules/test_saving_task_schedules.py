@@ -120,17 +120,19 @@ async def test_each_job_gets_the_options_of_the_call(app, options):
     assert [described(job) for job in scheduled] == [described(direct)] * 2
 
 
-async def test_a_unique_key_skips_runs_while_one_is_pending(app, report):
-    """A schedule with a `unique_key` skips its runs while its delayed job is pending, and continues
-    after that job has finished.
+async def test_schedule_with_a_unique_key_skips_runs_while_its_job_is_pending(app, report):
+    """A schedule is due every minute, and its jobs have a `unique_key` and a delay of 90 seconds.
+    Each job is still pending when the next run is due, so that run is skipped as a duplicate. Only
+    every second run creates a job.
     """
     await report.using(unique_key="k", delay=90).bind(1).schedule("n", every=MINUTE)
     assert await results(app, 7 * MINUTE) == [(1, 60), (1, 180), (1, 300)]
 
 
-async def test_a_unique_key_skips_runs_while_one_is_running(app, store, clock):
-    """A schedule with a `unique_key` skips its runs while its job is running, and continues after
-    that job has finished.
+async def test_schedule_with_a_unique_key_skips_runs_while_its_job_is_running(app, store, clock):
+    """A schedule is due every minute, and its jobs have a `unique_key`. One job is still running
+    when the next run is due, so that run is skipped. After the job has finished, the following run
+    creates a job again.
     """
     started, permits = [], asyncio.Semaphore(0)
 
@@ -238,8 +240,10 @@ async def test_broken_schedules_are_logged_and_stay_overdue(app, report, store, 
     assert await results(restored, 0) == [(0, 120)] * 55
 
 
-async def test_listing_many_schedules(app, report):
-    """`App.schedules` returns all of 510 schedules sorted by name, in one call or in pages."""
+async def test_many_schedules_are_listed_in_name_order(app, report):
+    """510 task schedules are saved in reverse order of their names. `App.schedules` returns all of
+    them sorted by name. With `after` and `limit`, it returns them in that order, 200 at a time.
+    """
     names = sorted(f"n{number}" for number in range(510))
     for name in ("m", *reversed(names), "o"):
         await report.bind(1).schedule(name, every=MINUTE)
@@ -251,7 +255,10 @@ async def test_listing_many_schedules(app, report):
 
 @pytest.mark.parametrize("url", ENGINES, indirect=True)
 def test_sync_methods_commit_with_the_transaction(url, clock):
-    """A rollback undoes both `schedule_sync` and `unschedule_sync`, and a commit keeps both."""
+    """In one transaction, `schedule_sync` saves a new task schedule and `unschedule_sync` deletes
+    an old one. If the transaction rolls back, only the old schedule exists. If it commits, only the
+    new one does.
+    """
     with SyncStore(open_store(url, clock=clock)) as store:
         app = App(store)
         call = app.task(_report, name="report").bind(1)

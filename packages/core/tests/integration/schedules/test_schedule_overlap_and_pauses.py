@@ -45,9 +45,10 @@ async def test_overlap_false_skips_runs_while_one_is_unfinished(store, clock, ki
     assert await process.runs_at(13 * MINUTE) == [13 * MINUTE]
 
 
-async def test_overlap_is_per_schedule(store, clock):
-    """With `overlap=False`, a pending job makes only its own schedule skip, and not the other
-    schedules of its task.
+async def test_overlap_false_applies_to_each_schedule_separately(store, clock):
+    """One task has three schedules, each due every minute and with `overlap=False`. In the first
+    minute, all three enqueue a job, because a job of one schedule does not block another schedule.
+    In the second minute, those jobs are still pending, so each schedule skips its run.
     """
     app = App(store)
 

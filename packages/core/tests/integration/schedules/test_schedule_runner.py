@@ -33,9 +33,10 @@ def clock():
 @pytest.mark.parametrize(
     "other", [{"cron": "0 0 * * *"}, {"cron": "0 0 ? * *", "timezone": "etc/utc"}, {"every": "1d"}]
 )
-async def test_respelling_keeps_due_runs(store, clock, kind, other):
-    """Declaring the same run times in another spelling, such as "0 0 * * *" for "@daily", keeps the
-    runs that are already due.
+async def test_equivalent_schedule_keeps_missed_runs(store, clock, kind, other):
+    """A schedule with `cron="@daily"` and `catch_up=2` misses two runs. It is then declared again
+    with the same times written differently, such as "0 0 * * *". That does not count as a change of
+    schedule, so both missed runs are still enqueued.
     """
     await Process.start(store, kind, cron="@daily", catch_up=2)
     await clock.advance(2 * DAY + 5)
@@ -100,9 +101,9 @@ async def test_schedule_that_one_worker_cannot_fire_is_fired_by_another(store, c
 
 
 async def test_running_worker_restores_a_forgotten_periodic_task(store):
-    """A running worker declares a periodic task. `Fleet.forget_periodic` removes that task from the
-    list that `Fleet.periodic` returns. When the worker next checks for due runs, the task is listed
-    again. The same holds if a worker with older code had removed it.
+    """A running worker declares a periodic task. `Fleet.periodic` stops listing the task, because
+    `Fleet.forget_periodic` is called or because another worker declares it without a schedule. When
+    the first worker next checks for due runs, the task is listed again.
     """
     process, fleet = await Process.start(store, "periodic", cron="@yearly"), Fleet(store)
     for change in (fleet.forget_periodic("t"), Process.start(store, "periodic")):

@@ -196,9 +196,9 @@ async def test_two_workers_enqueue_each_run_of_many_schedules_once(site, clock, 
 async def test_restored_task_catches_up_only_if_it_was_deleted_entirely(
     site, clock, is_deleted, missed
 ):
-    """A deploy deletes a nightly periodic task from the code, and five days later another deploy
-    restores it. The task then catches up on missed runs. If the first deploy keeps the task and
-    removes only its schedule, no missed runs are enqueued.
+    """A nightly periodic task is deleted from the code, and restored five days later. A worker
+    cannot tell this from downtime, so it enqueues missed runs, up to `catch_up`. If the task
+    instead stays in the code without a schedule for those five days, no missed runs are enqueued.
     """
     names = sorted(f"t{number}" for number in range(12))
     for day in (0, 5, 10):

@@ -106,7 +106,10 @@ class TestSavedSchedules(OnEveryEngine):
         assert len(await keys_in(store)) == 6
 
     async def test_rollback_undoes_schedule_and_unschedule(self, app, report, store):
-        """`schedule` and `unschedule` with `tx` have no effect if the transaction rolls back."""
+        """A transaction saves two new task schedules, deletes an existing one with
+        `App.unschedule`, and then rolls back. Afterwards `App.schedules` lists only the schedule
+        that existed before.
+        """
         await report.bind(1).schedule("kept", every=60)
         with pytest.raises(ZeroDivisionError):  # noqa: PT012
             async with store.transaction() as tx:
@@ -119,8 +122,9 @@ class TestSavedSchedules(OnEveryEngine):
     async def test_schedule_deleted_while_being_fired_enqueues_nothing(
         self, app, report, clock, store
     ):
-        """If a schedule is deleted after a worker has read it as due, no job is
-        enqueued and no record remains.
+        """A worker finds that a task schedule is due. Before the worker enqueues the run, the
+        schedule is deleted with `unschedule_sync`. No job is enqueued, and the worker does not
+        write the schedule back to the database.
         """
         await report.bind(1).schedule("n", every=60)
         await clock.advance(60)
@@ -159,7 +163,9 @@ class TestSavedSchedules(OnEveryEngine):
         assert len(await keys_in(store)) == 2
 
     async def test_many_workers_fire_each_occurrence_once(self, report, clock, store, monkeypatch):
-        """Three concurrent workers enqueue exactly one job for each of ten due schedules."""
+        """Ten task schedules are due, and three workers try to enqueue their runs at the same time.
+        Exactly ten jobs are created, one for each schedule.
+        """
         monkeypatch.setattr(firing, "BATCH", 3)
         for number in range(10):
             await report.bind(number).schedule(str(number), every=60)
@@ -202,7 +208,9 @@ class TestSavedSchedules(OnEveryEngine):
             await ran.wait()
 
     async def test_schedule_accepts_a_uuid_as_its_group(self, app, report, runs):
-        """A call whose `group` is a UUID can be saved as a schedule, and runs."""
+        """A task is scheduled to run every minute, with a `UUID` object instead of a string as its
+        `group` option. The schedule is accepted, and its job runs a minute later.
+        """
         await report.using(group=UUID(int=7)).bind(1).schedule("n", every=60)
         await drain(app, advance=60)
         assert runs == [(1, 60)]
@@ -226,8 +234,8 @@ class TestSavedSchedules(OnEveryEngine):
         assert (job.priority, job.expires_at, job.headers["who"]) == (3, START + 60 + HOUR, "acme")
 
     async def test_a_broken_schedule_stops_no_other(self, app, report, runs, store, caplog):
-        """A schedule whose named queue no longer exists is logged, and another
-        schedule still fires.
+        """Two task schedules are due, and one uses a named queue that the App no longer declares.
+        The worker logs that it cannot fire that schedule, and still runs the other schedule's job.
         """
         former = App(store, queues=["gone"]).task(name="report")(lambda customer: customer)
         await former.using(queue="gone").bind(1).schedule("broken", every=60)
@@ -236,10 +244,10 @@ class TestSavedSchedules(OnEveryEngine):
         assert runs == [(2, 60)]
         assert "cannot fire schedule 'broken': task 'report': unknown queue 'gone'" in caplog.text
 
-    async def test_schedules_are_filtered_by_prefix_after_and_limit(self, app, report):
-        """`App.schedules` lists only the schedules whose names start with `prefix` and sort behind
-        `after`, up to `limit` of them. A prefix with characters that are not allowed in names gives
-        an empty list.
+    async def test_schedule_list_can_be_filtered_and_limited(self, app, report):
+        """Schedules named "a-1", "a-2", "a-3" and "b" are saved. `App.schedules(prefix="a-",
+        after="a-1")` returns "a-2" and "a-3", and `App.schedules(limit=2)` returns "a-1" and "a-2".
+        A prefix with characters that are not allowed in names gives an empty list.
         """
         for name in ("a-1", "a-2", "a-3", "b"):
             await report.bind(1).schedule(name, every=60)
@@ -283,9 +291,9 @@ class TestSavedSchedules(OnEveryEngine):
 
 @pytest.mark.parametrize("url", SHARED_ENGINES[1:], indirect=True)
 async def test_an_open_transaction_delays_only_its_schedules(store, clock):
-    """Three schedules are due. An open transaction is changing the first, and has enqueued a job
-    with the unique key that the second uses. A worker fires only the third, without blocking. After
-    the commit, it fires the first, and skips the second's run as a duplicate.
+    """Schedules A, B and C are due. An open transaction is changing A, and has enqueued a job with
+    the unique key that B's jobs use. A worker enqueues only C's run, without blocking. After the
+    commit, it enqueues A's run, and skips B's run as a duplicate.
     """
     task = App(store).task(name="t")(lambda number: number)
     await task.bind(1).schedule("changing", every=60)

@@ -127,10 +127,10 @@ def test_an_id_selects_its_shard(shop):
     assert [ref.status_sync().state == "cancelled" for ref in (main, eu, us)] == [0, 0, 1]
 
 
-def test_workflows_print_ids_that_the_app_accepts(shop):
-    """A workflow runs in a shard. `alkstore jobs` shows its child job with an id that `app.ref` can
-    look up. `alkstore signal`, given the workflow's id, delivers a signal to the workflow in that
-    shard.
+def test_commands_use_ref_ids_for_a_workflow_in_a_shard(shop):
+    """A workflow in the shard "eu" runs a child job and then waits for a signal. `alkstore jobs`
+    prints an id for the child, and `app.ref` finds the child by that id. `alkstore signal`, given
+    the workflow's id, delivers the signal, and the workflow finishes.
     """
 
     @shop.app.task(name="flow", keep_result=60)

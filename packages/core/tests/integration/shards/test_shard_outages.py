@@ -172,9 +172,9 @@ async def test_shard_that_cannot_save_does_not_hold_a_tasks_limit(link):
 async def test_job_that_must_run_alone_does_not_wait_for_an_unavailable_shard(
     link, outage, monkeypatch
 ):
-    """A worker runs a job alone if that job may have caused a crash. One such job is in a shard,
-    and is about to run when the shard becomes unavailable. Another such job in the main store runs
-    without waiting for it. The shard's job runs after the outage.
+    """A worker suspects two jobs of having caused a crash, so it must run each with no other job
+    running. The job in the shard "eu" is about to run when that shard becomes unavailable. The job
+    in the main store runs during the outage, and the job in "eu" runs afterwards.
     """
     monkeypatch.setattr(isolation, "DRAIN_S", 600)
     monkeypatch.setattr(isolation, "PAUSE_S", 600)
@@ -201,9 +201,9 @@ async def test_job_that_must_run_alone_does_not_wait_for_an_unavailable_shard(
 
 
 async def test_max_jobs_does_not_wait_for_an_unavailable_shard(link):
-    """A worker with `--max-jobs 1` runs a job from a shard, and cannot save the outcome because the
-    shard is down. The worker still concludes that it has reached its limit and may stop. It does
-    not start a second job that is ready in the main store.
+    """A worker is limited to one job with `max_jobs=1`. It runs a job from a shard, and cannot save
+    the outcome because the shard is down. That job still counts towards the limit: the worker is
+    ready to stop, and does not start a job that is waiting in the main store.
     """
     app, stop, started = link.app(), StopToken(), []
     work = app.task(lambda: started.append(1), name="work", keep_result=60)

@@ -79,9 +79,10 @@ async def test_a_shard_opens_without_its_trailing_slash(app):
     assert (page.status_code, page.url.path) == (200, "/jobs/shards/eu/")
 
 
-async def test_read_only_applies_to_shards(app):
-    """Without `actions=True`, a shard's job page has no forms, and a POST to cancel the job returns
-    405.
+async def test_read_only_status_page_cannot_cancel_a_shards_job(app):
+    """The status page is created without `actions=True`, so it is read-only. The page of a job in a
+    shard has no forms that post. A POST request to cancel that job gets status 405, and the job is
+    not cancelled.
     """
     ref = await app.send("send", shard="eu")
     async with visitor(status_app(app, token=TOKEN), **{"alkstore-token": TOKEN}) as client:
@@ -92,8 +93,9 @@ async def test_read_only_applies_to_shards(app):
 
 
 async def test_one_scrape_covers_all_shards(app):
-    """The status page's `/metrics` answers 401 without a bearer token. With one, it includes a
-    shard's series, labelled with the shard's name, even while another shard is down.
+    """An App has a job in the shard "eu", and another of its shards is down. A request for the
+    status page's `/metrics` with the right bearer token returns that job's queue metrics, labelled
+    `shard="eu"`. A request without a token gets status 401.
     """
     await app.send("send", shard="eu")
     async with visitor(status_app(app, token=TOKEN)) as client:

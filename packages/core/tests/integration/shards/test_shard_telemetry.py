@@ -22,8 +22,9 @@ def tracing():
 
 
 def test_job_metrics_and_spans_name_their_shard(tracing):
-    """When a task runs in the main store and in a shard, only the shard's jobs have a shard label
-    on their metrics and spans.
+    """A task runs once in the main store and twice in the shard "eu". The Prometheus metrics and
+    OpenTelemetry spans of the two jobs in "eu" are labelled with that shard. Those of the job in
+    the main store have no shard label.
     """
     (provider, spans), registry = tracing, CollectorRegistry()
     middlewares = [otel.trace_jobs(tracer_provider=provider), WorkerMetrics(registry=registry).jobs]
@@ -42,8 +43,10 @@ def test_job_metrics_and_spans_name_their_shard(tracing):
     assert sorted(shards) == ["", "eu", "eu"]
 
 
-async def test_gauges_take_a_shard():
-    """`metrics_text(shard="eu")` adds the label `shard="eu"` to every series."""
+async def test_metrics_text_labels_every_series_with_the_shard():
+    """`metrics_text` returns a store's metrics in Prometheus format. When it is called with
+    `shard="eu"`, every series in its output has the label `shard="eu"`.
+    """
     async with MemStore() as store:
         await store.queue("mail").enqueue(1)
         lines = (await metrics_text(store, registry=None, shard="eu")).splitlines()

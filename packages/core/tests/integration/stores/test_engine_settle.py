@@ -147,9 +147,9 @@ async def test_settle_acknowledges_only_valid_claims(session, clock, queues, ali
 
 
 async def test_settle_keeps_finished_jobs_in_a_mixed_batch(session):
-    """`settle` saves the outcomes of claimed jobs. A batch has two successful jobs that should be
-    kept as history, along with other entries, such as a retry or an invalid claim. Both successful
-    jobs are stored as finished jobs, each with its own data.
+    """`settle` saves the outcomes of claimed jobs. One call is given two successful jobs that
+    should be kept as history, together with other outcomes, such as a retry. Afterwards
+    `get_finished` returns both successful jobs, each with the details that were given for it.
     """
     for other in ("plain", "not kept", "row", "retry", "stale", "same ref"):
         refs, batch = [new_id() for _ in range(4)], []
@@ -257,10 +257,10 @@ async def test_a_refunded_job_can_be_copied(store, session, clock):
         assert [job.attempts for job in await Records(target).reader().claim("q", "w", 1)] == [1]
 
 
-async def test_follow_up_jobs_are_traced(store, session):
-    """With tracing on, one `settle` call saves a job's outcome and enqueues two follow-up jobs.
-    Each follow-up job gets its own enqueue span, which has no parent, and a `traceparent` header
-    that names that span.
+async def test_jobs_enqueued_by_settle_are_traced(store, session):
+    """With OpenTelemetry tracing on, one `settle` call saves a job's outcome and enqueues two new
+    jobs. An enqueue span with no parent is exported for each new job. Each new job's `traceparent`
+    header contains the id of its span.
     """
     spans, provider = InMemorySpanExporter(), TracerProvider()
     provider.add_span_processor(SimpleSpanProcessor(spans))

@@ -75,9 +75,10 @@ async def test_purge_pending_deletes_only_the_queues_unclaimed_jobs(store):
 
 
 async def test_dead_job_is_listed_until_it_is_marked_as_reported(store, clock):
-    """`Deaths.unreported` lists a queue's dead jobs that nobody has been alerted about. It is
-    called once, and then a job dies. Three days later, it still lists that job. After
-    `mark_reported` is called for the job, it no longer does.
+    """`Deaths.unreported` lists a queue's dead jobs that nobody has been alerted about, and ignores
+    deaths from long before its first call. It is called once, and then a job dies. Three days
+    later, the job is still listed. After `mark_reported` is called for the job, it is no longer
+    listed.
     """
     queue = store.queue("q")
 

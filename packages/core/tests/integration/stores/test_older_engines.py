@@ -127,9 +127,9 @@ async def test_older_subclass_of_a_bundled_engine_keeps_working():
 
 
 async def test_engine_subclass_receives_fields_added_after_0_4():
-    """A third-party subclass of the memory engine reads fields that were added to the engine
-    interface after release 0.4, such as a job's reason for waiting. It has not opted in to them
-    with `reads_named_fields`. It still receives the values of those fields.
+    """Some fields, such as a job's reason for waiting, were added to the engine interface after
+    release 0.4. A third-party subclass of the memory engine reads them, without declaring so
+    through the `reads_named_fields` flag. alkstore still passes those fields to the subclass.
     """
 
     class Subclass(MemEngine):

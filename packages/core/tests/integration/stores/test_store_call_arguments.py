@@ -39,8 +39,9 @@ def test_timedelta_and_datetime_options_convert_to_seconds():
 
 
 def test_sync_store_calls_accept_timedelta_and_datetime(path, clock):
-    """Heartbeats, retries, purges, locks and `recv` of the synchronous API accept `timedelta` or
-    `datetime` in place of seconds.
+    """Methods of the synchronous API, such as `heartbeat`, `retry` and `purge_dead`, are given a
+    `timedelta` or `datetime` instead of a number of seconds. Each uses the matching duration or
+    time. For example, `retry` with a one-minute `timedelta` delays the job by 60 seconds.
     """
     now = clock.now()
     with SyncStore(SqliteStore(path, clock=clock)) as store:

@@ -371,9 +371,9 @@ def test_an_old_pydantic_does_not_affect_other_types(monkeypatch):
 
 
 def test_encode_payload_accepts_a_generic_pydantic_dataclass():
-    """A generic pydantic dataclass holds a UUID and a dictionary with a date, and its annotations
-    name neither type. `encode_payload` encodes it as a JSON object in which both values are
-    strings.
+    """A generic pydantic dataclass has a field of type `T` that holds a UUID, and a plain `dict`
+    field that contains a date. `encode_payload` encodes the instance as a JSON object, with the
+    UUID and the date as strings.
     """
 
     @pydantic.dataclasses.dataclass
