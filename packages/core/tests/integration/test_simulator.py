@@ -66,9 +66,9 @@ def test_generated_scenarios_keep_the_documented_guarantees(engine, seed, count,
 
 @pytest.mark.parametrize("takes", [2.5, 7])
 def test_step_that_lost_a_race_still_counts_towards_global_concurrency(takes, tmp_path):
-    """A simulated workflow with `global_concurrency=1` runs two branches, and continues when the
-    first ends. The slower branch is a `def` step, whose thread keeps running even past the
-    workflow's timeout. A second job of that workflow does not start until the thread has ended.
+    """A simulated workflow with `global_concurrency=1` races two branches, and goes on as soon as
+    one ends. The losing branch is a `def` step, whose thread cannot be stopped and keeps running. A
+    second job of that workflow does not start until that thread has ended.
     """
     step = {"do": "step", "name": "step1", "takes": takes, "plain": True}
     race = {"do": "parallel", "name": "parallel2", "style": "race", "branches": [[step], []]}
@@ -113,9 +113,10 @@ def test_idle_worker_runs_jobs_from_a_crash_one_at_a_time(tmp_path):
 
 
 def test_job_suspended_by_old_code_finishes_after_a_deploy(tmp_path):
-    """In the simulator, a deploy removes a workflow's wait for a signal. A worker with the old code
-    is still running, but an outage has kept it off the list of workers. It suspends a job at that
-    wait, and is killed. A worker with the new code finishes the job without any signal.
+    """In the simulator, a deploy removes a workflow's wait for a signal. An old worker, which is
+    missing from the list of live workers after a database outage, still runs the old code and
+    suspends a job at that wait. After the old worker is killed, a new worker finishes the job
+    although no signal is sent.
     """
     events = [
         {"do": "outage", "kind": "read_only", "seconds": 2},
@@ -131,10 +132,10 @@ def test_job_suspended_by_old_code_finishes_after_a_deploy(tmp_path):
     assert "worker 2: job j0 of t0 returned" in log
 
 
-def test_a_hold_after_a_crash_keeps_its_reason(tmp_path):
+def test_workflow_held_after_a_crash_has_the_holds_reason_as_its_error(tmp_path):
     """In the simulator, a worker is killed while it runs a workflow. On the second attempt, the
-    workflow breaks a replay rule and is held. The job's last error is then the reason for the hold,
-    and not the earlier crash.
+    workflow breaks one of the rules for workflow code, so its job is held (left pending until the
+    code is fixed). The job's last error then describes the broken rule, and not the earlier crash.
     """
     step = {"do": "step", "name": "n1", "work": "w1", "takes": 1}
     releases = [{"body": [step, {"do": "violation", "name": "n2", "how": "sleep"}]}]
@@ -149,9 +150,9 @@ def test_a_hold_after_a_crash_keeps_its_reason(tmp_path):
 
 @pytest.mark.slow
 def test_workflow_that_gave_up_a_wait_takes_the_same_path_in_a_replay(tmp_path):
-    """A simulated workflow waits for a signal, but gives up when an ordinary `asyncio.sleep` ends
-    first, and runs a fallback step. The workflow is replayed later. It runs the fallback step only
-    once, and does not die. The cases vary the two things that race.
+    """A simulated workflow waits for something, such as a signal, but gives up after a time limit
+    and runs a fallback step. Later, the workflow is replayed from its saved checkpoints. The replay
+    takes the same path: the fallback step runs only once in all, and the job does not die.
     """
     wait, sleep = {"do": "wait", "name": "wait1"}, {"do": "sleep", "name": "sleep1", "seconds": 10}
     step = {"do": "step", "name": "step1", "takes": 5}
@@ -215,9 +216,8 @@ def prefetch_scenarios():
 
 @pytest.mark.slow
 def test_outages_and_released_prefetched_jobs_use_no_attempt(tmp_path):
-    """In the simulator, workers have to give claimed jobs back to the queue, or cannot reach the
-    database for a while. These interruptions do not count as failed attempts: no job ever starts as
-    attempt 2.
+    """In the simulator, workers lose their database for a while, or return jobs that they claimed
+    in advance and never started. Neither event uses up an attempt: no job ever starts as attempt 2.
     """
     for n, scenario in enumerate([*outage_scenarios(), *prefetch_scenarios()]):
         settings = {"seed": n, "brief": True, "concurrency": 2, "latency": 0.002}
@@ -229,8 +229,9 @@ def test_outages_and_released_prefetched_jobs_use_no_attempt(tmp_path):
 
 @pytest.mark.slow
 def test_shared_limit_holds_when_a_job_moves_between_workers():
-    """The simulator runs many jobs under a limit that all workers share. One worker counts a job
-    against that limit, and a different worker then runs the job. The limit is never exceeded.
+    """The simulator runs many jobs under a concurrency limit that all workers share. Sometimes one
+    worker reserves a place under that limit for a job, but a different worker ends up running the
+    job. The limit is still never exceeded.
     """
     log = simulate("--bursts", "--seed", 7, "--no-shrink", "--verbose")
     assert "another worker has admitted" in log

@@ -54,8 +54,9 @@ class TestDeploys(OnEveryEngine):
             assert "value" in (await reaches(ref, state="failed")).last_error
 
     async def test_job_with_an_unknown_argument_waits_for_a_newer_worker(self, app, store, clock):
-        """A job with an argument that the worker's task lacks is postponed, and runs on a newer
-        worker whose task has the parameter.
+        """A job has an argument that an old worker's version of the task does not take. That worker
+        postpones the job instead of failing it. A newer worker, whose version of the task takes the
+        argument, then runs the job.
         """
         app.task(lambda: None, name="t", max_attempts=1)
         await store.queue("t").enqueue({"added": 7})

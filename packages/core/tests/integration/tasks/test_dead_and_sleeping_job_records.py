@@ -88,7 +88,8 @@ class TestDeaths(OnEveryEngine):
 
     async def test_dead_job_is_not_listed_again_after_on_dead_has_run(self, store):
         """`list_unreported` is the query for dead jobs whose `on_dead` task has yet to be enqueued.
-        A job dies, and `drain` runs its `on_dead` task. The query then no longer returns that job.
+        A job dies, and the test helper `drain` runs its `on_dead` task. The query then no longer
+        returns that job.
         """
         app, order = declare(store, alerts := [])
         await order.enqueue(True)
@@ -98,8 +99,8 @@ class TestDeaths(OnEveryEngine):
 
     async def test_dead_job_is_reported_once_across_a_copy(self, store, clock, tmp_path):
         """A store has two dead jobs, and the `on_dead` task has run for only one of them. A day
-        later, `copy_store` copies the store to a second database. `drain` on the second database
-        runs `on_dead` only for the job that has not had it yet.
+        later, `copy_store` copies the store to a second database. There, the test helper `drain`
+        runs `on_dead` only for the other dead job.
         """
         app, order = declare(store, alerts := [])
         await order.enqueue(False)
@@ -114,8 +115,9 @@ class TestDeaths(OnEveryEngine):
         assert alerts == [reported.id, unreported.id]
 
     async def test_dead_job_is_reported_after_the_clock_is_set_back(self, url, tmp_path):
-        """`drain` looks for dead jobs while the clock is wrongly set years ahead. The clock is then
-        corrected, and a job dies. The next `drain` still runs the `on_dead` task for that job.
+        """The test helper `drain` looks for dead jobs while the clock is wrongly set years ahead.
+        The clock is then corrected, and a job dies. The next `drain` still runs the `on_dead` task
+        for that job.
         """
         url, alerts = url.replace("mem:", f"sqlite:///{tmp_path}/a.db"), []
         async with open_store(url, clock=ManualClock(2_000_000_000)) as store:
@@ -128,9 +130,9 @@ class TestDeaths(OnEveryEngine):
         assert alerts == [ref.id]
 
     async def test_older_schema_runs_on_dead_once_for_each_job(self, store, clock, monkeypatch):
-        """A database has an older schema, whose job rows cannot record that the `on_dead` task has
-        run. Three jobs die a day apart, and `on_dead` still runs once for each. A day after the
-        last death, the search for newly dead jobs no longer reads any of the three.
+        """A database has an older schema, which cannot mark a dead job as already passed to the
+        `on_dead` task. Three jobs die a day apart, and `on_dead` still runs exactly once for each.
+        A day after the last death, alkstore's query for newly dead jobs returns none of the three.
         """
         session, read = Records(store).reader(), []
         monkeypatch.setattr(session, "schema_revision", 2)

@@ -138,8 +138,9 @@ class TestLog(OnEveryEngine):
     async def test_job_deleted_during_its_last_attempt_is_not_reported(
         self, app, store, alerts, caplog
     ):
-        """If a job is deleted while its last attempt fails, no ERROR is logged
-        and no `on_dead` task runs.
+        """A job is deleted from its queue during its last attempt, and that attempt then raises an
+        error. The job is not treated as dead: no death is logged, and the App's `on_dead` task does
+        not run.
         """
 
         @app.task(name="t")
@@ -204,9 +205,10 @@ class TestOnDead(OnEveryEngine):
     async def test_jobs_that_die_outside_a_worker_are_reported_once(
         self, app, store, clock, alerts, caplog
     ):
-        """Four jobs become dead without a worker logging it, for example because their process
-        crashed or they expired before starting. Three checks for dead jobs then run concurrently.
-        In total, each job is logged once and triggers the `on_dead` task once.
+        """Four jobs become dead where no worker can log it, for example because their process
+        crashed or they expired before starting. The check for newly dead jobs, which workers run
+        periodically, then runs three times concurrently. Each death is still logged only once, and
+        triggers the App's `on_dead` task only once.
         """
 
         @app.task(name="t", max_attempts=1)
@@ -331,8 +333,8 @@ class TestOnDead(OnEveryEngine):
 
 
 def test_drain_runs_on_dead_inside_a_joined_transaction(tmp_path):
-    """`drain` runs inside an open application transaction. It calls the `on_dead` task both for a
-    job that dies during the drain and for a job that was dead before.
+    """The test helper `drain` runs inside an open application transaction. It calls the `on_dead`
+    task both for a job that dies during the drain and for a job that was dead before.
     """
     received, path = [], tmp_path / "a.db"
     app = App(f"sqlite:///{path}", on_dead="alert")

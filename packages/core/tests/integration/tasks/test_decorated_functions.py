@@ -338,9 +338,10 @@ async def stored(function, *args, **kwargs):
     ],
 )
 async def test_payload_marks_positional_arguments_if_a_decorator_adds_others(function, payload):
-    """A decorated task is enqueued with the positional argument `day`, which the job's payload
-    stores by name. If the decorator adds an argument to the call, the payload also notes that `day`
-    was passed by position. With other decorators, the payload holds only `day`.
+    """A decorated task is enqueued with one positional argument, which the job's payload stores
+    under its parameter name, `day`. If the decorator supplies a further argument to the function,
+    the payload also records that `day` was passed by position. Otherwise, the payload holds only
+    the value of `day`.
     """
     assert await stored(function, DAY) == payload
 

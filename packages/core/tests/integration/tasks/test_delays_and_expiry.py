@@ -148,8 +148,8 @@ class TestInWorkers(OnEveryEngine):
     """A worker runs a delayed job when it is due."""
 
     async def test_job_waits_until_its_run_at(self, app, clock):
-        """A job with `run_at` stays pending until that second, while a job that
-        was enqueued later runs.
+        """A job is enqueued with a `run_at` that is 100 seconds away. After 99 seconds it is still
+        pending, although a worker is running other jobs. After 100 seconds, the worker runs it.
         """
         task = app.task(echo, keep_result=HOUR, **LONG_CLAIM)
         ref = await task.using(run_at=clock.now() + 100).enqueue(1)

@@ -45,7 +45,9 @@ class TestEnqueueMany(OnEveryEngine):
         assert len({ref.id for ref in refs}) == 3
 
     async def test_refs_and_jobs_are_in_the_order_of_the_calls(self, app, note, store):
-        """`enqueue_many` stores its jobs and returns their refs in the order of the calls."""
+        """`enqueue_many` is given a sequence of task calls. It stores one job for each call in that
+        order, and returns the jobs' refs in the same order.
+        """
         values = ['é"\\\0', None, *range(20)]
         refs = await app.enqueue_many(note.bind(value) for value in values)
         jobs = await store.queue("note").jobs(limit=99)
@@ -55,7 +57,10 @@ class TestEnqueueMany(OnEveryEngine):
         assert await app.enqueue_many([]) == []
 
     async def test_each_call_keeps_its_task_and_options(self, app, note, store, clock):
-        """In a batch of different tasks, each job gets the queue and options of its own call."""
+        """One `enqueue_many` batch mixes calls of two tasks, and one call has options such as a
+        delay and a priority. Each job goes to its own task's queue, and gets only the options of
+        its own task and call.
+        """
 
         @app.task(name="mail", queue="bulk", priority=4, max_attempts=9)
         def mail():
@@ -100,8 +105,8 @@ class TestEnqueueMany(OnEveryEngine):
         assert len(await store.queue("note").jobs(limit=99)) == 30
 
     async def test_batch_commits_with_the_transaction(self, app, note, store, seen):
-        """A batch that is enqueued with `tx` is stored if the transaction
-        commits, and not if it rolls back.
+        """`enqueue_many` is called with a transaction as `tx`. Its jobs are stored if that
+        transaction commits, and not if it rolls back.
         """
         with pytest.raises(ZeroDivisionError):  # noqa: PT012
             async with store.transaction() as tx:

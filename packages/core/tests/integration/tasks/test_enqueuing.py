@@ -27,8 +27,9 @@ class TestEnqueuing(OnEveryEngine):
         assert (job.max_attempts, job.priority, job.claim_expires_at) == (3, 0, clock.now() + 60)
 
     async def test_using_overrides_one_call(self, app, store):
-        """Options from `using` apply to that call only; the next call gets the
-        task's own options.
+        """A task is enqueued with `using(priority=..., max_attempts=..., headers=...)`, and then
+        again without `using`. Only the first job has those options. The second has the options that
+        the task was declared with.
         """
         task = app.task(echo, name="t", priority=1, max_attempts=2)
         await task.using(priority=-4, max_attempts=9, headers={"tenant": "é"}).enqueue()

@@ -147,8 +147,8 @@ class TestWorkers:
         assert [job.attempts for job in (await kept(store)).values()] == [2]
 
     async def test_start_and_finish_times_have_millisecond_precision(self, url):
-        """With the real clock, a job that runs for 10 ms is kept with a `finished_at` later than
-        its `started_at`.
+        """With `keep_finished` set, a job runs for 10 ms on the real clock. Its stored `started_at`
+        is earlier than its stored `finished_at`, so these times are not rounded to whole seconds.
         """
         async with open_store(url) as store:
             app = App(store, keep_finished="1d")
@@ -341,8 +341,8 @@ async def test_interrupted_copy_of_finished_jobs_can_be_resumed(app, store, cloc
 @pytest.mark.parametrize("driver", DRIVERS)
 async def test_finished_jobs_commit_with_the_callers_transaction(driver, request, tmp_path):
     """An App has `keep_finished` set. Inside an application's open transaction, one job is
-    cancelled and `drain` runs another. Both are stored as finished jobs if that transaction
-    commits, and neither is if it rolls back.
+    cancelled and the test helper `drain` runs another. Both are stored as finished jobs if that
+    transaction commits, and neither is if it rolls back.
     """
     is_sqlite = "sqlite" in driver
     address = str(tmp_path / "a.db") if is_sqlite else request.getfixturevalue("postgres_url")

@@ -50,8 +50,8 @@ class TestHooks(OnEveryEngine):
         assert given == {"a": "b"}
 
     async def test_a_failing_hook_does_not_stop_a_periodic_task(self, store, clock, caplog):
-        """If an `on_enqueue` hook raises for a periodic task, the error is
-        logged and the job still runs.
+        """A periodic task becomes due, and the App's `on_enqueue` hook raises an error while that
+        task's job is being enqueued. The error is logged, and the job still runs.
         """
         app = App(store, on_enqueue=[lambda *_: 1 / 0])
         app.task(name="t", every=60)(lambda: None)

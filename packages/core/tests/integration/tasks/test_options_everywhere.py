@@ -141,9 +141,10 @@ def test_each_call_option_has_an_example():
 
 @pytest.mark.parametrize("option", EXAMPLES)
 async def test_each_way_to_enqueue_applies_a_call_option(option):
-    """A job is created with one option, such as `priority`, by each means other than `enqueue`:
-    `App.send`, a schedule, a rerun and so on. The option has the same effect as it has with
-    `enqueue`. Known exceptions are listed in the tables `REJECTED` and `DROPPED`.
+    """A call option such as `priority` can be given to `enqueue`, and also to other ways of
+    creating a job, such as `App.send` or a schedule. In each of those ways, the option has the same
+    effect on the job as with `enqueue`. The only exceptions are the known cases in which an option
+    is rejected or ignored.
     """
     options = EXAMPLES[option]
     expected = await job_from(enqueue, options)

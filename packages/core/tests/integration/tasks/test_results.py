@@ -24,8 +24,8 @@ class TestStatus(OnEveryEngine):
     """`TaskRef.status` and progress reports."""
 
     async def test_status_is_unknown_until_the_enqueue_commits(self, app, store):
-        """A job that is enqueued in a transaction is pending only after the commit, and stays
-        unknown after a rollback.
+        """A job is enqueued in an open transaction, and its `ref.status()` is "unknown". The status
+        becomes "pending" if the transaction commits, and stays "unknown" if it rolls back.
         """
         task, states = app.task(echo), []
         for ending in ("rollback", "commit"):
@@ -58,8 +58,8 @@ class TestStatus(OnEveryEngine):
         assert states == [["unknown", "succeeded", "succeeded"]] * 2 + [["unknown"] * 3]
 
     async def test_status_has_the_last_25_errors(self, app):
-        """After 27 failed attempts, the status lists the last 25 errors, oldest first, and can be
-        serialized as JSON.
+        """A job fails 27 attempts. Its `ref.status()` lists the errors of the last 25 attempts,
+        oldest first, and can be serialized as JSON.
         """
         ref = await app.task(lambda: 1 / 0, max_attempts=27, backoff=0).enqueue()
         async with running(app):
@@ -185,9 +185,9 @@ class TestResults(WithProbes):
     async def test_result_is_not_stored_without_its_acknowledgement(
         self, app, store, clock, monkeypatch
     ):
-        """A job returns a value, but the database does not accept the worker's acknowledgement, as
-        after a lost claim. That value is not stored, and `result` returns the value of the next
-        attempt.
+        """A job returns a value, but the database refuses to mark the job as done, as it does when
+        a worker's claim has expired. That value is not stored. The job runs again, and `ref.result`
+        returns the value from the second run.
         """
         values = [2, 1]
         task = app.task(lambda: values.pop(), keep_result=70)  # noqa: PLW0108

@@ -27,8 +27,8 @@ class TestRetries(OnEveryEngine):
             await reaches(ref, state="failed", attempts=3)
 
     async def test_retry_chooses_the_delay(self, app, store, clock):
-        """`raise Retry(delay=...)` makes the job due after exactly that delay,
-        and uses an attempt.
+        """A task raises `Retry(delay=777)`. Its job becomes due again exactly 777 seconds later,
+        and the run counts as one attempt.
         """
 
         @app.task(name="t")
@@ -88,8 +88,8 @@ class TestRetries(OnEveryEngine):
 
     @pytest.mark.parametrize(("error", "attempt"), [(Retry(delay=0), 2), (Snooze(0), 1)])
     async def test_retry_or_snooze_without_a_delay_runs_again_at_once(self, app, error, attempt):
-        """After `Retry(delay=0)` or `Snooze(0)` the job runs again without the clock advancing.
-        Only `Retry` uses an attempt.
+        """A task raises `Retry(delay=0)` or `Snooze(0)` on its first run, and its job runs again at
+        once. The second run is attempt 2 after `Retry`, and is still attempt 1 after `Snooze`.
         """
         errors = [error]
 

@@ -97,24 +97,27 @@ class TestSend(OnEveryEngine):
 
     @pytest.mark.usefixtures("charge")
     async def test_drain_applies_the_tasks_options_to_a_sent_job(self, app, sender, ran):
-        """An App that does not define a task enqueues it by name with `App.send`. `drain` then runs
-        the job in the App that defines the task. The job has the task's priority, `max_attempts`,
-        visibility timeout and backoff.
+        """An App that does not define a task enqueues it by name with `App.send`. The test helper
+        `drain` then runs the job in the App that defines the task. The job has the task's priority,
+        `max_attempts`, visibility timeout and backoff.
         """
         await sender.send("charge", {"amount": "1"})
         await drain(app)
         assert [options_of(job) for job in ran] == [list(OPTIONS.values())]
 
     async def test_an_unknown_name_is_logged(self, sender, url, caplog):
-        """`send` with a name that no worker has declared enqueues the job and logs a warning."""
+        """`App.send` is called with a task name that no worker has declared. It still enqueues the
+        job, and logs a warning that quotes the name.
+        """
         name = f"typo in {url}"[:200]
         assert (await (await sender.send(name)).status()).state == "pending"
         assert f"no worker has declared a task {name!r}" in caplog.text
 
     async def test_cancel_follows_a_sent_job_that_was_replaced(self, charge, sender, store):
-        """A worker may replace a job from `App.send` with a copy that has the task's options and
-        the same ref. Here that happens in the middle of a `cancel` call, which has already read the
-        original job. `cancel` still succeeds, and stores a cancellation request for the shared ref.
+        """A job is enqueued by name with `App.send`, and a cancellation reads that job. Before the
+        cancellation goes on, the job is replaced by a copy with the same ref, as happens when a
+        worker applies the task's options. The cancellation still succeeds, and stores a request to
+        cancel that ref.
         """
         ref = await sender.send("charge", {"amount": "1"})
         (before,) = await store.queue("charge").jobs()
@@ -176,8 +179,8 @@ class TestRef(OnEveryEngine):
 
     @pytest.mark.parametrize("text", ["0" * 32, "../\0"])
     async def test_ref_of_an_unknown_id_has_no_job(self, app, text):
-        """For an id that no job has, the status is unknown, `cancel` returns false and `result`
-        raises `ResultUnavailable`.
+        """`App.ref` is given an id that no job has. The returned ref has the status "unknown", its
+        `cancel` returns false, and its `result` raises `ResultUnavailable`.
         """
         ref = app.ref(text)
         assert ((await ref.status()).state, await ref.cancel()) == ("unknown", False)
@@ -185,8 +188,8 @@ class TestRef(OnEveryEngine):
             await ref.result()
 
     async def test_another_tasks_ref_does_not_cancel(self, app, charge):
-        """`Task.ref(id).cancel()` raises if the job belongs to another task,
-        and the job stays pending.
+        """The id of a pending job of the task `charge` is passed to a different task, as in
+        `other.ref(id).cancel()`. The call raises `InvalidArgument`, and the job stays pending.
         """
         other = app.task(name="other")(lambda: None)
         ref = await charge.enqueue(Decimal(1))

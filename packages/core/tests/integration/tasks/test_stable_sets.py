@@ -66,8 +66,9 @@ def test_sets_of_text_are_sorted(annotation, wrap, unwrap):
     [(set[int], {8, 1}), (set[tuple[int, float]], {(1, 2.0)}), (set[UUID], {UUID(int=1)})],
 )
 def test_sets_of_numbers_are_decoded_as_plain_sets(annotation, value):
-    """Sets of numbers or UUIDs are decoded as a plain `set`, because their order is already the
-    same in every process.
+    """A set of numbers or UUIDs is encoded as JSON and decoded. The result is a built-in `set`.
+    Unlike a set of strings, it iterates in the same order in every process, and so needs no special
+    set class.
     """
     codec = codec_of(annotation)
     assert type(codec.decode(codec.to_json(value))) is set

@@ -188,8 +188,8 @@ def test_an_interruption_never_outlives_its_call():
 
 @pytest.mark.parametrize("timeout", [0, -1.5, float("nan"), True, "5M"])
 def test_using_rejects_an_invalid_timeout(timeout):
-    """`using(timeout=...)` raises an error that quotes the value if it is not a
-    positive duration.
+    """`Task.using` is given a `timeout` that is not a positive duration, such as 0 or NaN. It
+    raises an error that quotes the invalid value.
     """
     with pytest.raises((TypeError, ValueError), match=f"timeout must be .*, not {timeout!r}"):
         App().task(name="t")(lambda: None).using(timeout=timeout)

@@ -109,9 +109,9 @@ class TestTasks(OnEveryEngine):
         assert seen == [facts(change)] * 2
 
     async def test_forwarded_headers_do_not_unset_another_jobs_fields(self, app, update, seen):
-        """A job whose pydantic argument has unset fields enqueues a second job, and passes on its
-        own headers. The second job's argument, which sets every field, arrives with every field
-        set.
+        """A job's headers include a note of which fields of its pydantic argument are unset. A job
+        with such a note enqueues a second job, and passes on its own headers. The second job's
+        argument has every field set, and the forwarded note does not make any of them unset.
         """
         complete = Change(name="a", email="b", active=False, token=uuid4())
 

@@ -112,9 +112,10 @@ class TestCallers(WithProbes):
         await asyncio.wait([waiting])
 
     async def test_recheck_interval_counts_the_waiting_callers_of_all_tasks(self, app, monkeypatch):
-        """The jobs of callers that have waited long in `ref.result` are polled at an interval that
-        grows with the number of such callers. Two callers wait for jobs of two different tasks. The
-        interval is computed from both callers together, and not for each task separately.
+        """When callers have waited a long time in `ref.result`, alkstore polls their jobs less
+        often the more such callers there are. Two callers wait for jobs of two different tasks. The
+        polling interval for each task is the one for two callers, and not the one for a single
+        caller.
         """
         monkeypatch.setattr(waiters, "RECENT_S", 0)
         monkeypatch.setattr(waiters, "SWEEP_WAITERS", 2)
@@ -125,7 +126,9 @@ class TestCallers(WithProbes):
         await asyncio.wait([result for result in results if result.cancel()])
 
     async def test_result_times_out_if_the_database_does_not_answer(self, app, store, monkeypatch):
-        """`result(timeout)` raises `TimeoutError` even if its first read of the job hangs."""
+        """`ref.result` is called with a timeout, and its first database query for the job hangs.
+        The call still raises `TimeoutError`, instead of waiting for the query.
+        """
         ref = await app.task(lambda: 1, keep_result=60).enqueue()
         monkeypatch.setattr(waiters, "FIRST_READ_S", 0.01)
         monkeypatch.setattr(Records(store).reader(), "locate_jobs", lambda _: asyncio.sleep(60))
@@ -206,9 +209,10 @@ class TestJobs(OnEveryEngine):
             assert [await ref.result() for ref in refs] == [0, 2, 4, 6, 8, 10]
 
     async def test_task_concurrency_holds_while_its_jobs_wait_for_results(self, app):
-        """A task has `concurrency=2`, and each of its jobs enqueues a child job and waits for the
-        child's result. Eight other jobs each enqueue one job of that task, and wait for it. All
-        jobs finish, and at most two jobs of the limited task are in progress at once.
+        """A task has `concurrency=2`, and each of its jobs waits for the result of a child job.
+        Eight jobs of that task are enqueued, each by a parent job that waits for it in turn. All of
+        them finish, and no more than two of the eight are in progress at once, counting those that
+        are waiting.
         """
         inside, most = [], []
         leaf = app.task(lambda: 1, name="leaf", keep_result=60)
@@ -233,9 +237,10 @@ class TestJobs(OnEveryEngine):
     async def test_awaited_child_starts_although_the_worker_takes_no_new_jobs(
         self, app, store, obstacle
     ):
-        """A worker starts the last job that its `--max-jobs` limit allows. That job enqueues a
-        child job and waits for the result. The worker runs the child despite the limit, so the
-        parent finishes. A second case has a parent that must run alone after a crash.
+        """A running job enqueues a child job and waits for its result, in a worker that would
+        normally start no further job. Either the worker has reached its `--max-jobs` limit, or it
+        is running the parent alone after a crash. The worker starts the child anyway, so the parent
+        finishes.
         """
         child = app.task(lambda: 1, name="child", keep_result=60)
 

@@ -21,9 +21,9 @@ def url(request, tmp_path):
 
 
 async def test_drain_stays_inside_the_tests_transaction(url):
-    """An App uses a test's open database transaction, through `store.join(connection)`. `drain`
-    runs a job and the child that it enqueues, and their results can be read in that transaction.
-    After the test rolls back, the first job's status is "unknown".
+    """An App uses a test's open database transaction, through `store.join(connection)`. The test
+    helper `drain` runs a job and the child that it enqueues, and their results can be read in that
+    transaction. After the test rolls back, the first job's status is "unknown".
     """
     app, engine = App("unknown://"), create_async_engine(url)
 
@@ -49,8 +49,8 @@ async def test_drain_stays_inside_the_tests_transaction(url):
 
 
 async def test_async_tasks_use_the_tests_loop(url):
-    """An async test creates an App from a database URL, enqueues an async task and calls `drain`.
-    The task runs on the test's own event loop.
+    """An async test creates an App from a database URL, enqueues an async task and calls the test
+    helper `drain`. The task runs on the test's own event loop.
     """
     app = App(url)
 
@@ -65,9 +65,9 @@ async def test_async_tasks_use_the_tests_loop(url):
 
 @pytest.mark.parametrize("level", ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"])
 async def test_drain_runs_a_workflows_child_at_every_isolation_level(postgres_url, level):
-    """An App uses a test's open Postgres transaction, through `store.join(connection)`. `drain`
-    runs a workflow that calls a child job, and the workflow returns the child's result. This works
-    at each of Postgres's three isolation levels.
+    """An App uses a test's open Postgres transaction, through `store.join(connection)`. The test
+    helper `drain` runs a workflow that calls a child job, and the workflow returns the child's
+    result. This works at each of Postgres's three isolation levels.
     """
     url = postgres_url.replace(":", "+asyncpg:", 1)
     app, engine = App("unknown://"), create_async_engine(url, isolation_level=level)
@@ -87,8 +87,8 @@ async def test_drain_runs_a_workflows_child_at_every_isolation_level(postgres_ur
 
 
 async def test_on_dead_can_be_a_lazy_proxy():
-    """`on_dead` accepts a proxy object that forwards attribute access to a task, as is used to
-    avoid circular imports. When the job dies, the proxied task runs.
+    """A task's `on_dead` option is a proxy object that forwards attribute access to a second task,
+    as is done to avoid circular imports. When a job of the first task dies, the second task runs.
     """
     async with open_store("mem:") as store:
         app, reported = App(store), []

@@ -11,7 +11,7 @@ class TestAsyncDrain(OnEveryEngine):
     """Async tasks in an awaited `drain`."""
 
     async def test_jobs_can_await_each_others_results(self, app):
-        """`drain` finishes a chain of three async jobs in which each awaits the
+        """The test helper `drain` finishes a chain of three async jobs in which each awaits the
         result of the next.
         """
 
@@ -25,9 +25,9 @@ class TestAsyncDrain(OnEveryEngine):
 
 @pytest.mark.parametrize("fails", [False, True])
 def test_plain_task_can_wait_for_another_job(url, fails):
-    """Synchronous code calls `drain`, which runs a `def` task that enqueues a child job and blocks
-    in `result_sync`. `drain` runs the child too, so the parent gets its result. If the child
-    raises, `drain` raises the child's exception.
+    """Synchronous code calls the test helper `drain`, which runs a `def` task that enqueues a child
+    job and blocks in `result_sync`. `drain` runs the child too, so the parent gets its result. If
+    the child raises, `drain` raises the child's exception.
     """
     app = App(url)
 
@@ -57,8 +57,8 @@ class TestAdmission(OnEveryEngine):
 
     async def test_redriven_duplicate_is_not_run(self, app, store):
         """A job with a unique key dies, and a new, delayed job is enqueued with the same key. The
-        dead job is then redriven. `drain` does not run the redriven job, and makes it dead again
-        with an error that names the new job.
+        dead job is then redriven. The test helper `drain` does not run the redriven job, and makes
+        it dead again with an error that names the new job.
         """
 
         @app.task(name="charge")
@@ -79,8 +79,8 @@ class TestAdmission(OnEveryEngine):
     @pytest.mark.parametrize("advance", [False, True])
     async def test_jobs_with_one_lock_run_one_at_a_time(self, app, clock, advance):
         """Three jobs need the same lock, and each awaits the result of a child job while it holds
-        that lock. `drain` finishes each of the three before it starts the next. It does not advance
-        the test's clock to do so.
+        that lock. The test helper `drain` finishes each of the three before it starts the next. It
+        does not advance the test's clock to do so.
         """
         events, start = [], clock.now()
 
@@ -104,8 +104,8 @@ class TestAdmission(OnEveryEngine):
         assert clock.now() == start
 
     async def test_rate_limits_are_ignored(self, app):
-        """Three jobs belong to a task and to a group that are each limited to one job per hour.
-        `drain` ignores both rate limits, and runs all three jobs without waiting.
+        """Three jobs belong to a task and to a group that are each limited to one job per hour. The
+        test helper `drain` ignores both rate limits, and runs all three jobs without waiting.
         """
 
         @app.task(rate_limit="1/h")

@@ -81,9 +81,9 @@ class TestAsync(Recording):
             assert self.seen[3:] == ["d", "e"]
 
     async def test_other_jobs_stay_pending(self):
-        """Two jobs are enqueued before an `eager` block, one inside it and one after it. Only the
-        job from inside the block runs at once. A later `drain` runs the other three in order, each
-        as its first attempt.
+        """Four jobs are enqueued: two before an `eager` block, one inside the block, and one after
+        it. Only the job from inside the block runs at once. The test helper `drain` later runs the
+        other three in order, each as its first attempt.
         """
         await self.app.enqueue_many(map(self.note.bind, "ab"))
         with eager(self.app):
@@ -123,16 +123,16 @@ class TestAsync(Recording):
         assert await drain(self.app, advance=True) == []
 
     async def test_send_with_wrong_arguments_raises(self):
-        """In eager mode, `app.send` raises if its arguments do not fit the task, instead of failing
-        silently.
+        """In eager mode, `app.send` enqueues a task by name, with an argument that the task does
+        not take. The call raises an error, instead of failing silently.
         """
         with eager(self.app), pytest.raises((CodecError, TypeError)):
             await self.app.send("note", {"other": 1})
 
     async def test_delayed_jobs_and_schedules_do_not_run_eagerly(self, clock):
         """In eager mode, a job with a `delay` does not run when it is enqueued, and its `result`
-        raises `TimeoutError`. It runs when `drain` advances the clock. A periodic task that is due
-        does not run just because another job is enqueued.
+        raises `TimeoutError`. It runs when the test helper `drain` advances the clock. A periodic
+        task that is due does not run just because another job is enqueued.
         """
         with eager(self.app):
             ref = await self.spread.using(delay=60).enqueue(["late"])
@@ -295,9 +295,9 @@ class TestSync(Recording):
 
     @pytest.mark.parametrize("call", ["sync", "session", "transaction", "async", "async session"])
     def test_error_goes_to_the_caller_that_enqueued_the_job(self, call):
-        """In eager mode, a test enqueues a parent task. The parent enqueues a job that fails, and
-        then has a helper thread enqueue a job that succeeds. The failing job's error is raised in
-        the test, and not in the helper thread.
+        """In eager mode, a test enqueues a parent job. The parent enqueues a child that fails, and
+        then has a second thread enqueue a child that succeeds. The failed child's error is raised
+        in the test. The second thread's enqueue raises nothing.
         """
 
         @self.app.task
@@ -456,7 +456,7 @@ class TestSync(Recording):
 async def test_eager_jobs_see_context_variables_set_at_import(has_plugin, monkeypatch):
     """A context variable is set when a module is imported, and a test then gives it another value.
     A job that the test enqueues in eager mode sees the value from the import, as it would in a
-    worker. A job that `drain` runs sees the test's value.
+    worker. A job that the test helper `drain` runs sees the test's value.
     """
     if not has_plugin:
         monkeypatch.delitem(sys.modules, "alkstore_mem.pytest_plugin")

@@ -66,8 +66,8 @@ async def test_jobs_on_another_loop_get_their_own_connections(
 
 
 async def test_jobs_on_the_same_loop_share_the_pool(engine):
-    """A test and a job share an async SQLAlchemy engine, and `drain` runs the job on the test's
-    event loop. Both get the same connection from the engine's pool.
+    """A test and a job share an async SQLAlchemy engine, and the test helper `drain` runs the job
+    on the test's event loop. Both get the same connection from the engine's pool.
     """
     async with open_store("mem:") as store:
         app = App(store)

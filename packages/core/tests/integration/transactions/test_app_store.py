@@ -195,8 +195,8 @@ async def test_a_blocking_call_that_cannot_work_names_the_async_one(store):
 @on_files_and_servers
 @pytest.mark.filterwarnings("ignore:Using `httpx`", "ignore:The anyio.abc.BlockingPortal alias")
 def test_drain_runs_async_tasks_on_the_web_servers_loop(url):
-    """Under Starlette's `TestClient`, `drain` runs async tasks on the server's event loop, so that
-    they can share its connection pool.
+    """Under Starlette's `TestClient`, the test helper `drain` runs async tasks on the server's
+    event loop, so that they can share its connection pool.
     """
     # FastAPI's test client is this class.
     from starlette.testclient import TestClient  # noqa: PLC0415 - its import may warn.

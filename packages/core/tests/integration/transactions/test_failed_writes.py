@@ -251,8 +251,9 @@ async def test_a_repeated_release_spares_the_next_claim(rig, clock, worker):
 
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
 async def test_late_commit_of_a_timed_out_release_spares_the_next_claim(rig, clock):
-    """A worker's release of a job times out but commits late, and another worker claims the job.
-    When the first worker repeats the release, the other worker's claim stays valid.
+    """A worker releases a job back to its queue. The write appears to time out, but in fact commits
+    later, and a second worker claims the job. The first worker then retries its release, and the
+    second worker's claim stays valid.
     """
     handles = []
 
@@ -317,12 +318,10 @@ class TestRetries:
         await rig.flush()
         assert (await rig.queue.get_job(runs[0].job.id)).attempts == 0
 
-    async def test_release_batch_that_fails_midway_does_not_claim_not_written(
-        self, rig, monkeypatch
-    ):
-        """`release_batch` releases one job and then fails on the second. The error's `not_written`
-        is false, since part of the batch was written, and the second job can still be released
-        afterwards.
+    async def test_not_written_is_false_if_release_batch_fails_midway(self, rig, monkeypatch):
+        """A database error's `not_written` flag promises that nothing was stored. `release_batch`
+        returns one claimed job to its queue, and then fails on a second job. The error has
+        `not_written` false, because the first release was stored.
         """
         handles = [run.handle for run in await rig.start(2)]
         session = Records(rig.store).reader()

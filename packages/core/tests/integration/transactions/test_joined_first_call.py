@@ -155,8 +155,9 @@ def test_each_sync_call_needs_one_connection_at_any_isolation_level(
 
 
 def test_app_does_not_connect_for_calls_in_a_transaction(postgres_url, make_app):
-    """An App that only enqueues in the caller's transactions opens no connection, until a call
-    without a transaction needs one.
+    """An App enqueues jobs in an application's Postgres transactions, and opens no connection of
+    its own to do so. It opens one only when it is later asked for a job's status outside a
+    transaction.
     """
     app, mail = make_app(postgres_url)
     own = "SELECT pid FROM pg_stat_activity WHERE application_name = 'alkstore'"
@@ -328,8 +329,9 @@ async def test_a_missing_schema_does_not_block_the_event_loop(pooler, empty_url,
 @pytest.mark.parametrize("kind", ["raw-psycopg", "raw-psycopg2", "raw-asyncpg", "scoped-asyncpg"])
 @pytest.mark.parametrize("url", ["empty_url", "pooled"])
 async def test_first_call_works_as_the_first_query_of_repeatable_read(kind, url, request, make_app):
-    """An enqueue that is the first query of a REPEATABLE READ transaction succeeds, even if it must
-    first create alkstore's tables.
+    """An App that has never connected enqueues a job as the first query of an application's
+    REPEATABLE READ transaction. The job is stored, even if alkstore's tables do not exist yet and
+    must be created first.
     """
     url = request.getfixturevalue(url)
     async with connect(kind, url) as client, client.transaction():
@@ -339,9 +341,9 @@ async def test_first_call_works_as_the_first_query_of_repeatable_read(kind, url,
 
 
 def test_blocking_first_call_on_the_background_loop_raises(postgres_url, make_app):
-    """Synchronous calls do their work on a background event loop. Code on that very loop makes a
-    synchronous enqueue with an App that still has to open its store. The enqueue raises a "would
-    deadlock" error instead of hanging.
+    """Blocking methods such as `enqueue_sync` do their work on a background event loop. Code that
+    runs on that same loop calls `enqueue_sync`, for an App that has not opened its store yet. The
+    call raises a "would deadlock" error instead of hanging.
     """
     app, mail = make_app(postgres_url)
 
@@ -551,8 +553,8 @@ def test_django_enqueues_through_a_second_alias_on_one_connection(pooled):
 
 def test_django_first_calls_need_no_second_connection(pooler, pooled, databases, migrated):
     """A Django project has a main database and a shard, and PgBouncer allows one server connection
-    to each. On either database, each way to enqueue works inside `atomic`, although the block holds
-    that connection and alkstore has not connected before.
+    to each. A `transaction.atomic` block holds that connection before alkstore has ever connected.
+    Enqueuing inside the block still succeeds, on either database.
     """
     with databases.empty(migrated) as shard:
         command = [sys.executable, "-c", DJANGO, pooled, through(pooler, shard)]

@@ -29,9 +29,10 @@ def url(request, kind):
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.slow_on("asyncpg|psycopg|postgres")
 async def test_unique_keys_and_once_follow_a_joined_transaction(kind, url, monkeypatch):
-    """Three application transactions in turn enqueue with the same unique key, and call `job.once`,
-    which guards against a repeated write. The first rolls back, so the second creates the job and
-    gets true from `once`. The second commits, so the third gets a duplicate and false.
+    """An application's transaction enqueues a job with a unique key, and calls `job.once`, which
+    returns true unless an earlier call has been committed. After a rollback, a new transaction can
+    use the key, and gets true from `once`. After a commit, a new transaction's enqueue is a
+    duplicate, and `once` returns false.
     """
     monkeypatch.setenv("DJANGO_ALLOW_ASYNC_UNSAFE", "1")
     app, jobs, seen = App(url, grace=0), asyncio.Queue(), []

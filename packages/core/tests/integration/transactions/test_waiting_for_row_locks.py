@@ -94,9 +94,10 @@ async def test_blocked_enqueues_do_not_hold_the_poolers_only_connection(
 async def test_check_for_outdated_statements_does_not_end_a_wait(
     url, request, sql, make_app, monkeypatch
 ):
-    """An enqueue waits for an open transaction that has used the same unique key. Meanwhile,
-    alkstore runs its periodic check for outdated prepared statements. The enqueue keeps waiting,
-    and reports a duplicate once the transaction commits.
+    """An enqueue waits for an open Postgres transaction that has used the same unique key.
+    Meanwhile, alkstore checks whether a schema change has outdated its prepared statements, as it
+    does periodically. That check does not interrupt the enqueue, which returns a duplicate ref once
+    the transaction commits.
     """
     monkeypatch.setattr(stale_plans, "CHECK_SECONDS", 0)
     _, index = await make_app(request.getfixturevalue(url))
@@ -108,8 +109,9 @@ async def test_check_for_outdated_statements_does_not_end_a_wait(
 
 
 async def test_a_rollback_frees_the_key(postgres_url, sql, make_app):
-    """When the transaction that holds a unique key rolls back, exactly one of twelve waiting
-    enqueues creates a job.
+    """An open transaction has enqueued a job with a unique key, so twelve other enqueues with that
+    key must wait for it. The transaction rolls back. Exactly one of the twelve then creates a job,
+    and the other eleven are duplicates of that job.
     """
     _, index = await make_app(postgres_url)
     await (transaction := sql.transaction()).start()
@@ -141,9 +143,10 @@ async def test_blocked_cancel_and_signal_do_not_exhaust_the_pool(postgres_url, s
 async def test_wait_ends_at_the_statement_or_lock_timeout(
     statement_timeout, lock_timeout, postgres_url, sql, make_app
 ):
-    """An enqueue waits for an open transaction that has used the same unique key. When
-    `statement_timeout` or `lock_timeout` passes, the enqueue raises a `DatabaseError` whose message
-    mentions the other transaction's lock and whose `not_written` is true.
+    """An enqueue waits for an open transaction that has used the same unique key. When Postgres's
+    `statement_timeout` or `lock_timeout` passes, the enqueue raises a `DatabaseError` that blames
+    another transaction's lock. The error's `not_written` flag is true, meaning that nothing was
+    stored.
     """
     name = await sql.fetchval("SELECT current_database()")
     await sql.execute(f"ALTER DATABASE {name} SET lock_timeout = '{lock_timeout}'")

@@ -74,9 +74,9 @@ async def test_rerun_forms_enqueue_a_finished_job_once_each(store, page):
     assert [job.arguments["order"] for job in await fleet.search(state="pending")] == [4711] * 2
 
 
-async def test_acting_on_no_more_than_was_counted(store, page):
+async def test_bulk_redrive_spares_a_job_that_died_after_the_confirmation_was_shown(store, page):
     """The status page asks to confirm a bulk redrive of the one dead job that matches a filter. A
-    second matching job dies before the user confirms. Only the job that was counted is redriven.
+    second matching job dies before the user confirms. Only the first job is redriven.
     """
     queue = store.queue("q")
     await fail(queue, ["boom", "other"])

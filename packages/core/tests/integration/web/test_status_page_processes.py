@@ -16,10 +16,10 @@ from alkstore_core.fleet import Fleet
 from alkstore_core.web import status_app
 
 
-async def test_any_process_accepts_a_form(store):
+async def test_form_from_one_status_page_instance_is_accepted_by_another(store):
     """Two instances of the status page serve one database, as behind a load balancer. A browser
-    loads a form from the first and posts it to the second, which accepts it. The second instance
-    answers 403 to another browser's form, and to a post from another site.
+    loads a form from one instance and posts it to the other, which accepts it. The post gets status
+    403 if its CSRF token was issued to a different browser, or if it comes from another site.
     """
     await Fleet(store).pause("q")
     async with contextlib.AsyncExitStack() as stack:

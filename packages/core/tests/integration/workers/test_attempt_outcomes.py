@@ -36,16 +36,18 @@ class TestOutcomeTable:
     @pytest.mark.parametrize("style", ["plain", "coroutine"])
     @pytest.mark.parametrize("ending", ENDINGS)
     async def test_worker_stores_each_outcome(self, store, clock, kind, style, ending):
-        """A worker runs a job whose attempt ends in a given way, such as by returning, raising or
-        being interrupted by a shutdown. The job is left in the right state for that ending, and its
-        slot is freed. The table `ENDINGS` lists the cases and their expected states.
+        """A worker runs a job that returns, raises or is interrupted, for example by a shutdown.
+        Afterwards, the job is in the state that the table `ENDINGS` expects for that case, such as
+        pending for a retry after an error.
         """
         script = Script()
         app, enqueue = declare(kind, store, getattr(script, style))
         await play(ending, script, app, store, clock, "q", enqueue)
 
     async def test_drain_stores_the_same_outcomes_as_a_worker(self, store, kind):
-        """When a job returns or raises, `drain` leaves it in the same state as a worker does."""
+        """The test helper `drain` runs jobs that end in various ways, such as by returning or by
+        raising an error. It leaves each job in the state in which a real worker would leave it.
+        """
         app, enqueue = declare(kind, store, Script().coroutine)
         endings = [ending for ending in ENDINGS if ending not in INTERRUPTED]
         for ending in endings:
@@ -56,8 +58,8 @@ class TestOutcomeTable:
         ]
 
     async def test_drain_reports_a_job_deleted_during_its_attempt_as_lost(self, store, kind):
-        """A job is deleted while `drain` is running it. `drain` reports the outcome `lost`, and
-        stores no result or status for the job.
+        """A job is deleted while the test helper `drain` is running it. `drain` reports the outcome
+        `lost`, and stores no result or status for the job.
         """
 
         async def cancel(job_id: int) -> None:
@@ -113,7 +115,10 @@ class TestTaskOutcomes(OnEveryEngine):
         assert (await store.queue("slow").claim_one("next")).job.attempts == 1
 
     async def test_failed_attempt_frees_its_locals(self, app):
-        """The local variables of a task that raised are freed without garbage collection."""
+        """A task creates an object in a local variable and then raises an error, while Python's
+        garbage collector is disabled. The object is still freed, so the worker keeps no reference
+        to the failed call.
+        """
         alive = weakref.WeakSet()
 
         @app.task(max_attempts=1)
@@ -132,10 +137,10 @@ class TestTaskOutcomes(OnEveryEngine):
             logging.disable(logging.NOTSET)
             gc.enable()
 
-    async def test_two_claims_of_a_job_settle_separately(self, store, clock):
-        """A worker has claimed the same job twice, because its first claim expired. It saves the
-        outcomes of the two runs in separate batches, and only that of the second claim takes
-        effect.
+    async def test_only_the_current_claim_of_a_job_saves_its_outcome(self, store, clock):
+        """A worker's claim on a job expires, and the same worker claims the job again. Both runs
+        finish together, and the worker writes their outcomes in separate batches. The write for the
+        expired claim changes nothing, and the write for the current claim takes effect.
         """
         queue = store.queue("q")
         await queue.enqueue(1)

@@ -44,8 +44,9 @@ async def test_a_claim_stops_at_the_first_limit(store):
 
 
 async def test_a_worker_holds_a_bounded_number_of_bytes(store, monkeypatch):
-    """A worker with free slots stops claiming once its jobs' payloads reach `CLAIMED_BYTES`, and
-    claims the rest as jobs finish.
+    """A worker has 100 slots, but may hold only 500 bytes of payloads at a time (`CLAIMED_BYTES`).
+    Twenty jobs of 100 bytes each are waiting. The worker runs at most five at once, and eventually
+    finishes all twenty.
     """
     monkeypatch.setattr(_slots, "BATCH_BYTES", 200)
     monkeypatch.setattr(_slots, "CLAIMED_BYTES", 500)

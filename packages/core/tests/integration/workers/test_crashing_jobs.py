@@ -121,9 +121,9 @@ def test_forked_children_can_be_terminated(tmp_path):
     indirect=["url"],
 )
 async def test_job_that_dies_with_its_process_is_reported_once(url, name, timeout, error):  # noqa: ASYNC109
-    """A job with `max_attempts=1` kills its worker process. The job's death is logged exactly once,
-    and the `on_dead` task runs exactly once. A second case has a job that hangs past its timeout,
-    so that its process must be replaced.
+    """A job with `max_attempts=1` ends its worker process, either by killing it or by hanging past
+    its timeout so that the process must be replaced. The job's death is logged exactly once, and
+    the App's `on_dead` task runs exactly once.
     """
     async with open_store(url) as store:
         task = App(store).task(lambda: None, name=name, max_attempts=1)

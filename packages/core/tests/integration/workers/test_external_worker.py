@@ -87,8 +87,8 @@ async def test_stopping_saves_the_counts(store, monkeypatch):
 
 
 async def test_a_bad_retention_is_rejected(store):
-    """`ExternalWorker` raises `InvalidArgument`, naming the option, for a `keep_finished` that is
-    not a duration.
+    """An `ExternalWorker` is given `keep_finished="soon"`, which is not a duration. It raises an
+    `InvalidArgument` that names the option.
     """
     with pytest.raises(InvalidArgument, match="keep_finished"):
         await start(store, keep_finished="soon")

@@ -227,9 +227,9 @@ async def test_returned_jobs_free_their_locks_and_limits(store, monkeypatch, whe
 @pytest.mark.parametrize("limit", [(Rate(10, 60), None), (None, 10)], ids=["rate", "concurrency"])
 @pytest.mark.parametrize(("without_slot", "admitted"), [(12, 5), (5, 7), (0, 10)])
 async def test_prefetched_jobs_leave_half_of_a_limit(store, limit, without_slot, admitted):
-    """A task's rate limit or concurrency limit allows ten jobs. Prefetched jobs, which are claimed
-    but still wait for a slot, may use only five of the ten places. Jobs that can start at once may
-    use all ten.
+    """A task has a rate limit or concurrency limit of ten jobs, and a worker asks to admit twelve.
+    If none of them has a free slot, because all are claimed in advance, only five are admitted. If
+    all of them can start at once, ten are admitted.
     """
     limiter = Limiter(Records(store), Limits("work", "limit/work", *limit))
     assert await limiter.admit([new_id() for _ in range(12)], without_slot) == admitted
@@ -251,8 +251,9 @@ async def test_claim_ahead_stops_at_the_first_ineligible_job(store, queues):
 
 
 async def test_pausing_a_queue_releases_its_prefetched_jobs(store):
-    """Pausing a queue makes the worker release its prefetched jobs. After the resume, they run in
-    order, in their first attempt.
+    """A busy worker has prefetched jobs (claimed them in advance), and their queue is then paused.
+    The worker returns those jobs to the queue. After the queue is resumed, they run in their
+    original order.
     """
     async with Shop(store).blocked() as shop:
         await shop.until_claimed(JOBS)
@@ -264,8 +265,9 @@ async def test_pausing_a_queue_releases_its_prefetched_jobs(store):
 
 @in_memory
 async def test_shutdown_releases_prefetched_jobs_at_once(store):
-    """A stopping worker releases its prefetched jobs while its running jobs are still busy, without
-    starting them or using an attempt.
+    """A worker's slots are all busy, and it has prefetched more jobs (claimed them in advance).
+    When the worker is told to stop, it returns the prefetched jobs to their queue without waiting
+    for the running ones to end. The returned jobs have not started, and have used no attempt.
     """
     async with Shop(store).blocked() as shop:
         await shop.until_claimed(JOBS)
@@ -277,8 +279,9 @@ async def test_shutdown_releases_prefetched_jobs_at_once(store):
 
 @in_memory
 async def test_prefetched_jobs_that_wait_too_long_are_released(store, monkeypatch):
-    """Prefetched jobs that get no slot within `MAX_WAIT_S` are released, and later run in order, in
-    their first attempt.
+    """A worker has prefetched jobs (claimed them in advance), but its slots stay busy for longer
+    than `MAX_WAIT_S`. It returns those jobs to their queue. Once slots are free, the jobs run in
+    their original order.
     """
     monkeypatch.setattr(prefetched, "MAX_WAIT_S", 0.1)
     async with Shop(store).blocked() as shop:
@@ -289,8 +292,9 @@ async def test_prefetched_jobs_that_wait_too_long_are_released(store, monkeypatc
 @pytest.mark.parametrize("through", ["ref", "queue"])
 @pytest.mark.parametrize("url", ["mem", "postgres"], indirect=True)
 async def test_cancelled_job_does_not_start(store, through):
-    """A prefetched job that is cancelled never starts, even if a slot becomes free right after the
-    cancellation.
+    """A busy worker has prefetched a job (claimed it in advance). The job is cancelled, and the
+    worker's slots become free right afterwards. The worker runs all its other jobs, and never
+    starts the cancelled one.
     """
     async with Shop(store).blocked() as shop:
         await shop.until_claimed(JOBS)
@@ -317,8 +321,9 @@ async def test_cancellation_needs_no_slot(store):
 
 @in_memory
 async def test_prefetched_payloads_count_towards_the_byte_limit(store, monkeypatch):
-    """A worker stops prefetching when the payloads of its claimed jobs reach `CLAIMED_BYTES`, and
-    still runs every job in order.
+    """A busy worker prefetches jobs (claims them in advance). It stops doing so when the payloads
+    of its claimed jobs reach the size limit `CLAIMED_BYTES`. Once its slots are free, it still runs
+    every job in order.
     """
     monkeypatch.setattr(slots, "CLAIMED_BYTES", 100)
     async with Shop(store).blocked() as shop:
@@ -433,9 +438,10 @@ async def claimed_run(route):
 async def test_low_priority_jobs_are_prefetched_only_behind_a_slow_urgent_job(
     store, seconds, prefetches
 ):
-    """An urgent queue is limited to one job at a time, and one of its jobs is running. If that job
-    is expected to end soon, the worker does not prefetch (claim in advance) low-priority jobs,
-    which could delay the next urgent one. If the job is expected to take hours, it does.
+    """A worker is running a job from an urgent queue that is limited to one job at a time. If that
+    job is expected to end soon, the worker claims no low-priority jobs in advance, since they could
+    delay the next urgent job. If the job is expected to take hours, the worker does claim them in
+    advance.
     """
     urgent = quick_route(store, "urgent", QueueGroup(limit=1))
     bulk = quick_route(store, "bulk", QueueGroup(rank=1))
@@ -449,9 +455,10 @@ async def test_low_priority_jobs_are_prefetched_only_behind_a_slow_urgent_job(
 @in_memory
 @pytest.mark.parametrize("limit", [1, None])
 async def test_worker_claims_at_once_when_a_limited_queue_has_room(store, monkeypatch, limit):
-    """A worker has claimed nine jobs in advance, so it sees no need to claim more yet. Then a
-    running job ends in another queue, which is limited to one job at a time. The worker now wants
-    to claim at once, since that queue has room. Without the limit, it keeps waiting.
+    """A worker has claimed nine jobs of a bulk queue in advance, so it puts off its next claim.
+    Then a running job of a mail queue ends. If the mail queue is limited to one job at a time, the
+    worker decides to claim at once, to fill that vacancy. If the queue has no limit, the worker
+    still puts off the claim.
     """
     ten = slots.Slots(10)
     jobs, bulk = (
@@ -470,9 +477,10 @@ async def test_worker_claims_at_once_when_a_limited_queue_has_room(store, monkey
 @in_memory
 @pytest.mark.parametrize(("behind", "place"), [("other", 0), ("own", 1), ("urgent", 1)])
 async def test_next_job_of_a_group_or_lock_overtakes_other_queues(store, behind, place):
-    """A worker has claimed two jobs in advance, and both wait for a slot. The second shares a group
-    or lock with a job that has just ended. It moves ahead of the first if the two are from
-    different queues of equal priority. It stays behind a job from its own or a more urgent queue.
+    """A worker has claimed jobs A and B in advance, in that order, and both wait for a slot. B is
+    next in a group, or for a lock, whose previous job has just ended. B moves ahead of A if A is
+    from another queue of equal priority. B stays behind if A is from the same queue or a more
+    urgent one.
     """
     ranks = {"urgent": 0, "own": 1, "other": 1}
     routes = {name: quick_route(store, name, QueueGroup(rank=n)) for name, n in ranks.items()}
@@ -490,9 +498,9 @@ async def test_next_job_of_a_group_or_lock_overtakes_other_queues(store, behind,
 
 @in_memory
 async def test_endless_jobs_of_a_shard_do_not_starve_quick_jobs(store, monkeypatch):
-    """A worker runs 200 quick jobs from its main database, while a shard has enough endless jobs to
-    fill every slot. Each claim from the main database takes 20 ms, during which a slot is idle. The
-    worker keeps that slot for the quick jobs, and runs them to the last one.
+    """A worker has two databases. The shard has enough never-ending jobs to fill all of the
+    worker's slots, and the main database has 200 quick jobs. While the worker claims more quick
+    jobs, it does not give their idle slot to a never-ending job, so it reaches the last quick job.
     """
     session = store._runtime.session()
     claim_ahead = session.claim_ahead
@@ -531,9 +539,9 @@ async def test_endless_jobs_of_a_shard_do_not_starve_quick_jobs(store, monkeypat
 @in_memory
 @pytest.mark.parametrize("task", [{"concurrency": 1}, {"global_concurrency": 1}], ids=str)
 async def test_sharded_worker_claims_at_once_when_a_limit_has_room(store, monkeypatch, task):
-    """A worker with two databases runs 50 jobs of a task that is limited to one job at a time.
-    Workers normally put off a claim in order to fetch a larger batch. Here, more than half of the
-    jobs are claimed without that delay, as soon as the previous job has ended.
+    """A worker normally puts off claiming until it can fetch many jobs together. Here, a worker
+    with two databases runs 50 jobs of a task that is limited to one job at a time. For most of
+    them, it claims the job as soon as the previous one has ended.
     """
     fetch, release, refills = intake.Intake._fetch, slots.Slots.release, []
 
@@ -556,9 +564,9 @@ async def test_sharded_worker_claims_at_once_when_a_limit_has_room(store, monkey
 
 @in_memory
 async def test_room_under_a_limit_triggers_a_claim_despite_prefetched_jobs(store, monkeypatch):
-    """A worker has claimed nine jobs in advance from each of two shards, so it sees no need to
-    claim more yet. Then a task with a concurrency limit gets room for another job. The worker now
-    wants to claim at once, although the 18 jobs are still waiting.
+    """A worker has claimed 18 jobs in advance from two databases, so it puts off its next claim.
+    Then a task that was at its concurrency limit becomes able to start another job. The worker now
+    decides to claim at once, although the 18 jobs have not started.
     """
     ten, bulk = slots.Slots(10), quick_route(store, "bulk", QueueGroup())
     own, others = (prefetched.PrefetchedJobs(ten, None, None) for _ in range(2))

@@ -102,9 +102,9 @@ def down():
 
 
 def test_signals_within_a_second_are_one_request(monkeypatch):
-    """A worker receives six stop signals within about two seconds. A signal counts as a new request
-    to stop only if at least a second has passed since the last one that counted. The signals in
-    between are treated as duplicates.
+    """`StopRequests.is_new` is asked about six stop signals, such as SIGTERM, that arrive within
+    about two seconds. A signal that comes less than a second after the last accepted one is treated
+    as a duplicate. The others are accepted as new requests to stop.
     """
     requests, now = os_signals.StopRequests(), iter((5, 5.02, 5.99, 6, 6.5, 7.1))
     with monkeypatch.context() as patch:
@@ -269,8 +269,9 @@ async def test_wait_for_the_database_can_be_disabled_or_stopped(down, caplog, mo
 
 @pytest.mark.parametrize("wrong", ["username", "database", "file"])
 async def test_a_wrong_url_fails_at_once(postgres_url, tmp_path, caplog, wrong):
-    """For an unknown user, database or SQLite directory, `App.run` raises `DatabaseError` without
-    waiting for the database.
+    """An App's database URL names a Postgres user, a Postgres database or a SQLite directory that
+    does not exist. `App.run` raises `DatabaseError` at once, instead of waiting for the database as
+    it would in an outage.
     """
     url = f"sqlite:///{tmp_path}/missing/a.db"
     if wrong != "file":

@@ -310,8 +310,9 @@ async def test_no_process_outlives_a_killed_supervisor(site):
 
 @on("postgres")
 async def test_a_second_signal_returns_running_jobs(site):
-    """A second SIGINT makes a supervised worker exit at once, and its running async and `def` jobs
-    become pending without using an attempt.
+    """A worker process under a supervisor is running an async job and a `def` job. One SIGINT
+    starts a graceful shutdown, and a second SIGINT makes the worker exit without waiting for the
+    jobs. Both jobs become pending again without using an attempt.
     """
     await site.store.queue("async").enqueue(None)
     await site.store.queue("plain").enqueue("wait")
@@ -342,8 +343,9 @@ async def test_max_jobs_is_exact_across_queues(site):
 
 @on("sqlite")
 async def test_max_memory_replaces_a_process_once_it_has_worked(site):
-    """A process that exceeds `--max-memory` from the start is replaced only after it has run a job,
-    so a low limit does not prevent progress.
+    """A worker is started with a `--max-memory` so low that its process exceeds it from the start.
+    The supervisor replaces the process only after it has run a job, so the low limit does not
+    prevent progress.
     """
     await site.store.queue("plain").enqueue("quick")
     site.start("--max-memory", "1M", "--queue", "plain")
