@@ -70,7 +70,9 @@ def test_equal_random_seeds_give_equal_delays():
 
 @given(st.integers(1, 2**63 - 1), st.integers(1, 2**63 - 1))
 def test_a_delay_is_at_most_an_hour(base, attempt):
-    """Whatever base and attempt, the delay is a whole number of seconds from 0 to 3,600."""
+    """For any positive backoff base and attempt number, however large, `backoff_delay` returns a
+    whole number of seconds from 0 to 3,600.
+    """
     delay = backoff_delay(base, attempt)
     assert type(delay) is int
     assert 0 <= delay <= 3600

@@ -64,7 +64,9 @@ async def test_a_busy_consumer_saves_its_offset_every_100_events(engine, store, 
 
 
 async def test_a_failed_offset_save_is_retried(engine, store, consume, seen, clock, caplog):
-    """When saving the offset fails, the consumer logs the error and saves it a second later."""
+    """A stream consumer has handled an event, but saving its offset fails with a database error.
+    The consumer logs the error, and saves the offset a second later.
+    """
     await store.stream("s").publish(1)
     engine.faults["save_offset"].append(DatabaseError("away"))
 

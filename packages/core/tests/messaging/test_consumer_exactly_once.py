@@ -31,8 +31,9 @@ async def test_handler_writes_and_offset_commit_together(engine, store, consume)
 
 
 async def test_an_optional_tx_parameter_gets_the_transaction(engine, store, consume):
-    """A handler parameter annotated `TxHandle | None = None` receives the open transaction instead
-    of its default.
+    """A stream consumer's handler declares the parameter `tx: TxHandle | None = None`. The consumer
+    passes it an open transaction instead of leaving it `None`, so the handler can enqueue a job
+    through it.
     """
     await store.stream("s").publish(1)
 
@@ -69,8 +70,9 @@ async def test_writes_of_a_failed_attempt_are_rolled_back(engine, store, consume
 
 
 async def test_a_handler_that_commits_by_itself_commits_the_offset_too(engine, store, consume):
-    """When a handler calls `tx.commit()` itself, the offset commits with its writes and the event
-    is handled once.
+    """A stream consumer passes its handler a transaction, and normally commits it afterwards. Here
+    the handler enqueues a job in it and calls `tx.commit()` itself. The consumer's offset is
+    committed together with the job, so the event is handled only once.
     """
     await store.stream("s").publish(1)
     calls = []
@@ -91,8 +93,9 @@ async def test_a_handler_that_commits_by_itself_commits_the_offset_too(engine, s
 async def test_an_event_is_retried_if_its_handler_rolls_back_and_returns(
     engine, store, consume, clock, caplog
 ):
-    """A handler that calls `tx.rollback()` and returns normally has failed, so the consumer logs
-    that and retries the event.
+    """A stream consumer's handler calls `tx.rollback()` on the transaction that it was given, and
+    returns normally. The consumer logs this as a failure, and retries the event before it handles
+    the next one.
     """
     await store.stream("s").publish_many([1, 2])
     seen = []

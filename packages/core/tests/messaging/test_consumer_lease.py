@@ -66,7 +66,9 @@ async def test_a_consumer_waits_for_the_lease_of_a_crashed_one_to_expire(
 async def test_the_lease_is_renewed_after_a_third_of_its_duration(
     engine, store, consume, seen, clock
 ):
-    """A live consumer renews its 30-second lease every 10 seconds."""
+    """A running stream consumer holds a lock with a 30-second lease. It renews the lease every 10
+    seconds, so the lock never expires.
+    """
     running = consume(seen)
     await until(lambda: running.worker.live)
     for now in (1_010, 1_020, 1_030, 1_040):
@@ -139,10 +141,9 @@ async def test_a_lost_lease_cancels_the_handler(engine, store, consume, clock, c
 async def test_an_event_whose_handler_the_consumer_cancelled_is_not_skipped(
     engine, store, consume, clock, caplog, cut, raised, in_tx
 ):
-    """A stream consumer is set to skip an event after one failed attempt. It loses its lock, and so
-    cancels its running handler. This does not count as a failed attempt: the event is not skipped,
-    and its offset is not saved. The cases vary the reason for cancelling, and how the handler
-    reacts.
+    """A stream consumer is set to skip an event after one failed attempt. The consumer cancels its
+    running handler, because it has lost its lock or is shutting down. Whatever the handler then
+    raises, this is not a failed attempt: the event is not skipped, and its offset is not saved.
     """
     await store.stream("s").publish(1)
     begun = []
@@ -211,8 +212,9 @@ async def test_no_event_starts_after_the_lease_is_lost(engine, store, consume, c
 async def test_a_consumer_that_paused_until_its_lease_ran_out_starts_no_event(
     engine, store, consume, seen, clock
 ):
-    """Reading events takes a consumer 29 seconds of the 30-second lease on its lock. The consumer
-    treats the lock as lost and does not handle the events that it read.
+    """A stream consumer's query for events is so slow that only one second is left of the 30-second
+    lease on the consumer's lock. The consumer treats the lock as lost, and does not handle the
+    events that it has read.
     """
     gate = engine.hold("after", "read")
 

@@ -45,9 +45,9 @@ def soon(monkeypatch):
 async def test_a_repeated_database_error_from_the_handler_counts_as_an_attempt(
     engine, store, consume, soon
 ):
-    """A handler raises `DatabaseError` every time for one event, although the database works. The
-    consumer puts the first error down to an outage but counts the second as a failed attempt, so
-    with `max_attempts=1` and `on_poison="skip"` it skips the event.
+    """A stream consumer's handler raises `DatabaseError` every time for one event, although the
+    database works. The first error uses no attempt, since it could be an outage, but the second
+    does. With `max_attempts=1` and `on_poison="skip"`, the consumer then skips the event.
     """
     await store.stream("s").publish_many([2**70, 1])
     outcomes = []
@@ -71,9 +71,10 @@ async def test_a_repeated_database_error_from_the_handler_counts_as_an_attempt(
 
 
 async def test_a_commit_that_keeps_failing_counts_as_an_attempt(engine, store, consume, soon):
-    """A stream consumer's handler always catches a database error inside its transaction, which
-    then cannot commit. The consumer takes the first failed commit for an outage, but counts the
-    second as a failed attempt. With `max_attempts=1`, it raises `PoisonedEvent` after two calls.
+    """A stream consumer's handler swallows a database error on every call, which leaves its
+    transaction unable to commit. The first failed commit uses no attempt, since it could be an
+    outage. The second does, so with `max_attempts=1` the consumer raises `PoisonedEvent` after two
+    calls.
     """
     await store.stream("s").publish(1)
     calls = []
@@ -91,8 +92,9 @@ async def test_a_commit_that_keeps_failing_counts_as_an_attempt(engine, store, c
 
 
 async def test_handler_database_errors_do_not_count_while_writes_fail(engine, store, consume, soon):
-    """A handler raises `DatabaseError` four times while the consumer's own writes fail too. The
-    consumer treats this as an outage, and calls the handler a fifth time despite `max_attempts=1`.
+    """A stream consumer's handler raises `DatabaseError` four times, and each time the consumer
+    cannot write to the database either. The consumer concludes that the database is down, and
+    counts no attempt. It calls the handler a fifth time despite `max_attempts=1`.
     """
     await store.stream("s").publish(1)
     handler = Failing(DatabaseError("away"), payload=1, times=4)
@@ -107,9 +109,9 @@ async def test_handler_database_errors_do_not_count_while_writes_fail(engine, st
 async def test_non_consecutive_database_errors_do_not_count_as_attempts(
     engine, store, consume, soon
 ):
-    """A handler raises `DatabaseError` three times for one event, but never twice in a row: other
-    failures come in between. Those three errors use up no attempt, so the event still succeeds with
-    `max_attempts=2`.
+    """A `DatabaseError` from a stream consumer's handler uses an attempt only if it happens twice
+    in a row. Here a handler raises it three times for one event, with other failures in between.
+    The event is still handled in the end, despite `max_attempts=2`.
     """
     await store.stream("s").publish(1)
     lost = DatabaseError("connection lost")
@@ -174,8 +176,9 @@ async def test_a_failed_database_call_is_logged_and_retried(
 async def test_backoff_grows_when_reads_fail_but_the_lock_is_available(
     engine, store, consume, seen, monkeypatch
 ):
-    """A consumer can take its lock, but reading its offset fails three times. The pause before each
-    retry still doubles, instead of being reset by the success with the lock.
+    """A stream consumer starts by taking its lock and then reading its offset. Taking the lock
+    always works, but the read fails three times. The pause before each retry doubles: successfully
+    taking the lock again does not reset it.
     """
     monkeypatch.setattr(Backoff, "FIRST", 0.02)
     await store.stream("s").publish(1)

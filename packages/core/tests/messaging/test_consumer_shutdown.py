@@ -132,8 +132,9 @@ async def test_lock_is_kept_if_the_handler_and_the_offset_save_both_hang_on_stop
 async def test_the_lock_is_kept_while_a_synchronous_handler_still_runs(
     store, engine, consume, clock
 ):
-    """A thread cannot be cancelled, so a consumer whose synchronous handler outlasts the grace
-    period returns without releasing its lock.
+    """A stream consumer is told to stop, and its `def` handler is still running in a thread when
+    the grace period ends. A thread cannot be cancelled, so `Consumer.run` returns without releasing
+    the lock that keeps other consumers of the same name out.
     """
     await store.stream("s").publish(1)
     begun, go = threading.Event(), threading.Event()
@@ -176,8 +177,8 @@ async def test_a_hanging_database_call_does_not_block_shutdown(
 
 
 async def test_stop_does_not_wait_for_a_backoff(engine, store, consume):
-    """A consumer that is waiting to retry a failed event stops at once, without saving that event's
-    offset.
+    """A stream consumer's handler has failed, and the consumer is pausing before it retries the
+    event. When told to stop, the consumer stops at once, without saving that event's offset.
     """
     await store.stream("s").publish(2)
     handler = Failing(ValueError("bad"))
@@ -190,7 +191,10 @@ async def test_stop_does_not_wait_for_a_backoff(engine, store, consume):
 
 
 async def test_cancelling_run_releases_the_lock(engine, store, consume, seen):
-    """Cancelling `Consumer.run` releases the consumer's lock and raises `CancelledError`."""
+    """A running stream consumer holds a lock that keeps other consumers of the same name out. When
+    the asyncio task that runs `Consumer.run` is cancelled, the lock is released and
+    `CancelledError` is raised.
+    """
     running = consume(seen)
     await until(lambda: running.worker.live)
     running.task.cancel()

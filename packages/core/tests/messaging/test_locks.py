@@ -41,8 +41,9 @@ async def test_locking_again_does_not_extend_the_lease(clock, store):
 
 
 async def test_an_expired_lock_handle_cannot_renew_or_release(clock, store):
-    """A lock expires, and the same owner takes it again. `renew` and `release` on the old lock
-    object return `False`, and the new one can still be renewed.
+    """A caller's lock expires, and the caller takes it again with `try_lock`, which returns a new
+    lock object. `renew` and `release` on the old object return `False`. The new object can still be
+    renewed.
     """
     stale = await store.try_lock("l", "a", 10)
     await clock.advance(10)

@@ -25,8 +25,9 @@ async def deliver(_):
 
 
 async def test_messages_get_the_outbox_defaults(store, outbox):
-    """An outbox message gets a 60 s visibility timeout, 5 attempts and a 5 s backoff base, inside
-    or outside a transaction.
+    """Messages are added to an outbox without retry options, one directly and one in a transaction.
+    Both are stored with a visibility timeout of 60 seconds, a limit of 5 attempts and a backoff
+    base of 5 seconds.
     """
     numbers = [
         await outbox.enqueue({"to": "a"}, EnqueueOpts(priority=1)),
@@ -139,8 +140,8 @@ async def test_run_once_keeps_the_outcome_that_the_delivery_function_chose(outbo
 
 
 async def test_cancelled_delivery_is_neither_acked_nor_failed(outbox):
-    """When `run_once` is cancelled during a delivery, the message stays claimed and has
-    no error.
+    """`Outbox.run_once` is cancelled while its delivery function is handling a message. The message
+    is neither deleted nor marked as failed: it stays claimed, with no error.
     """
     await outbox.enqueue(1)
     inside = asyncio.Event()
@@ -172,7 +173,9 @@ async def test_a_delivery_that_outlasts_its_claim_is_repeated(clock, outbox):
 
 
 async def test_run_once_raises_database_errors(engine, outbox):
-    """When claiming or acking the message fails, `run_once` raises the `DatabaseError`."""
+    """`Outbox.run_once` claims a message, delivers it and then acknowledges it. If the claim or the
+    acknowledgement fails with a `DatabaseError`, `run_once` raises that error to its caller.
+    """
     await outbox.enqueue(1)
     engine.faults["claim"].append(DatabaseError("connection lost"))
     with pytest.raises(DatabaseError):

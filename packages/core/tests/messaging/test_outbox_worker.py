@@ -35,7 +35,9 @@ async def test_messages_are_delivered_and_deleted(engine, store, deliver):
 
 
 async def test_the_log_names_the_outbox(engine, store, deliver, caplog):
-    """The log line of a failed message names the outbox, and not its internal backing queue."""
+    """An `OutboxWorker` fails to deliver a message from the outbox "mail". The logged failure says
+    "outbox 'mail'", and does not show the name of the internal queue that stores the messages.
+    """
     await store.outbox("mail").enqueue(1)
 
     async def handler(handle: JobHandle):

@@ -48,9 +48,9 @@ async def is_killed(store, answers, **report):
 
 @pytest.mark.parametrize("answers", [[[False] * 3], [[True, False, False], [True] * 3]])
 async def test_blocked_process_with_a_claim_survives_an_outage(store, answers):
-    """A worker process that has claimed a job stops responding. The supervisor does not kill the
-    process while the database that holds the job is down, because it cannot check whether the claim
-    has expired.
+    """A worker process that has claimed a job stops responding while the database that holds the
+    job is down. The process's supervisor cannot check whether the claim has expired, so it does not
+    kill the process.
     """
     await store.queue("pay").enqueue(1)
     await store.queue("pay").claim_one("worker")
@@ -67,10 +67,10 @@ async def test_a_shard_that_is_down_does_not_protect_a_process(store):
 
 @pytest.mark.parametrize(("lease", "killed"), [(30, True), (3600, False)])
 async def test_silent_process_is_left_alone_during_its_consumers_lease(store, lease, killed):
-    """A worker process runs a stream consumer, and has sent no heartbeat for 100 seconds. If the
-    lease on the consumer's lock lasts an hour, the supervisor leaves the process alone. If it lasts
-    only 30 seconds, the supervisor opens the database to find out whether the process can be
-    killed.
+    """A worker process runs a stream consumer, and has sent its supervisor no heartbeat for 100
+    seconds. If the consumer's lock has a one-hour lease, which is still valid, the supervisor does
+    nothing. With a 30-second lease, the supervisor goes on to check in the database whether it can
+    kill the process.
     """
     checked = []
 

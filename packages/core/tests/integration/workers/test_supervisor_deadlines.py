@@ -14,7 +14,10 @@ pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
 
 
 async def test_a_process_that_ignores_shutdown_is_killed(monkeypatch):
-    """The supervisor kills a worker process that ignores SIGTERM beyond the shutdown deadline."""
+    """A supervisor sends SIGTERM to a worker process that it started, and the process ignores the
+    signal. Once the time allowed for shutting down has passed, the supervisor kills the process
+    with SIGKILL.
+    """
     monkeypatch.setattr(process, "TEARDOWN_S", 0)
     script = (
         "import os, signal, sys; signal.signal(signal.SIGTERM, signal.SIG_IGN); "
@@ -27,8 +30,9 @@ async def test_a_process_that_ignores_shutdown_is_killed(monkeypatch):
 
 @pytest.mark.parametrize(("grace", "teardown"), [(60, 0), (0, 60)])
 async def test_a_process_that_shuts_down_in_time_is_not_killed(monkeypatch, grace, teardown):
-    """The supervisor does not kill a stopping process that exits within its grace period plus the
-    time allowed for teardown.
+    """A supervisor tells a worker process to stop, and the process takes a moment to exit. It stays
+    within its grace period plus the extra time allowed for cleaning up, so the supervisor does not
+    kill it, and it exits with status 0.
     """
     monkeypatch.setattr(process, "CHECK_S", 0.01)
     monkeypatch.setattr(process, "TEARDOWN_S", teardown)
@@ -42,8 +46,8 @@ async def test_a_process_that_shuts_down_in_time_is_not_killed(monkeypatch, grac
 
 
 async def test_a_stopped_process_is_killed(monkeypatch, caplog):
-    """The supervisor kills a worker process that SIGSTOP has stopped, logs that, and treats it as a
-    crash.
+    """A worker process is frozen by SIGSTOP. Its supervisor logs that the process has been stopped,
+    kills it with SIGKILL, and treats this as a crash.
     """
     monkeypatch.setattr(process, "CHECK_S", 0.01)
     script = "import signal; signal.raise_signal(signal.SIGSTOP)"

@@ -19,8 +19,9 @@ pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
 
 @pytest.mark.parametrize(("owner", "step"), [(Limiter, "admit"), (Isolation, "before_start")])
 async def test_burst_waits_for_a_claimed_job(owner, step, tmp_path, monkeypatch):
-    """A burst worker has claimed a job, and a check before the job's start, such as that of its
-    rate limit, is slow. The worker does not take itself for idle, and runs the job before it exits.
+    """A burst worker exits once no work is due. Here it has claimed a job, but is slow to start it,
+    for example because checking the rate limit takes a while. The worker does not count as idle
+    during that time, and runs the job before it exits.
     """
     original, done, stop = getattr(owner, step), [], StopToken()
 
@@ -48,9 +49,9 @@ async def test_burst_waits_for_a_claimed_job(owner, step, tmp_path, monkeypatch)
 
 @pytest.mark.parametrize("state", ["ready", "lapsed"])
 async def test_burst_waits_for_a_job_that_is_not_claimed_yet(state, tmp_path):
-    """A burst worker exits once no work is due. Here it is running nothing, but the database has a
-    ready job that it has not claimed yet. The worker keeps waiting until that job is gone. A second
-    case uses a job whose claim has expired.
+    """A burst worker exits once no work is due. Here it is running nothing and is kept from
+    claiming jobs, but the database has a job that is ready or whose claim has expired. The worker
+    does not count as idle until that job is cancelled.
     """
     clock = ManualClock()
     async with SqliteStore(tmp_path / "app.db", clock=clock) as store:

@@ -70,8 +70,8 @@ class TestDatabaseErrors(WithProbes):
             assert [await ref.result() for ref in refs] == [1, 1]
 
     async def test_failed_claim_is_followed_by_a_pause(self, app, probe, monkeypatch):
-        """While every claim raises `DatabaseError`, the worker backs off
-        instead of claiming in a tight loop.
+        """Every query that a worker makes to claim jobs raises `DatabaseError`. The worker pauses
+        after the failure, instead of repeating the query in a tight loop.
         """
         claims = []
 

@@ -40,9 +40,9 @@ class TestFairness(WithProbes):
     @pytest.mark.interpreter
     @pytest.mark.parametrize("limit", ["slots", "bytes"])
     async def test_tasks_share_the_workers_slots_and_payload_budget(self, app, monkeypatch, limit):
-        """A worker has one slot, and a running job occupies it. A job of a different task starts
-        only after the first job has finished. In a second case, the worker has free slots, but the
-        first job uses up the worker's limit on the total size of claimed payloads.
+        """A worker's limits apply to all its tasks together. A running job uses up either the
+        worker's only slot, or its allowance for the total size of claimed payloads. A job of a
+        different task starts only after the running job has finished.
         """
         if limit == "bytes":
             monkeypatch.setattr("alkstore_core.worker._loop.jobs.slots.CLAIMED_BYTES", 1)

@@ -117,8 +117,9 @@ async def test_burst_fires_no_schedule_and_logs_a_crash(start, tmp_path):
 
 
 async def test_not_ready_without_the_database(start, own_server, log):
-    """While the database is down, a worker's `/ready` returns 503 with the reason and `/live`
-    returns 200. `/ready` recovers with the database.
+    """A worker serves health checks over HTTP, and its database server is stopped. `/ready` then
+    returns 503 with "the database is unreachable", while `/live` still returns 200. Once the
+    database is back, `/ready` returns 200 again.
     """
     start(own_server.url, "--health-port=0")
     port = (await until(lambda: re.search(r"checks on 127.0.0.1:(\d+)\n", log.read_text())))[1]

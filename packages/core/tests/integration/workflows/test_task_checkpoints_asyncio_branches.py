@@ -88,9 +88,9 @@ class TestCancelledBranches(OnEveryEngine):
     async def test_cancelled_branch_stays_cancelled_after_a_deploy_removes_its_sleep(
         self, app, shop, added
     ):
-        """One branch of a `TaskGroup` fails, which cancels a second branch during a `job.sleep`. A
-        deploy then removes that sleep from the code. In the replay, the second branch still does
-        not go on to the work that followed the sleep.
+        """One branch of an `asyncio.TaskGroup` calls `job.sleep` and then ships an order. Another
+        branch fails, which cancels the shipping branch during its sleep. A deploy then removes that
+        sleep from the code. The replay still does not ship the order.
         """
         shop.broken, has_wait = {"reserve": Fail()}, [True]
         child = app.task(lambda: shop.effects.append("ship"), name="child")
@@ -113,7 +113,9 @@ class TestCancelledBranches(OnEveryEngine):
         assert (await ref.result(), shop.effects) == (None, ["reserve"])
 
     @on_memory
-    async def test_cancelled_step_is_finished_after_a_restart(self, app, shop):
+    async def test_step_interrupted_in_a_failed_task_group_runs_again_after_a_restart(
+        self, app, shop
+    ):
         """One step in a `TaskGroup` has failed, and a second step is still running when the worker
         shuts down. The job's next run repeats the interrupted step before it goes on to the code
         after the `TaskGroup`.
@@ -145,10 +147,10 @@ class TestCancelledBranches(OnEveryEngine):
 
     @on_memory
     async def test_failed_task_group_does_not_wait_for_an_unrelated_sleep(self, app, shop):
-        """A task starts a 100-second `job.sleep` in the background, and then enters a `TaskGroup`,
-        in which a step fails. The code after the group runs before the background sleep has ended,
-        in replays too. This holds although a branch of the group has a short `job.sleep` of its own
-        in a `finally` block.
+        """A task starts a 100-second `job.sleep` in the background, and then enters an
+        `asyncio.TaskGroup` in which a step fails. The failed group waits only for its own branches.
+        The code after the group therefore runs before the background sleep has ended, in replays
+        too.
         """
         shop.broken, seen = {"reserve": Fail()}, []
 
@@ -347,8 +349,8 @@ class TestWaitsInBranches(OnEveryEngine):
     @on_memory
     async def test_return_ends_the_job_although_a_branch_still_waits(self, app, shop):
         """A task's function returns while one of its asyncio branches still waits for a signal. The
-        job succeeds without that signal. The task's `around` hook, which wraps the function, still
-        runs its closing step.
+        job succeeds without that signal. The task also has an `around` hook that runs a step after
+        the function has returned, and that step still runs.
         """
         shop.broken = {"reserve": Fail()}
 
@@ -613,9 +615,10 @@ class TestEventLoopsAndTimeouts(OnEveryEngine):
 
     @pytest.mark.parametrize("how", ["timeout", "wait_for", "wait", "child", "expired", "retry"])
     async def test_asyncio_timeout_around_a_wait_makes_the_job_dead(self, app, shop, how):
-        """A task wraps `job.sleep` in `asyncio.timeout`. Such a timeout cannot keep running while
-        the job is suspended, so the job dies with an error that mentions the asyncio timeout. The
-        cases vary the wrapped call. A step that only waits for its retry does not cause this error.
+        """A task puts an asyncio timeout around a call that suspends its job: `job.sleep`,
+        `job.wait_for` or `job.call`. The timeout cannot keep running while the job is suspended, so
+        the job dies with an error that mentions the asyncio timeout. An asyncio timeout around a
+        step that fails and is retried does not cause this error.
         """
         shop.broken = {"charge": Retry("", 5)}
         child = app.task(lambda: shop.effects.append("child"), name="child")

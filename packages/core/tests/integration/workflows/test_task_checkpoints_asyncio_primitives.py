@@ -90,9 +90,9 @@ class TestReplayOrder(OnEveryEngine):
         assert "arguments differ" in await error_of(store, ref)
 
     async def test_new_argument_after_a_retry_is_tolerated(self, app):
-        """A task has two asyncio branches. The first raises a temporary error, and the second runs
-        a step with the next number from a counter. When the job is retried, that step is passed a
-        different number. The job succeeds, instead of dying because of the changed argument.
+        """One asyncio branch of a task raises a temporary error. Another branch runs a step whose
+        argument comes from a counter, and so differs in every run. When the job is retried, the
+        changed argument is tolerated, and the job succeeds.
         """
         errors, numbers = [ConnectionError()], itertools.count()
 
@@ -115,9 +115,10 @@ class TestReplayOrder(OnEveryEngine):
         assert await (await start(app, flow)).result(0) is None
 
     async def test_saved_step_with_a_new_argument_after_a_redrive_fails(self, app, store):
-        """Three concurrent steps are each passed a list of the steps that have finished so far. One
-        step fails, and the job is redriven. A step that was already saved is now passed a different
-        list, so the job becomes dead with "arguments differ".
+        """A task runs three concurrent steps, and passes each a list of the steps that have
+        finished so far. One step fails and the job is redriven, so the steps finish in a new order.
+        A step that is already saved is thus passed a different list than before, and the job dies
+        with "arguments differ".
         """
         errors, done, began = [Fail()], [], asyncio.Event()
 
@@ -301,10 +302,9 @@ class TestUuidArguments(OnEveryEngine):
 
     @pytest.mark.parametrize("source", ["job's arguments", "step's argument", "step's value"])
     async def test_saved_step_with_another_known_uuid_makes_the_job_dead(self, app, store, source):
-        """Two asyncio branches each return a UUID, and the task passes the first one to a step. In
-        the replay, the branches swap places, so the saved step gets the other UUID. The job has
-        seen that UUID before, so it cannot be a fresh random value, and the job dies with
-        "arguments differ".
+        """A task has two UUIDs. It passes one to a step in its first run, and the other to the same
+        step in its replay. A newly generated UUID would be tolerated as a random value. This one
+        already occurs in the job's saved data, so the job dies with "arguments differ".
         """
         ids, order = [str(uuid.uuid4()) for _ in range(2)], [0, 1]
 
@@ -350,9 +350,9 @@ class TestUuidArguments(OnEveryEngine):
         assert len(saved) == 1
 
     async def test_uuid_that_moves_to_an_earlier_step_makes_the_job_dead(self, app, store):
-        """A task's first run passes UUID A to a step named "save". The replay runs its asyncio
-        branches in a different order, and so passes A to a new, earlier step, and UUID B to "save".
-        The job dies with "arguments differ", instead of silently skipping B.
+        """A task passes UUID A to a step named "save". Its replay takes another path, which passes
+        A to a new step and a different UUID, B, to "save". Returning the saved result of "save"
+        would leave B unprocessed, so the job dies with "arguments differ".
         """
         ids, order = {n: uuid.uuid4() for n in range(2)}, [0, 1]
 
@@ -528,9 +528,9 @@ class TestOtherAwaits(OnEveryEngine):
         assert (await ref.result(0), saved) == (None, [0, 1, 2])
 
     async def test_branch_that_gathers_futures_is_tried_again(self, app):
-        """One asyncio branch of a job waits for a signal. A second awaits a future through
-        `asyncio.gather`, and the job is suspended. The future then completes. A job with such a
-        blocked branch is run again even without a signal, so the second branch runs its next step.
+        """One asyncio branch of a job waits for a signal, and a second is blocked on a future
+        inside `asyncio.gather`. The job is suspended, and the future then completes. Although no
+        signal is sent, the job is run again later, and the second branch goes on to its next step.
         """
         read, asked = asyncio.get_running_loop().create_future(), []
 
@@ -544,9 +544,9 @@ class TestOtherAwaits(OnEveryEngine):
         assert asked == [1]
 
     async def test_background_tasks_and_the_event_loop_are_left_intact(self, app):
-        """A job starts background asyncio tasks, and is then suspended. Those asyncio tasks are not
-        cancelled, and can finish later. The test also checks that a worker, which replaces the
-        event loop's `create_task` method, restores it on stopping.
+        """Running jobs leaves the application's event loop intact. Background asyncio tasks that a
+        job has started are not cancelled when the job is suspended. A worker replaces the loop's
+        `create_task` method while it runs, and restores the method when it stops.
         """
         loop, tasks, closed = asyncio.get_running_loop(), [], asyncio.Event()
         stop, before = loop.create_future(), set(vars(loop))
@@ -631,9 +631,9 @@ class TestBesideMap(OnEveryEngine):
     async def test_asyncio_task_or_timeout_with_a_map_makes_the_job_dead(
         self, app, store, what, is_inside
     ):
-        """A task wraps `job.map` in `asyncio.create_task`, which is not allowed. The job dies
-        before any step runs, with an error that recommends `job.race`. Other cases use
-        `asyncio.timeout`, and wrap a step inside the map.
+        """A task wraps `job.map`, or a step inside the map, in `asyncio.create_task` or
+        `asyncio.timeout`. None of these combinations is allowed. The job dies before any step runs,
+        with an error that recommends `job.race`.
         """
         calls = []
 
@@ -653,9 +653,10 @@ class TestBesideMap(OnEveryEngine):
         assert not calls
 
     async def test_asyncio_branches_before_and_after_a_map_are_allowed(self, app):
-        """A task runs steps with `asyncio.gather` before and after a `job.map`, but not during it.
-        The job succeeds. An asyncio task that was cancelled just before the map does no harm, and
-        neither does a background task without checkpoints.
+        """A task may not call `job.map` while other asyncio branches are using checkpoints. Here it
+        runs steps with `asyncio.gather` only before and after the map, so the job succeeds. A
+        cancelled branch and a background asyncio task without checkpoints do not count as
+        violations either.
         """
 
         async def flow(job):

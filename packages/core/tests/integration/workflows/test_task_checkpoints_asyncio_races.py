@@ -173,9 +173,9 @@ class TestSavedSteps(OnEveryEngine):
 
     @pytest.mark.parametrize("other", ["return", "raise", "wait"])
     async def test_replay_gives_the_result_for_a_step_that_was_slow(self, app, other):
-        """A task polls a step until it is done, and returns "late" if that took several polls. The
-        step is slow in the first run. In the replay, its saved value could be returned at once, but
-        the job still returns "late". The cases vary what the task would do after a quick step.
+        """A task polls a running step, and returns "late" if the step is slow. In the first run the
+        step is slow, and the job sleeps before returning. The replay could return the step's saved
+        value at once, but still sees the step as slow, so the job returns "late".
         """
 
         async def flow(job):
@@ -242,9 +242,10 @@ class TestSavedSteps(OnEveryEngine):
         assert (await (await start(app, flow)).result(0), effects) == (None, ["refund"])
 
     async def test_winner_is_replayed_after_a_blocked_event_loop(self, app):
-        """In a job's first run, some I/O finishes before a concurrent step, while other code
-        briefly blocks the event loop. In the replay, nothing blocks the loop and the step's value
-        is saved. The I/O still finishes before the step.
+        """A task checks whether some I/O finishes before a concurrent step. In the first run the
+        I/O does, even though other code briefly blocks the event loop. The replay is not blocked,
+        and could return the step's saved value at once, but the task again sees the I/O finish
+        first.
         """
         stalls, decided = [0, 0.06], asyncio.Event()
 
@@ -261,9 +262,9 @@ class TestSavedSteps(OnEveryEngine):
         assert await (await start(app, flow)).result(0) is True
 
     async def test_new_asyncio_sleep_in_a_replay_is_not_shortened(self, app):
-        """A task makes a request while a step runs in the background, and the job is later
-        replayed. Only the replay calls `asyncio.sleep` before the request, as a rate limiter might.
-        That new sleep really waits, instead of being skipped to match the timing of the first run.
+        """A task does some I/O while a step runs in the background, and the job is later replayed.
+        Unlike the first run, the replay calls `asyncio.sleep` before the I/O, as a rate limiter
+        might. alkstore does not cut this new sleep short to reproduce the timing of the first run.
         """
         pauses, were_whole = [0.1, 0], []
 
@@ -335,10 +336,10 @@ class TestAsyncioSleeps(OnEveryEngine):
         assert await ref.result(0) is (sent_after == 3000)
 
     async def test_remaining_sleep_keeps_its_own_deadline(self, app, monkeypatch):
-        """A task starts two reminders, one after an `asyncio.sleep` of ten minutes and one after
-        two hours. The first is sent, so later replays start only the two-hour sleep. When the job
-        ends after an hour, the second reminder has not been sent: its sleep was not confused with
-        the one that had ended.
+        """A task schedules two reminders with `asyncio.sleep`, for ten minutes and for two hours
+        from now. Once the ten-minute reminder is sent, replays start only the two-hour sleep. That
+        sleep is not mistaken for the one that has ended: when the job finishes after an hour, the
+        two-hour reminder has not been sent.
         """
         monkeypatch.setattr(branches, "MAX_GRACE_S", 0.01)
         unsent = [600, 7200]
@@ -367,10 +368,10 @@ class TestAsyncioSleeps(OnEveryEngine):
     async def test_recomputed_sleep_is_not_taken_for_an_ended_one(
         self, app, clock, before, after, wait
     ):
-        """A task starts two `asyncio.sleep` calls, of 10 and 20 minutes, and the job is suspended.
-        Ten minutes later, the replay sleeps only for the time that remains: 0 and 10 minutes. The
-        second sleep keeps waiting, although it now has the same length as the original sleep that
-        has ended.
+        """A task sleeps until two fixed times, 10 and 20 minutes away, with two concurrent
+        `asyncio.sleep` calls. The job is replayed ten minutes later, so it now asks for sleeps of 0
+        and 10 minutes. The new 10-minute sleep keeps waiting: it is not mistaken for the original
+        10-minute sleep, which has ended.
         """
         lengths, ended = [before, before + 600], []
 
@@ -463,9 +464,10 @@ class TestAsyncioSleeps(OnEveryEngine):
         assert await ref.result(0) is None
 
     async def test_sleep_of_a_background_task_is_not_shortened(self, app):
-        """A job starts a one-hour `asyncio.sleep` in a background asyncio task that it never
-        awaits, and is then suspended for a day. The replay starts the background sleep again, and
-        alkstore does not end it early.
+        """A task starts a one-hour `asyncio.sleep` in the background and never awaits it. The job
+        is then suspended for a day. Its replay starts the background sleep again. Because the task
+        does not wait for that sleep, alkstore leaves it running instead of treating it as already
+        over.
         """
         tasks = []
 

@@ -59,8 +59,9 @@ class TestWithoutCheckpoints(OnEveryEngine):
         )
 
     async def test_a_retry_repeats_only_the_failed_items(self, app):
-        """When a `map` function without checkpoints raises for one item, the job's next attempt
-        calls it only for that item.
+        """A task uses `job.map` to call a function for three items, without `job.step`. The
+        function raises once, for the second item. When the job is retried, the function is called
+        again only for that item.
         """
         sent = []
 
@@ -138,9 +139,9 @@ class TestUnsafeReplays(OnEveryEngine):
         "flow", [_timeout_around, _timeout_inside, _gather_around, _gather_inside]
     )
     async def test_asyncio_around_or_inside_a_map_is_rejected(self, app, store, flow):
-        """A task wraps `job.map` in `asyncio.timeout`, which is not allowed. The job dies with an
-        error that recommends `job.race`. Other cases use `asyncio.gather`, and wrap the steps
-        inside the map.
+        """A task wraps `job.map`, or the steps inside the map, in `asyncio.timeout` or
+        `asyncio.gather`. None of these combinations is allowed, so the job dies with an error that
+        recommends `job.race`.
         """
         assert "job.race" in await error_of(store, await start(app, flow))
 
@@ -203,13 +204,13 @@ class TestUnsafeReplays(OnEveryEngine):
         assert "returned before" in await error_of(store, await start(app, flow))
 
     @pytest.mark.parametrize("keeps_name", [False, True])
-    async def test_early_return_after_a_deploy_is_not_a_removed_sleep(
+    async def test_branch_that_returns_before_its_saved_sleep_makes_the_job_dead(
         self, app, store, monkeypatch, keeps_name
     ):
-        """A branch of `job.map` pays and then sleeps, but only if its item is unpaid. After a
-        deploy, the replay finds the item paid, so the branch returns without reaching its saved
-        sleep. The job dies with an error that names that sleep. In a second case, the branch runs a
-        step with the sleep's name before returning, and the job succeeds.
+        """A branch of `job.map` pays and then sleeps, but only if its item is unpaid. The replay
+        finds the item paid, and returns without reaching the saved sleep. Although there was a
+        deploy in between, alkstore does not assume that it removed the sleep: the job dies. If the
+        branch instead runs a step with the sleep's name, the job succeeds.
         """
         monkeypatch.setattr(strands, "version_of", lambda _: "new")
         paid = []

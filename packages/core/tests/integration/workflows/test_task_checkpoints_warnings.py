@@ -76,8 +76,8 @@ async def test_renaming_the_class_of_map_items_repeats_nothing(site, monkeypatch
 
 async def test_snooze_in_a_race_cancels_a_rival_without_checkpoints(site):
     """One branch of `job.race` raises `Snooze` to postpone the job. The other branch hangs on an
-    `asyncio.Event`, and is cancelled so that it does not block the postponement. When the job runs
-    again, the first branch returns a value and wins.
+    `asyncio.Event`, and is cancelled so that the job can be postponed. When the job runs again, the
+    branch that snoozed returns a value and wins.
     """
 
     async def until_set():
@@ -100,9 +100,9 @@ async def test_snooze_in_a_race_cancels_a_rival_without_checkpoints(site):
 
 
 def test_time_from_a_coarse_clock_counts_as_the_current_time(url):
-    """Replays ignore a step's argument if it is a timestamp of the current time, since that differs
-    in every run. Here a step is passed two timestamps. One is 16 ms old, as from a coarse system
-    clock, and counts as the current time. The other is a minute old, and does not.
+    """When a replay compares a step's arguments with the saved ones, it ignores timestamps of the
+    current time, which differ in every run. A timestamp that is 16 ms old, as from a coarse system
+    clock, counts as the current time. A timestamp that is a minute old does not.
     """
     run = types.SimpleNamespace(began_at=0)
     host = types.SimpleNamespace(has_real_clock=True)
@@ -151,10 +151,10 @@ async def _clean_up(site, job):
         (_clean_up, "branch.clean_up"),
     ],
 )
-async def test_possibly_wrong_result_warns_once(site, caplog, body, event):
-    """An `@app.task` passes different items to `job.map` in its replay than in its first run. The
-    job succeeds, and logs a warning that recommends `@app.workflow`. The warning appears only once,
-    however often the job is replayed. Other cases use other code that is unsafe to replay.
+async def test_task_that_is_unsafe_to_replay_logs_one_warning(site, caplog, body, event):
+    """An `@app.task` does something that is unsafe to replay, such as passing different items to
+    `job.map` in each run. The job succeeds, and logs a warning that recommends `@app.workflow`. The
+    warning appears only once, although the job is replayed several times.
     """
 
     async def replayed(job):

@@ -52,9 +52,9 @@ class TestCancellingParents(OnEveryEngine):
         assert (await leaf.ref(started[0]).status()).state == "cancelled"
 
     async def test_children_are_cancelled_in_batches(self, app, store, monkeypatch):
-        """A parent job is deleted while its five children are pending. The clean-up that cancels
-        such children is limited to two per call, so its first call leaves three. After `drain` has
-        run the remaining clean-up, no child is left.
+        """A parent job is deleted while its five children are pending. `cancel_children`, which
+        cleans up such orphans, is limited to two children per call, so one call leaves three. The
+        test helper `drain`, which does a worker's pending work, then removes those three.
         """
         monkeypatch.setattr(cancelling, "BATCH", 2)
         child = app.task(lambda: None, name="child").using(group="g")

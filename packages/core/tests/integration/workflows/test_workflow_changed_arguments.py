@@ -16,10 +16,10 @@ class TestChangedArguments:
 
     @pytest.mark.parametrize("kind", ["map", "parallel", "gather"])
     async def test_different_items_in_a_replay_hold_the_job(self, site, kind):
-        """A workflow passes the first two unpaid items to `job.map`, which pays them, and then
-        sleeps. The replay finds two other items unpaid, so the job is held. After a deploy that
-        allows this difference with `job.changed`, the job finishes with the results of the original
-        items. Other cases use `parallel` and `gather`.
+        """A workflow picks two unpaid items, pays them with `job.map`, `job.parallel` or
+        `job.gather`, and sleeps. Its replay picks two other items, since the original ones are now
+        paid, so the job is held. After a deploy that allows this difference with `job.changed`, the
+        job finishes with the results of the original items.
         """
 
         async def body(job, *changed):
@@ -103,10 +103,10 @@ class TestChangedArguments:
 
     @pytest.mark.parametrize("kind", ["map", "parallel"])
     async def test_item_class_can_gain_an_optional_field(self, site, kind):
-        """A workflow passes a dataclass instance to `job.map`, and is then suspended. A deploy adds
-        an optional field to the dataclass, and the job finishes without repeating a step. In a
-        second case, the instance is a step's argument in `job.parallel`, and the job finishes only
-        once `job.changed` names that step.
+        """A workflow passes a dataclass instance to a step, and is then suspended. A deploy adds an
+        optional field to the dataclass. If the instance is an item of `job.map`, the job finishes
+        without repeating the step. If it is passed inside `job.parallel`, the job is held until
+        `job.changed` names the step.
         """
 
         def flow(*fields, changed=()):

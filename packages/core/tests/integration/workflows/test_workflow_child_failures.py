@@ -100,7 +100,9 @@ class TestFailedChildren(OnEveryEngine):
 
     @engine_independent
     async def test_oversized_result_of_a_child_fails_the_parent(self, app):
-        """When a child's result exceeds 1 MiB, the parent's last error names that limit."""
+        """A parent job waits for a child, which returns more than the 1 MiB that a checkpoint can
+        save. The parent fails with an error that states this limit.
+        """
         child = app.task(lambda: "x" * 2**20, name="child")
         parent = app.task(lambda: current_job().call_sync("big", child.bind()), name="parent")
         ref = await parent.enqueue()
@@ -109,8 +111,9 @@ class TestFailedChildren(OnEveryEngine):
 
     @pytest.mark.parametrize("url", ["mem", "sqlite", "postgres"], indirect=True)
     async def test_failures_keep_their_positions(self, app, store, child, broken):
-        """With `return_exceptions`, `gather` returns each child's result, `TaskFailed` or
-        `TaskCancelled` at the index of its call.
+        """A parent job waits for 19 children with `job.gather_sync(return_exceptions=True)`. Three
+        children fail, and one is cancelled. The returned list is in the order of the calls, with
+        `TaskFailed` or `TaskCancelled` in place of those children's results.
         """
         found = []
         broken.update({2, 10, 17})
@@ -157,9 +160,12 @@ class TestFailedChildren(OnEveryEngine):
 
     @on_memory
     @pytest.mark.parametrize("late", [0, 5, 11])
-    async def test_failure_waits_for_the_last_child(self, app, clock, child, broken, late):
-        """When one child fails early, `gather` raises `TaskFailed` only after the last child has
-        ended.
+    async def test_gather_raises_only_after_the_last_child_has_ended(
+        self, app, clock, child, broken, late
+    ):
+        """A parent job waits for twelve children with `job.gather`. One child fails at once, and
+        another is delayed by 50 seconds. `job.gather` raises `TaskFailed` only after the delayed
+        child has ended too.
         """
         broken.add(1)
 
@@ -177,8 +183,9 @@ class TestFailedChildren(OnEveryEngine):
 
     @on_memory
     async def test_redrive_replaces_a_cancelled_child(self, app, store, child, calls):
-        """`job.call` raises `TaskCancelled` if its child is cancelled, and each redrive of the
-        parent enqueues a new child.
+        """A parent job waits for a child with `job.call`. The child is cancelled, so the parent
+        dies with `TaskCancelled`. Each redrive of the parent enqueues a new child, and the parent
+        succeeds once a child is allowed to run.
         """
         parent = app.task(
             lambda: current_job().call_sync("one", child.bind(7)), name="parent", keep_result=60
@@ -219,8 +226,9 @@ class TestFailedChildren(OnEveryEngine):
     @on_memory
     @pytest.mark.interpreter
     async def test_error_type_names_the_original_exception(self, app, shop):
-        """`TaskFailed.error_type` names the exception that a child raised. If the child failed in a
-        step, it names that step's exception.
+        """A parent job gathers two children that fail, and gets a `TaskFailed` for each.
+        `TaskFailed.error_type` names the class of the child's original exception, whether the child
+        raised it inside or outside a step.
         """
         shop.broken = {"charge": DeclinedError()}
         plain = app.task(lambda: 1 / 0, name="plain", max_attempts=1)

@@ -86,8 +86,9 @@ class TestGatherAndCall(OnEveryEngine):
 
     @on_memory
     async def test_each_result_is_decoded_by_its_own_task(self, app, child):
-        """When `gather` calls different tasks, each result is decoded by the return annotation of
-        its own task.
+        """A parent job uses `job.gather` to call two different tasks, which are annotated to return
+        an `int` and a `Decimal`. Each child's result comes back with the type that its own task
+        declares.
         """
         seen = []
 
@@ -106,8 +107,9 @@ class TestGatherAndCall(OnEveryEngine):
 
     @on_memory
     async def test_concurrent_gathers_continue_independently(self, app, clock, child):
-        """When several asyncio branches call `job.gather`, each continues as soon as its own
-        children have ended.
+        """A parent job has three asyncio branches, each of which waits for its own children with
+        `job.gather`. The children end after 10, 20 and 30 seconds. Each branch continues as soon as
+        its own children have ended.
         """
         start = clock.now()
 
@@ -125,7 +127,10 @@ class TestGatherAndCall(OnEveryEngine):
 
     @on_memory
     async def test_children_of_several_gathers_are_listed(self, app, store, child, broken):
-        """`Fleet.workflow` lists the children of each `gather` in order, with their states."""
+        """A parent job calls `job.gather` twice, to start twelve children and then three more. Two
+        of the children die. `Fleet.workflow` lists all fifteen in the order in which they were
+        started, each with its state and the name of the `job.gather` call that started it.
+        """
         broken.update({10, 13})
 
         @app.task
@@ -147,8 +152,8 @@ class TestOptionsOfChildren(OnEveryEngine):
 
     @on_memory
     async def test_child_gets_the_options_of_its_call(self, store):
-        """A child has the queue, priority, `max_attempts` and headers that its call set with
-        `using`.
+        """A parent job starts a child with `job.call`, and sets a queue, a priority, `max_attempts`
+        and headers through `child.using(...)`. The child job runs with all four settings.
         """
         options = {"queue": "slow", "priority": 7, "max_attempts": 9, "headers": {"a": "b"}}
         app = App(store, queues={"slow": 1})
@@ -186,8 +191,9 @@ class TestOptionsOfChildren(OnEveryEngine):
 
     @on_memory
     async def test_children_in_a_group_run_in_order(self, app, child, calls):
-        """Children in a group other than their parent's run in the order of their calls, whatever
-        their priorities.
+        """A parent job uses `job.gather` to start children that all share one group, and gives
+        later children higher priorities. The children still run in the order in which the parent
+        listed them.
         """
 
         @app.task

@@ -124,7 +124,7 @@ async def test_failed_trial_replay_after_a_deploy_leaves_the_job_waiting(store, 
 
 @in_memory
 @pytest.mark.parametrize("is_async", [False, True])
-async def test_check_that_times_out_uses_no_attempt(store, clock, is_async):
+async def test_trial_replay_that_times_out_uses_no_attempt(store, clock, is_async):
     """After a deploy, a worker replays a suspended job to see whether the new code can continue it.
     The new code hangs until the task's timeout. The job keeps waiting and uses no attempt, whether
     the task is `def` or `async def`.
@@ -154,11 +154,10 @@ async def test_check_that_times_out_uses_no_attempt(store, clock, is_async):
 @in_memory
 @pytest.mark.parametrize("event", ["signal", "deadline"])
 @pytest.mark.parametrize("when", ["during", "after"])
-async def test_wait_ends_despite_a_failed_deploy_check(store, clock, event, when):
+async def test_job_runs_when_its_wait_ends_despite_a_failed_trial_replay(store, clock, event, when):
     """A job waits for a signal, and code that always raises is deployed. A worker gives the job a
-    trial replay with the new code, and only logs the failure. The signal then arrives, so the job
-    runs for real and dies of that error. Other cases end the wait with a timeout, and during the
-    trial.
+    trial replay with the new code, and only logs the failure. During or after that trial, the
+    signal arrives or the wait times out. The job then runs for real, and dies of the error.
     """
     ref, runs = await suspended(store), []
     await clock.advance(999)
@@ -180,10 +179,10 @@ async def test_wait_ends_despite_a_failed_deploy_check(store, clock, event, when
 
 
 @in_memory
-async def test_child_still_resumes_its_parent_after_a_failed_check(store):
-    """A parent job is suspended until its child ends. Broken code is deployed, and fails in the
-    trial replay that a worker gives each suspended job after a deploy. The parent stays suspended,
-    and still runs again when the child ends.
+async def test_child_still_resumes_its_parent_after_a_failed_trial_replay(store):
+    """A parent job is suspended until its child ends. Broken code is deployed for the parent. A
+    worker tries the new code by replaying the parent, which fails and leaves the parent suspended.
+    When the child ends, the parent is still woken and run again.
     """
     other = App(store)
     child = other.task(lambda: None, name="child")
@@ -199,7 +198,7 @@ async def test_child_still_resumes_its_parent_after_a_failed_check(store):
 
 @in_memory
 @pytest.mark.parametrize("snoozes", [False, True])
-async def test_error_after_a_new_step_in_a_check_makes_the_job_dead(store, snoozes):
+async def test_error_after_a_new_step_in_a_trial_replay_makes_the_job_dead(store, snoozes):
     """After a deploy, a worker gives a suspended job a trial replay, in which errors are normally
     only logged. Here the new code runs a newly added step and then raises. Because the job has made
     progress, the error is a real failure and makes the job dead.
@@ -217,10 +216,10 @@ async def test_error_after_a_new_step_in_a_check_makes_the_job_dead(store, snooz
 
 @in_memory
 @pytest.mark.parametrize("kind", ["map", "parallel", "race"])
-async def test_error_in_a_branch_during_a_check_is_not_saved(store, kind):
-    """A job is suspended inside a branch of `map`, `parallel` or `race`. After a deploy, a worker
-    replays the job to try the new code, which raises in that branch. The error is not saved as the
-    branch's outcome, so the job can finish after a rollback.
+async def test_error_in_a_branch_during_a_trial_replay_is_not_saved(store, kind):
+    """A job is suspended inside a branch of `job.map`, `job.parallel` or `job.race`. After a
+    deploy, a worker replays the job to try the new code, which raises in that branch. The error is
+    not saved as the branch's outcome, so the job can finish once the deploy is rolled back.
     """
 
     async def fork(function, user):
@@ -286,10 +285,10 @@ async def test_job_suspended_by_0_3_is_checked_once(store):
 
 
 @engine_independent
-async def test_second_worker_does_not_repeat_a_check(store):
+async def test_second_worker_does_not_repeat_a_trial_replay(store):
     """After a deploy, each suspended job is replayed once to try the new code. Two workers both
-    read that the same job still needs this replay. Once the first worker has done it, the second
-    does not start another one.
+    read that the same job still needs this replay. Once one worker has done it, the other does not
+    start it again.
     """
     ref, records = await suspended(store), Records(store)
     job, wait = await stored_job(store, ref), (await state(store, ref))[-1]
@@ -301,9 +300,10 @@ async def test_second_worker_does_not_repeat_a_check(store):
 @in_memory
 @pytest.mark.parametrize("event", ["signal", "child"])
 async def test_error_after_an_ended_wait_makes_the_job_dead(store, caplog, event):
-    """After a deploy, a suspended job is queued for a trial replay, in which errors are normally
-    only logged. The job's wait ends before that replay starts, and the new code raises after the
-    wait. This counts as a real failure, and makes the job dead.
+    """After a deploy, a suspended job is queued for a trial replay of the new code, in which errors
+    are normally only logged. Before that replay starts, the job's wait ends, for example because
+    its signal arrives. The new code gets past the wait and then raises. This is a real failure, so
+    the job dies.
     """
     other = App(store)
     child = other.task(lambda: None, name="child")
@@ -324,7 +324,7 @@ async def test_error_after_an_ended_wait_makes_the_job_dead(store, caplog, event
 
 
 @in_memory
-async def test_middleware_retry_decides_the_outcome_of_a_check(store):
+async def test_middleware_can_recover_from_an_error_in_a_trial_replay(store):
     """After a deploy, a worker replays a suspended job to try the new code, and the task's function
     raises once. A middleware catches the error and calls the function again. The second call
     returns, so the job succeeds.
@@ -348,10 +348,11 @@ async def test_middleware_retry_decides_the_outcome_of_a_check(store):
 
 
 @in_memory
-async def test_failed_trial_replay_is_not_repeated_after_a_polling_loop(store, caplog):
-    """A task polls a step until it is done, and then waits for a signal. A deploy adds a bug after
-    the polling loop, so the worker's trial replay of the new code fails. A worker can repeat a
-    replay slowly, in case timing caused its failure, but it does not repeat this one.
+async def test_failed_trial_replay_after_a_polling_loop_is_not_repeated(store, caplog):
+    """A suspended job's task contains a loop that polls a running step. A deploy adds a bug after
+    that loop, so the worker's trial replay of the new code fails. An ordinary replay that goes
+    wrong after such a loop may be repeated more slowly, in case timing was the cause. The trial
+    replay is not repeated: the new code runs only once.
     """
 
     async def progress():
@@ -455,9 +456,9 @@ async def test_unchanged_code_may_reuse_a_name_around_branches(store):
 
 @in_memory
 async def test_moved_step_after_a_lost_claim_keeps_the_map_items(store):
-    """A deploy moves a job's saved step into a `job.map`. The replay saves the map's list of items,
-    and then fails at the moved step, just as the worker loses its claim on the job. The worker
-    leaves the saved list in the database, because another worker may now be using it.
+    """A deploy moves a job's saved step into a `job.map`, which makes the replay fail. By then the
+    worker has saved the map's list of items, and has lost its claim on the job. It does not delete
+    that list after the failure, because another worker may have taken the job over.
     """
 
     async def welcome(user):
@@ -476,10 +477,11 @@ async def test_moved_step_after_a_lost_claim_keeps_the_map_items(store):
 
 @in_memory
 async def test_deploy_repairs_a_job_whose_map_and_except_block_share_a_step_name(store):
-    """A task runs a step named "notify" in each `job.map` branch, and also in an `except` block
-    around the map. A branch fails, so the block's step is saved. After a redrive, the branch's
-    "notify" looks like that saved step moved into the map, and the job dies. A deploy that calls
-    the outer step before the map lets the job finish, with no notification sent twice.
+    """A task runs a step named "notify" in each `job.map` branch, and another of that name in an
+    `except` block around the map. A branch fails, so the `except` block's step is saved. After a
+    redrive, alkstore mistakes the shared name for a step that has moved into the map, and the job
+    dies. Deploying code that calls the outer step before the map lets the job finish, without
+    repeating any notification.
     """
     effects, divisors = [], {"a": 1, "b": 0}
 

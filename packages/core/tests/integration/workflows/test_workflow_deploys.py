@@ -57,8 +57,9 @@ class TestChangedCode(OnEveryEngine):
 
     @on_memory
     async def test_jobs_continue_after_each_deploy_that_removes_a_wait(self, store):
-        """Suspended jobs continue after a deploy removes one of their two waits, and again after
-        the next deploy removes the other.
+        """Twelve jobs are suspended, each waiting for both a "pay" and a "check" signal. One deploy
+        replaces the "check" wait with a step, and a second deploy removes the "pay" wait. After
+        each deploy, every job resumes and runs the new code, although no signal is ever sent.
         """
         apps, calls = [App(store) for _ in range(3)], []
 

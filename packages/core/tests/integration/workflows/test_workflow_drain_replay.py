@@ -23,9 +23,10 @@ class TestDrainReplay:
         ],
     )
     async def test_replay_finds_a_random_argument(self, site, decorator, replay, is_held):
-        """A job passes a random UUID to a step, and never waits. With its `replay` option on,
-        `drain` replays the job anyway, notices the changed argument and holds the job. That option
-        is on by default for `@app.workflow`, and off for `@app.task`.
+        """A job passes a random UUID to a step, and never waits, so a worker would not replay it.
+        With `replay=True`, the test helper `drain` replays it anyway, notices that the UUID has
+        changed, and holds the job. That option is on by default for `@app.workflow`, and off for
+        `@app.task`.
         """
 
         def body(job):
@@ -38,8 +39,8 @@ class TestDrainReplay:
 
     async def test_step_that_mutates_its_argument_is_held(self, site):
         """A workflow passes a list to a step, which appends to it. A replay would skip the step,
-        and so would not repeat that change. `drain` therefore holds the job, and says that the
-        argument changed during the call.
+        and so would not repeat that change. The test helper `drain` detects this, and holds the job
+        with the reason that the argument changed during the call.
         """
 
         def body(job):
@@ -47,10 +48,10 @@ class TestDrainReplay:
 
         assert_held(await site.start(body, replay=None), "changed during the call")
 
-    async def test_replays_are_few_and_hidden(self, site):
-        """`drain` adds replays between a workflow's steps, to reveal code that cannot be replayed.
-        For a workflow of 100 steps, it adds only a few replays instead of one per step. Each step
-        still runs once, and `drain` reports a single attempt.
+    async def test_drain_adds_few_replays_and_counts_them_as_one_attempt(self, site):
+        """The test helper `drain` adds replays between a workflow's steps, to reveal code that
+        cannot be replayed. For a workflow of 100 steps, it adds only a few replays instead of one
+        per step. Each step still runs once, and `drain` reports a single attempt.
         """
         passes = itertools.count()
 
@@ -64,8 +65,9 @@ class TestDrainReplay:
         assert 200 < next(passes) < 600
 
     async def test_replay_option_tolerates_asyncio_branches(self, site):
-        """With `drain(replay=True)`, an `@app.task` that runs steps in `asyncio.gather` succeeds
-        and runs each step once.
+        """With `replay=True`, the test helper `drain` adds extra replays to reveal code that cannot
+        be replayed. An `@app.task` that runs two steps in `asyncio.gather` passes this check: the
+        job succeeds, and each step runs once.
         """
 
         async def body(job):

@@ -118,8 +118,9 @@ async def test_groups_signals_and_transactions_at_each_isolation_level(sites, ki
 
 @pytest.mark.parametrize("kind", KINDS)
 async def test_eager_waits_for_the_commit(sites, kind):
-    """In eager mode, a job enqueued with `tx=` runs after the commit and sees the transaction's
-    rows. After a rollback, it does not run.
+    """In eager mode, enqueuing a job normally runs it at once. A job that is enqueued in a
+    transaction with `tx=` runs only after the commit, and sees the rows that the transaction wrote.
+    If the transaction rolls back, the job does not run.
     """
     site, name, seen = _site(sites, kind), secrets.token_hex(6), []
     app = App(f"sqlite:///{site.address}" if "sqlite" in kind else site.address)
@@ -150,8 +151,9 @@ async def test_eager_waits_for_the_commit(sites, kind):
 
 @pytest.mark.parametrize("driver", DRIVERS)
 async def test_group_enqueue_and_signal_work_in_autocommit_mode(sites, driver):
-    """With `tx=` set to a connection in autocommit mode, a job enqueued in a group runs, and a
-    signal resumes it.
+    """An application enqueues a job into a group, and later sends that job a signal. Both calls
+    pass a database connection in autocommit mode as `tx=`. Without an explicit commit, the job runs
+    and receives the signal's value.
     """
     site, name = _site(sites, driver), secrets.token_hex(6)
     app = App(site.store)
@@ -261,9 +263,10 @@ class TestOpenTransactions:
         await drain(app, advance=True)
         assert await ref.result() == ("signalled" if commits else "timed out")
 
-    async def test_signal_from_an_old_snapshot(self, sites):
-        """A signal sent in a REPEATABLE READ transaction reaches a job that was enqueued after the
-        transaction's snapshot.
+    async def test_signal_reaches_a_job_that_is_newer_than_the_senders_snapshot(self, sites):
+        """A REPEATABLE READ transaction starts on Postgres. Another connection then enqueues a job,
+        which that transaction's snapshot does not include. A signal sent to the job from inside the
+        transaction is still delivered after the commit.
         """
         site = sites["postgres"]
         app, name = App(site.store), secrets.token_hex(6)

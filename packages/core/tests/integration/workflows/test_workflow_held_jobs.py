@@ -96,7 +96,9 @@ class TestHeldJobs:
         assert (await site.ref.status()).state == "cancelled"
 
     async def test_drain_raises_workflow_held(self, site):
-        """When a job is held under `drain`, `drain` raises `WorkflowHeld` with the reason."""
+        """The test helper `drain` runs a workflow that breaks a rule by awaiting something other
+        than a checkpoint. The job is held, and `drain` raises `WorkflowHeld` with that reason.
+        """
         site.deploy(functools.partial(_sleeps, site))
         await site.flow.enqueue()
         with pytest.raises(WorkflowHeld, match="awaits something other than a checkpoint"):
@@ -104,8 +106,8 @@ class TestHeldJobs:
 
     @pytest.mark.parametrize("task", ["flow", "parent"])
     async def test_eager_enqueue_raises_workflow_held(self, site, task):
-        """In eager mode, `enqueue` raises `WorkflowHeld` if its job, or that job's
-        child, is held.
+        """In eager mode, `enqueue` runs its job at once. If that job or its child breaks a workflow
+        rule and is held, `enqueue` raises `WorkflowHeld`.
         """
         site.deploy(functools.partial(_sleeps, site))
         async with eager(site.app):

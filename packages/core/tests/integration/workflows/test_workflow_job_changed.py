@@ -119,10 +119,10 @@ class TestUndeclaredChanges:
         assert (await site.result(), site.effects) == (None, ["pay", "pay", "ship", "ship"])
 
     async def test_hold_outlasts_an_unrelated_deploy(self, site):
-        """A workflow pays, sleeps and ships, but only if its order is unpaid. The replay after the
-        sleep finds the order paid and returns before reaching its saved checkpoints, so the job is
-        held. A deploy that keeps this logic leaves the job held. Once the order is marked unpaid
-        again, `run_now` lets the job ship it.
+        """If its order is unpaid, a workflow runs a "pay" step, sleeps and runs a "ship" step. The
+        replay after the sleep finds the order paid and skips the saved checkpoints, so the job is
+        held. It stays held after a deploy that keeps this logic. Once the order is marked unpaid
+        again, `Fleet.run_now` lets the job finish.
         """
 
         async def body(job):
@@ -138,8 +138,9 @@ class TestUndeclaredChanges:
         assert (await site.result(), site.effects) == (None, ["ship"])
 
     async def test_transient_error_in_a_replay_is_retried(self, site):
-        """When replayed code raises a retryable error once, the job is retried instead of held, and
-        its saved step is not repeated.
+        """A workflow saves a step and sleeps. Its replay raises `ConnectionError` once, before
+        reaching the saved step. The job is retried instead of held, and succeeds without repeating
+        the step.
         """
         errors = [ConnectionError()]
 
@@ -214,10 +215,10 @@ class TestUndeclaredChanges:
 
     @pytest.mark.parametrize("decorator", ["workflow", "task"])
     async def test_old_failure_does_not_become_the_result(self, site, decorator):
-        """A branch of `job.parallel(return_exceptions=True)` catches a step's failure, pays, and
-        waits for a signal. A deploy makes the branch re-raise that failure before it reaches the
-        saved payment. The job does not succeed with the failure as the branch's result. It stays
-        pending under `@app.workflow`, and dies under `@app.task`.
+        """A branch of `job.parallel(return_exceptions=True)` catches a step's failure, saves a
+        "pay" step and waits for a signal. A deploy makes the branch re-raise that failure, so the
+        replay never reaches "pay". The job must not succeed with the failure as the branch's
+        result. It stays pending under `@app.workflow`, and dies under `@app.task`.
         """
 
         def decline():
@@ -307,9 +308,9 @@ class TestDeclaredChanges:
         assert site.effects == ["pay"]
 
     async def test_inserted_lambda_is_not_a_rename(self, site):
-        """A deploy inserts a step before a saved one, and declares it with `job.changed`. Both
-        steps call a lambda, but the new one is not mistaken for a renamed copy of the saved one: it
-        runs, and the job succeeds.
+        """A job has saved a "pay" step. A deploy inserts a "screen" step before it, and declares
+        that with `job.changed`. Both steps call the same lambda, but "screen" is not mistaken for a
+        renamed "pay": it runs, and the job succeeds.
         """
 
         def flow(*names):

@@ -50,8 +50,8 @@ class TestMap(OnEveryEngine):
         ("items", "text"), [([1, object()], "cannot save its items"), (range(10**9), "limit of")]
     )
     async def test_bad_items_fail_before_any_branch(self, app, store, items, text):
-        """If an item cannot be saved, or there are too many, `job.map` makes the job dead before it
-        calls any branch.
+        """A task passes `job.map` an item that cannot be saved, or more items than the limit
+        allows. The job dies before the mapped function is called for any item.
         """
         calls = []
         ref = await start(app, lambda job: job.map("all", calls.append, items))
@@ -230,8 +230,8 @@ class TestMap(OnEveryEngine):
 
     @on_memory
     async def test_a_direct_call_needs_no_job(self, app):
-        """When a task is called as an ordinary function, `map` and `parallel` just call their
-        functions and return the results.
+        """A task is called as an ordinary function, without being enqueued. Its calls of `job.map`
+        and `job.parallel` simply run the functions that they are given, and return the results.
         """
 
         @app.task
@@ -244,9 +244,9 @@ class TestMap(OnEveryEngine):
     @on_memory
     @pytest.mark.parametrize("size", [1, 10_000])
     async def test_order_of_a_step_is_not_stored_before_its_value(self, app, monkeypatch, size):
-        """For each step in a `map`, a worker stores the step's value, and a second record that
-        tells replays in which order the steps ended. The order record refers to the value, so the
-        value must be stored first. This holds for both small and large values.
+        """For each step in a `job.map`, a worker stores two records: the step's value, and the
+        step's place in the order in which the steps ended. The latter refers to the value, so the
+        worker always stores the value first, whether it is small or large.
         """
         monkeypatch.setattr(batching, "PAGE", 1)
         stored, remember = [], RunState.remember
@@ -270,10 +270,10 @@ class TestChangedReplay(OnEveryEngine):
     """Branches keep their saved order after a deploy or a redrive."""
 
     async def test_step_inserted_in_finished_branches_keeps_their_order(self, app):
-        """Each of three `map` branches sleeps and then tries to spend a budget, which only the
-        first to wake gets. After they have finished, a deploy inserts a step at the start of each
-        branch. In the replay, each branch runs the new step once, and the same branch gets the
-        budget.
+        """Three `job.map` branches sleep for different times, and only the first to wake makes a
+        payment. After all have finished, a deploy inserts a step at the start of each branch. The
+        replay runs the new step once per branch. The branches wake in the same order as before, so
+        no second payment is made.
         """
         paid, audited, deployed = [], [], []
 
@@ -298,9 +298,9 @@ class TestChangedReplay(OnEveryEngine):
 
     @pytest.mark.parametrize("is_nested", [False, True])
     async def test_step_inserted_in_a_race_loser_makes_the_job_dead(self, app, store, is_nested):
-        """A branch of `job.race` saves a "charge" step, and then loses the race. A deploy inserts a
-        new step before "charge". A losing branch may run no new step, so the replay cannot reach
-        the saved one. The job dies with an error that names "charge".
+        """A branch of `job.race` saves a "charge" step, and then loses the race. A deploy inserts
+        an "audit" step before "charge". A branch that has lost may not run new steps, so the replay
+        stops at "audit" and cannot reach "charge". The job dies with an error that names "charge".
         """
         deployed = []
 
@@ -324,9 +324,9 @@ class TestChangedReplay(OnEveryEngine):
         )
 
     async def test_redriven_branches_follow_the_finished_ones(self, app, store):
-        """The first three of five items in a `job.map` fail, and the job is redriven. In the
-        replay, the two branches that had succeeded finish first, followed by the three retried
-        ones. The retried steps run one at a time, as `concurrency=1` requires.
+        """A `job.map` with `concurrency=1` has the items 0 to 4. Items 0, 1 and 2 fail, and the job
+        is redriven. In the replay, the branches that had already succeeded finish first, so the
+        order is 3, 4, 0, 1, 2. The retried steps still run one at a time.
         """
         broken, running, most = {0, 1, 2}, set(), []
 

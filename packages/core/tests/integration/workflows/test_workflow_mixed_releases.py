@@ -62,9 +62,9 @@ class TestMixedReleases(OnEveryEngine):
         self, app, store, clock, accepted
     ):
         """A job waits for a signal with a 10-second timeout. The database holds a signal that was
-        sent after exactly 10 seconds, which is too late for the current release, so the wait times
-        out. In a second case, a worker of release 0.4 has already marked that signal as received,
-        and the job gets its value.
+        sent after exactly 10 seconds, which the current release considers too late, so the wait
+        times out. But if a worker of release 0.4 has already marked that signal as received, the
+        job gets its value.
         """
         ref = await start(app, lambda job: job.wait_for("answer", timeout=10), advance=False)
         await clock.advance(10)

@@ -64,7 +64,7 @@ async def check_faults(name, decorator, store, clock, count):
 @under_both(PROGRAMS)
 async def test_program_has_its_expected_result_and_effects(name, decorator, store, clock):
     """Each sample workflow in `workflow_programs.py` declares the result and side effects that it
-    should have. When it is run by `drain` with no fault injected, it has exactly those.
+    should have. When it is run to its end on the memory engine, it has exactly those.
     """
     await World(PROGRAMS[name], store, clock, decorator).run()
 
@@ -95,9 +95,9 @@ async def test_injected_faults_do_not_change_the_outcome_on_databases(
 
 @on_memory
 async def test_a_shutdown_keeps_a_saved_error(store, clock):
-    """A sample task sends mail in `job.map` branches that have no steps, and one branch raises. The
-    worker is shut down at each possible point in turn. If the branch's exception was saved before
-    the shutdown, that branch does not run again when the job resumes.
+    """A task sends mail in `job.map` branches that have no steps, and one branch raises. The test
+    repeats this job, shutting its worker down at a different point each time. If the branch's
+    exception was saved before the shutdown, that branch does not run again when the job resumes.
     """
     program = PROGRAMS["mail_without_steps"]
     await (world := FaultyWorld(program, store, clock)).run()
@@ -110,8 +110,8 @@ async def test_a_shutdown_keeps_a_saved_error(store, clock):
 @on_memory
 @under_both(SAMPLE)
 def test_program_has_the_same_result_on_a_sync_store(name, decorator, url, clock):
-    """Sample workflows from `workflow_programs.py` are drained through a `SyncStore`, the blocking
-    API. Each has the result and side effects that the sample declares.
+    """Sample workflows from `workflow_programs.py` are run to their end on a `SyncStore`, the
+    blocking API. Each has the result and side effects that the sample declares.
     """
     with SyncStore(open_store(url, clock=clock)) as store:
         World(PROGRAMS[name], store, clock, decorator).run_sync()

@@ -224,9 +224,9 @@ class TestAsyncioBranches(OnEveryEngine):
     async def test_redrive_does_not_retry_a_branch_failure_that_was_handled(
         self, app, store, shop, how
     ):
-        """A charge step fails in an asyncio branch. The task carries on without the charge, and
-        then dies because a notification step fails. A redrive retries the notification, but not the
-        charge.
+        """A task runs a "charge" step in an asyncio branch. The step fails, and the task carries on
+        regardless. The job later dies because its "notify" step fails. A redrive runs "notify"
+        again, but not "charge".
         """
         shop.broken = dict.fromkeys(("charge", "notify", "reserve"), Fail())
 

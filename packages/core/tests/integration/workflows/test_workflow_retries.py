@@ -88,8 +88,9 @@ class TestStepRetries(OnEveryEngine):
     @on_memory
     @pytest.mark.parametrize(("max_attempts", "state"), [(3, "failed"), (4, "succeeded")])
     async def test_errors_outside_steps_use_the_attempts_of_the_job(self, app, max_attempts, state):
-        """Errors outside steps count against the job's `max_attempts`, and a sleep between them
-        does not reset the count.
+        """A task raises three times outside any step, with a `job.sleep` before each error. Every
+        error uses one of the job's attempts, and sleeping does not reset the count. The job dies
+        with `max_attempts=3`, and succeeds with `max_attempts=4`.
         """
         raised = set()
 
@@ -187,7 +188,10 @@ class TestUsing(OnEveryEngine):
         ],
     )
     async def test_options_are_validated_like_those_of_a_task(self, app, options):
-        """For an invalid option, `job.using` raises the same error as `app.task`."""
+        """`job.using` sets options for a step, such as `timeout` and `max_attempts`. Given an
+        invalid value, such as `timeout=0`, it raises the same error as the `@app.task` decorator
+        does for that value.
+        """
 
         @app.task
         async def flow():
@@ -213,8 +217,9 @@ class TestUsing(OnEveryEngine):
         assert "cannot interrupt" in await error_of(store, ref)
 
     async def test_using_with_wait_for_is_rejected(self, app, store):
-        """`job.using(timeout=...).wait_for` makes the job dead, instead of silently ignoring the
-        timeout.
+        """`job.using` sets options for steps, not for waits. If a task calls
+        `job.using(timeout=1).wait_for(...)`, its job dies with an error that says so. The timeout
+        is not silently ignored.
         """
         ref = await start(app, lambda job: job.using(timeout=1).wait_for("answer"))
         assert "applies to steps" in await error_of(store, ref)

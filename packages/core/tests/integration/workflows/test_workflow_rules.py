@@ -158,10 +158,10 @@ class TestAwaits:
     @pytest.mark.usefixtures("dropped_coroutines")
     @pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
     async def test_checkpoints_may_be_awaited_later(self, site):
-        """A workflow builds a list of checkpoint calls, and awaits them one by one. A wait in the
-        middle of the list times out, so the last call is never awaited. This is not treated as a
-        forgotten `await`: the job succeeds instead of being held. The same goes for a branch that
-        loses a `job.race` partway through such a list.
+        """A workflow is normally held if it calls a checkpoint and forgets to await it. Here it
+        builds a list of checkpoint calls and awaits them in turn, but a timeout or a lost
+        `job.race` interrupts the loop. The calls that are left over do not count as forgotten, so
+        the job succeeds.
         """
 
         async def in_turn(job, limit):
@@ -338,9 +338,10 @@ class TestBranches:
         assert await site.result() == sorted(site.effects) == ["a", "b"]
 
     async def test_blocking_effect_is_not_repeated_by_deploys(self, site):
-        """A workflow's `job.map` calls an `async def` function that sends mail with a blocking call
-        and uses no checkpoint. This is only noticed after the first mail, when the job is held. A
-        later deploy leaves the job held, so that mail is not sent again.
+        """A workflow's `job.map` sends mail to two users with a blocking call outside any step,
+        which breaks a workflow rule. alkstore can detect this only after the first mail has been
+        sent, and then holds the job. A later deploy does not restart the job, so that mail is not
+        sent twice.
         """
 
         async def blocking(user):
@@ -466,7 +467,10 @@ async def test_workflow_can_be_periodic(store):
 
 
 async def test_job_can_be_mocked():
-    """`create_autospec(CurrentJob)` gives a mock whose `step` can be awaited and asserted on."""
+    """An application's tests can mock the object that `current_job()` returns, using
+    `create_autospec(CurrentJob)`. The mock's `step` method can be awaited, and records its
+    arguments.
+    """
     job = create_autospec(CurrentJob, instance=True)
     await job.step("a", int)
     job.step.assert_awaited_once_with("a", int)

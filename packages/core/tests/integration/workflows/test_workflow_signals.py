@@ -86,8 +86,9 @@ class TestDelivery(OnEveryEngine):
         assert not await order.ref("no such job").signal("paid", 1)
 
     async def test_signal_after_the_timeout_is_rejected(self, app, order):
-        """Once `wait_for` has timed out, `signal` returns false and the job keeps its timeout
-        result.
+        """A job waits for a signal, catches the wait's timeout and carries on. A signal that is
+        sent after that is rejected: `ref.signal` returns false, and the job's result still says
+        that the wait timed out.
         """
         ref = await order.enqueue()
         await drain(app, advance=60)
@@ -140,9 +141,9 @@ class TestDelivery(OnEveryEngine):
     async def test_worker_that_backs_off_still_delivers_signals(
         self, app, store, order, monkeypatch
     ):
-        """A worker delays its reaction to signals if other workers keep resuming the signalled jobs
-        before it can. The test forces this delay on a worker that runs alone. Three jobs are then
-        sent a signal in turn, and the worker still resumes and finishes each one.
+        """Normally a worker resumes a suspended job as soon as the job is sent a signal. If other
+        workers keep getting there first, it backs off and reacts after a short delay. Here a lone
+        worker is forced to back off, and still finishes three jobs that are each sent a signal.
         """
         monkeypatch.setattr(watcher, "DELAYS_S", (0.01, 0.02))
         monkeypatch.setattr(watcher.Watcher, "_score", lambda own, **_: setattr(own, "_losses", 1))
@@ -261,8 +262,8 @@ class TestInvalidSignals(OnMemory):
         assert await ref.result() == 3
 
     async def test_oversized_or_unnamed_signal_raises_for_the_sender(self, app, store):
-        """`signal` raises `InvalidArgument` for an oversized value or an empty name, and the job
-        keeps waiting.
+        """A caller sends a job a signal with a value over 1 MiB, and another with an empty name.
+        `ref.signal` raises `InvalidArgument` both times, and the job does not die.
         """
         ref = await app.task(lambda: current_job().wait_for_sync("a"), name="a").enqueue()
         with pytest.raises(InvalidArgument, match="limit is"):

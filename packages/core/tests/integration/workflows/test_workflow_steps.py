@@ -86,8 +86,9 @@ class TestSavedValues(OnEveryEngine):
 
     @pytest.mark.parametrize("url", ["mem", "sqlite", "postgres"], indirect=True)
     async def test_each_step_of_a_long_loop_runs_once(self, app, store):
-        """In a loop that is suspended several times, each step and each transaction takes effect
-        once and returns its own value.
+        """A task loops twelve times, calling `job.step` and `job.transaction` in each round, and
+        sleeps in three of the rounds. Despite the replay after each sleep, every step and
+        transaction takes effect once, and returns the value from its own round.
         """
         calls, booked = [], []
         book = app.task(lambda number: booked.append(number), name="book")  # noqa: PLW0108
@@ -159,8 +160,8 @@ class TestSavedValues(OnEveryEngine):
 
     @on_memory
     async def test_steps_are_listed_in_order(self, app, store):
-        """`Fleet.workflow` lists more than ten checkpoints in the order in which the job reached
-        them.
+        """A job runs the steps `step-0` to `step-11`, and then waits for a signal. `Fleet.workflow`
+        lists the steps and the wait in the order in which the job reached them, not alphabetically.
         """
 
         @app.task

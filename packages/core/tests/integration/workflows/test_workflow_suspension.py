@@ -154,8 +154,9 @@ class TestPendingCheckpoints(OnMemory):
         assert calls == [1]
 
     async def test_running_step_is_saved_before_the_job_suspends(self, app, clock):
-        """A step that runs concurrently with two sleeps is finished and saved before the job is
-        suspended, so it runs once.
+        """A task uses `asyncio.gather` to run a slow step alongside two `job.sleep` calls. The
+        sleeps suspend the job only after the step has finished and been saved, so the step does not
+        run again when the job resumes.
         """
         calls = []
 
@@ -202,8 +203,8 @@ class TestRuns(OnEveryEngine):
 
     @pytest.mark.parametrize("wait", ["sleep", "signal", "child"])
     async def test_run_now_does_not_end_a_wait(self, app, store, clock, wait):
-        """`Fleet.run_now` on a job that waits for a sleep, a signal or a child uses no attempt, and
-        the wait still ends at its original time.
+        """A job is suspended for 100 seconds by `job.sleep`, `job.wait_for` or `job.call`. Calling
+        `Fleet.run_now` on the job does not shorten that wait, and uses no attempt.
         """
         start = clock.now()
         child = app.task(lambda: None, name="child").using(delay=100)

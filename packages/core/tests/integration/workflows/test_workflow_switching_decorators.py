@@ -53,8 +53,9 @@ class TestSwitchingDecorators:
         assert await site.result() == sorted(site.effects) == list("abcde")
 
     async def test_held_job_continues_as_a_task(self, site, store):
-        """When a deploy changes a held job's decorator to `@app.task`, the hold ends and the job
-        finishes.
+        """An `@app.workflow` job is held because it awaits `asyncio.sleep` outside a step. A deploy
+        changes the function's decorator to `@app.task`, which allows that. The job is no longer
+        held, and can finish.
         """
 
         async def body(job):

@@ -274,10 +274,9 @@ async def test_step_that_leaves_a_write_uncommitted_fails_the_job(
 
 
 async def test_step_without_uncommitted_writes_succeeds(store, engine):
-    """A job fails if one of its steps returns with an uncommitted write. Here three steps use
-    SQLAlchemy without making that mistake, and the job succeeds. The first writes in autocommit
-    mode, and the second only reads. The third commits a session that runs inside an outer
-    transaction, as in an application's tests.
+    """A job fails if one of its steps returns with an uncommitted write. Correct uses of SQLAlchemy
+    do not trigger that error: a step may write in autocommit mode, only read, or commit a session
+    that is nested in an outer transaction.
     """
     app, other = App(store), create_engine("sqlite://")
 
@@ -307,10 +306,10 @@ async def test_step_without_uncommitted_writes_succeeds(store, engine):
     "connect", [psycopg.connect, psycopg.AsyncConnection.connect, psycopg2.connect]
 )
 @pytest.mark.usefixtures("engine")
-async def test_only_a_write_on_psycopg_fails_the_step(store, url, connect):
-    """A task runs two steps on a psycopg connection, and neither commits. The first only reads, and
-    is accepted. The second inserts a row, so the job fails with an error that names that step. The
-    cases vary the driver.
+async def test_uncommitted_write_on_psycopg_fails_the_job_but_a_read_does_not(store, url, connect):
+    """A task runs a "read" step and then a "book" step on a psycopg or psycopg2 connection, and
+    neither commits. The "read" step only selects rows, and is accepted. The "book" step inserts a
+    row, so the job fails with an error that names that step.
     """
     app, connection = App(store), await done(connect(url))
 
