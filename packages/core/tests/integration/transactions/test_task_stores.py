@@ -6,6 +6,7 @@ import sqlite3
 import subprocess
 import sys
 from pathlib import Path
+from unittest import mock
 
 import pytest
 from join_clients import KINDS, connect
@@ -14,6 +15,7 @@ from task_rig import ENGINES, counts, running, url_for
 from alkstore_core import DatabaseError, open_store
 from alkstore_core.sync import SyncStore
 from alkstore_core.worker import App, current_job
+from alkstore_mem import MemStore
 from alkstore_sqlite import SqliteOpts, SqliteStore
 
 pytestmark = pytest.mark.pooler
@@ -125,3 +127,22 @@ def test_locked_database_error_suggests_tx_only_if_it_can_help(tmp_path, joined)
             with pytest.raises(DatabaseError, match="locked") as caught:
                 write()
             assert ("tx=" in "".join(getattr(caught.value, "__notes__", ()))) is not joined
+
+
+@pytest.mark.parametrize("spec", [None, MemStore()], ids=["plain", "spec"])
+async def test_enqueue_on_a_mock_store_raises(spec):
+    """A mock has no event loop to run a write on, so enqueuing raises instead of hanging."""
+    task = App(mock.MagicMock(spec=spec)).task(name="work")(lambda: None)
+    with pytest.raises(TypeError, match="probably a mock"):
+        task.enqueue_sync()
+    with pytest.raises(TypeError, match="probably a mock"):
+        await task.enqueue()
+
+
+def test_a_mock_store_can_be_replaced():
+    """An App accepts a mock that it never opens, so `use_store` can put a real store there."""
+    app = App(mock.MagicMock())
+    task = app.task(name="work")(lambda: None)
+    with SyncStore(MemStore()) as store, app.use_store(store):
+        task.enqueue_sync()
+        assert len(store.queue("work").jobs()) == 1
