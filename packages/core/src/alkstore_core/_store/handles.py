@@ -3,8 +3,8 @@
 An asynchronous handle is a `TxOps`, and a synchronous one is a `BlockingTx`. Either is also a
 `Joined` if the application owns its transaction.
 
-An application may pass a wrapper that forwards attributes to a handle, such as a mock.
-`isinstance` would reject it, so use the functions of this module on an application's objects.
+An application may pass a wrapper that forwards attributes to a synchronous handle, such as a
+mock. `isinstance` would reject it, so use the functions of this module on an application's objects.
 """
 
 from __future__ import annotations

@@ -62,6 +62,11 @@ class HasAdvisories(ABC):
         """Return the risks, which `alkstore doctor` prints."""
 
 
+def has_advisories(store: object) -> TypeGuard[HasAdvisories]:
+    """Return whether a store has this ability, or forwards attributes to one that has."""
+    return hasattr(store, "advisories")
+
+
 class DjangoTaskBackend(ABC):
     """`AlkstoreBackend`, for code that must also work where `django.tasks` is not installed."""
 

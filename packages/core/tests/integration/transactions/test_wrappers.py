@@ -6,7 +6,8 @@ from unittest import mock
 
 import pytest
 
-from alkstore_core import App, InvalidArgument, Store, current_job
+from alkstore_core import App, Finding, InvalidArgument, Store, current_job
+from alkstore_core.cli._commands.doctor_checks import Bounds, examine
 from alkstore_core.sql import SqlStore
 from alkstore_core.sync import SyncStore
 from alkstore_mem import MemStore
@@ -134,3 +135,12 @@ def test_shard_that_wraps_a_sql_store_or_engine_joins(path, connection, build):
             task.using(tx=connection).enqueue_sync()
             connection.execute(end)
             assert len(store.queue("charge").jobs()) == expected
+
+
+async def test_doctor_shows_the_advisories_of_a_wrapped_store(path, monkeypatch):
+    """A store that wraps a SQLite store keeps its warnings about the installed software."""
+    risk = Finding(code="sqlite.risk", severity="warning", message="upgrade SQLite")
+    monkeypatch.setattr(SqliteStore, "advisories", lambda _: [risk])
+    async with ForwardingStore(path) as store:
+        codes = [result.code async for result in examine(store, Bounds(max_age=1, max_lag=1))]
+    assert risk.code in codes

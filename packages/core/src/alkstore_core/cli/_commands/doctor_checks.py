@@ -17,7 +17,7 @@ from alkstore_core.cli._render.numbers import age
 from alkstore_core.cli._target import ref_id, suggested
 from alkstore_core.fleet import _attention as attention
 from alkstore_core.overview import overview
-from alkstore_core.support.capabilities import HasAdvisories
+from alkstore_core.support.capabilities import has_advisories
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Awaitable, Callable
@@ -166,7 +166,7 @@ async def _diagnose(store: Store) -> list[Result]:
     results = [] if found else [Result("diagnose", "ok", "the engine reports no problems")]
     # Advisories are warnings about the installed software rather than the database. `diagnose()`
     # leaves them out, so add them here.
-    if isinstance(store, HasAdvisories):
+    if has_advisories(store):
         found = [*found, *store.advisories()]
     return results + [Result(finding.code, finding.severity, finding.message) for finding in found]
 
