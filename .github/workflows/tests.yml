@@ -145,9 +145,7 @@ jobs:
       - uses: actions/setup-python@v7
         with:
           python-version: "3.11"
-      - uses: mamba-org/setup-micromamba@v3
       - run: sudo apt-get install -y pgbouncer
-      - run: .ci/oldest install
       - run: make test LEGS=lowest-others,alone-lowest
 
   repeats:
