@@ -119,7 +119,8 @@ class Past:
         if same and is_new and not call.startswith(ANONYMOUS):
             point.mismatch(
                 f"it makes the same call as the saved {same[0]!r}, and would repeat its work; if a "
-                "deploy has renamed that, give it its old name again; if the call is meant to "
+                "deploy has renamed that, give it its old name again, choosing the name by "
+                "job.id if other jobs have saved the new one; if the call is meant to "
                 f"run twice, call {declaration([point.name, *same])} at the top of the workflow"
             )
         if self.is_declared(point.name):
