@@ -27,7 +27,9 @@ async def claimed(queue, payload=1):
 
 
 async def test_a_job_gets_the_options_of_its_queue(engine, queue):
-    """A new job stores the `QueueOpts` of the queue object that enqueued it."""
+    """A `Queue` object has options such as `max_attempts` and a visibility timeout. A job that is
+    enqueued through it, with no options of its own, is stored with those values.
+    """
     await queue.enqueue({"a": [1, None]})
 
     expected = Job(
@@ -55,8 +57,8 @@ async def test_a_job_gets_the_options_of_its_queue(engine, queue):
 
 
 async def test_enqueue_options_override_the_queue_options(queue):
-    """The `EnqueueOpts` of one call are stored on the job and take precedence over the queue's
-    options.
+    """`Queue.enqueue` is given `EnqueueOpts` with settings such as a priority and `max_attempts`.
+    The job is stored with those settings, even where the queue's own options differ.
     """
     opts = EnqueueOpts(delay=5, priority=3, max_attempts=9, expires=60, headers={"trace": "x"})
     number = await queue.enqueue(1, opts)
@@ -67,8 +69,8 @@ async def test_enqueue_options_override_the_queue_options(queue):
 
 
 async def test_enqueue_tx_by_name_uses_the_default_options(store, queue):
-    """Given only a queue name, `enqueue_tx` stores the defaults: a 300 s visibility timeout, 3
-    attempts and a 5 s backoff base.
+    """A transaction's `enqueue_tx` is given a queue's name and a payload, but no options. The job
+    is stored with the defaults: a 300 s visibility timeout, 3 attempts and a `backoff_base_s` of 5.
     """
     number = await store.with_tx(lambda tx: tx.enqueue_tx("q", 1))
 
@@ -457,7 +459,7 @@ async def test_sweep_expired_works_in_batches(engine, clock, store):
     assert 1 == (await queue.stats()).ready
 
 
-async def test_jobs_are_listed_by_state_limit_and_id(queue):
+async def test_listing_jobs_filters_by_state_and_pages_by_id(queue):
     """A queue holds pending, running and dead jobs. Given a state, `Queue.jobs` lists only the jobs
     in that state, in id order. It returns at most `limit` jobs, all with ids above `after_id`.
     """

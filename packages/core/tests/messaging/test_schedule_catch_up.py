@@ -54,8 +54,9 @@ def test_missed_runs_beyond_64_are_skipped():
 
 
 def test_a_custom_cap_limits_the_missed_runs():
-    """A schedule has missed ten runs. With `cap=2`, `due_boundaries` returns only the first two as
-    due, and moves the schedule's next run into the future.
+    """`due_boundaries` works out which runs of a schedule are due, and `cap` limits their number.
+    For a schedule that has missed ten runs, `cap=2` gives only the first two as due, and a next run
+    time in the future.
     """
     assert due_boundaries(0, 1, 9, cap=2) == ((0, 1), 10)
 

@@ -60,7 +60,9 @@ async def leading(engine):
 
 
 async def test_schedule_is_stored_and_returned(store):
-    """`Store.schedule` returns the stored schedule, whose first run is one interval from now."""
+    """`Store.schedule` stores a new schedule and returns it, with its first run one interval from
+    now. `Store.schedules` then lists the same schedule.
+    """
     opts = ScheduleOpts(priority=2, expires=9, headers={"a": "b"})
     schedule = await store.schedule("nightly", "@every  2m", "q", {"n": 1}, opts)
 
@@ -96,7 +98,9 @@ async def test_updating_a_schedule_keeps_its_next_run_unless_the_spec_changes(cl
 
 @pytest.mark.parametrize("spec", ["", "@every", "@every 0s", "@every 5", "* * * * *", None, 5])
 async def test_an_invalid_spec_is_rejected(engine, store, spec):
-    """`Store.schedule` raises `InvalidSpec` for a malformed spec and stores nothing."""
+    """`Store.schedule` is given an invalid interval spec, such as `@every 0s`. It raises
+    `InvalidSpec` and stores no schedule.
+    """
     with pytest.raises(InvalidSpec):
         await store.schedule("s", spec, "q", 1)
 
@@ -128,9 +132,10 @@ async def test_a_due_schedule_enqueues_nothing_without_a_scheduler(clock, engine
     assert 0 == fired(engine)
 
 
-async def test_each_run_time_enqueues_one_job(clock, engine, store, run):
-    """While `run_schedules` runs, a 10-second schedule enqueues one job every 10 seconds. The job
-    has the options given to the schedule, and default values for all others.
+async def test_a_schedule_enqueues_one_job_per_interval(clock, engine, store, run):
+    """While `run_schedules` is running, a schedule with a 10-second interval enqueues one job every
+    10 seconds. Options that were set on the schedule, such as `max_attempts`, apply to its job. The
+    job's other options have their default values.
     """
     await store.schedule("s", "@every 10s", "q", {"n": 1}, ScheduleOpts(max_attempts=7, expires=5))
     run()

@@ -80,7 +80,9 @@ async def test_saved_offsets_only_advance(stream):
 
 
 async def test_trim_to_works_in_batches_of_1000(engine, stream):
-    """`trim_to` deletes events up to and including the given offset, 1,000 per engine call."""
+    """A stream has 2,500 events, and `trim_to` is asked to delete the first 2,001. It deletes
+    exactly those, in three engine calls of at most 1,000 events each.
+    """
     await stream.publish_many(range(2_500))
 
     assert 0 == await stream.trim_to(-(2**63))
@@ -209,9 +211,9 @@ async def test_failed_read_loses_no_event(engine, stream):
 
 
 async def test_a_failed_read_ends_a_subscription_once_the_engine_is_closing(engine, stream):
-    """A stream subscription's database read fails, and its `recv` raises `DatabaseError`. The
-    engine then shuts down its notifications, as it does on closing, and a read fails again. This
-    time the subscription ends: `recv` returns `None` instead of raising.
+    """When a database read fails, a stream subscription's `recv` normally raises `DatabaseError`.
+    If the read fails after the engine has begun to close, the subscription ends instead, and `recv`
+    returns `None`.
     """
     async with stream.subscribe("c") as events:
         engine.faults["read"] += [DatabaseError("lost"), DatabaseError("lost")]

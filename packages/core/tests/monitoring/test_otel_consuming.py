@@ -131,8 +131,9 @@ async def test_each_attempt_is_a_span(traced, telemetry, tracing, runs):
 
 
 async def test_jobs_of_one_batch_have_sibling_spans(traced, telemetry, tracing, runs):
-    """Each job of an `enqueue_many` is handled in its own span, as a child of the single enqueue
-    span.
+    """One `enqueue_many` call enqueues three jobs on a traced store, and records a single span. A
+    traced worker handles each job in a separate span, and all three are children of the span for
+    enqueuing.
     """
     await traced.queue("work").enqueue_many([1, 2, 3])
     runs(Worker(traced, "work", asynchronous([]), middlewares=[tracing]))
@@ -144,8 +145,8 @@ async def test_jobs_of_one_batch_have_sibling_spans(traced, telemetry, tracing, 
 
 
 async def test_an_outbox_message_continues_the_trace(traced, telemetry, tracing, runs):
-    """When a message of the outbox `mail` is handled, the handler's span is named `process mail`,
-    and is a child of the span that enqueued the message.
+    """A message is enqueued in an outbox on a traced store, and a traced `OutboxWorker` handles it.
+    The span for handling the message is a child of the span for enqueuing it.
     """
     async with traced.transaction() as tx:
         await tx.outbox_enqueue_tx("mail", 1)
@@ -194,8 +195,8 @@ async def test_a_stream_event_continues_the_trace(traced, telemetry, runs):
 
 
 async def test_consumers_that_share_a_middleware_are_traced_by_name(traced, telemetry, runs):
-    """When two consumers share one `trace_events` middleware, spans and metrics carry each
-    consumer's own name.
+    """Two stream consumers share one `trace_events` middleware, and both handle an event. The span
+    and the metrics for each handling carry the name of the consumer that did it.
     """
     await traced.stream("orders").publish(1)
     tracing = otel.trace_events(**telemetry.providers)
@@ -226,7 +227,9 @@ async def test_an_event_traced_outside_a_consumer_has_no_consumer_name(traced, t
 
 
 async def test_an_enqueue_in_a_handler_is_a_child_span(traced, telemetry, tracing, runs):
-    """When a handler enqueues a job, the enqueue span is a child of the handler's span."""
+    """A traced worker handles a job, and the handler enqueues a second job. The span for that
+    enqueue is a child of the span for handling the first job.
+    """
     await traced.queue("first").enqueue(1)
 
     async def handler(_):
@@ -276,8 +279,8 @@ async def test_spans_and_metrics_record_the_outcome_of_a_job(
 async def test_a_handler_exception_is_recorded_on_the_span(
     engine, store, runs, clock, telemetry, tracing
 ):
-    """When a handler raises, its span gets an exception event with the type, message and stack
-    trace.
+    """A traced worker handles a job whose handler raises. The job's span gets an `exception` event
+    with the exception's type, message and stack trace.
     """
     await Scenes(engine, store, runs, clock).play("retried", [tracing])
     span = telemetry.one("process q")
@@ -309,9 +312,10 @@ async def test_link_only_starts_a_new_trace(traced, telemetry, runs):
 async def test_a_span_around_the_worker_becomes_a_link_or_the_parent(
     traced, telemetry, runs, link_only
 ):
-    """An application starts a traced worker inside one of its own spans, and the worker handles a
-    job. By default, the span for handling the job only links to the application's span. With
-    `link_only=True`, it is a child of the application's span.
+    """An application starts a traced worker inside a span of its own, and the worker records a span
+    for handling a job. By default, the job's span is a child of the span that enqueued the job, and
+    only links to the application's span. With `trace_jobs(link_only=True)`, the application's span
+    is its parent instead.
     """
     tracing = otel.trace_jobs(link_only=link_only, **telemetry.providers)
     await traced.queue("work").enqueue(1)
@@ -333,8 +337,8 @@ async def test_a_span_around_the_worker_becomes_a_link_or_the_parent(
 async def test_a_job_without_a_trace_context_starts_a_new_trace(
     store, telemetry, tracing, runs, headers
 ):
-    """If a job's `traceparent` header is missing or invalid, the handler's span has no parent and
-    no links.
+    """A traced worker handles a job whose `traceparent` header is missing or invalid. The span for
+    handling the job has no parent and no links.
     """
     await store.queue("work").enqueue(1, EnqueueOpts(headers=headers))
     runs(Worker(store, "work", asynchronous([]), middlewares=[tracing]))
@@ -346,8 +350,8 @@ async def test_a_job_without_a_trace_context_starts_a_new_trace(
 
 
 async def test_the_traceparent_header_is_read_case_insensitively(store, telemetry, tracing, runs):
-    """A job with a capitalised `Traceparent` header is handled in the trace that the
-    header names.
+    """A job's trace context is in a header spelled `Traceparent` instead of `traceparent`. A traced
+    worker still reads it, and makes the job's span a child of the span that the header identifies.
     """
     trace_id, span_id = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
     headers = {"Traceparent": f"00-{trace_id}-{span_id}-01"}
@@ -377,9 +381,9 @@ async def test_baggage_reaches_the_handler(traced, tracing, runs):
 
 
 async def test_the_middleware_can_be_called_from_run_once(traced, telemetry, tracing):
-    """A function passed to `Outbox.run_once` calls the `trace_jobs` middleware directly, with a
-    handler that raises. The handler's span is a child of the span that enqueued the message, and is
-    marked as an error.
+    """`Outbox.run_once` passes one message to a delivery function, without a worker. That function
+    calls the `trace_jobs` middleware itself, with a handler that raises. A span is recorded for the
+    handler, marked as an error, as a child of the span that enqueued the message.
     """
     outbox = traced.outbox("mail")
     await outbox.enqueue(1)
@@ -398,8 +402,8 @@ async def test_the_middleware_can_be_called_from_run_once(traced, telemetry, tra
 
 
 async def test_a_job_span_does_not_leak_into_the_next_job(traced, tracing, runs):
-    """A traced worker with one slot handles two jobs in a row. Each handler sees a different
-    current span, and no span becomes current in the code that started the worker.
+    """A traced worker handles two jobs, one after the other. Each job's handler runs in a different
+    span. Afterwards, the code that started the worker still has no current span.
     """
     await traced.queue("work").enqueue_many([1, 2])
     seen = []

@@ -296,8 +296,8 @@ async def test_a_store_can_be_instrumented_before_or_after_open(clock, telemetry
 
 
 def test_a_sync_store_can_be_instrumented(engine, telemetry):
-    """An instrumented `SyncStore` records spans for an enqueue and for a publish in a
-    transaction.
+    """`otel.instrument` turns on tracing for a `SyncStore`. Enqueuing a job then records a span,
+    and so does publishing an event in a transaction.
     """
     with SyncStore(Store(engine)) as store:
         otel.instrument(store, **telemetry.providers)
@@ -309,13 +309,17 @@ def test_a_sync_store_can_be_instrumented(engine, telemetry):
 
 
 def test_instrument_rejects_an_object_that_is_not_a_store(store):
-    """Given a queue, `instrument` raises a `TypeError` that asks for a `Store` or `SyncStore`."""
+    """`otel.instrument` is given a `Queue` instead of a store. It raises a `TypeError` which says
+    that it takes a `Store` or a `SyncStore`.
+    """
     with pytest.raises(TypeError, match="takes a Store or a SyncStore, not a Queue"):
         otel.instrument(store.queue("work"))
 
 
 async def test_instrument_rejects_a_closed_store(clock):
-    """Given a closed store, `instrument` raises `Closed`."""
+    """`otel.instrument` is asked to turn on tracing for a store that has been closed. It raises
+    `Closed`.
+    """
     async with Store(DictEngine(clock)) as store:
         pass
     with pytest.raises(Closed, match="construct and open a new one"):
@@ -323,7 +327,9 @@ async def test_instrument_rejects_a_closed_store(clock):
 
 
 async def test_instrumenting_one_store_does_not_trace_another(clock, traced, telemetry):
-    """After one store is instrumented, an enqueue on a second store records no span."""
+    """`otel.instrument` turns on OpenTelemetry tracing for one store. An enqueue on a different
+    store records no span.
+    """
     async with Store(DictEngine(clock)) as other:
         await other.queue("work").enqueue(1)
 

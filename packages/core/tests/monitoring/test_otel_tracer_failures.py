@@ -131,9 +131,9 @@ async def test_a_broken_tracer_does_not_change_the_outcome_of_a_job(
 
 @each_end
 async def test_a_job_is_traced_even_if_its_error_cannot_be_printed(store, runs, telemetry, end):
-    """A traced job's handler raises an exception whose `__str__` itself raises. The job still gets
-    a span, with a placeholder as its error text, and is counted in the metrics. Other cases cover
-    ordinary errors and a successful job.
+    """A traced worker records a span and metrics for a job, whether the job succeeds or fails. This
+    holds even if the handler raises an exception whose `__str__` itself raises. The span then has a
+    placeholder as its error text.
     """
     await handled(store, runs, telemetry, end)
     span = telemetry.one("process work")

@@ -109,9 +109,9 @@ def test_an_outage_is_not_logged_as_over_while_writes_still_fail(rig):
 
 
 def test_a_pause_between_slow_failures_does_not_end_an_outage(rig):
-    """With a `busy_timeout` of 20 s, a database write can wait that long before it fails. A
-    worker's write fails twice, 25 s apart. The log treats both failures as one outage, and reports
-    a recovery only after the write succeeds.
+    """A store has a `busy_timeout` of 20 s, so a database write can wait that long before it fails.
+    A worker's write fails twice, 25 s apart, and later succeeds. The two failures are logged as one
+    outage, and no recovery is logged between them.
     """
     store = Runtime(SimpleNamespace(busy_timeout=20)).outages
     chore, save = rig.loop("chore", store), rig.loop("save", store)
@@ -143,9 +143,9 @@ def test_another_error_and_an_outage_do_not_hide_each_other(rig):
 
 
 def test_failures_a_minute_apart_are_logged_as_one_incident(rig):
-    """A worker's background loop fails twice with the same error, a minute apart, and succeeds in
-    between. This is logged as one incident: the first failure, a reminder at the second, and a
-    single recovery at the end.
+    """A worker's periodic cleanup fails twice with the same error, a minute apart, and succeeds in
+    between. The log treats this as one continuing problem. It reports the first failure, reports
+    the second as a reminder, and reports a recovery only once, after the failures have stopped.
     """
     prune = rig.loop("prune")
     for _ in range(2):
@@ -177,8 +177,8 @@ def test_a_listener_that_cannot_connect_is_not_an_outage(rig):
 
 async def test_a_failure_after_a_cancelled_retry_is_logged_as_a_new_outage(rig):
     """A worker's background loop cannot reach the database, logs an outage, and is cancelled while
-    it retries. No recovery is logged. When another loop fails 20 s later, that is logged as the
-    start of a new outage.
+    it waits to retry. Twenty seconds later, another loop cannot reach the database either. That is
+    logged as the start of a new outage, and no recovery is logged for the first outage.
     """
 
     async def work():
@@ -210,9 +210,9 @@ def test_each_shard_has_its_own_outage(rig):
 
 
 def test_overlapping_synchronous_calls_log_one_outage(caplog):
-    """Two overlapping synchronous calls both fail to reach one database. The log reports a single
-    outage, and reports its end only after both calls have succeeded. The password in the database's
-    URL is not logged.
+    """Two synchronous callers report connection errors for the same database through `outage_log`,
+    at overlapping times. Only one outage is logged, and its end is logged only after both callers
+    have succeeded. The password in the database's URL is not logged.
     """
     caplog.set_level(logging.INFO, LOG.name)
     url = "postgresql://shop:secret@db/shop"

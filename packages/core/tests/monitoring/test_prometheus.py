@@ -91,8 +91,8 @@ async def test_metrics_show_held_locks_and_next_schedule_runs(store):
 
 
 async def test_special_characters_in_a_queue_name_survive_as_a_label(store):
-    """A queue name with quotes, a newline, a backslash and non-ASCII letters is parsed back from
-    the metrics text unchanged.
+    """A queue's name contains quotes, a newline, a backslash and non-ASCII letters. Parsing the
+    store's Prometheus metrics gives exactly that name as the `queue` label.
     """
     name = 'a "quoted"\nname\\with {everything}, ünï'
     await store.queue(name).enqueue(1)
@@ -104,7 +104,9 @@ async def test_special_characters_in_a_queue_name_survive_as_a_label(store):
 
 @pytest.mark.parametrize("limit", [0, -1])
 async def test_a_limit_below_1_is_rejected(store, limit):
-    """`metrics_text` and `metrics_app` raise `ValueError` for a `limit` of 0 or less."""
+    """The `limit` argument of `metrics_text` and `metrics_app` caps how many queues and consumers
+    get Prometheus metrics. Both functions raise `ValueError` if it is 0 or less.
+    """
     with pytest.raises(ValueError, match=f"limit must be at least 1, not {limit}"):
         await metrics_text(store, limit=limit)
     with pytest.raises(ValueError, match=f"limit must be at least 1, not {limit}"):
@@ -185,8 +187,8 @@ async def test_post_is_not_allowed(store):
 
 
 async def test_a_database_error_fails_the_scrape(engine, store):
-    """When the database raises, `metrics_app` returns 503 with the error instead of stale or empty
-    metrics.
+    """A database query fails while `metrics_app` is answering a request for Prometheus metrics. The
+    response is a 503 with the error's message, instead of metrics.
     """
     engine.faults["names"].append(DatabaseError("the disk is gone"))
     status, _, body = await ask(metrics_app(store))

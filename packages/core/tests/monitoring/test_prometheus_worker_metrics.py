@@ -122,8 +122,9 @@ async def test_metrics_text_has_store_and_worker_metrics(
 
 
 def test_a_second_worker_metrics_in_one_registry_is_rejected(registry, metrics):
-    """Creating a second `WorkerMetrics` in the same registry raises `ValueError` for the duplicated
-    series.
+    """A Prometheus registry already holds the metrics of one `WorkerMetrics` middleware. Creating a
+    second `WorkerMetrics` with that registry raises `ValueError`, because the metric names would be
+    duplicated.
     """
     with pytest.raises(ValueError, match="Duplicated timeseries"):
         WorkerMetrics(registry=registry)

@@ -104,8 +104,8 @@ async def test_a_last_failure_is_logged_even_if_the_job_was_deleted(store, runs,
 
 
 async def test_a_timeout_is_logged_with_its_duration(scenes, caplog):
-    """When a handler times out, the `job.failed` record has `timed_out` set and the elapsed time in
-    `duration_s`.
+    """A job's handler times out after 5 seconds. The worker logs a `job.failed` record in which
+    `timed_out` is true and `duration_s` is 5.
     """
     await scenes.play("timed_out", [])
     record = told(caplog, "job.failed")
@@ -165,7 +165,9 @@ async def test_a_thread_still_running_at_shutdown_is_not_logged_as_a_failure(sce
 
 
 async def test_outbox_records_have_an_outbox_field(engine, store, runs, caplog):
-    """The log record of a failed outbox message has an `outbox` field and no `queue` field."""
+    """An `OutboxWorker`'s handler fails on a message. The `job.failed` log record gives the
+    outbox's name in an `outbox` field, and has no `queue` field.
+    """
     await store.outbox("mail").enqueue(1)
 
     async def handler(_):

@@ -195,7 +195,10 @@ def test_enum_members_and_dict_subclasses_are_encoded_as_plain_values(value, dat
 
 
 def test_a_subclass_that_does_not_equal_its_plain_value_is_rejected():
-    """Encoding a `str` subclass that does not compare equal to its own text raises `CodecError`."""
+    """A payload contains an instance of a `str` subclass whose `__eq__` makes it unequal to a plain
+    string with the same text. Encoding raises `CodecError`, because the decoded payload would not
+    equal the original.
+    """
 
     class Secretive(str):
         __slots__ = ()
@@ -246,7 +249,9 @@ def test_nesting_beyond_500_levels_is_rejected(levels):
 
 
 def test_deeply_nested_typed_objects_are_rejected():
-    """Encoding a chain of 5,000 nested attrs instances raises `CodecError`."""
+    """A payload is a chain of 5,000 nested attrs instances, far beyond the limit of 500 levels.
+    Encoding it raises `CodecError`.
+    """
     node = Node()
     for _ in range(5000):
         node = Node(node)
@@ -389,8 +394,9 @@ def test_a_matching_payload_is_built_as_the_target_type(data, target, value):
 
 
 def test_a_type_error_gives_the_path_of_each_mismatch():
-    """A JSON list is decoded into typed objects, and one item lacks a required field and has a
-    string in an `int` field. A single `CodecError` gives the path and expected type of both fields.
+    """A JSON list is decoded into typed objects, and one item has two faults: a required field is
+    missing, and an `int` field holds a string. A single `CodecError` reports both faults, each with
+    the field's path and expected type.
     """
     with pytest.raises(CodecError) as caught:
         structure(b'[{"sku":"a"},{"count":"7"}]', list[Line])

@@ -73,6 +73,8 @@ def test_only_whitespace_between_tokens_changes(text):
 
 @pytest.mark.parametrize("wrong", ["", "NaN", "[Infinity]", "[1,]", "1 2", "9" * 4_301])
 def test_invalid_json_raises_codec_error(wrong):
-    """`laid_out` raises `CodecError` for bytes that are not valid JSON."""
+    """`laid_out` formats a stored JSON payload for display. It raises `CodecError` for bytes that
+    are not valid JSON.
+    """
     with pytest.raises(CodecError):
         laid_out(wrong.encode())

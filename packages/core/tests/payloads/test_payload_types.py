@@ -312,8 +312,8 @@ def test_a_payload_that_encodes_without_an_error_loses_no_data(typed, data):
     ],
 )
 def test_pydantic_model_configuration_is_honoured(value):
-    """Pydantic models with aliases, strict mode, extra fields or `Json` fields round-trip
-    unchanged.
+    """A Pydantic model uses a feature such as aliases, strict mode, extra fields or a `Json` field.
+    Encoding an instance as a payload and decoding it gives an equal instance.
     """
     assert structure(encode_payload(value), type(value)) == value
 

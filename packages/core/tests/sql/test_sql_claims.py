@@ -60,8 +60,8 @@ def test_a_claim_records_the_attempt_worker_and_expiry(db, put, take):
 
 @pytest.mark.parametrize("count", [1, 2])
 def test_a_claim_expiry_is_clamped_to_64_bits(db, put, take, count):
-    """With a visibility timeout of 2**63-1, the claim's expiry is stored as that integer instead of
-    overflowing.
+    """A job with a visibility timeout of 2**63-1 seconds is claimed. Adding that to the current
+    time would overflow 64 bits, so the claim's expiry time is stored as 2**63-1.
     """
     put(*[b"1"] * count, visibility_timeout_s=FOREVER)
     assert [FOREVER] * count == [job.claim_expires_at for job in take()]
@@ -69,7 +69,9 @@ def test_a_claim_expiry_is_clamped_to_64_bits(db, put, take, count):
 
 
 def test_a_claim_takes_from_its_queue_only(db, put, take):
-    """A claim on one queue returns no job of another queue."""
+    """One queue is empty, and another has a ready job. A request to claim jobs from the empty queue
+    returns nothing.
+    """
     put(queue="other")
     assert [] == take()
 
@@ -106,7 +108,9 @@ def test_a_claim_expires_after_its_last_second(db, put, take):
 
 
 def test_a_job_whose_claim_expired_keeps_its_place_in_the_order(db, put, take):
-    """A job whose claim has expired is claimed again before a ready job with a later run time."""
+    """A job is claimed, and a second job with a later `run_at` is enqueued. The claim on the first
+    job then expires. The next request to claim jobs returns the first job ahead of the second.
+    """
     first = put(run_at=10)
     take()
     second = put(run_at=20)
@@ -172,8 +176,9 @@ def test_an_expired_job_without_attempts_left_is_marked_expired_not_dead(db, put
 
 
 def test_a_pending_job_without_attempts_left_is_dead_lettered_by_a_claim(db, put, take):
-    """Two jobs are imported as pending although they have used all their attempts. The next request
-    to claim jobs marks both as dead, and returns two other jobs instead.
+    """Two jobs are pending although they have no attempts left, as can happen after an import. Two
+    ordinary jobs wait behind them. A request to claim jobs marks the two without attempts as dead,
+    and returns the two ordinary ones.
     """
     put(b"1", b"2", max_attempts=1)
     take()
@@ -233,9 +238,9 @@ def test_a_claim_finds_work_behind_any_number_of_expired_jobs(db, put, take, sma
 def test_a_claim_finds_a_runnable_job_behind_jobs_without_attempts_left(
     db, put, take, small_chunks
 ):
-    """The claims on eleven jobs expire, and only the last job has attempts left. A request to claim
-    a job returns that last one, although it examines only three rows at a time. The other ten end
-    up dead.
+    """Eleven jobs are claimed, and all the claims expire. Only the last job has attempts left. A
+    request to claim one job returns that job, even though claiming examines rows in chunks, here of
+    three. The other ten jobs end up dead.
     """
     put(*[b"1"] * 10, max_attempts=1, visibility_timeout_s=1)
     good = put(visibility_timeout_s=2)

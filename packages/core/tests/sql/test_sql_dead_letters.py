@@ -57,7 +57,7 @@ def test_bury_requires_a_live_claim(db, put, take):
     assert [] == db.rows("SELECT * FROM __alkstore_dead_jobs")
 
 
-def test_sweep_moves_every_expired_job_in_any_state(db, put, take):
+def test_sweep_marks_expired_jobs_as_dead_in_any_state(db, put, take):
     """`sweep` marks a queue's jobs as dead once they are past their `expires` time, whether they
     were ready, delayed or claimed. Jobs that have not expired stay in the queue.
     """

@@ -62,7 +62,7 @@ def test_a_long_gap_resets_the_time_held():
 def test_waiting_for_the_lock_resets_the_time_held():
     """`LockFairness` makes a writer pause after it has held the database's write lock for 50 ms
     almost without a break. A writer holds the lock for 40 ms, waits 10 ms to get it back, and holds
-    it for another 40 ms. It does not have to pause.
+    it for another 40 ms. The writer does not have to pause, because the wait counts as a break.
     """
     fairness = LockFairness()
     fairness.acquired(10.0)
@@ -88,9 +88,9 @@ def test_writers_that_share_an_instance_pause_together():
 
 @pytest.mark.parametrize(("waits", "pause"), [([0.01] * 50, 0.15), ([0.01] * 9, 0), ([2], 0)])
 def test_a_writer_that_often_waited_for_the_write_lock_pauses(waits, pause):
-    """`SharedPause` divides time into periods, and makes writers that compete for the database's
-    write lock pause at the end of a period. A writer that waited for the lock 50 times in one
-    period is told to pause then. Nine short waits, or one long wait, cause no pause.
+    """`SharedPause` makes writers that compete for the database's write lock all pause at the same
+    fixed times. A writer that has recently waited for the lock 50 times is told to join the next
+    pause. A writer that has waited only nine times, or once for a long time, is not.
     """
     shared = SharedPause()
     shared.pause(24.1)

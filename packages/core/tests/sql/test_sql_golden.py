@@ -94,8 +94,9 @@ def test_the_schema_matches_its_golden_file():
 
 @pytest.mark.parametrize("noun", NOUNS)
 def test_no_bind_parameter_has_a_preset_value(noun):
-    """No bind parameter of a SQL statement in `sql.ops` has a preset value. alkstore's drivers send
-    only a call's arguments and the current time, so a preset value would never reach the database.
+    """No SQL statement in `sql.ops` has a bind parameter with a value built into the statement.
+    alkstore supplies every parameter's value when it executes a statement, so a built-in value
+    would never reach the database.
     """
     dialect = sqlite.dialect()
     for name, statement in statements(noun).items():

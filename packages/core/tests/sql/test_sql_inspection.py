@@ -141,8 +141,9 @@ def test_next_due_does_not_overflow(db, put, take):
 
 
 def test_names_lists_queues_and_streams_that_have_rows(db, put, take):
-    """Asked for queues, `names` lists every queue that has a job in any state, including dead.
-    Asked for streams, it lists every stream that has an event or a consumer's saved offset.
+    """`inspection.names` lists the names of a database's queues or streams. It includes every queue
+    that has a job in any state, even a dead one. It includes every stream that has an event or a
+    consumer's saved offset.
     """
     put(queue="ready")
     put(queue="ready")

@@ -96,8 +96,8 @@ def test_release_frees_a_live_lease_only(db):
 
 
 def test_a_lease_expiry_is_clamped_to_64_bits(db):
-    """With a `ttl` of 2**63-1, `acquire` and `renew` store that integer as the expiry instead of
-    overflowing.
+    """A lock is acquired and then renewed, each time with a `ttl` of 2**63-1 seconds. Adding that
+    to the current time would overflow 64 bits, so the lock's expiry time is stored as 2**63-1.
     """
     token = db(locks.acquire, "l", "a", FOREVER)
     expected = [LockInfo(name="l", owner="a", token=token, expires_at=FOREVER)]
@@ -106,9 +106,9 @@ def test_a_lease_expiry_is_clamped_to_64_bits(db):
     assert expected == db(locks.list_locks)
 
 
-def test_list_locks_returns_live_leases_by_name(db):
-    """`list_locks` returns the unexpired locks in name order, with their owner, token
-    and expiry.
+def test_list_locks_returns_unexpired_locks_in_name_order(db):
+    """Three locks are acquired, and one of them expires. `list_locks` returns the other two in name
+    order, each with its holder, fencing token and expiry time.
     """
     db(locks.acquire, "c", "a", 5)
     b = db(locks.acquire, "b", "x", 60)

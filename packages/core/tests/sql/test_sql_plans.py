@@ -219,9 +219,9 @@ def test_frequent_statements_use_their_indexes(db, put, take, fill, analyze):
 
 
 def test_stale_statistics_do_not_change_the_plans(db, put, take):
-    """SQLite's `ANALYZE` runs while 50,000 jobs are ready. All of them are then claimed, so its
-    statistics are out of date. The query plan of each frequently run SQL statement still matches
-    the recorded plan that uses the intended indexes.
+    """SQLite's `ANALYZE` gathers statistics while 50,000 jobs are ready. All the jobs are then
+    claimed, which makes those statistics out of date. Each frequently run SQL statement still gets
+    its expected query plan, which uses the intended indexes.
     """
     one_queue(db, put, take)
     db.connection.exec_driver_sql("ANALYZE")

@@ -62,9 +62,9 @@ def test_a_new_job_is_pending_with_its_fields(db, put):
 def test_delay_and_expires_are_stored_as_absolute_times(
     db, put, payloads, options, run_at, expires_at, stored
 ):
-    """A job is inserted at second 1,000 with `delay=5` and `expires=9`. It is stored as delayed, to
-    run at 1,005 and expire at 1,009. Other cases check that a time too large for 64 bits is stored
-    as 2**63-1.
+    """A job's `delay` and `expires` are given in seconds from now, and stored as absolute times.
+    For example, a job that is inserted at second 1,000 with `delay=5` is stored to run at 1,005. A
+    time that is too large for 64 bits is stored as 2**63-1.
     """
     put(*payloads, **options)
     expected = (run_at, "integer", expires_at, stored)
@@ -103,8 +103,10 @@ def test_nothing_is_stored_for_no_payloads(db, spec):
         b'""',
     ],
 )
-def test_the_exact_bytes_come_back(db, put, payload):
-    """A payload is stored byte for byte, alone or in a batch."""
+def test_a_payload_is_read_back_byte_for_byte(db, put, payload):
+    """Jobs are inserted, singly and in a batch, with payloads such as JSON escapes or very large
+    numbers. Reading each job back returns exactly the bytes that were inserted.
+    """
     ids = [*put(payload), *put(payload, payload)]
     assert [payload] * 3 == [db(queues.get_job, "q", job_id).payload for job_id in ids]
     assert {("blob",)} == set(db.rows("SELECT typeof(payload) FROM __alkstore_jobs"))
@@ -142,9 +144,9 @@ def test_ack_counts_each_job_once(db, put, take):
 
 @pytest.mark.parametrize("again", [[1], [0, 2], [0, 1, 2]])
 def test_a_batch_ack_skips_jobs_that_were_claimed_again(db, put, take, again):
-    """Three jobs are claimed, and some of them are then put back and claimed a second time. One
-    `ack` call with the three original claims deletes only the jobs that were claimed once. An `ack`
-    with the newer claims deletes the rest.
+    """Three jobs are claimed. Some are then put back and claimed again, which makes their original
+    claims invalid. An `ack` of all three original claims deletes only the jobs that were not
+    claimed again. An `ack` of the newer claims deletes the rest.
     """
     put(b"1", b"2", b"3")
     claims = [claim_of(job) for job in take()]

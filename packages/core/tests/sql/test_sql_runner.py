@@ -189,9 +189,9 @@ async def test_concurrent_calls_share_a_commit(database, start):
     assert ["BEGIN", "INSERT 1", "INSERT 2", "INSERT 3", "COMMIT"] == database.log
 
 
-async def test_calls_return_after_the_commit_only(database, start):
-    """When a `Runner` runs two calls in one transaction, neither call returns until the COMMIT has
-    finished.
+async def test_calls_return_only_after_the_commit(database, start):
+    """A SQL `Runner` runs the inserts of two callers in one transaction. Neither caller gets its
+    result until the COMMIT has finished.
     """
     runner = await start()
     gate = database.gate("COMMIT")
@@ -224,7 +224,7 @@ async def test_a_failing_call_does_not_fail_the_others_in_its_transaction(databa
     ] == database.log[:13]
 
 
-async def test_system_exit_in_a_statement_leaves_no_open_transaction(database, start):
+async def test_system_exit_in_a_statement_does_not_stop_later_writes(database, start):
     """A SQL statement raises `SystemExit` while a `Runner` executes it. The caller gets a
     `DatabaseError`, and the next write through that runner succeeds.
     """
@@ -487,9 +487,9 @@ async def test_continuous_writing_pauses_only_if_the_runner_yields_the_lock(
 
 
 async def test_the_lock_is_yielded_while_calls_are_rerun_one_by_one(database, start, monkeypatch):
-    """A `Runner` has 60 inserts to run in one transaction. One fails, so it reruns them one by one.
-    With `gives_way=True`, it pauses regularly during those reruns so that other processes can get
-    the database's write lock.
+    """A SQL `Runner` has 60 inserts to run in one transaction. One fails, so the runner reruns each
+    in its own transaction. With the option `gives_way=True`, it pauses regularly during those
+    reruns, so that other processes can get the database's write lock.
     """
     slept = time_by_statements(database, monkeypatch)
     runner = await start(gives_way=True)
@@ -499,9 +499,10 @@ async def test_the_lock_is_yielded_while_calls_are_rerun_one_by_one(database, st
     assert pytest.approx([0.003] * 3) == slept
 
 
-async def test_calls_that_run_one_by_one_are_answered_one_by_one(database, start):
-    """A `Runner` has three inserts to run in one transaction. One fails, so it reruns them one by
-    one. The first two callers get their outcomes while the third insert is still running.
+async def test_each_rerun_call_is_answered_without_waiting_for_the_rest(database, start):
+    """A SQL `Runner` has the inserts of three callers to run in one transaction. One fails, so the
+    runner reruns them one by one. While the last insert is still running, the other two callers
+    have already received their result or error.
     """
     runner = await start()
     database.faults["INSERT 2"] = [ValueError("no"), ValueError("no")]
@@ -561,9 +562,9 @@ def _no_thread(_):
     raise RuntimeError("can't start new thread")
 
 
-async def test_a_first_connection_that_fails_is_an_error(database, make, monkeypatch):
-    """If the first connection fails, `Runner.start` raises and leaves no thread, and a second
-    `start` can succeed.
+async def test_start_raises_if_it_cannot_connect_and_can_be_repeated(database, make, monkeypatch):
+    """`Runner.start` cannot connect to the database. It raises `DatabaseError` and leaves no thread
+    running. Once connecting works, a second `start` succeeds.
     """
     runner = make()
     before = threading.active_count()

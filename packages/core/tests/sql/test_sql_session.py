@@ -40,9 +40,9 @@ async def test_sql_session_implements_the_whole_session_interface(session):
 
 
 async def test_a_write_wakes_its_queue_stream_or_channel(session, spec, woken):
-    """`SqlSession` inserts a job, appends events to a stream and signals a channel. Each call
-    names, as an argument, the queue, stream or channel whose listeners to wake. Exactly those wakes
-    are sent, in order.
+    """`SqlSession` methods take an argument that says whose listeners to wake: those of a queue, a
+    stream or a channel. Calls that insert a job, append events and notify a channel each send
+    exactly the wakes that they were asked for, in order.
     """
     await session.insert_jobs("q", [b"1"], spec(), wake=(QUEUE,))
     offsets = await session.append("s", [Entry(b"1"), Entry(b"2")], wake=(STREAM,))
@@ -79,9 +79,10 @@ async def test_a_call_that_changes_nothing_sends_no_wake(session, spec, woken, d
     assert [] == db.rows("SELECT * FROM __alkstore_channels")
 
 
-async def test_a_transaction_wakes_after_its_commit(db, spec, woken):
-    """A transaction that writes to a queue, a stream and a channel sends no wake until it has
-    committed. It then sends one wake for each, even for a stream that it wrote to twice.
+async def test_a_transaction_wakes_listeners_only_after_it_commits(db, spec, woken):
+    """A transaction writes to a queue, to a channel, and twice to a stream. Their listeners are not
+    woken before the transaction commits. After the commit, exactly one wake is sent for each of the
+    three.
     """
     happened = []
 
@@ -107,8 +108,8 @@ async def test_a_transaction_wakes_after_its_commit(db, spec, woken):
 
 
 async def test_a_rolled_back_transaction_sends_no_wake(db, woken):
-    """A transaction that notifies a channel and is then rolled back sends no wake. Calling
-    `rollback` a second time does nothing.
+    """A transaction notifies a channel and is then rolled back. The channel's listeners are not
+    woken, and no notification is stored. Calling `rollback` a second time does nothing.
     """
     happened = []
 

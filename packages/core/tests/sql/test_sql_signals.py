@@ -16,10 +16,10 @@ def look(statement, given=None):
     return (yield statement, given or {}).rows
 
 
-def test_each_notify_has_a_higher_number(db):
-    """Channels `a` and `b` are notified, and then `a` again. `notify` gives each of the three
-    notifications a higher sequence number than the one before. Given the number that `b` got, the
-    `CHANNELS_SINCE` query returns only `a`, the one channel notified since.
+def test_each_notification_gets_a_higher_number_than_the_last(db):
+    """Channel `a` is notified, then `b`, and then `a` again. Each notification gets a higher
+    sequence number than the one before. Asked which channels were notified after `b`'s number, the
+    SQL query `CHANNELS_SINCE` returns only `a`.
     """
     first = db(signals.notify, [channel("a"), channel("b")])
     second = db(signals.notify, [channel("a")])
@@ -54,8 +54,8 @@ def test_idle_channels_are_deleted(db):
 
 
 def test_stream_tails_returns_the_last_offset_of_each_stream(db):
-    """The `STREAM_TAILS` query returns the last offset of each requested stream, and NULL for an
-    empty one.
+    """The SQL query `STREAM_TAILS` takes a list of stream names. It returns the offset of each
+    stream's last event, or NULL for a stream with no events.
     """
     db(streams.append, "a", [Entry(b"1"), Entry(b"2")])
     db(streams.append, "b", [Entry(b"3")])
@@ -64,8 +64,8 @@ def test_stream_tails_returns_the_last_offset_of_each_stream(db):
 
 
 def test_ready_queues_returns_only_queues_with_a_ready_job(db, put, take):
-    """The `READY_QUEUES` query returns the requested queues that have a ready job, and not those
-    with only delayed or claimed jobs.
+    """The SQL query `READY_QUEUES` takes a list of queue names, and returns those that have a ready
+    job. It leaves out queues that are empty, or have only delayed or claimed jobs.
     """
     put(queue="ready")
     put(queue="ready too")

@@ -118,16 +118,16 @@ def test_a_loaded_schedule_keeps_its_next_run_time(db):
 
 @pytest.mark.parametrize("kind", ["jobs", "dead_jobs", "events", "consumers", "schedules"])
 def test_an_empty_table_dumps_and_loads_nothing(db, kind):
-    """On an empty database, `dump` returns an empty list, and so does `load` when it is given no
-    rows. This holds for jobs, dead jobs, events, consumers and schedules.
+    """`dump` exports a table's rows, and `load` imports rows and returns their new ids. Exporting
+    an empty table returns an empty list, and so does importing no rows.
     """
     assert [] == db(transfer.dump, kind, None, 10)
     assert [] == db(transfer.load, kind, [])
 
 
 def test_dumps_come_in_pages(db, put):
-    """With five jobs stored, `dump` with a limit of 3 returns the first three. A second `dump`,
-    told to start after the third job, returns the other two.
+    """`dump` exports stored jobs a page at a time. With five jobs and a limit of 3, it returns the
+    first three. A second call, told to start after the third job, returns the other two.
     """
     put(*[b"1"] * 5)
     first = db(transfer.dump, "jobs", None, 3)

@@ -287,8 +287,8 @@ class Host:
 
 
 def test_system_sleep_checks_the_time_every_second(monkeypatch):
-    """`SystemClock.sleep_until` sleeps at most one second at a time, and ends exactly at the target
-    time.
+    """`SystemClock.sleep_until` is given a time 2.5 seconds ahead. It sleeps in steps of at most
+    one second, which add up to exactly 2.5 seconds.
     """
     host = Host(monkeypatch, 1000.5)
     asyncio.run(SystemClock().sleep_until(1003))
@@ -296,8 +296,9 @@ def test_system_sleep_checks_the_time_every_second(monkeypatch):
 
 
 def test_system_sleep_survives_a_clock_set_forward(monkeypatch):
-    """When the wall clock jumps past the target time, `SystemClock.sleep_until` ends within a
-    second.
+    """During a long `SystemClock.sleep_until`, the host's clock jumps forward past the time that
+    the call is waiting for. The call returns within a second, instead of sleeping for the original
+    duration.
     """
     host = Host(monkeypatch, 1000.0)
     host.jumps = {2: 100_000}

@@ -124,8 +124,9 @@ async def test_the_source_is_only_read(engine, filled, target):
 
 
 async def test_a_finished_copy_leaves_no_temporary_data(filled, target):
-    """`copy_store` records its progress in a temporary schedule in the store that it copies to.
-    After a successful copy, that schedule is gone, and only the copied schedule remains.
+    """While `copy_store` runs, it keeps its progress in a temporary schedule in the destination
+    store. After a successful copy, the destination holds only the schedules of the source store,
+    and no locks.
     """
     await copy_store(filled, target)
 
@@ -173,7 +174,7 @@ async def test_copying_an_empty_store_copies_nothing(store, target):
 
 async def test_repeating_a_finished_copy_writes_nothing(filled, target, other):
     """After `copy_store` has finished, it is called again with the same two stores. The second call
-    copies nothing, and returns a report with `resumed` set to true.
+    recognises the earlier copy and writes nothing. It returns a report with `resumed` set to true.
     """
     await copy_store(filled, target)
     other.calls.clear()
@@ -318,9 +319,9 @@ async def test_a_source_with_an_open_transaction_is_refused(filled, target, writ
 
 
 async def test_an_unfinished_copy_cannot_be_a_source(filled, target, other, engine):
-    """A `copy_store` from store A to store B is interrupted. `diagnose` on B then reports an
-    unfinished copy, and copying from B to a third store is refused. After the copy from A has been
-    completed, `diagnose` reports nothing.
+    """A `copy_store` from store A to store B is interrupted. The health check `Store.diagnose` then
+    reports that B is an unfinished copy, and copying from B to a third store is refused. Once the
+    copy from A has been completed, the health check finds no problem in B.
     """
     other.faults["delete_schedule"].append(DatabaseError("no"))
     with pytest.raises(DatabaseError, match="no"):
@@ -363,8 +364,9 @@ async def test_an_unreadable_progress_marker_is_refused(filled, target, other, p
 
 
 async def test_two_copies_into_one_target_do_not_mix(filled, other):
-    """One `copy_store` call is paused midway, and a second one finishes the copy into the same
-    target. When the first continues, it raises `CopyRefused` and writes nothing more.
+    """Two `copy_store` calls copy store A to store B. The first is paused midway, and the second
+    completes the copy. When the first call continues, it raises `CopyRefused` and writes nothing
+    more.
     """
     stopped, go_on = asyncio.Event(), asyncio.Event()
     steps = []
@@ -390,9 +392,9 @@ async def test_two_copies_into_one_target_do_not_mix(filled, other):
 
 
 async def test_a_target_that_loses_a_row_is_refused(filled, target, other):
-    """While `copy_store` is running, an event that it has already copied is deleted from the new
-    store. Its final check of the copied data raises `CopyRefused`, and the new store stays marked
-    as an unfinished copy.
+    """While `copy_store` is running, an event that it has already copied is deleted from the
+    destination store. `copy_store` notices this when it verifies the copied data, and raises
+    `CopyRefused`. The destination stays marked as an unfinished copy.
     """
 
     def lose(at):
@@ -406,8 +408,8 @@ async def test_a_target_that_loses_a_row_is_refused(filled, target, other):
 @pytest.mark.parametrize("kind", ["jobs", "dead_jobs", "events", "consumers", "schedules"])
 async def test_a_target_that_changes_a_row_is_refused(filled, target, other, kind, monkeypatch):
     """`copy_store` copies into a store whose faulty engine alters one field of the rows that it
-    stores. The final check of the copied data raises `CopyRefused`. This holds for jobs, dead jobs,
-    events, saved offsets and schedules.
+    stores. `copy_store` notices the difference when it verifies the copied data, and raises
+    `CopyRefused`.
     """
     store = type(other.auto).store
 
