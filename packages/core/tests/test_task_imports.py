@@ -22,8 +22,8 @@ FOR_QUEUES_AND_STREAMS = {
 
 def test_worker_names_can_also_be_imported_from_the_top_package():
     """Public names of `alkstore_core.worker`, such as `App`, can also be imported from
-    `alkstore_core`, and are the same objects there. This file lists the exceptions, which are used
-    only with plain queues and streams.
+    `alkstore_core`, and are the same objects there. Only a fixed list of lower-level names, such as
+    `Worker` and `Consumer`, is not exported from `alkstore_core`.
     """
     assert set(worker.__all__) - set(alkstore_core.__all__) == FOR_QUEUES_AND_STREAMS
     for name in set(worker.__all__) - FOR_QUEUES_AND_STREAMS:

@@ -11,9 +11,9 @@ from alkstore_core import spi
     "part", ["RecordSession", "SearchSession", "BatchSession", "PreviewSession"]
 )
 def test_an_abstract_mixin_can_be_combined_with_session(part):
-    """The author of a database engine defines `get_records` in an abstract mixin that derives from
-    `spi.RecordSession`. A class can inherit from both that mixin and `spi.Session`, and gets the
-    mixin's method. The cases vary the mixin's base class.
+    """A database engine's author writes an abstract mixin class with a `get_records` method. The
+    mixin derives from an optional engine interface, such as `spi.RecordSession`. A class can
+    inherit from both that mixin and `spi.Session` without an error, and gets the mixin's method.
     """
 
     class Mixin(getattr(spi, part), ABC):

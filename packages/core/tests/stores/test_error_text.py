@@ -56,7 +56,7 @@ class Shout(str):
         (b"raw", "b'raw'"),
     ],
 )
-def test_anything_becomes_text(error, text):
+def test_storable_error_turns_any_value_into_text(error, text):
     """`storable_error` turns an exception or any other value into text that a database can store.
     NUL characters and lone surrogates are escaped. For an exception whose `__str__` raises, the
     text still names the exception's type.
@@ -85,8 +85,8 @@ def test_a_long_text_is_cut_at_8_kib(error, text):
 
 
 @given(st.text(st.characters(codec=None), max_size=50))
-def test_every_text_is_storable(error):
-    """For any string, the result of `storable_error` can be encoded as UTF-8 and
-    contains no NUL.
+def test_storable_error_always_returns_utf8_text_without_nul(error):
+    """`storable_error` prepares an error message for storage in a database. For any string, its
+    result can be encoded as UTF-8 and contains no NUL character.
     """
     assert b"\0" not in storable_error(error).encode()

@@ -74,7 +74,9 @@ def test_a_duration_must_be_a_64_bit_integer(value):
 
 
 def test_a_positive_duration_passes():
-    """`check_duration` returns both 1 and 2**63-1 unchanged."""
+    """`check_duration` validates a duration in whole seconds. It accepts the smallest and largest
+    valid values, 1 and 2**63-1, and returns them unchanged.
+    """
     assert check_duration("ttl", 1) == 1
     assert check_duration("ttl", 9_223_372_036_854_775_807) == 9_223_372_036_854_775_807
 

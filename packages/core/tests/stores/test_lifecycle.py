@@ -136,8 +136,10 @@ async def test_close_is_idempotent_and_final(engine):
         await store.open()
 
 
-async def test_close_of_a_new_store_touches_nothing(engine):
-    """A store that was never opened closes without reaching the engine."""
+async def test_closing_an_unopened_store_does_not_call_the_engine(engine):
+    """`close` is called on a `Store` that was never opened. It returns without an error, and makes
+    no call to the store's database engine.
+    """
     store = Store(engine)
 
     await store.close()
@@ -164,7 +166,9 @@ async def test_close_ends_open_receivers(store):
 
 
 async def test_close_rolls_open_transactions_back(engine, store):
-    """Closing the store rolls back an open transaction, whose later calls raise `Closed`."""
+    """A store is closed while a transaction with an enqueued job is still open. The job is rolled
+    back, and a later `commit` or `enqueue_tx` on that transaction raises `Closed`.
+    """
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", 1)
 
@@ -306,8 +310,9 @@ async def test_calls_from_a_forked_child_are_rejected(store):
 
 
 async def test_a_store_lists_its_queues_outboxes_streams_and_locks(engine, store):
-    """`queues`, `outboxes`, `streams` and `locks` list what the store holds, and an outbox is not
-    listed as a queue.
+    """A store holds two queues, an outbox, a stream and a lock. `Store.queues`, `Store.outboxes`,
+    `Store.streams` and `Store.locks` each list only the objects of their own kind. In particular,
+    the outbox is not listed as a queue.
     """
     await store.queue("b").enqueue(1)
     await store.queue("a").enqueue(1)

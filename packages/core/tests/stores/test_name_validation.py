@@ -93,7 +93,10 @@ async def test_every_method_rejects_a_reserved_name(engine, store, name):
 
 
 async def test_worker_ids_owners_and_keys_may_use_the_reserved_prefix(store):
-    """A worker id, a lock owner and an event key that start with `__alkstore_` are accepted."""
+    """The prefix `__alkstore_` is forbidden in names such as a queue's. A store still accepts that
+    prefix in a worker id when claiming a job, in an owner's name when taking a lock, and in a key
+    when publishing an event.
+    """
     await store.queue("q").enqueue(1)
 
     assert await store.queue("q").claim_one("__alkstore_w")

@@ -93,9 +93,10 @@ def test_a_label_may_be_under_the_reserved_prefix(kind):
     assert check_label(kind, "__alkstore_x") == "__alkstore_x"
 
 
-def test_a_name_accepted_as_a_label_is_still_reserved():
-    """A string that starts with `__alkstore_` is a valid event key. After it has been accepted as
-    one, using the same string as a queue name still raises `ReservedName`.
+def test_a_string_accepted_as_an_event_key_is_still_reserved_as_a_queue_name():
+    """The prefix `__alkstore_` is allowed in event keys, but not in queue names. `check_label`
+    first accepts "__alkstore_once" as an event key. `check_name` must not reuse that result, and
+    raises `ReservedName` for the same string as a queue name.
     """
     check_label("key", "__alkstore_once")
     with pytest.raises(ReservedName):

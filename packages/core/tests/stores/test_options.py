@@ -75,23 +75,25 @@ def test_queue_options_are_copied_to_the_job_spec():
 
 @pytest.mark.parametrize("delay", [0, -5, 30, 9_223_372_036_854_775_807])
 def test_delay_wins_over_run_at(delay):
-    """When an `EnqueueOpts` sets both `delay` and `run_at`, only `delay` is used, even if it is 0
-    or negative.
+    """An `EnqueueOpts` gives a job's start time twice: as a `delay` in seconds, and as a `run_at`
+    timestamp. The delay is used and `run_at` is ignored, even if the delay is 0 or negative.
     """
     spec = PLAIN.resolve(EnqueueOpts(delay=delay, run_at=1000))
     assert (spec.delay, spec.run_at) == (delay, None)
 
 
-def test_run_at_alone_is_kept():
-    """When an `EnqueueOpts` sets `run_at` but no `delay`, that `run_at` is used unchanged, even if
-    it is negative.
+def test_run_at_is_used_unchanged_when_no_delay_is_given():
+    """An `EnqueueOpts` gives a job's start time as a timestamp, `run_at`, and sets no `delay`.
+    `OptionResolver.resolve` keeps that timestamp unchanged, even if it is negative.
     """
     spec = PLAIN.resolve(EnqueueOpts(run_at=-1000))
     assert (spec.delay, spec.run_at) == (None, -1000)
 
 
-def test_max_attempts_of_a_call_overrides_the_queues():
-    """`max_attempts` in `EnqueueOpts` or `ScheduleOpts` takes precedence over the queue's value."""
+def test_max_attempts_of_a_call_overrides_the_queue_setting():
+    """A queue has a default `max_attempts`, and a job is given a different value through
+    `EnqueueOpts` or `ScheduleOpts`. The job's own value is used.
+    """
     assert PLAIN.resolve(EnqueueOpts(max_attempts=8)).max_attempts == 8
     assert PLAIN.resolve_scheduled(ScheduleOpts(max_attempts=8)).max_attempts == 8
 
@@ -187,8 +189,8 @@ def test_headers_round_trip(headers):
 
 
 def test_a_nul_in_a_header_is_stored_escaped():
-    """A NUL in a header value is stored as a JSON escape, because Postgres text cannot
-    contain it.
+    """A job's header value contains a NUL character, which Postgres cannot store in text.
+    `encode_headers` returns JSON in which that character is written as an escape sequence.
     """
     assert encode_headers({"a": "\0"}) == '{"a":"\\u0000"}'
 

@@ -67,9 +67,9 @@ async def test_enqueue_tx_rejects_objects_that_are_not_queues(store):
 
 
 def test_a_str_enum_member_is_treated_as_a_queue_name(blocking):
-    """`enqueue_tx` is given a `StrEnum` member with the value "mail" in place of a queue's name.
-    The job is stored in the queue "mail". The enum also has a member called `wrapped`, which must
-    not be confused with the attribute `SyncQueue.wrapped`.
+    """`enqueue_tx` accepts a queue's name, or a `SyncQueue`, which has an attribute called
+    `wrapped`. It is given the member "mail" of a `StrEnum` that also has a member called `wrapped`.
+    The member is not mistaken for a `SyncQueue`, and the job is stored in the queue "mail".
     """
     names = enum.StrEnum("names", ["mail", "wrapped"])
     with blocking.transaction() as tx:

@@ -21,8 +21,9 @@ class BrokenError(Exception):
 
 
 async def test_commit_makes_everything_visible_together(engine, store):
-    """Jobs, outbox messages, events and offsets written in a transaction are invisible until its
-    commit, and all visible afterwards.
+    """One transaction enqueues jobs and an outbox message, publishes events and saves a stream
+    consumer's offset. Before the commit, no job or event is visible outside the transaction. After
+    the commit, everything that it wrote can be read from the store.
     """
     tx = await store.begin_tx()
     job = await tx.enqueue_tx("q", {"n": 1})
@@ -76,7 +77,9 @@ async def test_an_empty_batch_in_a_transaction_returns_an_empty_list(store):
 
 
 async def test_notifications_wait_for_the_commit(store):
-    """`notify_tx` wakes a listener only after the commit, and not at all after a rollback."""
+    """Code listens to a channel, and a transaction notifies that channel with `notify_tx`. The
+    listener is woken only once the transaction commits, and not at all if it is rolled back.
+    """
     async with store.listen("c") as wakes:
         waiting = asyncio.ensure_future(wakes.recv())
         async with store.begin_tx() as tx:
@@ -104,8 +107,8 @@ async def test_leaving_a_begin_tx_block_without_a_commit_rolls_back(engine, stor
 
 
 async def test_leaving_a_committed_block_does_not_roll_back(engine, store):
-    """When a `begin_tx` block is left after `tx.commit()`, no rollback or other call is sent to the
-    engine.
+    """An `async with store.begin_tx()` block calls `tx.commit()` and then ends. Leaving the block
+    sends no rollback or other call to the database engine.
     """
     async with store.begin_tx() as tx:
         await tx.enqueue_tx("q", 1)
@@ -451,9 +454,9 @@ async def test_cancelled_call_rolls_the_transaction_back(engine, store):
 
 
 async def test_a_call_queued_behind_a_cancelled_one_is_rejected(engine, store):
-    """Two asyncio tasks write through one transaction, so the second write waits for the first.
-    When the first task is cancelled, the second write raises `DatabaseError` without reaching the
-    engine.
+    """Two asyncio tasks write through one transaction, so the second write waits for the first. The
+    first task is cancelled in the middle of its write, which aborts the transaction. The second
+    write then raises `DatabaseError` without reaching the database engine.
     """
     gate = engine.hold("before", "insert_jobs")
     tx = await store.begin_tx()
@@ -484,8 +487,8 @@ async def test_with_tx_raises_if_its_function_swallowed_a_cancelled_call(engine,
 
 
 async def test_concurrent_calls_on_one_transaction_all_succeed(store):
-    """Twenty `enqueue_tx` calls gathered on one transaction get distinct ids, and all of their jobs
-    commit.
+    """Twenty `enqueue_tx` calls run concurrently on one transaction, through `asyncio.gather`. Each
+    returns a different job id, and all twenty jobs are stored when the transaction commits.
     """
     async with store.transaction() as tx:
         ids = await asyncio.gather(*(tx.enqueue_tx("q", n) for n in range(20)))

@@ -51,7 +51,9 @@ def test_a_url_is_shown_with_its_secrets_masked(url, shown):
     ],
 )
 def test_unescaped_passwords_are_fully_masked(template):
-    """`shown_url` shows no part of a password, whichever URL delimiters the password contains."""
+    """`shown_url` masks the password in a database URL for display. Even if the password contains
+    unescaped URL delimiters, such as `@`, `/` or `#`, no part of it appears in the result.
+    """
     for signs in itertools.product("@:/?#&=%;,[]' \n", repeat=2):
         url = template.format("MARK{}MARK{}MARK".format(*signs))
         assert "MARK" not in shown_url(url), url
@@ -86,21 +88,25 @@ def test_hiding_locals_clears_only_the_frames_of_the_new_error():
     ],
 )
 def test_without_secrets_masks_only_passwords(text, shown):
-    """`without_secrets` masks the passwords in a message and leaves all other text unchanged."""
+    """`without_secrets` is given a message that may contain URLs or settings. It replaces each
+    password, as in `https://me:x@host` or `password=x`, with `***`. Other text, such as `bypass=1`,
+    is unchanged.
+    """
     assert without_secrets(text) == (shown or text)
 
 
 def test_a_url_in_an_enum_uses_its_value():
-    """A `SecretUrl` made from a member of a string enum equals the member's value, such as "mem:",
-    and not the member's name.
+    """A database URL is given to `SecretUrl` as a member of a string enum: `Urls.MAIN`, whose value
+    is "mem:". The resulting `SecretUrl` equals "mem:", not "Urls.MAIN".
     """
     assert SecretUrl(enum.Enum("Urls", {"MAIN": "mem:"}, type=str).MAIN) == "mem:"
 
 
 def test_hiding_locals_does_not_close_a_suspended_generator():
     """`hiding_locals` is a context manager that clears the local variables in an error's traceback.
-    A generator catches an error and yields it, and the caller raises that error in a
-    `hiding_locals` block. The generator can still be resumed afterwards.
+    An error is raised in such a block, and its traceback includes the frame of a suspended
+    generator. Clearing that frame would close the generator, so it is left alone, and the generator
+    can still be resumed.
     """
 
     def background():

@@ -150,7 +150,9 @@ def test_values_with_headers_are_hashable():
 
 
 def test_payloads_are_read_as_a_type():
-    """`payload_as` on a job or an event decodes the payload as the requested type."""
+    """`Job.payload_as` and `StreamEvent.payload_as` decode a stored JSON payload as the type that
+    the caller asks for, such as `list[int]`.
+    """
     assert JOB.payload_as(dict[str, int]) == {"a": 1}
     assert EVENT.payload_as(list[int]) == [1, 2]
 
@@ -166,7 +168,9 @@ def test_a_payload_of_another_type_is_refused():
 
 
 def test_states_are_strings():
-    """A `JobState` equals its lower-case name as a string, and can be constructed from it."""
+    """Each member of the `JobState` enum equals a lower-case string: for example, `JobState.DEAD`
+    equals "dead". `JobState("dead")` returns that member.
+    """
     assert JobState("dead") is JobState.DEAD
     assert [*JobState] == ["pending", "processing", "dead"]
 
@@ -189,7 +193,7 @@ def test_every_error_is_an_alkstore_error(cls):
     assert issubclass(cls, errors.AlkstoreError)
 
 
-def test_payload_too_large_carries_its_numbers():
+def test_payload_too_large_keeps_its_size_and_limit_when_pickled():
     """A `PayloadTooLarge` error is pickled and unpickled. It still gives the payload's size and the
     engine's size limit, both as attributes and in its message.
     """

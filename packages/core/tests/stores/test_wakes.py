@@ -36,7 +36,9 @@ async def test_a_listener_wakes_only_for_its_channel(store):
 
 
 async def test_a_listener_misses_earlier_notifications(store):
-    """A listener that starts after a `notify` is not woken by it."""
+    """`Store.notify` is called on a channel, and only afterwards does code `listen` to that
+    channel. The listener does not get the earlier notification: its `recv` keeps waiting.
+    """
     await store.notify("x", 1)
 
     async with store.listen("x") as wakes:
@@ -136,9 +138,9 @@ async def test_close_ends_a_receiver(store):
 
 @pytest.mark.parametrize("way", ["close", "drop", "cancel"])
 async def test_finished_receivers_leak_no_task_or_subscription(engine, store, way):
-    """Code creates 300 receivers that listen to a channel, a queue or a stream, and then closes
-    them all. No background asyncio task or subscription remains. In two other cases, the receivers
-    are garbage-collected or cancelled instead of closed.
+    """Code creates 300 receivers that listen to a channel, a queue or a stream. Depending on the
+    case, it then closes them, lets them be garbage-collected, or cancels the asyncio tasks that use
+    them. Afterwards, no background asyncio task or subscription remains.
     """
     before = asyncio.all_tasks()
     stop = StopToken()
@@ -222,7 +224,7 @@ async def test_an_expired_claim_wakes_the_queue(clock, store):
         assert 2 == (await queue.claim_one("w")).job.attempts
 
 
-async def test_outbox_wakes_by_its_backing_queue(store):
+async def test_an_outbox_enqueue_wakes_a_listener_on_its_backing_queue(store):
     """An outbox keeps its messages in an internal queue, `outbox.backing`. Enqueueing a message in
     the outbox wakes code that waits on that queue's `wakes()`.
     """

@@ -57,9 +57,10 @@ async def test_waiting_transactions_begin_in_arrival_order(store, slot):
 
 
 async def test_consecutive_writes_wait_for_the_write_lock_as_one_batch(store, slot):
-    """An open transaction holds a store's write lock, so five more writers must wait. The first two
-    are both plain writes outside any transaction, and wait together as one batch. When the lock is
-    freed, all five run in their order of arrival.
+    """An open transaction holds a store's write lock, and five writers line up for that lock: some
+    are transactions, and some are single writes. Two single writes that arrive one after the other
+    share one place in the line. When the lock is freed, all five writers run in their order of
+    arrival.
     """
     log = []
     tx = await store.begin_tx()
@@ -185,8 +186,9 @@ async def test_cancelled_waiters_leave_the_queue(store, slot):
 
 
 async def test_a_lock_granted_to_a_cancelled_waiter_is_passed_on():
-    """Two asyncio tasks wait for a write lock. The lock is released to the first, which is
-    cancelled before it can resume. The second task then gets the lock.
+    """Two asyncio tasks wait for the lock that lets only one writer use a database at a time. The
+    lock's holder releases it, but the task that is next in line is cancelled before it can resume.
+    The other task then gets the lock.
     """
     slot = WriterSlot(5.0)
     log = []
@@ -208,9 +210,10 @@ async def test_a_lock_granted_to_a_cancelled_waiter_is_passed_on():
     assert not slot.taken
 
 
-async def test_a_multi_writer_engine_has_no_write_lock(clock):
-    """On an engine that allows concurrent writers, one asyncio task can keep two transactions open
-    and still enqueue a job outside both.
+async def test_a_multi_writer_engine_allows_writes_during_open_transactions(clock):
+    """A store's engine allows several writers at once. One asyncio task opens two transactions, and
+    then enqueues a job outside both. The enqueue succeeds without waiting for either transaction to
+    end.
     """
     engine = DictEngine(clock, single_writer=False)
     async with Store(engine) as store, store.begin_tx(), store.begin_tx():
@@ -242,9 +245,10 @@ async def test_heartbeats_go_ahead_of_waiting_writers(store, slot):
 
 
 async def test_a_deadlock_between_tasks_that_act_for_one_thread_is_rejected(store):
-    """`act_for` marks an asyncio task as working for a synchronous thread. One such task opens a
-    transaction, and a second task for the same thread enqueues a job outside it. The enqueue raises
-    `DatabaseError`, because the thread would wait for its own transaction forever.
+    """Synchronous calls run as asyncio tasks, and `act_for` records which thread a task works for.
+    On an engine that allows one writer at a time, two tasks work for the same thread. One opens a
+    transaction, and the other enqueues a job outside it. The enqueue raises `DatabaseError`,
+    because the thread would wait for its own transaction forever.
     """
     thread = Thread("billing")
 

@@ -47,8 +47,10 @@ def test_several_threads_call_at_once(engine, blocking):
     assert [0, 1, 2, 3] == sorted(job.payload_as(int) for job in blocking.queue("q").jobs())
 
 
-async def test_a_thread_with_a_running_event_loop_may_call(engine):
-    """A `SyncStore` works from a thread whose own event loop is running, as in a notebook."""
+async def test_a_sync_store_works_in_a_thread_with_a_running_event_loop(engine):
+    """A thread is already running an asyncio event loop, as in a Jupyter notebook. Blocking
+    `SyncStore` calls from that thread still work: it can enqueue a job and claim it.
+    """
     with SyncStore(Store(engine)) as store:
         assert 1 == store.queue("q").enqueue("tea")
         assert "tea" == store.queue("q").claim_one("w").job.payload_as(str)
@@ -137,8 +139,8 @@ def test_the_cause_of_an_error_is_kept(engine, blocking):
 
 
 def test_bad_names_raise_at_once(blocking):
-    """`SyncStore.queue`, `stream` and `outbox` raise for an empty name as soon as they
-    are called.
+    """`SyncStore.queue`, `SyncStore.stream` and `SyncStore.outbox` are each given an empty name.
+    They raise `AlkstoreError` at once, instead of returning an object that fails when it is used.
     """
     for make in (blocking.queue, blocking.stream, blocking.outbox):
         with pytest.raises(AlkstoreError):
@@ -160,8 +162,8 @@ def test_system_exit_in_a_call_reaches_only_its_caller(blocking):
 
 
 def test_system_exit_in_a_background_task_does_not_stop_the_store(blocking, caplog):
-    """An asyncio task on a `SyncStore`'s background event loop raises `SystemExit`. The
-    interruption is logged, and later calls on the store still work.
+    """An asyncio task on a `SyncStore`'s background event loop raises `SystemExit`. A log message
+    says that the task was interrupted, and later calls on the store still work.
     """
 
     async def leave():
@@ -192,7 +194,7 @@ def test_cancelled_error_from_a_coroutine_reaches_the_caller(blocking):
     assert [] == blocking.queues()
 
 
-def test_a_write_beside_the_threads_own_transaction_is_refused_at_once(blocking):
+def test_a_write_outside_the_threads_open_transaction_is_refused_at_once(blocking):
     """A thread has a `SyncStore` transaction open, and then enqueues outside it or begins a second
     transaction. Either call would wait forever for the open transaction. Each raises a
     `DatabaseError` at once, which says what to do instead.
@@ -232,8 +234,8 @@ def test_a_busy_timeout_names_the_thread_that_holds_the_transaction():
 
 
 def test_transactions_of_two_threads_both_commit(blocking):
-    """One thread has a `SyncStore` transaction open when a second thread is started to run its own.
-    Each transaction enqueues a job. Both commit, and both jobs are stored.
+    """One thread has a `SyncStore` transaction open and starts a second thread, which opens a
+    transaction of its own. Each transaction enqueues a job. Both commit, and both jobs are stored.
     """
 
     def place(name):
@@ -249,7 +251,7 @@ def test_transactions_of_two_threads_both_commit(blocking):
     assert 2 == blocking.queue("q").stats().ready
 
 
-def test_leaving_a_locks_block_inside_a_transaction_is_refused(blocking):
+def test_releasing_a_lock_during_an_open_transaction_is_refused(blocking):
     """A thread takes a named lock with `try_lock` and opens a transaction. The lock's `with` block
     then ends while the transaction is still open. Releasing the lock is a write that would wait
     forever for that transaction, so it raises `DatabaseError`.

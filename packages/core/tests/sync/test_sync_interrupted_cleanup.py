@@ -75,11 +75,10 @@ def assert_over(engine, blocking, tx):
 
 
 @pytest.mark.parametrize("begin", ["transaction", "begin_tx"])
-def test_a_block_interrupted_while_its_exit_waits_for_the_loop_rolls_back(
-    engine, blocking, busy, begin
-):
-    """A `with` block on a `SyncStore` transaction is ending, and waits because the store's event
-    loop is busy. If Ctrl-C arrives during that wait, the transaction is rolled back.
+def test_ctrl_c_while_a_transaction_block_is_ending_rolls_it_back(engine, blocking, busy, begin):
+    """A `with` block on a `SyncStore` transaction ends without an error. Ending the transaction has
+    to wait, because the store's background event loop is busy. Ctrl-C arrives during that wait, so
+    `KeyboardInterrupt` is raised and the transaction is rolled back.
     """
     with pytest.raises(KeyboardInterrupt), getattr(blocking, begin)() as tx:  # noqa: PT012
         tx.enqueue_tx("q", 1)
@@ -126,10 +125,10 @@ def test_a_lock_is_released_even_if_its_exit_is_interrupted(blocking, busy):
 
 
 @pytest.mark.parametrize("begin", ["transaction", "begin_tx"])
-def test_ctrl_c_at_the_start_of_exit_still_rolls_the_transaction_back(engine, blocking, begin):
-    """A `with` block on a `SyncStore` transaction ends, and Ctrl-C arrives before the first line of
-    the transaction's `__exit__` has run. The caller catches the `KeyboardInterrupt`, and the
-    transaction is still rolled back.
+def test_ctrl_c_at_the_start_of_exit_rolls_the_transaction_back(engine, blocking, begin):
+    """A `with` block on a `SyncStore` transaction ends without an error. Ctrl-C arrives before the
+    first line of the transaction's `__exit__` has run. Once the caller has caught the
+    `KeyboardInterrupt`, the transaction is rolled back instead of being left open.
     """
     tx = None
     try:

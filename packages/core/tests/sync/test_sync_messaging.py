@@ -45,9 +45,9 @@ def test_a_delivery_that_raises_keeps_the_message_with_its_error(blocking):
 
 
 def test_run_once_keeps_the_outcome_that_the_delivery_function_chose(blocking):
-    """`SyncOutbox.run_once` passes a message to a delivery function, which calls
-    `handle.fail("hopeless")` and then raises. The message's stored error is "hopeless", not the
-    exception.
+    """`SyncOutbox.run_once` passes a message to a delivery function. That function marks the
+    message as dead with the reason "hopeless", and then raises `OSError`. The message's stored
+    error is "hopeless", and is not overwritten by the `OSError`.
     """
     outbox = blocking.outbox("o")
     message = outbox.enqueue("tea")

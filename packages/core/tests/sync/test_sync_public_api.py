@@ -121,9 +121,10 @@ def test_no_method_of_a_sync_class_is_a_coroutine_function(kind):
 
 
 @each_pair
-def test_sync_classes_support_with_and_for(kind):
-    """If an async class supports `async with` or `async for`, its synchronous class supports `with`
-    or `for`.
+def test_sync_classes_support_with_statements_and_for_loops(kind):
+    """Each async class, such as `Store`, has a synchronous counterpart, such as `SyncStore`. If the
+    async class supports `async with`, its counterpart supports `with`. If it supports `async for`,
+    its counterpart supports `for`.
     """
     for asynchronous, blocking in [("__aenter__", "__enter__"), ("__aiter__", "__iter__")]:
         if hasattr(kind, asynchronous):

@@ -54,8 +54,9 @@ def test_until_idle_yields_events_until_none_arrives(blocking):
 
 
 def test_until_idle_with_a_zero_timeout_loses_no_event(blocking):
-    """A stream subscription is polled repeatedly with `until_idle(0)`, whose timeout is too short
-    for a read to finish. Both published events still arrive, once each and in order.
+    """On a synchronous stream subscription, `until_idle(timeout)` yields events until none arrives
+    within the timeout. A stream has two events, and `until_idle(0)` is called repeatedly, so it may
+    give up in the middle of a read. Both events still arrive, once each and in order.
     """
     stream = blocking.stream("s")
     stream.publish_many([1, 2])

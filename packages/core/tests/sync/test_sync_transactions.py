@@ -75,8 +75,9 @@ def test_with_tx_rolls_back_if_the_function_raises(engine, blocking):
 
 
 def test_every_tx_method_works_synchronously(blocking):
-    """Each `*_tx` method of a synchronous transaction can be called, and its reads see the
-    transaction's own writes.
+    """In a `SyncStore` transaction, methods such as `enqueue_tx` and `publish_tx` work as ordinary
+    blocking calls. Methods that read, such as `get_job_tx`, return what the same transaction has
+    written before it commits.
     """
     with blocking.transaction() as tx:
         first = tx.enqueue_tx("q", 1)
@@ -133,9 +134,9 @@ def test_a_failed_call_leaves_nothing_to_commit(engine, blocking):
     assert {} == engine.data.jobs
 
 
-def test_a_handle_may_be_used_from_another_thread(blocking):
-    """Three threads can enqueue on one transaction handle at the same time, and all of their jobs
-    commit.
+def test_several_threads_can_write_through_one_transaction(blocking):
+    """One thread opens a `SyncStore` transaction, and three other threads call its `enqueue_tx` at
+    the same time. All three jobs are stored when the transaction commits.
     """
     with blocking.transaction() as tx:
         threads = [threading.Thread(target=tx.enqueue_tx, args=("q", n)) for n in range(3)]
@@ -157,9 +158,10 @@ def without_collector():
 
 
 @pytest.mark.usefixtures("without_collector")
-def test_a_dropped_handle_is_rolled_back(engine, blocking):
-    """A thread begins a transaction with `begin_tx`, and drops its only reference without ending
-    it. The transaction is rolled back, so it does not block that thread's next enqueue.
+def test_an_unreferenced_transaction_is_rolled_back(engine, blocking):
+    """A thread begins a transaction with `SyncStore.begin_tx`, and deletes its only reference to
+    the transaction without a commit or rollback. The transaction is rolled back automatically, so
+    the thread's next enqueue is not blocked.
     """
     tx = blocking.begin_tx()
     tx.enqueue_tx("q", "lost")
@@ -170,10 +172,10 @@ def test_a_dropped_handle_is_rolled_back(engine, blocking):
 
 
 @pytest.mark.usefixtures("without_collector")
-def test_a_handle_dropped_after_an_exception_is_rolled_back(engine, blocking):
-    """A function opens a transaction and raises without ending it. Once the exception has been
-    caught, the transaction is rolled back and the next write succeeds, even with the garbage
-    collector disabled.
+def test_a_transaction_abandoned_by_an_exception_is_rolled_back(engine, blocking):
+    """A function opens a `SyncStore` transaction, keeps it only in a local variable, and raises
+    without a commit or rollback. Once the exception has been caught, the transaction is rolled back
+    and a new enqueue succeeds. This works even with the garbage collector disabled.
     """
 
     def fail():
@@ -188,8 +190,10 @@ def test_a_handle_dropped_after_an_exception_is_rolled_back(engine, blocking):
     assert set() == engine.open_transactions
 
 
-def test_closing_the_store_rolls_back(engine, blocking):
-    """Closing a `SyncStore` rolls back an open transaction, whose later calls raise `Closed`."""
+def test_closing_the_store_rolls_back_an_open_transaction(engine, blocking):
+    """A `SyncStore` is closed while a transaction with an enqueued job is still open. The job is
+    rolled back, and a later `enqueue_tx` on that transaction raises `Closed`.
+    """
     tx = blocking.begin_tx()
     tx.enqueue_tx("q", "lost")
 

@@ -29,8 +29,9 @@ def tell(number):
 
 
 def test_an_app_runs_until_its_token_is_stopped(blocking):
-    """`SyncStore.run` runs an app with two handlers. The first enqueues a job for the second, which
-    stops the `StopToken` that was passed to `run`. Both jobs are handled, and `run` returns.
+    """`SyncStore.run` is given an app and a `StopToken`. One of the app's handlers enqueues a
+    follow-up job, and the handler of that job calls `stop` on the token. Both jobs are completed,
+    and `run` returns.
     """
     app, stop = App(), StopToken()
 
@@ -150,8 +151,9 @@ def test_signals_are_logged_with_their_effect(blocking, caplog):
 
 
 def test_a_signal_after_a_stop_ends_the_grace_period(blocking, caplog):
-    """`SyncStore.run` has been stopped through its `StopToken`, and is waiting for a running job. A
-    single SIGTERM then makes it cancel that job, release it and return.
+    """The `StopToken` that was passed to `SyncStore.run` has been stopped, so `run` is waiting for
+    a running job to finish. A single SIGTERM then makes `run` cancel that job, put it back in its
+    queue and return.
     """
     caplog.set_level("INFO", "alkstore_core.worker._service")
     stop = StopToken()
@@ -271,8 +273,8 @@ def test_schedules_run_until_stopped(engine, blocking):
 @pytest.mark.parametrize("where", ["entered", "left"])
 def test_a_signal_cancels_a_lifespan_that_hangs(blocking, where):
     """`SyncStore.run` runs an app whose lifespan (its context manager for startup and shutdown)
-    hangs on startup. A SIGTERM cancels the lifespan, and `run` returns. In a second case, the
-    lifespan hangs on shutdown and gets two SIGTERMs.
+    hangs. If it hangs on startup, one SIGTERM is sent, and if it hangs on shutdown, two are. In
+    both cases the lifespan is cancelled, and `run` returns.
     """
     told, stop = [], StopToken()
 

@@ -130,7 +130,7 @@ def test_cron_runs_are_neither_lost_nor_doubled_by_daylight_saving(cron, day, ex
     assert found == expected.split()
 
 
-def test_skipped_times_are_caught_up_once():
+def test_cron_times_skipped_by_daylight_saving_give_one_run():
     """A cron schedule is set for 02:00 and 02:30 on a day when clocks jump from 02:00 to 03:00. One
     run is due at 03:00, not two, even if the schedule may catch up on missed runs.
     """

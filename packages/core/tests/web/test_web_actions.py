@@ -68,9 +68,9 @@ async def test_only_the_selected_jobs_are_redriven(send, store, dies):
 
 
 async def test_redrive_all_covers_only_the_jobs_shown(send, store, dies):
-    """A queue has four dead jobs, and the status page's form lists three of them. An operator
-    presses the button that redrives all. The three listed jobs are redriven, and the fourth stays
-    dead.
+    """A queue has four dead jobs. A redrive form from the status page says that only three of them
+    were shown to the operator, who pressed the button that redrives all. Those three jobs are
+    redriven, and the job that was not shown stays dead.
     """
     await dies("q", 4)
     page = await send("/redrive?queue=q", {"shown": ["1", "2", "3"], "id": ["1"], "all": "yes"})

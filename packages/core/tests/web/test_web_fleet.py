@@ -145,8 +145,9 @@ async def test_the_raw_body_of_a_celery_message_is_never_shown(look, store):
 
 
 async def test_a_group_redrive_that_fails_reports_its_progress(client, store, engine, dies):
-    """An operator redrives three jobs that died of the same error, and the database fails for one
-    of them. The response is a 503 page that says "At least 2 of 3 jobs" were redriven.
+    """The status page groups dead jobs by their error. An operator redrives a group of three jobs,
+    and the database connection is lost for one of them. The response is a 503 page that says "At
+    least 2 of 3 jobs" were redriven, and one job stays dead.
     """
     await dies("q", 3)
     (group,) = await error_groups(store, "q")

@@ -28,9 +28,12 @@ async def test_a_proxys_authorization_header_is_ignored(client, dies, credential
 
 
 @pytest.mark.parametrize(("token", "status"), [(TOKEN, 200), (TOKEN + "x", 401), ("", 401)])
-async def test_a_script_can_send_the_token_in_its_own_header(client, token, status):
-    """When a proxy occupies the `Authorization` header, a script can send the status page's access
-    token in `Alkstore-Token`. The right token gets 200, and a wrong or empty one gets 401.
+async def test_a_script_can_send_the_access_token_in_the_alkstore_token_header(
+    client, token, status
+):
+    """A proxy in front of the status page uses the `Authorization` header for its own credentials.
+    A script therefore sends the page's access token in the `Alkstore-Token` header. The correct
+    token gets 200, and a wrong or empty one gets 401.
     """
     headers = {"authorization": PROXIES[0], "alkstore-token": token}
     assert status == (await (await client(bearer=None)).get("/", headers=headers)).status_code

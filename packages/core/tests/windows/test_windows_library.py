@@ -183,15 +183,16 @@ async def test_a_schedule_follows_daylight_saving_time():
 
 
 def test_the_status_page_formats_distant_times():
-    """The status page formats a time in the year 9999, although Windows' C library
-    stops at 3000.
+    """Windows' C library cannot format dates after the year 3000. On Windows, the status page still
+    formats a timestamp in the year 9999 correctly, as "9999-12-31 23:59:59".
     """
     assert calendar(253_402_300_799) == "9999-12-31 23:59:59"
 
 
 def test_the_fixtures_and_helpers_work_in_a_synchronous_test(alk_sync_store, alk_store):
-    """On Windows, a synchronous test can use the `alk_store` fixture, find an enqueued job with
-    `assert_enqueued`, and run it with `drain`.
+    """On Windows, a synchronous test uses alkstore's testing tools: it enqueues a job on the
+    `alk_store` pytest fixture, and `assert_enqueued` finds that job. `drain`, which runs waiting
+    jobs without a worker process, then runs the job once.
     """
     app, note, calls = application(alk_store)
     note.enqueue_sync("tea")
@@ -311,8 +312,8 @@ def test_errors_give_advice_that_works_on_windows(url, capsys):
 
 def test_features_unsupported_on_windows_fail_with_a_clear_message(project, capsys):
     """On Windows, creating a `LocalKv` or a `LocalQueue` raises an error that says they do not run
-    on Windows. Two command-line tools that are also unsupported there each fail with a one-line
-    message that says the same.
+    on Windows. The command-line tools for local stores and for the engine contract tests each fail
+    with a one-line message that they do not run there either.
     """
     for store in (LocalKv, LocalQueue):
         with pytest.raises(LocalStoreError, match="not run on Windows"):

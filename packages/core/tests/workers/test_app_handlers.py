@@ -147,8 +147,9 @@ async def test_runners_rejects_an_invalid_selection(store, chosen, error, told):
 
 
 async def test_runners_is_empty_for_an_app_without_handlers(store):
-    """For an `App` without handlers, `App.runners` returns an empty list. Asking for a particular
-    queue raises a `ValueError` that says the app "handles nothing".
+    """`App.runners` builds the workers and consumers that run an app's handlers. For an app without
+    handlers, it returns an empty list. If it is also given `queues=["a"]`, it raises a `ValueError`
+    that says the app "handles nothing".
     """
     assert [] == App().runners(store)
     with pytest.raises(ValueError, match="handles nothing"):

@@ -193,9 +193,9 @@ async def test_a_handler_with_extra_parameters_that_cancels_itself_is_retried(
 
 @pytest.mark.parametrize("first", DONE)
 async def test_a_handler_that_handles_its_own_cancellation_succeeds(engine, store, runs, first):
-    """A job's handler cancels its own asyncio task, catches the `CancelledError` and returns. The
-    job succeeds, and so does a stream event that is handled in the same way. In other cases, the
-    cancellation comes from an `asyncio.timeout` or a `TaskGroup` in the handler.
+    """A handler's code is cancelled from within, for example by its own `asyncio.timeout`. The
+    handler catches the resulting exception and returns normally. That call counts as a success and
+    is not retried, whether it handled a job or a stream event.
     """
     await store.queue("q").enqueue_many([1, 2])
     await store.stream("s").publish_many([1, 2])
