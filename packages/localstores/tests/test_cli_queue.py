@@ -67,7 +67,9 @@ def test_queue_commands_work_without_a_server(tmp_path, capsys):
 
 @pytest.mark.parametrize("command", ["delete-queue", "stats"])
 def test_an_unknown_queue_exits_with_1(tmp_path, capsys, command):
-    """`delete-queue` and `stats` print INVALID_INPUT on stderr for a queue that does not exist."""
+    """The `delete-queue` or `stats` command is given the name of a queue that does not exist. It
+    prints an INVALID_INPUT error on stderr and exits with 1.
+    """
     status, out, err = run(capsys, command, "jobs", "--state-dir", tmp_path, "--json")
     assert (1, "") == (status, out)
     assert "INVALID_INPUT" == json.loads(err)["code"]

@@ -16,7 +16,9 @@ from alkstore_localstores._storage.opening import Opener
 
 
 async def test_a_closed_store_rejects_calls(tmp_path, driver):
-    """`get` raises KV_OPERATION_FAILED before the store is opened and after it is closed."""
+    """`LocalKv.get` is called on a store that has not been opened yet, or that has been closed. It
+    raises KV_OPERATION_FAILED.
+    """
     kv = LocalKv(tmp_path, driver=driver)
     for _ in range(2):
         with pytest.raises(LocalStoreError, match="closed") as caught:
@@ -27,7 +29,9 @@ async def test_a_closed_store_rejects_calls(tmp_path, driver):
 
 
 async def test_close_finishes_pending_puts(tmp_path, driver):
-    """Every `put` that started before `close` succeeds and is in the file."""
+    """`LocalKv.close` is called while 50 `put` calls are in progress. All of them succeed, and the
+    reopened store has all 50 entries.
+    """
     kv = LocalKv(tmp_path, driver=driver)
     await kv.open()
     puts = [asyncio.create_task(kv.put(f"k{n}", b"v")) for n in range(50)]
@@ -39,9 +43,9 @@ async def test_close_finishes_pending_puts(tmp_path, driver):
 
 
 async def test_a_cancelled_open_leaves_nothing_open(tmp_path, driver):
-    """`LocalKv.open` is cancelled partway, and `close` is called. No connection to the file is left
-    open. The test shows this by opening the file with the other of the two drivers (sqlite3 and
-    Turso), which a leftover connection would prevent.
+    """`LocalKv.open` is cancelled partway, and `close` is called. No connection to the database
+    file is left open, so the file can then be opened with a different driver (Turso instead of
+    sqlite3, or the reverse).
     """
     for pause in (0, 0.001, 0.005, 0.02):
         kv = LocalKv(tmp_path, driver=driver)
@@ -73,8 +77,9 @@ class Held:
 
 
 async def test_a_cancelled_close_still_waits_for_running_writes(tmp_path):
-    """`close` is called three times while a write is running, and the first call is cancelled. All
-    three calls wait for the write, and reopening the store meanwhile raises an error.
+    """Three tasks call `close` on a store's file while a write to it is still running, and one of
+    the tasks is cancelled. None of the three calls ends until the write has finished, and the
+    written message is kept.
     """
     before = runners()
     held = Held()

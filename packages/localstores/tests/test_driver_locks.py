@@ -88,9 +88,9 @@ def test_turso_cannot_open_a_file_that_sqlite_has_open(tmp_path, path, spawn, ot
 )
 @pytest.mark.parametrize("order", [("sqlite3", "turso"), ("turso", "sqlite3")])
 def test_drivers_exclude_each_other_through_a_symlink(tmp_path, spawn, names, order):
-    """One process has a store's file open with sqlite3, and a second tries to open it with Turso
-    through a symlink. The second process is rejected until the first exits, and then reads what the
-    first wrote. Other cases swap the drivers or the paths.
+    """One process has a store's file open, and a second tries to open it with the other driver
+    (sqlite3 or Turso). One of the two reaches the file through a symlink. The second process is
+    still rejected until the first exits, and then reads what the first wrote.
     """
     (tmp_path / "link").mkdir()
     (tmp_path / "link" / "localkv.sqlite").symlink_to(tmp_path / "real" / "localkv.sqlite")
@@ -159,8 +159,9 @@ def test_single_process_turso_excludes_both_drivers(tmp_path, path, spawn, drive
 
 @pytest.mark.timeout(300)
 def test_racing_opens_on_mixed_drivers_lose_no_rows(tmp_path, path, spawn):
-    """When twelve processes on sqlite3 and Turso repeatedly race to open one file, every successful
-    write is kept.
+    """Twelve processes, some using the sqlite3 driver and some Turso, repeatedly race to open one
+    store and write a key. Some of these attempts may be rejected. In the end, the store has exactly
+    the keys whose writes succeeded.
     """
     opened(spawn, "kv", "turso", tmp_path).kill()
     ours = [spawn("actor.py", "kv", DRIVERS[n % 2], tmp_path) for n in range(9)]
@@ -219,9 +220,9 @@ def test_the_lock_file_exists_until_the_last_guard_is_released(tmp_path):
 
 
 def test_a_guard_waits_for_a_write_lock_until_its_timeout(tmp_path):
-    """A `Guard` keeps Turso out of a database by locking its `-tshm` file, but someone else holds a
-    write lock on that file. A guard with a short timeout raises an error that names the file. A
-    guard with a long timeout waits, and succeeds once the write lock is released.
+    """A `Guard` keeps the Turso driver out of a database by locking the database's `-tshm` file.
+    While someone else holds a write lock on that file, creating a `Guard` waits. It succeeds if the
+    write lock is released in time, and otherwise raises an error that names the file.
     """
     database = str(tmp_path / "db")
     descriptor = os.open(f"{database}-tshm", os.O_RDWR | os.O_CREAT)
@@ -323,8 +324,8 @@ async def test_a_symlinked_lock_file_is_not_truncated(tmp_path, driver):
 
 
 async def test_an_unreadable_lock_file_is_an_error(tmp_path, path, driver):
-    """A store's `-tshm` lock file cannot be read, because it is a symlink to itself. `open` raises
-    LOCAL_FILESYSTEM_ERROR instead of assuming that no other process uses the store.
+    """A store's `-tshm` lock file cannot be read, because it is a symlink to itself. `LocalKv.open`
+    raises LOCAL_FILESYSTEM_ERROR instead of assuming that no other process uses the store.
     """
     async with LocalKv(tmp_path, driver=driver):
         pass

@@ -32,8 +32,8 @@ async def test_a_deleted_or_replaced_file_is_an_error(tmp_path, driver, how):
 
 
 async def test_a_write_times_out_on_a_held_lock(tmp_path, monkeypatch):
-    """While another connection holds the write lock, `put` raises a retryable error and `get`
-    works. Writes succeed again once the lock is released.
+    """Another connection holds the write lock on a store's database file. `LocalKv.put` times out
+    with a retryable error, while `get` still works. Once the lock is released, `put` succeeds.
     """
     monkeypatch.setattr(files, "BUSY_SECONDS", 0.2)
     async with LocalKv(tmp_path) as kv:
@@ -52,9 +52,9 @@ async def test_a_write_times_out_on_a_held_lock(tmp_path, monkeypatch):
 
 @pytest.mark.slow
 def test_a_full_disk_loses_no_successful_put(tmp_path, driver, spawn):
-    """A process puts values into a store until the disk is full. Further puts fail, and succeed
-    again once there is space. After the process is killed, the store still has the keys from before
-    and after the disk filled.
+    """A process puts entries into a store until the disk is full and `put` fails. Once there is
+    space again, a new `put` succeeds. The process is then killed, and the reopened store has every
+    entry whose `put` succeeded.
     """
     actor = spawn("actor.py", "kv", driver, tmp_path)
     actor.do("open")
@@ -96,7 +96,9 @@ def test_open_on_a_full_disk_leaves_no_partial_file(tmp_path, driver, spawn):
 
 @pytest.mark.slow
 def test_a_read_only_file_is_refused(tmp_path, driver, spawn, snapshot):
-    """`open` rejects a read-only file without changing it, and succeeds once it is writable."""
+    """A store's database file is read-only. `LocalKv.open` raises an error and changes nothing.
+    Once the file is made writable, `open` succeeds.
+    """
     ours = spawn("actor.py", "kv", driver, tmp_path)
     ours.do("open")
     ours.do("put", "k", "v")
@@ -118,7 +120,9 @@ def test_a_read_only_file_is_refused(tmp_path, driver, spawn, snapshot):
 
 @pytest.mark.slow
 def test_a_read_only_directory_is_refused(tmp_path, driver, spawn):
-    """`open` in a read-only directory raises LOCAL_FILESYSTEM_ERROR and creates nothing."""
+    """A new store's directory is read-only. `LocalKv.open` raises LOCAL_FILESYSTEM_ERROR and
+    creates no file.
+    """
     home = tmp_path / "kv"
     home.mkdir()
     home.chmod(0o555)
@@ -159,8 +163,8 @@ sys.exit(asyncio.run(main(*sys.argv[1:])))
 
 @pytest.mark.slow
 def test_a_forked_child_cannot_open_its_parents_file(tmp_path, driver):
-    """A forked child gets an error if it opens a file that its parent has open, and the parent's
-    store keeps working.
+    """A process has a store open, and forks. The child gets an error when it tries to open the same
+    database file, and the parent's store keeps working.
     """
     done = subprocess.run(
         [sys.executable, "-c", FORKS, driver, tmp_path],

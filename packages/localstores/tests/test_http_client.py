@@ -439,7 +439,9 @@ async def test_every_operation_works_against_a_real_server(served, clock):
 
 @pytest.mark.parametrize("endpoint", ["http://[::1]x/", "http://h\\x/"])
 def test_an_unparsable_endpoint_is_rejected(endpoint):
-    """An endpoint that is not a valid URL raises BINDING_CONFIG_INVALID."""
+    """`LocalHttpQueue(endpoint, token)` is given an endpoint that is not a valid URL. It raises
+    BINDING_CONFIG_INVALID.
+    """
     with pytest.raises(LocalStoreError) as caught:
         LocalHttpQueue(endpoint, TOKEN)
     assert caught.value.code == "BINDING_CONFIG_INVALID"
@@ -467,7 +469,9 @@ async def test_close_fails_pending_calls_with_an_error(wire):
 
 
 async def test_cancelling_a_call_raises_cancelled_error(wire, queue):
-    """A call whose task is cancelled raises `CancelledError`, not a connection error."""
+    """An HTTP client's `purge` call is waiting for the server's response when its asyncio task is
+    cancelled. The call raises `CancelledError`, not a connection error.
+    """
     asked = asyncio.Event()
 
     async def hold(_) -> bool:

@@ -79,10 +79,10 @@ async def test_an_invalid_body_gets_400(served, body):
     assert 0 == (await served.ask("stats"))[1]["total"]
 
 
-async def test_exceeding_a_queue_limit_gets_binding_setup_failed(served):
-    """The queue server gets one request that sends an oversized message, and one that asks for 11
-    messages when the limit is 10. Both responses have the error code BINDING_SETUP_FAILED, which
-    the Python class `LocalQueue` also uses for these limits.
+async def test_an_oversized_message_or_receive_count_gets_the_code_binding_setup_failed(served):
+    """One request to the queue server sends an oversized message, and another asks to receive 11
+    messages when the limit is 10. Both responses have the error code BINDING_SETUP_FAILED, the same
+    code that `LocalQueue` raises for these limits without a server.
     """
     large = {"type": "json", "data": "x" * 65_535}
     assert "BINDING_SETUP_FAILED" == (await served.ask("send", message=large))[1]["code"]
@@ -204,7 +204,9 @@ async def test_methods_other_than_post_get_405(served, method):
 
 
 async def test_a_body_over_the_limit_gets_413(served):
-    """A body over the size limit gets 413, whether it has a Content-Length or is chunked."""
+    """The queue server gets a request whose body is larger than it allows. It answers with 413,
+    whether the request has a Content-Length or is chunked.
+    """
     for size in (BODY_LIMIT + 1, 2 * BODY_LIMIT):
         body = b"x" * size
         reply = await served.talk(served.head(size), body)
@@ -226,7 +228,9 @@ async def test_a_huge_content_length_gets_413_at_once(served):
 
 
 async def test_a_body_at_the_limit_is_accepted(served):
-    """A valid body that is padded to exactly the size limit gets 200."""
+    """The queue server gets a valid request whose body is padded with spaces to exactly the largest
+    size allowed. It answers with 200.
+    """
     body = b'{"operation":"stats"}'.ljust(BODY_LIMIT)
     reply = await served.talk(served.head(len(body), "Connection: close"), body)
     assert reply.startswith(b"HTTP/1.1 200 ")
@@ -243,7 +247,10 @@ async def test_a_stalled_request_gets_408(served, part):
 
 
 async def test_a_stalled_pipelined_request_gets_408(served):
-    """An incomplete request that follows a complete one on the same connection gets 408."""
+    """On one connection, a client sends a complete request and only the start of a second one, and
+    then goes silent. The queue server answers the complete request, and then sends 408 for the
+    incomplete one.
+    """
     reply = await served.talk(served.head(2) + b"{}" + b"POST /")
     assert [b"400", b"408"] == [part[:3] for part in reply.split(b"HTTP/1.1 ")[1:]]
 
@@ -329,7 +336,9 @@ async def test_a_truncated_send_stores_nothing(served):
 
 
 async def test_a_complete_send_is_stored_after_a_disconnect(served):
-    """A complete `send` request is executed even if the client does not wait for the response."""
+    """A client writes a complete `send` request to the queue server, and disconnects without
+    reading the response. The server still stores the message.
+    """
     body = write_request("send", message=TEXT)
     _, writer = await asyncio.open_connection(served.host, served.port)
     writer.write(served.head(len(body)) + body)
@@ -365,7 +374,9 @@ async def test_malformed_http_gets_a_json_error(served, junk):
 
 
 async def test_a_websocket_upgrade_is_not_accepted(served):
-    """A request that offers a WebSocket upgrade gets an ordinary 200 or 400, never 101."""
+    """An HTTP request to the queue server asks to upgrade its connection to a WebSocket. The server
+    answers with 200 or 400, and never with 101 Switching Protocols.
+    """
     body = b'{"operation":"stats"}'
     offer = ("Upgrade: websocket", "Connection: Upgrade", "Sec-WebSocket-Key: x")
     reply = await served.talk(served.head(len(body), *offer) + body)
@@ -385,7 +396,9 @@ async def test_pipelined_requests_run_in_order(served):
 
 
 async def test_concurrent_clients_receive_each_message_once(served):
-    """With 200 clients sending and receiving at once, each message is delivered exactly once."""
+    """Two hundred HTTP clients send messages to one queue and receive from it, all at the same
+    time. Each message is delivered exactly once.
+    """
 
     async def work(n):
         async with LocalHttpQueue(served.endpoint, served.token) as queue:
@@ -453,9 +466,9 @@ async def test_an_unexpected_exception_gets_500_without_its_text(served, monkeyp
 
 
 async def test_a_queue_that_cannot_be_opened_gets_503(tmp_path, served):
-    """The queue server finds a directory that an older release left for the queue `jobs`, and
-    therefore refuses to open that queue. A request for the queue gets 503 with the directory's
-    path. Once the directory is removed, the request gets 200.
+    """The queue server refuses to open the queue `jobs`, because a directory from an older release,
+    `queue/jobs`, exists. A request for that queue gets 503, with an error that names the old
+    directory. Once the old directory is removed, the request gets 200.
     """
     await served.owner.close()
     legacy = tmp_path / "state" / "queue" / "jobs"

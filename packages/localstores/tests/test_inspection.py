@@ -58,8 +58,8 @@ async def test_a_queue_file_is_counted_by_state(tmp_path, driver):
 
 @pytest.mark.parametrize("index", [True, False])
 async def test_the_wal_is_read_but_not_changed(tmp_path, snapshot, index):
-    """`inspect_file` counts rows that are only in the write-ahead log, and leaves the
-    log as it is.
+    """A store's only entry is in its write-ahead log, and not yet in the main database file.
+    `inspect_file` counts that entry, and changes neither the log nor the database file.
     """
     home, copy = tmp_path / "kv", tmp_path / "copy"
     async with LocalKv(home) as kv:

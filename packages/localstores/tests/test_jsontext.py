@@ -147,7 +147,9 @@ def sorted_keys(value):
     ],
 )
 def test_dumps_rejects_values_that_json_cannot_hold(value):
-    """NaN, bytes, sets, non-string keys, lone surrogates and the like raise INVALID_INPUT."""
+    """`dumps` is given a value that JSON cannot represent, such as NaN, bytes, a set or a dict with
+    a non-string key. It raises INVALID_INPUT.
+    """
     with pytest.raises(LocalStoreError) as caught:
         dumps(value)
     assert "INVALID_INPUT" == caught.value.code

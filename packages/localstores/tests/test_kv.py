@@ -39,7 +39,9 @@ async def test_a_missing_key_returns_none(kv):
 
 @pytest.mark.parametrize("key", ["", "k" * 513, "a/b", "ä", "a b", "a\n", "a\0", None, 7, b"k"])
 async def test_an_invalid_key_is_rejected(kv, key):
-    """Every method raises INVALID_INPUT for an invalid key or prefix."""
+    """`LocalKv.get`, `exists`, `put`, `delete` and `scan_prefix` are given an invalid key, such as
+    an empty string or one with a slash. Each raises INVALID_INPUT.
+    """
     calls = (kv.get, kv.exists, kv.delete, kv.scan_prefix)
     for call in (*calls, lambda key: kv.put(key, b"")):
         with pytest.raises(LocalStoreError) as caught:
@@ -49,7 +51,9 @@ async def test_an_invalid_key_is_rejected(kv, key):
 
 
 async def test_an_invalid_value_is_rejected(kv):
-    """`put` rejects an oversized or non-bytes value, and the old value stays."""
+    """`LocalKv.put` tries to overwrite an entry with a value that is too large or is not bytes. It
+    raises INVALID_INPUT, and the entry keeps its old value.
+    """
     await kv.put("k", b"before")
     for value in (b"x" * 24_577, "text", None, bytearray(b"x")):
         with pytest.raises(LocalStoreError) as caught:
@@ -118,7 +122,10 @@ async def test_a_put_without_a_ttl_removes_the_old_ttl(kv, clock):
 
 
 async def test_reads_delete_expired_rows_and_scans_do_not(kv, clock, rows):
-    """`get` and `exists` delete the expired row that they find. Scans only skip expired rows."""
+    """A key-value store has three expired entries. `scan_prefix` leaves them out of its result, but
+    does not delete their database rows. Calling `get` or `exists` on one of the keys does delete
+    that key's row.
+    """
     for key in ("k:1", "k:2", "k:3"):
         await kv.put(key, b"v", ttl=1)
     clock.now += 1000
@@ -213,8 +220,9 @@ async def test_clear_deletes_every_entry(kv):
 
 
 async def test_an_expired_version_token_fails_without_a_query(tmp_path, driver, clock):
-    """An entry's version is read, and then the entry's TTL runs out. `put` and `delete` with that
-    version as `if_version` return False without a query, so they do so even on a closed store.
+    """A caller reads an entry's version token, which includes the entry's expiry time. After that
+    time, `put` and `delete` with the token as `if_version` return False without querying the
+    database. The test shows this by calling them on a closed store.
     """
     async with LocalKv(tmp_path, driver=driver, clock=clock) as kv:
         await kv.put("k", b"v", ttl=1)

@@ -59,8 +59,8 @@ def test_conditional_writes_are_atomic_across_processes(tmp_path, driver, spawn)
 
 @pytest.mark.slow
 def test_processes_that_open_together_all_succeed(tmp_path, driver, spawn):
-    """Four processes on the same driver repeatedly open one store, put a key and close the store,
-    all at the same time. No call fails, and every key is stored.
+    """Four processes run at the same time, and each repeatedly opens one shared key-value store,
+    puts a key and closes the store. No call fails, and every key is stored.
     """
     actors = [spawn("actor.py", "kv", driver, tmp_path) for _ in range(4)]
     rounds = 20
@@ -113,7 +113,9 @@ async def test_a_directory_locked_by_another_program_still_opens(tmp_path, monke
 
 
 async def test_an_invalid_put_does_not_affect_concurrent_puts(kv):
-    """If one of 20 concurrent puts is invalid, only that one fails."""
+    """Twenty `LocalKv.put` calls run at once, and one of them passes a string instead of bytes as
+    its value. That call raises, and the other 19 store their entries.
+    """
     calls = [kv.put(f"k{n}", b"v" if n != 7 else "no bytes") for n in range(20)]
     outcomes = await asyncio.gather(*calls, return_exceptions=True)
     assert [n for n, outcome in enumerate(outcomes) if outcome is not True] == [7]

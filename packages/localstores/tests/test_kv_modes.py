@@ -45,9 +45,9 @@ async def test_single_process_turso_excludes_other_processes(tmp_path):
 
 
 async def test_the_store_keeps_its_write_ahead_log_small(tmp_path, monkeypatch):
-    """On an old SQLite version, `LocalKv` empties the write-ahead log itself instead of leaving
-    that to SQLite. It is set to do so when the log reaches 100 KB. After 600 KB of writes, the log
-    is under 200 KB.
+    """On SQLite 3.40, `LocalKv` empties its write-ahead log itself whenever the log reaches a size
+    limit. With that limit set to 100 KB, 600 KB of values are written. The log is then smaller than
+    200 KB.
     """
     monkeypatch.setattr(sqlite3, "sqlite_version_info", (3, 40, 1))
     monkeypatch.setattr(_sqlite_wal, "CHECKPOINT_BYTES", 100_000)

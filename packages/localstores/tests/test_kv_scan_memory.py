@@ -10,7 +10,9 @@ from alkstore_localstores import LocalKv
 
 @pytest.mark.slow
 async def test_a_scan_of_a_large_table_reads_a_page_at_a_time(tmp_path, driver):
-    """`scan` over 5,000 entries uses less memory than holding all of them would."""
+    """`LocalKv.scan` iterates over 5,000 entries that hold 10 MB of values in total. Its peak
+    memory use stays under 9 MB, because it does not load all entries at once.
+    """
     async with LocalKv(tmp_path, driver=driver) as kv:
         await asyncio.gather(*(kv.put(f"k:{n:05}", b"x" * 2000) for n in range(5000)))
         tracemalloc.start()

@@ -70,9 +70,10 @@ def test_a_cursor_round_trips(prefix, last_key):
 
 @given(KEYS, st.integers(0), st.characters())
 def test_an_altered_version_token_is_accepted_only_for_the_key_it_encodes(key, place, char):
-    """A version token is a string that encodes an entry's key and version. One character of a token
-    is replaced at random, and `read_version` is given that token and the original key. It never
-    accepts a token that now encodes a different key.
+    """A version token is a string that encodes an entry's key and version, and `read_version(token,
+    key)` checks it against a key. One character of a valid token is replaced at random. If
+    `read_version` still accepts the token for the original key, the token must still encode that
+    key.
     """
     token = version_token(key, "0f" * 16, None)
     place %= len(token)
@@ -90,9 +91,10 @@ def test_an_altered_version_token_is_accepted_only_for_the_key_it_encodes(key, p
         {"format": 1, "key": "k", "backendVersion": "v", "expiresAtMillis": None, "new": [1]},
     ],
 )
-def test_a_token_may_have_reordered_extra_or_optional_fields(fields):
-    """A version token is encoded JSON. `read_version` accepts one whose fields are reordered, that
-    has an unknown field, or that lacks the expiry field.
+def test_a_version_token_is_accepted_with_reordered_or_extra_fields_or_no_expiry(fields):
+    """A version token identifies one version of an entry, and is an encoded JSON object.
+    `read_version` accepts a token whose fields are in a different order, that has an unknown field,
+    or that lacks the expiry field.
     """
     assert read_version(encode(fields), "k") == ("v", None)
 

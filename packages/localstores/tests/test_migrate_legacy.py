@@ -108,9 +108,9 @@ def test_an_existing_destination_is_refused(state, refuses, snapshot, kind):
 
 @pytest.mark.parametrize("engine", ["sqlite", "turso-single"])
 def test_a_queue_in_use_is_refused(state, refuses, spawn, engine):
-    """Another process has a queue's file open and has deleted a message from it. `migrate_legacy`
-    raises an "in use" error. Once that process is killed, the migration succeeds, and the message
-    stays deleted.
+    """`migrate_legacy` is asked to move a queue whose file another process has open. It raises an
+    "in use" error. Once that process is killed, the move succeeds, and the moved queue includes the
+    change that the process had committed.
     """
     path = state / "queue" / "jobs" / "localqueue.sqlite"
     other = spawn("actor.py", engine, path)

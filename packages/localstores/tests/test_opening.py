@@ -97,9 +97,9 @@ async def test_a_new_file_obeys_the_umask(tmp_path, driver):
         os.umask(before)
 
 
-async def test_a_closed_store_is_one_file(home, path):
-    """While a store is open on sqlite3, its directory also contains a lock file. After `close`,
-    only the database file is left.
+async def test_closing_a_store_leaves_only_its_database_file(home, path):
+    """While a `LocalKv` is open with the sqlite3 driver, its directory contains a lock file beside
+    the database file. After `close`, only the database file is left.
     """
     async with LocalKv(home) as kv:
         await kv.put("k", b"v")
@@ -149,8 +149,9 @@ async def test_another_format_in_the_wal_is_refused(home, path, refuses, index, 
 
 
 async def test_an_uncommitted_format_marker_is_ignored(path, refuses, tmp_path):
-    """A file has the unsupported format `localkv.v1`. A crashed transaction wrote `localkv.v2` into
-    it without committing. `open` goes by the committed format, and rejects the file.
+    """A database file records its format as `localkv.v1`, which is unsupported. A transaction
+    changed that to the supported `localkv.v2`, but crashed before committing. `LocalKv.open`
+    ignores the uncommitted change, and rejects the file as `localkv.v1`.
     """
     source = tmp_path / "db"
     make(source, *marked("localkv.v1"), "CREATE TABLE t (a)")
@@ -187,15 +188,19 @@ async def test_open_rolls_back_a_hot_journal(home, path, driver, tmp_path):
 
 
 async def test_garbage_is_refused(path, refuses):
-    """`open` rejects a file that is not a database, and leaves it unchanged."""
+    """A store's database file contains bytes that are not a SQLite database. `LocalKv.open` raises
+    an error and leaves the file unchanged.
+    """
     path.write_bytes(random.Random(1).randbytes(20_000))
     await refuses()
     path.write_bytes(b"hello")
     await refuses()
 
 
-async def test_a_directory_or_fifo_as_the_file_is_refused(path, refuses):
-    """`open` raises if the database path is a directory or a named pipe."""
+async def test_a_database_path_that_is_a_directory_or_named_pipe_is_refused(path, refuses):
+    """A directory or a named pipe exists where a store's database file should be. `LocalKv.open`
+    raises an error.
+    """
     path.mkdir()
     await refuses(match="directory")
     path.rmdir()
@@ -219,20 +224,26 @@ async def test_a_damaged_page_is_refused(path, refuses, page):
 
 @pytest.mark.parametrize("size", [50, 100, 512, 4096, 5000, 12_288, 40_000])
 async def test_a_truncated_file_is_refused(path, refuses, size):
-    """`open` rejects a file that was cut off at any point, and leaves it unchanged."""
+    """A store's database file has been truncated, to one of several lengths. `LocalKv.open` raises
+    an error and leaves the file unchanged.
+    """
     make(path, *marked("localkv.v2"), TABLE, HUNDRED_ROWS)
     os.truncate(path, size)
     await refuses()
 
 
 async def test_utf_16_is_refused(path, refuses):
-    """`open` rejects a UTF-16 database, which Turso could not read."""
+    """A store's database file uses the UTF-16 text encoding. `LocalKv.open` raises an error,
+    because one of the two supported drivers (Turso) cannot read such a file.
+    """
     make(path, "PRAGMA encoding='UTF-16le'", *marked("localkv.v2"))
     await refuses(match="UTF-16le")
 
 
 async def test_auto_vacuum_is_refused(path, refuses):
-    """`open` rejects a database with `auto_vacuum` on, which Turso could not write."""
+    """A store's database file has SQLite's `auto_vacuum` setting on. `LocalKv.open` raises an
+    error, because one of the two supported drivers (Turso) cannot write to such a file.
+    """
     make(path, "PRAGMA auto_vacuum=1", *marked("localkv.v2"))
     await refuses(match="auto_vacuum")
 
@@ -268,8 +279,8 @@ async def test_a_conflicting_schema_is_refused(path, refuses, statements):
     ],
 )
 async def test_a_database_without_a_format_is_adopted(home, path, driver, statements):
-    """The store's path holds an empty file, or a SQLite database without the store's tables. `open`
-    makes it a working `localkv.v2` store, and keeps any unrelated table.
+    """A store's database file is empty, or is a SQLite database that lacks the store's tables.
+    `LocalKv.open` turns it into a working key-value store, and keeps any unrelated table.
     """
     if statements:
         make(path, *statements)
@@ -288,8 +299,9 @@ async def test_a_database_without_a_format_is_adopted(home, path, driver, statem
 
 @pytest.mark.parametrize("there", [True, False], ids=["empty", "missing"])
 async def test_a_wal_without_its_database_is_refused(home, path, refuses, there):
-    """The database file is missing or empty, but a write-ahead log with commits lies beside it.
-    `open` raises an error, because SQLite would otherwise delete that log.
+    """A store's database file is missing or empty, but its write-ahead log still exists and holds
+    committed transactions. `LocalKv.open` raises an error, because opening the file would make
+    SQLite delete that log.
     """
     make(path, "PRAGMA journal_mode=wal")
     with contextlib.closing(sqlite3.connect(path, isolation_level=None)) as connection:
@@ -324,14 +336,18 @@ def test_a_data_dir_that_is_not_a_path_is_refused(given, driver):
 
 
 def test_an_unknown_driver_is_refused(tmp_path):
-    """An unknown driver name raises INVALID_INPUT, which lists the known drivers."""
+    """`LocalKv(..., driver="postgres")` names a driver that does not exist. It raises an
+    INVALID_INPUT error whose message lists the available drivers.
+    """
     with pytest.raises(LocalStoreError, match="sqlite3") as caught:
         LocalKv(tmp_path, driver="postgres")
     assert caught.value.code == "INVALID_INPUT"
 
 
 def test_a_driver_that_is_not_installed_is_refused(tmp_path, monkeypatch):
-    """Without pyturso, `driver="turso"` raises an error that names the extra to install."""
+    """The Turso driver's package, pyturso, is not installed. `LocalKv(..., driver="turso")` raises
+    an error that says to install `alkstore-localstores[turso]`.
+    """
     monkeypatch.setitem(sys.modules, "turso", None)
     monkeypatch.delitem(sys.modules, "alkstore_localstores._storage.turso_driver", raising=False)
     with pytest.raises(LocalStoreError, match=r"alkstore-localstores\[turso\]") as caught:
@@ -340,7 +356,9 @@ def test_a_driver_that_is_not_installed_is_refused(tmp_path, monkeypatch):
 
 
 async def test_many_stores_of_one_process_may_open_at_once(tmp_path, driver):
-    """Fifty stores that open one new directory concurrently all succeed and share their data."""
+    """Fifty `LocalKv` objects in one process are opened at the same time on one new directory. All
+    of them open, and each can read an entry that one of them puts.
+    """
     stores = [LocalKv(tmp_path / "kv", driver=driver) for _ in range(50)]
     await asyncio.gather(*(store.open() for store in stores))
     try:
@@ -369,8 +387,9 @@ async def test_one_process_cannot_open_a_file_on_both_drivers(tmp_path):
 
 
 async def test_a_store_object_can_be_reopened(tmp_path, driver):
-    """The first `open` of a `LocalKv` fails because of an unsupported file, which is then removed.
-    The same object can then be opened, written to and closed repeatedly, and keeps its entries.
+    """`LocalKv.open` fails because the database file has an unsupported format, and that file is
+    then deleted. The same `LocalKv` object can now be opened, written to and closed several times.
+    Entries written each time are still there at the end.
     """
     kv = LocalKv(tmp_path, driver=driver)
     make(tmp_path / "localkv.sqlite", *marked("localkv.v1"))
@@ -486,8 +505,8 @@ def test_formats_have_the_documented_markers_and_file_names():
 
 
 async def test_the_directories_of_a_store_are_durable(tmp_path, driver, synced):
-    """`open` fsyncs the parent of each directory that it creates, so that a power cut
-    loses none.
+    """`LocalKv.open` has to create a store's directory and that directory's parent. It fsyncs the
+    parent of each new directory, so that a power cut cannot lose them.
     """
     async with LocalKv(tmp_path / "a" / "b", driver=driver):
         assert synced[:2] == [tmp_path, tmp_path / "a"]

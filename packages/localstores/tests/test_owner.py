@@ -69,7 +69,9 @@ async def test_create_makes_the_queue_file_and_a_private_token(owner, tmp_path):
     "resource", ["", ".", "..", "a/b", "../x", "a" * 65, "é", "a b", "a\x00", "a\n", None, 1]
 )
 async def test_an_invalid_queue_name_is_rejected(owner, tmp_path, snapshot, resource):
-    """`create` and `delete` raise INVALID_INPUT for names such as `../x`, and create no file."""
+    """`QueueOwner.create` and `QueueOwner.delete` are given an invalid queue name, such as `../x`.
+    They raise INVALID_INPUT and create no file.
+    """
     before = snapshot(tmp_path)
     assert "INVALID_INPUT" == await code_of(owner.create(resource))
     assert "INVALID_INPUT" == await code_of(owner.delete(resource))
@@ -221,8 +223,8 @@ async def test_a_failed_directory_removal_still_deletes_the_queue(tmp_path, monk
 
 
 async def test_deleting_a_symlinked_queue_keeps_its_target(tmp_path):
-    """If a queue's directory is a symlink, `delete` removes the link and keeps the
-    target's files.
+    """A queue's directory is a symlink to a directory elsewhere. `QueueOwner.delete` removes the
+    symlink, and leaves the database file in the directory that it pointed to.
     """
     elsewhere = tmp_path / "elsewhere"
     async with LocalQueue(elsewhere) as queue:
@@ -335,9 +337,9 @@ async def test_a_cancelled_creation_is_not_left_half_done(owner, monkeypatch):
 
 
 async def test_a_cancelled_close_closes_every_queue(tmp_path):
-    """`QueueOwner.close` is cancelled while it waits for a caller that still uses one of two
-    queues. Once that caller is done, `close` closes both queues all the same, and only then raises
-    `CancelledError`.
+    """A `QueueOwner` has two queues open. Its `close` call is waiting for another task to finish
+    using one of them, and is cancelled. Once that task is done, `close` still closes both queues,
+    and only then raises `CancelledError`.
     """
     before = runners()
     owner = QueueOwner(tmp_path)

@@ -82,9 +82,9 @@ def test_a_symlinked_token_file_is_an_error(tmp_path):
 
 
 async def test_a_world_readable_token_file_blocks_http_access_to_its_queue(tmp_path, caplog):
-    """The file with a queue's bearer token has been made world-readable. A queue server still
-    starts, and can count that queue's messages. It answers HTTP requests for the queue with 401,
-    even with the right token, until the file is private again.
+    """The file that holds a queue's bearer token has been made world-readable. The queue server
+    still starts, but answers HTTP requests for that queue with 401, even with the right token. Once
+    the file is private again and `QueueOwner.create` is called for the queue, the same token works.
     """
     async with QueueOwner(tmp_path) as owner:
         await owner.create("good")
@@ -153,9 +153,9 @@ async def test_an_unrevoked_token_is_not_reused_after_a_restart(tmp_path, monkey
 
 
 async def test_a_new_queue_after_a_failed_revocation_has_a_new_token(tmp_path, monkeypatch):
-    """Deleting a queue fails because its bearer token cannot be revoked. A queue of the same name
-    is then created, without a restart in between. The new queue gets a different token, and the old
-    token is rejected.
+    """`QueueOwner.delete` fails because it cannot revoke the queue's bearer token. The same
+    `QueueOwner` then creates a queue with the same name. The new queue gets a different token, and
+    the old token is rejected.
     """
 
     def refuse(*_) -> None:
@@ -208,9 +208,10 @@ async def test_a_failed_create_leaks_no_descriptors(owner):
     assert await owner.create("jobs")
 
 
-async def test_a_binary_token_file_affects_only_its_queue(tmp_path, driver):
-    """Of two queues, one has bytes that are not UTF-8 in the file for its bearer token. A
-    `QueueOwner` still opens both queues, and accepts the token of the undamaged one.
+async def test_an_undecodable_token_file_affects_only_its_queue(tmp_path, driver):
+    """Each queue's bearer token is kept in a file, and one queue's file is overwritten with bytes
+    that are not UTF-8. A `QueueOwner` still starts, and accepts the token of a second, undamaged
+    queue.
     """
     async with QueueOwner(tmp_path, driver=driver) as owner:
         token = await owner.create("good")

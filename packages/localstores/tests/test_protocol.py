@@ -63,9 +63,9 @@ def test_send_requests_round_trip(payload, many):
 
 
 @given(texts, st.lists(texts, max_size=10), st.integers(1, 10), st.integers(1, 600))
-def test_other_requests_round_trip(receipt, receipts, count, seconds):
-    """`read_request` recovers the operation and arguments that `write_request` encoded, for ack,
-    batch ack, nack, receive, renew, purge and stats requests.
+def test_requests_other_than_sends_round_trip(receipt, receipts, count, seconds):
+    """`write_request` encodes a request to the queue server, such as `ack`, `receive` or `purge`.
+    `read_request` decodes it to the same operation and the same arguments.
     """
     for operation in ("ack", "nack"):
         written = write_request(operation, receipt=receipt)

@@ -28,8 +28,10 @@ async def test_a_value_comes_back_as_it_was_sent(queue):
     assert ("text", "null", 1) == (second.payload_type, second.payload, second.attempt)
 
 
-async def test_stored_text_is_canonical(queue):
-    """`send` stores compact JSON with sorted keys, and `send_text` stores its text unchanged."""
+async def test_send_stores_canonical_json_and_send_text_stores_text_unchanged(queue):
+    """`LocalQueue.send` stores its payload in the database as compact JSON with sorted keys.
+    `send_text` stores its string unchanged, even if that string is JSON with extra spaces.
+    """
     await queue.send({"b": 1e-6, "a": ["é", 0.00001, 2**64]})
     await queue.send_text(' {"x" : 1} ')
     found = await rows(queue, "SELECT payload_type, payload_data FROM messages ORDER BY id")
@@ -51,7 +53,9 @@ async def test_a_sent_row_is_due_at_once(queue, clock):
 
 
 async def test_messages_come_in_the_order_they_were_sent(queue, clock):
-    """`receive` orders messages by send time, and by id within one millisecond."""
+    """Twelve messages are sent to a queue, several of them in the same millisecond. `receive`
+    returns them in the order in which they were sent.
+    """
     for step in range(3):
         await asyncio.gather(*(queue.send([step, n]) for n in range(4)))
         clock.now += 1
@@ -136,7 +140,9 @@ async def test_ack_deletes_the_message(queue, clock):
 
 
 async def test_ack_is_idempotent(queue):
-    """A second `ack`, or a `nack`, of an acknowledged message raises no error."""
+    """A message is received and acknowledged with `ack`. Calling `ack` again, or `nack`, with the
+    same receipt raises no error.
+    """
     await queue.send("x")
     (message,) = await queue.receive()
     await queue.ack(message.receipt_handle)
@@ -205,7 +211,10 @@ SOME_UUID = "6b8f2c52-8f0e-4a58-9d0e-0a6c4c1f7a11"
     ],
 )
 async def test_a_malformed_receipt_is_ignored_by_ack_and_nack(queue, handle):
-    """`ack` and `nack` do nothing for a string that is not a receipt, while `renew` raises."""
+    """A receipt is the `<id>:<UUID>` string that comes with a received message. Given a string that
+    does not have this form, `ack` and `nack` do nothing and raise no error. `renew` raises
+    QUEUE_OPERATION_FAILED.
+    """
     await queue.send("x")
     await queue.ack(handle)
     await queue.nack(handle)
@@ -223,8 +232,8 @@ async def test_a_non_string_receipt_is_rejected(queue):
 
 
 async def test_nack_makes_a_message_visible_at_once(queue):
-    """After `nack`, a received message can be received again at once, as attempt 2. Calling `ack`
-    after `nack` with the same receipt still deletes the message.
+    """A received message is returned to its queue with `nack`. The next `receive` delivers it again
+    without any delay, as attempt 2.
     """
     await queue.send("x")
     (first,) = await queue.receive()
@@ -286,8 +295,10 @@ async def test_renew_rejects_a_duration_outside_1_to_600_seconds(queue, clock):
     assert QueueStats(1, 0, 1, 0) == await queue.stats()
 
 
-async def test_purge_deletes_all(queue):
-    """`purge` deletes visible and leased messages. A later `ack` of one of them raises no error."""
+async def test_purge_deletes_all_messages_including_received_ones(queue):
+    """A queue has three messages, one of which has been received but not acknowledged. `purge`
+    deletes all three. A later `ack` of the received message raises no error.
+    """
     for n in range(3):
         await queue.send(n)
     (message,) = await queue.receive()
@@ -390,7 +401,10 @@ async def test_a_failed_send_does_not_affect_concurrent_sends(queue):
 
 
 async def test_messages_and_leases_survive_reopening(tmp_path, driver, clock):
-    """After a queue is reopened, its messages, leases and attempt counts are unchanged."""
+    """A queue has two messages, and one is received, which hides it for 30 seconds (its lease).
+    After the queue is closed and reopened, it has both messages, and the received one is still
+    hidden. When the lease ends, that message is delivered again as attempt 2.
+    """
     async with LocalQueue(tmp_path, driver=driver, clock=clock) as queue:
         await queue.send_batch(["a", "b"])
         (leased,) = await queue.receive()
@@ -493,9 +507,10 @@ async def test_a_message_compares_by_its_fields_and_shows_its_payload(queue):
 
 
 @pytest.mark.parametrize("huge", [10**5000, -(10**5000)], ids=["above", "below"])
-async def test_unprintable_integers_raise_the_usual_errors(queue, huge):
-    """Given an integer of 5,000 digits, which Python refuses to print, `receive` raises
-    BINDING_SETUP_FAILED and `renew` raises INVALID_INPUT, as for any argument that is out of range.
+async def test_receive_and_renew_reject_huge_integers_as_out_of_range(queue, huge):
+    """An integer such as 10**5000, which Python refuses to convert to text, is passed to `receive`
+    as a count and to `renew` as a duration. Each call raises its ordinary error for an out-of-range
+    argument, instead of failing while it formats the error message.
     """
     assert await code_of(queue.receive(huge)) == "BINDING_SETUP_FAILED"
     assert await code_of(queue.renew("1:x", huge)) == "INVALID_INPUT"

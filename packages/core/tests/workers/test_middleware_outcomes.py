@@ -109,9 +109,9 @@ async def test_ending_tells_a_middleware_the_outcome_of_its_event(store, runs, h
 async def test_ending_reports_a_cancelled_event_as_lost_or_released(
     engine, store, runs, clock, hearing, cut, outcome, raised
 ):
-    """A stream consumer cancels its running handler because it has lost its lock on the stream. A
-    middleware that then calls `ending()` is told that the event's outcome is `LOST`. When the
-    handler is cancelled for a shutdown instead, the outcome is `RELEASED`.
+    """A stream consumer cancels its running handler, and a middleware then calls `ending()` to
+    learn the outcome of the handler's event. The outcome is `LOST` if the consumer had lost its
+    lock on the stream, and `RELEASED` if the consumer was shutting down.
     """
     await store.stream("s").publish(1)
     begun = []
@@ -157,10 +157,10 @@ def test_outside_a_worker_ending_depends_only_on_the_error(error, outcome):
     assert Ending(outcome=outcome) == ending(error)
 
 
-async def test_ends_the_loop_tells_ctrl_c_from_a_handlers_own_exception():
-    """`ends_the_loop(error, task)` says whether an exception must stop a worker instead of only
-    failing a job. It is true for `KeyboardInterrupt` in the main thread, which means Ctrl-C. It is
-    false in another thread, where only a handler can have raised that exception.
+async def test_keyboard_interrupt_stops_a_worker_only_in_the_main_thread():
+    """The function `ends_the_loop` decides whether an exception stops the whole worker or only
+    fails one job. It returns True for a `KeyboardInterrupt` in the main thread, where Ctrl-C raises
+    it. It returns False for one in another thread, where a job's own code must have raised it.
     """
     task = asyncio.current_task()
     other = asyncio.ensure_future(asyncio.sleep(0))

@@ -66,9 +66,12 @@ async def test_run_runs_a_worker_a_consumer_and_schedules_until_stopped(
 
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
-async def test_a_signal_stops_and_a_second_one_aborts(engine, store, start, handler, number):
-    """After a first SIGTERM or SIGINT, `run` waits for the running job. A second signal makes it
-    put that job back to pending and return, with the process's previous signal handler restored.
+async def test_a_first_signal_waits_for_a_running_job_and_a_second_cancels_it(
+    engine, store, start, handler, number
+):
+    """`run` gets SIGTERM or SIGINT while a job is running, and waits for the job to finish. On a
+    second signal, it puts the job back to pending and returns. The process then has the signal
+    handler that it had before `run`.
     """
     before = signal.getsignal(number)
     handler.go.clear()
@@ -91,8 +94,9 @@ async def test_a_signal_stops_and_a_second_one_aborts(engine, store, start, hand
 
 @pytest.mark.parametrize("order", list(itertools.permutations(range(3))), ids=str)
 async def test_overlapping_runs_restore_the_original_signal_handlers(store, start, handler, order):
-    """Three `run` calls are active at once, and any two of them are stopped. SIGTERM still stops
-    the third, after which the process has the signal handlers that it had before all three.
+    """Three `run` calls are active at once in one process, and each handles SIGTERM and SIGINT. Two
+    of them are stopped, in any order, and a SIGTERM then stops the remaining one. Afterwards the
+    process has its original signal handlers again.
     """
     original = signal.signal(signal.SIGTERM, ignore := lambda *_: None)
     interrupting = signal.getsignal(signal.SIGINT)
@@ -253,8 +257,8 @@ async def test_closing_two_stores_raises_an_exception_group(clock, store, start,
 
 
 async def test_two_failing_consumers_raise_an_exception_group(store, start):
-    """When two consumers of one store both fail, `run` raises an exception group with both
-    `PoisonedEvent` errors.
+    """`run` is running two stream consumers, and both stop with a `PoisonedEvent` error because
+    their handlers raise `Fail`. `run` raises an exception group that contains both errors.
     """
     both = asyncio.Event()
 
@@ -293,9 +297,9 @@ async def test_cancelling_run_releases_jobs_at_once(engine, store, start, handle
 async def test_a_second_cancellation_still_waits_for_a_job_to_be_released(
     engine, store, start, handler
 ):
-    """`run` is cancelled, so its worker starts to put a running job back to pending. `run` is
-    cancelled again during that database call, but still waits for the call to finish before it
-    ends.
+    """The asyncio task that executes `run` is cancelled, so the worker starts a database call to
+    put its running job back to pending. The task is cancelled again during that call. `run` still
+    waits for the call, and the job becomes pending.
     """
     handler.go.clear()
     await store.queue("q").enqueue(1)

@@ -60,9 +60,9 @@ def running(function):
 
 @pytest.mark.parametrize("logs_again", [True, False])
 def test_a_thread_blocked_in_a_log_call_is_interrupted_after_that_call(log, logs_again):
-    """A job's thread is inside a log call, waiting for a lock of the `logging` module, when it is
-    interrupted. `JobInterrupted` is raised in the thread only after the message has been written,
-    so that lock is not left held.
+    """A job's thread is waiting inside a log call for a `logging` handler's lock, when alkstore is
+    asked to interrupt the thread. `JobInterrupted` is raised in the thread only after the log
+    message has been written, and the lock is not left held.
     """
     (handler,), waiting = log.handlers, threading.Event()
     handler.addFilter(lambda _: waiting.set() or True)

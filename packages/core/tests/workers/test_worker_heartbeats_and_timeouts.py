@@ -160,9 +160,9 @@ async def test_the_worker_does_not_shorten_a_claim_that_the_handler_extended(
 async def test_after_two_concurrent_renewals_the_worker_assumes_the_shorter_claim(
     engine, store, work, clock
 ):
-    """A worker is renewing a job's claim for 300 seconds just as the handler renews it for 30. The
-    worker cannot know which renewal the database applied last. It therefore schedules its next
-    renewal 10 seconds later, in time for a 30-second claim.
+    """A worker renews a job's claim for 300 seconds, while the job's handler renews the same claim
+    for 30 seconds. The worker cannot know which renewal the database applied last. It therefore
+    schedules its next renewal 10 seconds later, early enough for a 30-second claim.
     """
     await store.queue("q", QueueOpts(visibility_timeout_s=300)).enqueue(1)
     begun, beat, extended, go = (asyncio.Event() for _ in range(4))
@@ -282,8 +282,8 @@ async def test_a_late_heartbeat_does_not_cancel_a_handler_twice(engine, store, w
 
 
 async def test_a_slow_claim_does_not_use_up_the_timeout(engine, store, work, clock, endless):
-    """A handler's timeout counts from when the handler starts, even if claiming its job took longer
-    than that timeout.
+    """A worker allows each handler 5 seconds, and its database call to claim a job takes 6 seconds.
+    The job's handler still starts and gets its full 5 seconds.
     """
     await store.queue("q").enqueue(1)
     gate = engine.hold("before", "claim")
@@ -412,8 +412,9 @@ async def test_a_handler_that_ignores_its_timeout_keeps_its_claim(engine, store,
 async def test_a_synchronous_handler_that_times_out_is_retried_when_it_returns(
     engine, store, work, clock, caplog
 ):
-    """A thread cannot be cancelled, so a timed-out synchronous handler's job stays claimed until
-    the handler returns, and is then retried.
+    """A synchronous handler exceeds its timeout, but keeps running because its thread cannot be
+    cancelled. Its job stays claimed meanwhile. Once the handler returns, the job becomes pending
+    for a retry, with a "timed out" error.
     """
     await store.queue("q", QueueOpts(backoff_base_s=10)).enqueue(1)
     go = threading.Event()

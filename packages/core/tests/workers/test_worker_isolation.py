@@ -65,9 +65,9 @@ def crash(store, clock):
 async def test_jobs_run_alone_after_two_crashes_or_before_their_last_attempt(
     store, work, crash, times, max_attempts, expected
 ):
-    """Three jobs were running in each of two worker crashes. Any of them may be the cause, so a new
-    worker starts only one at a time. After a single crash, it does so only if the jobs are on their
-    last attempt.
+    """A worker crashes while it runs three jobs, so any of them may be the cause. The next worker
+    starts only one of them at a time if this has happened twice, or if the jobs have just one
+    attempt left. Otherwise it starts all three together.
     """
     await crash("abc", times, max_attempts=max_attempts)
     work(handler := Gated())
@@ -77,9 +77,9 @@ async def test_jobs_run_alone_after_two_crashes_or_before_their_last_attempt(
 
 
 async def test_jobs_that_crashed_twice_run_alone_across_queues(store, runs, work, crash):
-    """Jobs A and B were running in each of two worker crashes, so each must now run alone in its
-    process. That process is already running job X from another queue. X, A and B run one after
-    another, and only then do newer jobs of either queue start.
+    """Jobs A and B were running during two worker crashes, so each must now run with no other job
+    in the process. Job X from another queue is already running, and more jobs are then enqueued in
+    both queues. A starts after X ends, B after A ends, and the new jobs only after B ends.
     """
     await crash("ab", 2)
     await store.queue("other").enqueue("x")
@@ -97,9 +97,9 @@ async def test_jobs_that_crashed_twice_run_alone_across_queues(store, runs, work
 async def test_a_job_that_must_run_alone_waits_for_one_about_to_start(
     store, runs, work, crash, monkeypatch
 ):
-    """Job A was running in each of two worker crashes, so it must now run alone in its process.
-    That process has already claimed job X from another queue, but has not yet started it. A starts
-    only after X has finished.
+    """Job A was running during two worker crashes, so it must now run with no other job in the
+    process. Another worker in that process has claimed job X, but has not yet called its handler. A
+    starts only after X has run and finished.
     """
     claimed, may_start = asyncio.Event(), asyncio.Event()
 
@@ -123,9 +123,9 @@ async def test_a_job_that_must_run_alone_waits_for_one_about_to_start(
 async def test_a_job_that_should_run_alone_starts_anyway_after_a_time_limit(
     store, runs, work, crash, monkeypatch
 ):
-    """Job A was running in each of two worker crashes, so it should now run alone in its process. A
-    job from another queue is already running there, and does not finish. After waiting for a
-    limited time, A starts beside that job.
+    """Job A was running during two worker crashes, so it waits until it can run with no other job
+    in the process. Job X from another queue is already running, and does not finish. After a time
+    limit, A stops waiting and runs alongside X.
     """
     monkeypatch.setattr(_isolation, "DRAIN_S", 0.01)
     monkeypatch.setattr(_isolation, "PAUSE_S", 0.02)
@@ -142,9 +142,9 @@ async def test_a_job_that_should_run_alone_starts_anyway_after_a_time_limit(
 
 
 async def test_a_stopped_worker_lets_another_worker_run_a_job_alone(store, runs, work, crash):
-    """Two workers in one process each have jobs that must run alone, because those jobs were
-    running in earlier crashes. The first worker is stopped while it runs such a job. Once that job
-    has finished, the second worker starts one of its own.
+    """Jobs that were running during earlier crashes must run alone, with no other job in the
+    process. Workers A and B share a process, and each has two such jobs in its queue. A is told to
+    stop while it runs its first job. Once that job has finished, B starts one of its jobs.
     """
     await crash("ab", 2)
     await crash("xy", 2, "other")
@@ -157,9 +157,9 @@ async def test_a_stopped_worker_lets_another_worker_run_a_job_alone(store, runs,
 
 
 async def test_jobs_still_run_alone_after_a_failed_claim(engine, work, crash):
-    """A worker runs three jobs one at a time, because all three were running in each of two earlier
-    crashes. Its claim of the second job fails with a database error. It claims again, and still
-    runs that job alone.
+    """Three jobs were running during two worker crashes, so a new worker runs them one at a time.
+    After one job has finished, the worker's call to claim the next fails with a database error. The
+    worker tries again, and still starts only one of the two remaining jobs.
     """
     await crash("abc", 2)
     work(handler := Gated())
@@ -185,9 +185,9 @@ async def test_jobs_that_were_only_retried_run_together(store, work, clock, erro
 async def test_retries_without_a_reason_are_not_mistaken_for_crashes(
     engine, work, store, clock, caplog
 ):
-    """A handler keeps raising `Retry` without a reason. Its jobs use up attempts and store no
-    error, just as if their worker had crashed. The worker does not mistake this for a crash, so it
-    does not switch to running them one at a time.
+    """A worker runs jobs one at a time if it suspects them of causing crashes. A handler keeps
+    raising `Retry` without a reason, so its jobs use up attempts and store no error, just as after
+    a crash. The worker still does not switch to running them one at a time.
     """
     await store.queue("q", QueueOpts(max_attempts=9)).enqueue_many(list("abc"))
     calls = []
@@ -233,8 +233,9 @@ def hanging():
 
 
 async def test_a_hung_job_frees_its_slot(engine, store, work, clock, hanging):
-    """In a worker with one slot, a synchronous handler hangs past its timeout on two attempts of a
-    job. That job becomes dead with a "timed out" error, and the next job in the queue still runs.
+    """A worker can run one job at a time, and has two jobs to run. The first job's synchronous
+    handler hangs past its timeout on every attempt. That job ends up dead with a "timed out" error,
+    and the second job still runs although the threads are still hung.
     """
     handler, calls = hanging
     await store.queue("q").enqueue_many(["hang", "healthy"])

@@ -98,9 +98,9 @@ async def test_a_handler_that_swallows_the_shutdown_cancellation_is_released(
 
 
 async def test_abort_ends_the_grace_period(engine, store, work, endless):
-    """`Worker.run` takes two tokens: `stop` gives running jobs a grace period, and `abort` gives
-    them none. Both are triggered while a job is running. The job becomes pending again at once,
-    with no attempt used.
+    """`Worker.run` takes a `stop` token, which gives running jobs a grace period to finish, and an
+    `abort` token, which cancels them. While a job is running, `stop` and then `abort` are
+    triggered. The job becomes pending again at once, with no attempt used.
     """
     await store.queue("q").enqueue(1)
 
@@ -151,8 +151,8 @@ async def test_cancelling_run_releases_jobs_at_once(engine, store, work, endless
 async def test_a_claim_that_returns_after_the_worker_has_ended_is_released(
     engine, store, work, clock, monkeypatch
 ):
-    """A worker shuts down before the database has answered one of its claims. When the answer
-    finally arrives with a job, that job becomes pending again with no attempt used.
+    """A worker shuts down while its database call to claim jobs is still unanswered. When that call
+    finally returns a job, the job becomes pending again with no attempt used.
     """
     await store.queue("q").enqueue_many([1, 2])
     silence = asyncio.Event()
@@ -269,8 +269,9 @@ async def test_a_job_still_running_in_a_thread_is_not_released(engine, store, wo
 
 
 async def test_a_handler_that_ignores_cancellation_is_abandoned(engine, store, work, clock, caplog):
-    """A worker is stopped, and its handler ignores cancellation. Five seconds after the grace
-    period, `Worker.run` returns anyway, and the job stays claimed.
+    """A stopping worker cancels a running handler when the shutdown grace period ends, but the
+    handler ignores the cancellation and keeps running. Five seconds later, `Worker.run` returns
+    anyway, and the handler's job stays claimed.
     """
     await store.queue("q").enqueue(1)
     begun, go = asyncio.Event(), asyncio.Event()
@@ -300,9 +301,9 @@ async def test_a_handler_that_ignores_cancellation_is_abandoned(engine, store, w
 
 
 async def test_an_outage_does_not_block_shutdown(engine, store, work, clock, caplog):
-    """A worker is stopped while its attempts to ack a finished job keep failing. Five seconds after
-    the grace period it gives up, logs that one job "could not be settled", and leaves that job
-    claimed.
+    """A handler has returned, but every database call to ack its job fails. The worker is then told
+    to stop. Five seconds after its shutdown grace period ends, the worker logs that it is giving up
+    and returns, leaving the job claimed.
     """
     await store.queue("q").enqueue(1)
     engine.faults["ack"] += [DatabaseError("away")] * 10_000
