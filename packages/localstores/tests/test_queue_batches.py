@@ -39,9 +39,9 @@ async def test_an_empty_batch_returns_no_outcomes(queue):
 
 
 async def test_ack_batch_fails_only_stale_receipts(queue, clock):
-    """Twelve messages are received, and each delivery has a receipt that acknowledges it. One
-    message was also received earlier, so its earlier receipt is stale. `ack_batch` is given that
-    stale receipt together with current ones, and reports only the stale one as "failed".
+    """A message is received but not acknowledged in time, and is then received again, which makes
+    the receipt from its first delivery stale. `ack_batch` is given that stale receipt together with
+    valid receipts of other messages. It reports only the stale one as "failed".
     """
     await queue.send_batch(range(12))
     stale = (await queue.receive())[0].receipt_handle

@@ -54,8 +54,9 @@ async def test_a_row_that_cannot_be_decoded_blocks_nothing(queue, caplog, kind, 
 
 @pytest.mark.parametrize("attempt", [1.5, "many", -1, 2**63 - 1])
 async def test_a_row_with_an_invalid_attempt_blocks_nothing(queue, attempt):
-    """`receive` skips a row whose `attempt` is not a usable integer, and delivers the
-    next message.
+    """A row is inserted directly into a queue's table with an invalid attempt count, such as -1 or
+    "many", and a valid message is sent after it. `receive` skips that row and delivers the valid
+    message.
     """
     await change(
         queue,
@@ -68,8 +69,10 @@ async def test_a_row_with_an_invalid_attempt_blocks_nothing(queue, attempt):
     assert QueueStats(2, 1, 1, 0) == await queue.stats()
 
 
-async def test_many_broken_rows_leave_room_for_a_full_receive(queue):
-    """`receive(10)` still returns ten messages when 35 undecodable rows come before them."""
+async def test_receive_returns_a_full_batch_despite_many_undecodable_rows(queue):
+    """A queue's table has 35 rows whose payloads are not valid JSON, ahead of 25 valid messages.
+    `receive(10)` skips the invalid rows and still returns ten messages.
+    """
     insert = (
         "INSERT INTO messages (payload_type, payload_data, enqueued_at, visible_at)"
         " VALUES ('json', '?', 0, 0)"
@@ -82,7 +85,9 @@ async def test_many_broken_rows_leave_room_for_a_full_receive(queue):
 
 
 async def test_a_row_with_invalid_utf8_blocks_nothing(tmp_path, clock):
-    """`receive` skips rows that contain invalid UTF-8, and delivers the next message."""
+    """Three rows that contain invalid UTF-8 are inserted directly into a queue's table, and a valid
+    message is sent after them. `receive` skips the three rows and delivers the valid message.
+    """
     async with LocalQueue(tmp_path, clock=clock) as queue:
         columns = "payload_type, payload_data, enqueued_at, visible_at, attempt"
         for values in (
@@ -117,10 +122,11 @@ class Growing(set):
         return found
 
 
-async def test_concurrently_found_broken_rows_hide_no_message(queue):
-    """A queue has five rows that cannot be decoded, followed by one valid message. While a
-    `receive` is running, the five rows are added to the queue's list of rows to skip, as a
-    concurrent call would do. The `receive` still returns the valid message.
+async def test_receive_finds_a_message_while_another_call_records_undecodable_rows(queue):
+    """A queue remembers the ids of rows that it cannot decode, so that it can skip them. Its table
+    has five such rows, followed by a valid message. In the middle of a `receive`, the five ids are
+    added to the remembered ones, as by a concurrent call. The `receive` still returns the valid
+    message.
     """
     await queue.send_batch(range(6))
     await change(queue, "UPDATE messages SET payload_type = 'odd' WHERE id < 6")

@@ -251,7 +251,10 @@ async def test_the_delay_of_a_retried_job_cannot_be_checked(store, clock, delay)
 
 
 async def test_a_failure_lists_the_jobs_in_the_queue(store):
-    """A failed `assert_enqueued` shows the expected values, and each job's payload and options."""
+    """`assert_enqueued` fails because the only job in a queue has a different payload than
+    expected. The failure message gives the expected payload and options, followed by those of the
+    job that is there.
+    """
     await store.queue("mails").enqueue({"to": "ada"})
 
     assert [

@@ -149,8 +149,9 @@ async def test_a_handler_error_is_raised_after_the_retry_is_saved(store):
 
 
 async def test_collect_errors_continues_after_a_failure(store):
-    """With `collect_errors=True`, `drain` runs the remaining jobs and returns each error with its
-    job.
+    """A queue has two jobs, and the handler raises on the first. `drain(collect_errors=True)` does
+    not raise, and goes on to run the second. It returns one result for each job, and the first
+    job's result holds the exception.
     """
     queue = store.queue("q", QueueOpts(max_attempts=1))
     await queue.enqueue_many([0, 1])
@@ -257,7 +258,9 @@ async def test_advance_needs_a_manual_clock():
 
 
 async def test_endless_enqueueing_stops_at_the_limit(store):
-    """If a handler always enqueues another job, `drain` raises after `limit` calls."""
+    """A handler enqueues a new job every time it runs, so its queue never empties. `drain(limit=5)`
+    raises `AssertionError` after five handler calls.
+    """
     queue = store.queue("q")
     await queue.enqueue(1)
 
@@ -270,7 +273,9 @@ async def test_endless_enqueueing_stops_at_the_limit(store):
 
 
 async def test_endless_releasing_stops_at_the_limit(store):
-    """If a handler always releases its job, `drain` raises after `limit` calls."""
+    """A handler always calls `release`, which puts its job back in the queue, so the queue never
+    empties. `drain(limit=5)` raises `AssertionError` instead of running that job forever.
+    """
     await store.queue("q").enqueue(1)
 
     async def handler(handle: JobHandle) -> None:
@@ -295,8 +300,8 @@ async def test_work_that_ends_at_the_limit_is_no_error(store):
 
 
 async def test_the_limit_applies_with_advance(store):
-    """If a handler always enqueues a delayed job, `drain(advance=True)` raises after
-    `limit` calls.
+    """A handler enqueues a new delayed job every time it runs. `drain(advance=True, limit=5)` skips
+    each delay, so the work would never end. It raises `AssertionError` after five handler calls.
     """
     queue = store.queue("q")
     await queue.enqueue(1)
@@ -459,8 +464,8 @@ def test_sync_drain_raises_a_handlers_base_exception(clock, raised):
 
 
 def test_sync_drain_stops_at_the_limit(clock):
-    """With a `SyncStore`, `drain` raises after `limit` calls if the handler always
-    enqueues a job.
+    """A handler enqueues a new job every time it runs, so its queue never empties. On a
+    `SyncStore`, `drain(limit=5)` raises `AssertionError` after five handler calls.
     """
     with SyncStore(MemStore(clock=clock)) as store:
         store.queue("q").enqueue(1)

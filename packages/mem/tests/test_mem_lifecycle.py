@@ -158,8 +158,10 @@ async def test_the_mem_url_gives_a_working_memstore(clock):
 
 
 @pytest.mark.parametrize("url", ["mem:x", "mem://", "mem:///app.db", "mem+x:"])
-def test_a_url_with_more_than_mem_is_rejected(url):
-    """`open_store` raises for a memory URL that is not exactly `mem:`."""
+def test_a_url_with_extra_text_after_mem_is_rejected(url):
+    """The only URL for an in-memory store is `mem:`. `open_store` raises `DatabaseError` for a
+    variant such as `mem://` or `mem:///app.db`.
+    """
     with pytest.raises(DatabaseError, match="mem: and nothing after it"):
         open_store(url)
 

@@ -169,8 +169,8 @@ def test_the_plugin_loads_automatically(suite):
 
 
 def test_a_failed_assertion_points_at_the_test(suite):
-    """Pytest's report of a failed `assert_enqueued` lists the jobs and points at the test's own
-    line.
+    """A user's test calls `assert_enqueued` with a payload that no job has, and fails. Pytest's
+    report points at that line of the user's test, and lists the jobs that are in the queue.
     """
     done = suite(
         """

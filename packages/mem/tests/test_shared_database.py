@@ -320,7 +320,10 @@ def test_two_loops_do_not_share_a_database():
 
 
 def test_only_one_of_two_racing_loops_opens_a_database(monkeypatch):
-    """When two threads' event loops open a new `MemDatabase` at once, exactly one succeeds."""
+    """A `MemDatabase` can be used by only one event loop at a time. Two threads, each with its own
+    event loop, open a store on the same new `MemDatabase` at once. One succeeds, and the other gets
+    a `DatabaseError`.
+    """
     connect = memory._connect
     begun = threading.Event()
 
@@ -355,8 +358,9 @@ def test_only_one_of_two_racing_loops_opens_a_database(monkeypatch):
 
 
 def test_a_database_can_move_to_a_new_event_loop():
-    """After one event loop's stores are closed, another loop can use the same database and its
-    data.
+    """Three event loops run one after another. Each opens a store on the same `MemDatabase`,
+    enqueues a job and closes the store. The jobs get the ids 1, 2 and 3, so the data carries over
+    from one loop to the next.
     """
     database = MemDatabase()
 

@@ -48,8 +48,8 @@ async def test_common_mistakes_get_hints(pay):
 
 
 async def test_releasing_an_unstarted_job_is_logged_at_debug(alk_store, caplog):
-    """When a worker claims a job and has to put it back because of a rate limit, it logs that at
-    DEBUG level only.
+    """A worker claims a job, but its task's rate limit is used up, so the worker returns the job to
+    the queue without running it. This is logged at DEBUG level only.
     """
     caplog.set_level(logging.DEBUG, "alkstore_core")
     app, stop = App(alk_store), StopToken()

@@ -83,8 +83,9 @@ async def after(server, seconds):
 
 
 async def test_calls_are_split_over_two_statements_after_a_fast_batch(server):
-    """Concurrent calls are merged into batches. If the previous batch took little time per call,
-    the next 40 calls are sent as two statements of 20 calls each.
+    """A store merges concurrent calls into batches. When the database answered the previous batch
+    quickly, a batch of 40 calls is sent as two statements of 20. This lets the client work on one
+    half while the server works on the other.
     """
     second = await after(server, SWIFT / 2)
     assert [MANY / 2, MANY / 2] == await server.sizes()
@@ -93,8 +94,9 @@ async def test_calls_are_split_over_two_statements_after_a_fast_batch(server):
 
 
 async def test_calls_share_one_statement_after_a_slow_batch(server):
-    """Concurrent calls are merged into batches. If the previous batch took a long time per call, as
-    on a slow disk, the next 40 calls are all sent as one statement.
+    """A store merges concurrent calls into batches, and splits a batch over two statements only if
+    commits are cheap. The previous batch was slow, as on a slow disk, so the next 40 calls are all
+    sent as one statement.
     """
     second = await after(server, SWIFT * 2)
     assert [MANY] == await server.sizes()
@@ -103,10 +105,10 @@ async def test_calls_share_one_statement_after_a_slow_batch(server):
 
 
 async def test_a_batch_after_a_fast_split_batch_is_split_too(server):
-    """Concurrent calls are merged into batches, and a batch is split into two statements if the
-    previous batch was fast per call. A split batch of 40 calls takes a time that is fast for 40
-    calls, but would be slow for the 20 in one statement. It counts as fast, so the next batch is
-    split too.
+    """A store merges concurrent calls into one SQL statement, but for speed splits them over two
+    when the database has been answering quickly. Forty calls are split in this way. Their duration
+    counts as quick because it is divided by all 40 calls, not by the 20 of one statement. So the
+    next 40 calls are split too.
     """
     second = await after(server, SWIFT / 2)
     assert [MANY / 2, MANY / 2] == await server.sizes()
@@ -123,10 +125,10 @@ async def test_a_batch_after_a_fast_split_batch_is_split_too(server):
     await third
 
 
-async def test_few_calls_are_one_statement(server):
-    """Concurrent calls are merged into batches, and a batch that follows a fast one is normally
-    split into two statements. A batch of fewer than 20 calls is not split, and is sent as one
-    statement.
+async def test_a_batch_of_fewer_than_20_calls_is_not_split(server):
+    """A store merges concurrent calls into one SQL statement, but for speed splits them over two
+    when the database has been answering quickly. Nineteen concurrent calls are too few to split, so
+    they are sent as one statement even then.
     """
     first = await after(server, SWIFT / 2)
     await server.sizes()
@@ -139,9 +141,10 @@ async def test_few_calls_are_one_statement(server):
 
 
 async def test_calls_are_not_split_while_other_calls_are_waiting(server):
-    """Concurrent calls are merged into batches, and a batch that follows a fast one is normally
-    split into two statements. Here two batches that cannot be merged with each other are waiting at
-    once. Neither is split: each is sent as one statement.
+    """A store merges concurrent calls into one SQL statement, but for speed splits them over two
+    when the database has been answering quickly. Here two groups of 40 calls, which cannot be
+    merged with each other, are waiting at once. Each group is sent as one statement, without being
+    split.
     """
     second = await after(server, SWIFT / 2)
     others = server.call(MANY, "other")

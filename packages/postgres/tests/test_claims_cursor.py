@@ -62,9 +62,9 @@ async def claimed(queue, n=1):
 
 
 async def test_later_claims_resume_from_the_cursor(always, behind, store):
-    """After a slow claim, a store remembers the queue position of the last job that it took (the
-    cursor). With every claim treated as slow, three claims take five jobs in order. The second and
-    third claims find their jobs by searching from the cursor, not from the start of the queue.
+    """To speed up claims, a store can remember the queue position of the last job that it claimed
+    (the cursor). Three claims in a row take five jobs in order. The first searches from the start
+    of the queue, and the other two search from the cursor.
     """
     queue = store.queue("q")
     await queue.enqueue_many(range(6))
@@ -142,8 +142,9 @@ async def test_expired_claims_before_the_cursor_are_claimed_first(always, postgr
 async def test_a_job_skipped_while_locked_is_claimed_when_no_others_remain(
     always, store, postgres_url
 ):
-    """A claim skips a job that another transaction has locked, and later claims resume beyond that
-    job. Once unlocked, the skipped job is claimed when the queue has no other jobs left.
+    """A store resumes each claim from the last job that it claimed. It skips a queue's first job,
+    which another transaction has locked. After that job is unlocked, the store claims the rest of
+    the queue, and then goes back and claims the skipped job.
     """
     queue = store.queue("q")
     await queue.enqueue_many(range(4))
@@ -204,8 +205,10 @@ async def test_a_deadlock_in_the_middle_of_a_claim_is_retried(always, monkeypatc
 
 
 async def test_an_expired_cursor_is_ignored(always, monkeypatch, store, postgres_url):
-    """A claim skips a locked job, and the store remembers a position beyond it (the cursor). Once
-    the cursor is too old, the next claim searches from the start and returns the skipped job.
+    """A store resumes each claim from the last job that it claimed (the cursor). A claim skips a
+    queue's first job, which another transaction has locked, so the cursor moves past that job. The
+    job is unlocked, and the cursor reaches its maximum age. The next claim searches from the start
+    of the queue and returns the skipped job.
     """
     queue = store.queue("q")
     await queue.enqueue_many(range(4))
@@ -298,10 +301,10 @@ async def test_a_claim_from_the_cursor_reads_few_pages(store, sql, postgres_url)
 async def test_a_job_rescheduled_during_the_claim_does_not_set_the_cursor(
     always, store, sql, postgres_url
 ):
-    """The SQL statement that claims jobs returns a marker with each job, so that a later claim can
-    resume from that job's place in the queue (the cursor). One of four jobs is given a new run time
-    in the same transaction as that statement, as if during the claim. Only that job's marker is
-    NULL.
+    """The SQL statement that claims jobs returns a marker with each job, which lets the next claim
+    resume from that job's place in the queue (the cursor). Four jobs are claimed, and one of them
+    is moved to a later run time as if during the claim. Resuming from its new place could skip
+    jobs, so that job alone gets a NULL marker.
     """
     queue = store.queue("q")
     await queue.enqueue_many(range(4))
@@ -319,10 +322,11 @@ async def test_a_job_rescheduled_during_the_claim_does_not_set_the_cursor(
     assert [False, True, False, False] == [marks[number] is None for number in (1, 2, 3, 4)]
 
 
-async def test_the_cursor_is_the_last_job_that_has_a_position(store):
-    """`ClaimCursors` stores the place in a queue where the next claim resumes (the cursor). It is
-    given three claimed jobs, of which only the first two come with a position to resume from. It
-    stores the second job's position as the cursor.
+async def test_the_cursor_is_set_to_the_last_claimed_job_that_has_a_marker(store):
+    """`ClaimCursors` remembers where in a queue the next claim resumes (the cursor). Each claimed
+    job comes with a marker, which is None if it is unsafe to resume from that job.
+    `ClaimCursors.put` is given three jobs, and the last one's marker is None. It sets the cursor to
+    the second job.
     """
     queue = store.queue("q")
     await queue.enqueue_many(range(3))

@@ -63,8 +63,8 @@ async def test_many_due_jobs_become_ready_in_steps_and_are_sorted_once(
     store, sql, clock, shares, used
 ):
     """A queue has 120 delayed jobs that come due at once, and repeated claims return them in order.
-    The claims change the jobs' state to "ready" in small steps, not all together. While the first
-    90 jobs are claimed, the costly SQL statement that sorts all due jobs runs only once.
+    To keep each claim quick, the claims mark only a few jobs at a time as "ready". The costly SQL
+    statement that sorts all due jobs runs only once while the first 90 are claimed.
     """
     ids = await store.queue("a").enqueue_many([1] * 120, EnqueueOpts(delay=1))
     await clock.advance(1)
@@ -102,9 +102,9 @@ async def test_claim_order_holds_while_delayed_jobs_come_due(store, sql, clock, 
             await clock.advance(1)
 
 
-async def test_locked_jobs_hide_no_others(store, sql, clock):
-    """When another transaction has locked the first 50 of 100 due jobs, a claim returns the next
-    three.
+async def test_a_claim_skips_locked_jobs_and_takes_the_next_ones(store, sql, clock):
+    """A queue has 100 delayed jobs that have come due, and another transaction holds row locks on
+    the first 50. A claim for three jobs skips those 50, and returns jobs 51 to 53.
     """
     ids = await store.queue("a").enqueue_many([1] * 100, EnqueueOpts(delay=1))
     await clock.advance(1)
@@ -114,9 +114,9 @@ async def test_locked_jobs_hide_no_others(store, sql, clock):
 
 
 async def test_a_claim_that_waited_for_another_transaction_keeps_priority_order(store, sql, clock):
-    """Fifty low-priority and four high-priority delayed jobs have come due. Another transaction
-    marks only the low-priority jobs as "ready", and holds a lock that makes a claim wait. After
-    that transaction commits, the claim returns a high-priority job.
+    """Fifty low-priority and four high-priority delayed jobs have come due. Another transaction is
+    marking only the low-priority jobs as "ready", and a claim for one job waits for it to commit.
+    The claim then returns a high-priority job, not one of those that were just marked.
     """
     oldest = await store.queue("a").enqueue_many([1] * 50, EnqueueOpts(delay=1))
     urgent = await store.queue("a").enqueue_many([1] * 4, EnqueueOpts(delay=2, priority=1))
@@ -154,9 +154,9 @@ async def test_due_jobs_of_many_queues_are_made_ready_together(store, clock, use
 
 
 async def test_claim_order_holds_when_jobs_come_due_in_many_queues(store, sql, clock, monkeypatch):
-    """Delayed jobs come due in eight queues, and one SQL statement is allowed to mark due jobs as
-    "ready" in only three queues. One queue has over 200 due jobs, and the newest of them has the
-    highest priority of all. A claim across the eight queues still returns that job first.
+    """Delayed jobs come due in eight queues, but one SQL statement can mark the jobs of only three
+    queues as "ready". The job with the highest priority is the newest of over 200 due jobs in its
+    queue. A claim across all eight queues still returns that job first.
     """
     monkeypatch.setattr(promotion, "MOST_QUEUES", 3)
     (held, *ids), shares = await spread(store, 8, 30)
@@ -173,8 +173,9 @@ async def test_a_claim_holds_no_queue_lock_while_it_waits_for_another(
     store, sql, clock, used, promotes
 ):
     """To mark a queue's due jobs as "ready", a claim takes a Postgres advisory lock for that queue.
-    Another transaction holds the locks of ten queues, so a claim across those and ten more has to
-    wait. While it waits, the claim holds none of the locks. Afterwards it returns every due job.
+    A claim across 20 queues has to wait, because another transaction holds the locks of ten of
+    them. While it waits, the claim holds no lock on any of the 20 queues. Once that transaction
+    ends, the claim returns every due job.
     """
     ids, shares = await spread(store, 20, 30)
     await clock.advance(1)

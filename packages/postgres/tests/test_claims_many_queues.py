@@ -96,9 +96,9 @@ async def test_a_queue_whose_jobs_are_all_locked_is_reported_empty(store, sql, s
 @shapes
 @pytest.mark.parametrize("state", ["due", "lapsed", "expired"])
 async def test_an_open_transaction_delays_only_its_own_job(store, sql, clock, shares, state):
-    """Two delayed jobs in a queue have come due, and another transaction holds a row lock on the
-    first. `claim_many` does not wait for that lock, and returns the second job. The cases vary the
-    state of the locked job.
+    """Another transaction holds a row lock on a queue's first job. `claim_many` does not wait for
+    that lock, and returns the second job. This holds whether the locked job has just come due, has
+    expired, or has a claim that has expired.
     """
     queue = store.queue("a")
     opts = {"due": EnqueueOpts(delay=1), "expired": EnqueueOpts(expires=1)}.get(state)
@@ -113,7 +113,9 @@ async def test_an_open_transaction_delays_only_its_own_job(store, sql, clock, sh
 
 
 @shapes
-async def test_a_claim_waits_for_one_that_makes_jobs_ready(store, sql, clock, shares):
+async def test_claim_many_waits_for_a_transaction_that_is_marking_a_due_job_ready(
+    store, sql, clock, shares
+):
     """A delayed job has come due, and another transaction is changing its state to "ready".
     `claim_many` waits for that transaction to commit and then returns the job, instead of reporting
     the queue as empty.

@@ -85,9 +85,10 @@ async def test_a_job_is_claimed_again_just_after_its_claim_expires(store, queues
 def test_a_cursor_lives_longer_after_a_slow_scan_up_to_a_limit(
     queues, monkeypatch, scan, age, expired
 ):
-    """A store remembers where in a queue its next claim should resume (a cursor). A cursor normally
-    expires after `LIFE_SECONDS`, but one that took a slow scan to find is still valid at twice that
-    age. However slow the scan was, the cursor has expired at 11 times that age.
+    """A store remembers where in a queue its next claim should resume (a cursor), normally for
+    `LIFE_SECONDS`. If searching the queue from its start was slow, the cursor is kept longer, and
+    is still valid after twice that time. However slow the search was, the cursor has expired after
+    11 times `LIFE_SECONDS`.
     """
     monkeypatch.setattr(claim_cursor, "LIFE_SECONDS", 1000)
     cursors, found_at = claim_cursor.ClaimCursors(), time.monotonic() - 1000 * age

@@ -75,8 +75,8 @@ def test_schema_option_accepts_a_quoted_name(run):
 
 
 async def test_missing_schema_error_names_a_working_command(run, postgres_url):
-    """When a store with `migrate=False` finds no schema, running the command quoted in its error
-    lets the store open.
+    """A store with `migrate=False` fails to open because alkstore's tables do not exist, and its
+    error quotes an `alkstore-postgres` command. After exactly that command is run, the store opens.
     """
     store = PostgresStore(postgres_url, opts=PostgresOpts(schema="My queues", migrate=False))
     with pytest.raises(DatabaseError) as refused:
@@ -89,8 +89,8 @@ async def test_missing_schema_error_names_a_working_command(run, postgres_url):
 
 
 async def test_upgrade_times_out_on_a_silent_server(run, postgres_url):
-    """When the server accepts the connection and then stops answering, `upgrade --timeout` exits
-    with 2 and reports the timeout.
+    """`alkstore-postgres upgrade --timeout 0.5` connects to a server that then stops answering. The
+    command exits with 2 and prints that it timed out.
     """
     async with Deaf(postgres_url) as proxy:
         proxy.deaf_to = b"SELECT"
@@ -102,8 +102,9 @@ async def test_upgrade_times_out_on_a_silent_server(run, postgres_url):
 async def test_upgrade_names_the_backend_that_holds_the_migration_lock(
     postgres_url, sql, capsys, monkeypatch
 ):
-    """When another session holds the migration lock for too long, `upgrade` exits with 2 and prints
-    that session's process id.
+    """Another Postgres session holds the advisory lock that allows only one schema migration at a
+    time. `alkstore-postgres upgrade` times out waiting for that lock, exits with 2, and prints the
+    other session's process id.
     """
     monkeypatch.setattr(schema, "LOCK_TIMEOUT", 0.1)
     await sql.execute("SELECT pg_advisory_lock($1)", schema.lock_key("alkstore"))

@@ -45,8 +45,8 @@ async def test_two_harnesses_use_separate_databases(harnesses):
 
 
 async def test_one_harness_keeps_the_tables_of_all_tests_in_one_database(harnesses):
-    """A harness provides each conformance test with an empty place for its tables, through the
-    method `home`. Two calls of `home` on one harness return two different places in the same
+    """The Postgres harness for the conformance suite has a method `home`, which gives each test its
+    own empty schema. Two calls of `home` on one harness return different schemas in the same
     database.
     """
     async with harnesses[0].home() as one, harnesses[0].home() as two:

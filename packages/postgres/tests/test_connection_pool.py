@@ -147,8 +147,9 @@ async def test_a_worker_limited_to_one_connection_polls(limited_to, postgres_url
 
 
 async def test_transactions_leave_a_connection_for_heartbeats(limited_to):
-    """A role may open three connections, and two are in open transactions. A third `begin_tx`
-    raises instead of taking the last connection, so a job's heartbeat still succeeds.
+    """A store's database role may open three connections. The store has claimed a job, and has two
+    transactions open. A third `begin_tx` raises instead of taking the last connection, so a
+    heartbeat for the claimed job still succeeds.
     """
     opts = PostgresOpts(pool_timeout=0.2)
     async with PostgresStore(await limited_to(3), opts=opts) as store:

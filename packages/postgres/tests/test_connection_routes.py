@@ -57,10 +57,11 @@ def test_a_url_without_a_host_is_matched_by_environment_variables(monkeypatch):
     assert hosts_for(ROUTE, "postgresql://") == ["db.test"]
 
 
-def test_two_names_with_tls_may_be_two_databases():
-    """A connection and a URL use different host names that resolve to one address. Without TLS they
-    count as the same server. With TLS they do not, because a proxy can choose the database by host
-    name.
+def test_two_host_names_for_one_address_are_the_same_server_only_without_tls():
+    """`resolves_to_peer` decides whether a host name leads to the same server as an open
+    connection. Here the connection was made under another name for the same IP address. The answer
+    is True without TLS. With TLS it is False, because a proxy can then route each name to a
+    different database.
     """
     encrypted = ROUTE._replace(is_encrypted=True)
     assert resolves_to_peer(ROUTE, "localhost")

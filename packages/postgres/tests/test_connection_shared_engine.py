@@ -176,7 +176,10 @@ async def test_a_store_notices_a_lost_connection_after_another_on_its_engine_clo
     [{"isolation_level": "AUTOCOMMIT"}, {"execution_options": {"isolation_level": "AUTOCOMMIT"}}],
 )
 async def test_an_autocommit_engine_migrates_in_a_transaction(postgres_url, sql, options):
-    """On an AUTOCOMMIT engine, a migration that fails halfway leaves no tables behind."""
+    """A store is opened on a SQLAlchemy engine that is set to AUTOCOMMIT, and creating alkstore's
+    tables fails halfway. No tables are left behind, because the store still runs its migration in a
+    transaction.
+    """
     await sql.execute("CREATE SCHEMA alkstore; CREATE TYPE alkstore.__alkstore_records AS ENUM ()")
     engine = create_async_engine(sqlalchemy_url(postgres_url), **options)
     with pytest.raises(DatabaseError, match="already exists"):
@@ -231,8 +234,9 @@ async def test_an_engine_on_another_driver_is_refused(postgres_url):
 
 
 async def test_a_transaction_left_open_in_the_pool_is_reset_before_use(postgres_url):
-    """When the application returns a connection to its pool inside a SERIALIZABLE transaction,
-    `store.transaction` on that connection starts a new READ COMMITTED one.
+    """A store shares the application's SQLAlchemy pool of one connection. The application begins a
+    SERIALIZABLE transaction directly on asyncpg, and returns the connection without ending it.
+    `store.transaction` does not continue that transaction, but starts a new one at READ COMMITTED.
     """
     engine = create_async_engine(sqlalchemy_url(postgres_url), pool_size=1, max_overflow=0)
     async with PostgresStore(engine) as store:

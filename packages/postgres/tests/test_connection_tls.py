@@ -86,8 +86,8 @@ async def test_an_untrusted_certificate_is_rejected(secured, tmp_path):
 
 
 async def test_only_verify_full_checks_the_host_name(secured, certificate):
-    """A trusted certificate for another host name is accepted with `verify-ca` and rejected with
-    `verify-full`.
+    """A server's TLS certificate is trusted, but the URL uses a host name that the certificate does
+    not cover. Connecting succeeds with `sslmode=verify-ca`, and fails with `sslmode=verify-full`.
     """
     elsewhere = secured.replace("localhost", "127.0.0.1")
     await use(f"{elsewhere}?sslmode=verify-ca&sslrootcert={certificate}")

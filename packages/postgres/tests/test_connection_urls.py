@@ -125,8 +125,9 @@ def test_an_invalid_poll_interval_in_the_url_is_rejected(value):
 
 
 def test_url_parameters_set_only_options_left_at_their_default():
-    """`connect_timeout` and `pgbouncer` in the URL are applied, but a value given in `PostgresOpts`
-    takes precedence.
+    """A URL has the query parameters `connect_timeout=60` and `pgbouncer=true`, which set the
+    `PostgresOpts` options of the same names. If the caller has passed
+    `PostgresOpts(connect_timeout=3)`, that value wins over the URL's.
     """
     url = f"{UNOPENED}?connect_timeout=60&pgbouncer=true"
     expected = PostgresOpts(connect_timeout=60, pgbouncer=True)
@@ -264,8 +265,8 @@ def test_a_password_in_the_wrong_part_of_the_url_is_rejected(rest):
 
 @pytest.mark.parametrize(("host", "shown"), [("a", "a:7"), ("a:8", "a:8"), ("a,b", "a,b (port 7)")])
 def test_messages_name_the_port(host, shown):
-    """When a URL gives its host and port as query parameters, as under Django, the text that names
-    the database in error messages includes the port.
+    """A URL gives its host and port as query parameters, as in `postgres:///d?host=a&port=7`. Error
+    messages then describe the database with its port, as "Postgres database d at a:7".
     """
     assert f"Postgres database d at {shown}" == describe(f"postgres:///d?host={host}&port=7")
 

@@ -122,8 +122,8 @@ async def test_the_view_rejects_a_given_ref_and_replica_sessions(sql):
 @pytest.mark.usefixtures("store")
 async def test_the_view_works_in_a_restored_and_in_a_renamed_schema(postgres_url, sql):
     """A schema with one job is dumped with `pg_dump` and renamed, and the dump is restored under
-    the original name. A row is then inserted into each schema's `__alkstore_enqueue` view, which
-    enqueues a job. Each schema ends up with exactly two jobs.
+    the original name, which gives two copies. An insert into a copy's `__alkstore_enqueue` view
+    enqueues a job in that copy only. After one insert into each view, each copy has two jobs.
     """
     await sql.execute(INSERT)
     dump = run("pg_dump", "--schema=alkstore", postgres_url)

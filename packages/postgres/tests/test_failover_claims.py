@@ -56,8 +56,8 @@ async def test_the_handle_of_a_lost_job_cannot_change_a_new_job_with_its_id(reis
 @pytest.mark.parametrize("call", ["ack_batch", "release_batch"])
 async def test_a_batch_with_lost_and_new_handles_acts_on_the_new_jobs(reissued, call):
     """A failover loses two claimed jobs, and two new jobs are then claimed with the same ids.
-    `heartbeat_batch` is given the handles of all four jobs, and renews only the two new ones.
-    `ack_batch` and `release_batch` likewise act on exactly two jobs.
+    `heartbeat_batch` is given the handles of all four jobs, and renews only the two new ones. Given
+    the same four handles, `ack_batch` or `release_batch` reports two jobs changed, not four.
     """
     store, lost, current = reissued
     queue, mixed = store.queue("q"), [lost[0], *current, lost[1]]
@@ -66,9 +66,9 @@ async def test_a_batch_with_lost_and_new_handles_acts_on_the_new_jobs(reissued, 
 
 
 async def test_merged_acks_report_to_the_right_caller(reissued):
-    """After a failover, handles of lost jobs have the same job ids as handles of new jobs. When
-    acks for both run concurrently, those for the lost jobs return False and those for the new jobs
-    succeed.
+    """A failover loses two claimed jobs, and two new jobs are then claimed with the same ids. Acks
+    for all four run concurrently, so the store merges them into one batch. The acks for the lost
+    jobs return False, and those for the new jobs succeed.
     """
     store, lost, current = reissued
     plain = store._runtime.engine.auto.ack("q", [Claim(2, 1)])

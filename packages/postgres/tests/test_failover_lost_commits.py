@@ -49,9 +49,9 @@ async def consuming(store, handler):
 async def test_a_subscriber_gets_events_with_reused_offsets(
     store, postgres_url, sql, caplog, new, poll_interval
 ):
-    """A subscriber has read three events when a database restore loses the last two. New events
-    then reuse the lost offsets. The subscriber logs the loss, reads again from its saved offset,
-    and so receives every new event.
+    """A subscriber has read a stream's three events, without saving its offset, when a database
+    restore loses the last two. New events then get the offsets of the lost ones. The subscriber
+    logs the loss and reads the stream again from the start, so it misses none of the new events.
     """
     await store.stream("s").publish_many(list("abc"))
     async with (
@@ -67,9 +67,9 @@ async def test_a_subscriber_gets_events_with_reused_offsets(
 
 @pytest.mark.parametrize("tail", [0, 1])
 async def test_the_offset_of_a_lost_event_is_not_saved(store, sql, tail):
-    """A subscriber has read three of a stream's events when a database restore loses the third.
-    Calling `save_offset` then leaves the subscriber's stored offset unchanged. The subscriber goes
-    on to read the events that are now in the database.
+    """A subscriber has just read a stream's third event when the database is restored to an earlier
+    state, which lacks that event. `save_offset` then does not store the lost event's offset. The
+    subscriber goes on to receive the events that the restored database has, and new ones.
     """
     stream = store.stream("s")
     await stream.publish_many(list("abcd"))
@@ -97,10 +97,10 @@ async def test_a_subscriber_gets_new_events_after_a_restore_lowers_its_offset(st
         assert await receive(events, 1) == ["x"]
 
 
-async def test_a_trim_is_not_a_loss(store, caplog):
-    """When `trim_to` deletes the last event that a subscriber has read, the subscriber does not
-    mistake this for data lost in a failover. It saves its offset, gets the next event and logs no
-    loss.
+async def test_trimming_a_stream_is_not_mistaken_for_data_loss(store, caplog):
+    """A subscriber reads a stream's events, and `trim_to` then deletes them. The subscriber does
+    not mistake their absence for data lost in a failover: it logs no loss, and can still save its
+    offset and receive the next event.
     """
     stream = store.stream("s")
     await stream.publish_with_key("key", "a" * 5000)
@@ -116,9 +116,10 @@ async def test_a_trim_is_not_a_loss(store, caplog):
     assert "lost" not in caplog.text
 
 
-async def test_a_handler_that_outlives_its_event_saves_no_offset(store, sql):
-    """When a restore loses an event while a `Consumer`'s handler is processing it, the consumer
-    does not save that event's offset.
+async def test_a_consumer_does_not_save_the_offset_of_an_event_lost_while_it_is_handled(store, sql):
+    """A stream `Consumer` is running its handler on an event when the database is restored to an
+    earlier state, which lacks that event. After the handler returns, the consumer does not save the
+    lost event's offset as its position.
     """
     restored = asyncio.Event()
 
@@ -150,9 +151,10 @@ async def test_a_lock_handle_cannot_use_a_reissued_token(store, sql):
 
 @pytest.mark.slow
 async def test_effects_happen_exactly_once_across_a_real_failover(own_server):
-    """A stream consumer inserts one row for each event that it handles. It handles 40 events that
-    never reach the standby, and then the primary crashes and the consumer moves to the promoted
-    standby. That server ends up with exactly one row for each event in its own stream.
+    """A stream consumer inserts one row for each event, in the handler's transaction. It handles 40
+    events on a primary that has stopped replicating. The primary crashes, and the consumer moves to
+    the promoted standby, whose stream has different events. It inserts exactly one row for each of
+    those, and skips none.
     """
 
     async def handle(word: str, tx: TxHandle):

@@ -205,8 +205,8 @@ async def test_the_error_gives_each_hosts_failure(silent):
 
 
 async def test_a_missing_database_ends_the_search_for_a_host(postgres_url, silent):
-    """When the first host reports that the database does not exist, `open` raises that error
-    without trying the next host.
+    """A URL lists two hosts, and the first answers that the database does not exist. Opening a
+    store raises that error, without trying the second host.
     """
     host = postgres_url.rpartition("@")[2].partition("/")[0]
     store = PostgresStore(f"postgresql://postgres@{host},{silent}/nowhere", opts=QUICK)

@@ -304,8 +304,9 @@ async def test_a_failed_psycopg2_with_block_rolls_back_in_autocommit_mode(app):
 
 @kinds("raw-asyncpg")
 async def test_an_asyncpg_codec_that_changes_values_is_rejected(app):
-    """If the application has installed an asyncpg codec that alters text, a joined enqueue raises
-    InvalidArgument and suggests `reset_type_codec`.
+    """The application has installed a type codec on its asyncpg connection that alters text values.
+    An enqueue on that connection through `store.join` raises InvalidArgument, whose message
+    suggests `reset_type_codec`.
     """
     async with app.connect() as client:
         await client.subject.set_type_codec(

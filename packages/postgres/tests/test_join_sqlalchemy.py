@@ -29,8 +29,9 @@ async def test_joining_a_connection_to_another_database_raises(store, databases)
 
 
 async def test_a_joined_sync_session_commits_and_rolls_back_jobs(store, postgres_url):
-    """Jobs enqueued through a synchronous psycopg `Session` are stored and wake the queue on
-    commit, and are discarded on rollback.
+    """The application enqueues jobs in its synchronous SQLAlchemy `Session` on psycopg, through
+    `store.join`. A commit stores those jobs and wakes a receiver that is waiting on the queue. A
+    job that is enqueued and then rolled back is not stored.
     """
 
     def business():

@@ -67,9 +67,11 @@ async def test_subscribe_raises_if_the_listener_task_is_cancelled_before_it_star
                 await signals.subscribe(X)
 
 
-async def test_every_commit_after_a_subscription_wakes_it(signals_on, sql, postgres_url):
-    """A notification sent immediately after `subscribe` returns always wakes the
-    new subscription.
+async def test_a_notification_sent_right_after_subscribing_is_received(
+    signals_on, sql, postgres_url
+):
+    """A store subscribes to a new channel, and another connection sends a notification on that
+    channel as soon as the subscribe call returns. The subscription is woken, in each of 100 rounds.
     """
     signals = signals_on(postgres_url)
     for number in range(100):
@@ -80,10 +82,12 @@ async def test_every_commit_after_a_subscription_wakes_it(signals_on, sql, postg
             assert Fired.SIGNALLED is await subscription.wait()
 
 
-async def test_no_commit_before_a_subscription_wakes_it(signals_on, sql, postgres_url, proxy_to):
-    """A notification is committed, but a slow network delays it on its way to an existing
-    subscription. A second subscription to the same channel starts before it arrives. The
-    notification wakes only the existing subscription.
+async def test_a_notification_does_not_wake_a_subscription_made_after_it_was_sent(
+    signals_on, sql, postgres_url, proxy_to
+):
+    """A notification is sent on a channel that has one subscription, and a slow network delays it.
+    Before it arrives, a second subscription to that channel is made. The notification wakes only
+    the older subscription.
     """
     proxy = await proxy_to(postgres_url)
     signals = signals_on(proxy.url)
@@ -117,8 +121,9 @@ async def test_no_commit_before_a_subscription_wakes_it(signals_on, sql, postgre
 async def test_a_notification_reaches_only_the_channel_with_its_exact_name(
     signals_on, sql, postgres_url, name
 ):
-    """A notification wakes the subscriber of its channel and none with a similar name, including
-    names with quotes and names over Postgres's limit of 63 bytes.
+    """A store subscribes to several channels whose names are almost the same, and a notification is
+    sent on one of them. Only that channel's subscription wakes. This also holds for names that
+    contain quotes or exceed Postgres's limit of 63 bytes.
     """
     signals = signals_on(postgres_url)
     topic = Topic("channel", name)
@@ -135,9 +140,9 @@ async def test_a_notification_reaches_only_the_channel_with_its_exact_name(
 
 
 async def test_topics_with_the_same_name_do_not_wake_each_other(signals_on, sql, postgres_url):
-    """A listener subscribes to four kinds of topic, such as a queue and a stream, that are all
-    named "x". A notification is sent for each topic in turn. Each notification wakes only its own
-    topic's subscription, and none of the other three.
+    """A store subscribes to notifications for four kinds of topic (channel, queue, stream and
+    schedules), all with the name "x". A notification is sent for each kind in turn. It wakes only
+    the subscription of that kind, and none of the other three.
     """
     here, there = signals_on(postgres_url), signals_on(postgres_url, schema="other")
     topics = [Topic(kind, "x") for kind in ("channel", "queue", "stream", "schedules")]
@@ -164,8 +169,9 @@ async def test_a_plain_sql_notify_wakes_receivers(store, sql):
 
 
 async def test_hundreds_of_receivers_share_one_session(store, sql):
-    """300 receivers on 150 channels all wake through one listener session, which is idle and in no
-    transaction.
+    """`store.listen` is called 300 times, for 150 channels. All 300 receivers share one LISTEN
+    connection, which has no transaction open. When a notification is sent on each channel, every
+    receiver wakes.
     """
     receivers = await asyncio.gather(*[store.listen(f"c{n % 150}") for n in range(300)])
     ((state, outside, _),) = await listening(sql, 1)
@@ -182,9 +188,9 @@ async def test_hundreds_of_receivers_share_one_session(store, sql):
 async def test_the_listener_unlistens_and_disconnects_when_subscribers_leave(
     signals_on, sql, postgres_url
 ):
-    """When the last subscription to a channel is closed or garbage-collected, the listener runs
-    UNLISTEN for it. When no subscriptions remain, the listener disconnects, and a new `subscribe`
-    connects it again.
+    """A store has subscriptions to two notification channels. When the last subscription to one
+    channel is gone, the store runs UNLISTEN for that channel. When no subscriptions remain at all,
+    it closes its LISTEN connection. Subscribing again opens a new one.
     """
     signals = signals_on(postgres_url, liveness=0.3)
     first, second = await signals.subscribe(X), await signals.subscribe(X)
@@ -209,9 +215,9 @@ async def test_the_listener_unlistens_and_disconnects_when_subscribers_leave(
 
 
 async def test_a_cancelled_subscription_leaves_nothing(signals_on, sql, postgres_url):
-    """Sixty `subscribe` calls on a listener are cancelled, each after a different delay. None of
-    them leaves a subscription registered in the listener. A subscription made before them still
-    gets its notifications.
+    """A store starts to subscribe to notifications for 60 queues, and each of those calls is
+    cancelled after a different short delay. None of them leaves a subscription registered. A
+    subscription that was made earlier still receives its notifications.
     """
     signals = signals_on(postgres_url)
     kept = await signals.subscribe(X)
@@ -229,8 +235,9 @@ async def test_a_cancelled_subscription_leaves_nothing(signals_on, sql, postgres
 
 
 async def test_close_ends_receivers_and_leaves_no_session_or_task(postgres_url, sql):
-    """After `store.close`, every receiver returns None, and no listener session or asyncio task
-    remains.
+    """A store has three receivers open: for a notification channel, a stream and a queue. After
+    `store.close`, `recv` returns None on each of them. The store leaves no LISTEN connection or
+    asyncio task behind.
     """
     before = asyncio.all_tasks()
     store = PostgresStore(postgres_url)
@@ -246,8 +253,8 @@ async def test_close_ends_receivers_and_leaves_no_session_or_task(postgres_url, 
 
 
 async def test_listening_works_while_transactions_hold_the_whole_pool(postgres_url, sql):
-    """With every pooled connection in a transaction, `store.listen` still attaches and receives a
-    notification.
+    """A store's only pooled connection is held by an open transaction. `store.listen` still
+    succeeds and receives a notification, because it uses a connection outside the pool.
     """
     opts = PostgresOpts(pool_size=1, pool_timeout=0.5)
     async with (
@@ -306,8 +313,8 @@ async def test_long_lived_connections_get_keepalives_and_a_name(postgres_url):
 
 
 async def test_idle_session_timeout_does_not_end_the_listener(signals_on, sql, postgres_url):
-    """With a short `idle_session_timeout` on the database, an idle listener stays connected and
-    receives the next notification.
+    """A database has an `idle_session_timeout` of 100 ms. A store's LISTEN connection receives
+    nothing for half a second. It is not disconnected, and receives the next notification.
     """
     name = await sql.fetchval("SELECT current_database()")
     await sql.execute(f"ALTER DATABASE {name} SET idle_session_timeout = '100ms'")
@@ -333,8 +340,8 @@ async def test_a_listen_url_for_another_database_is_rejected(postgres_url, datab
 
 
 async def test_the_listener_connects_through_listen_url(postgres_url, sql, proxy_to):
-    """With `listen_url` set, the listener opens one connection to that address and receives
-    notifications on it.
+    """A store's `listen_url` option points to a proxy in front of Postgres. `store.listen` opens
+    exactly one connection through that proxy, and receives a notification.
     """
     proxy = await proxy_to(postgres_url)
     opts = PostgresOpts(listen_url=proxy.url)
@@ -378,8 +385,8 @@ async def test_another_processes_commit_wakes_within_two_milliseconds(postgres_u
 
 
 async def test_application_name_in_the_url_names_every_session(postgres_url, sql):
-    """With `application_name=shop` in the URL, the pool's session is named "shop" and the
-    listener's "shop listener".
+    """A store's URL has `application_name=shop`. In `pg_stat_activity`, the store's ordinary
+    connection is named "shop", and its LISTEN connection is named "shop listener".
     """
     url = f"{postgres_url}?application_name=shop"
     async with PostgresStore(url) as store, store.listen("news"):

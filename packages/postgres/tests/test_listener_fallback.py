@@ -73,9 +73,9 @@ async def test_notifications_arrive_through_listen_url_while_the_main_url_is_dow
 
 @pytest.mark.parametrize("writes", [True, False])
 async def test_the_listener_follows_a_planned_switchover(own_server, writes, monkeypatch):
-    """A standby is promoted, and the old primary stays up but becomes read-only. A stream
-    subscriber gets an event published on the new primary, even if its own store has written nothing
-    since the switch.
+    """A store whose URL lists a primary and a standby is subscribed to a stream. The standby is
+    promoted, and the old primary stays up but becomes read-only. The store receives an event that
+    is published on the new primary, whether or not it has written anything since the promotion.
     """
     monkeypatch.setattr(probe, "ARRIVAL_TIMEOUT", 0.2)
     async with PostgresStore(own_server.url):

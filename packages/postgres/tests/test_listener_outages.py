@@ -85,9 +85,10 @@ async def test_receivers_survive_a_terminated_listener_session(store, sql, postg
 
 
 @pytest.mark.parametrize("how", [signal.SIGINT, signal.SIGQUIT])
-async def test_a_restarted_server_is_listened_to_again(own_server, how):
-    """After the server restarts or crashes, a channel receiver gets a RECONNECTED wake and later
-    notifications, and a stream subscriber misses no event.
+async def test_a_store_receives_notifications_again_after_a_server_restart(own_server, how):
+    """A store is listening on a channel and subscribed to a stream when the Postgres server
+    restarts or crashes. The channel's receiver gets a RECONNECTED notice, and then new
+    notifications. The stream's subscriber misses no event.
     """
     async with PostgresStore(own_server.url) as store:
         receiver = await store.listen("x")
@@ -106,10 +107,12 @@ async def test_a_restarted_server_is_listened_to_again(own_server, how):
                 assert "later" == (await events.recv()).payload_as(str)
 
 
-async def test_listening_comes_before_the_reconnect_wake(signals_on, sql, proxy_to, postgres_url):
-    """A listener with subscriptions to 50 channels loses its connection. It runs LISTEN for all the
-    channels again before it tells the subscribers RECONNECTED. Notifications sent right after that
-    message therefore reach every subscriber.
+async def test_all_channels_are_listened_to_again_before_subscribers_hear_of_a_reconnect(
+    signals_on, sql, proxy_to, postgres_url
+):
+    """A store is subscribed to 50 notification channels when its LISTEN connection is cut. It
+    reconnects, and runs LISTEN for every channel before it gives the subscriptions a RECONNECTED
+    notice. Notifications sent right after that notice therefore reach all 50.
     """
     proxy = await proxy_to(postgres_url)
     signals = signals_on(proxy.url)
@@ -126,9 +129,9 @@ async def test_listening_comes_before_the_reconnect_wake(signals_on, sql, proxy_
 async def test_the_listener_reconnects_when_the_server_stops_answering(
     signals_on, sql, proxy_to, postgres_url
 ):
-    """The network stalls, but a listener's connection is not closed. The listener notices that the
-    server no longer answers, and reconnects. Once the network is back, its subscriber gets a
-    RECONNECTED wake and then new notifications.
+    """A store is subscribed to a notification channel when the network stalls, without closing its
+    LISTEN connection. The store notices that the server no longer answers, and reconnects. Once the
+    network is back, the subscription gets a RECONNECTED notice and then new notifications.
     """
     assert 60 > listener.LIVENESS + listener.REPLY_TIMEOUT
     proxy = await proxy_to(postgres_url)
@@ -176,8 +179,9 @@ async def test_work_committed_during_a_network_stall_is_delivered(proxy_to, post
 
 
 async def test_subscribe_times_out_while_the_server_is_silent(signals_on, proxy_to, postgres_url):
-    """While the network is stalled, `subscribe` raises a timeout error instead of hanging, and it
-    works again afterwards.
+    """The network stalls between a store's LISTEN connection and Postgres. Subscribing to a new
+    notification channel raises a timeout error instead of hanging. Once the network is back,
+    subscribing succeeds.
     """
     proxy = await proxy_to(postgres_url)
     signals = signals_on(proxy.url, reply_timeout=0.3, connect_timeout=0.3)
@@ -195,8 +199,9 @@ async def test_subscribe_times_out_while_the_server_is_silent(signals_on, proxy_
 async def test_the_listener_recovers_after_hundreds_of_failed_attempts(
     impatient, signals_on, lines, proxy_to, postgres_url, monkeypatch
 ):
-    """After 200 failed connection attempts the listener still reconnects and wakes its subscriber,
-    and it logs only the start and end of the outage.
+    """A store's LISTEN connection is cut, and its next 200 attempts to reconnect are refused. Once
+    connections are accepted again, the store reconnects and tells its subscriber so. It logs only
+    two lines: the start and the end of the outage.
     """
     monkeypatch.setattr(listener, "RECONNECT_S", 0)
     monkeypatch.setattr("alkstore_core.support.outages.QUIET_S", 0)
@@ -215,8 +220,8 @@ async def test_the_listener_recovers_after_hundreds_of_failed_attempts(
 
 
 async def test_reconnection_delays_double_up_to_30_seconds_with_jitter():
-    """The listener's delay between attempts doubles from 0.1 s up to 30 s, and has
-    random jitter.
+    """A store keeps failing to open its LISTEN connection. The delay before its next attempt starts
+    at up to 0.1 s, doubles with each failure, and never exceeds 30 s. Each delay has random jitter.
     """
     pauses = []
     for failures in itertools.chain(range(12), (10**6,)):
@@ -233,8 +238,9 @@ async def test_reconnection_delays_double_up_to_30_seconds_with_jitter():
 
 
 async def test_no_password_is_logged(impatient, lines, own_server, signals_on):
-    """When the listener cannot connect or authenticate, the password appears neither in the errors
-    nor in the log.
+    """A store tries to open its LISTEN connection with a URL that contains a wrong password. It
+    fails first because the server is down, and then because the server rejects the password. The
+    password appears neither in the errors nor in the log.
     """
     with psycopg.connect(own_server.url, autocommit=True) as connection:
         connection.execute("CREATE ROLE somebody LOGIN PASSWORD 'correct horse'")
@@ -259,9 +265,9 @@ async def test_no_password_is_logged(impatient, lines, own_server, signals_on):
 
 
 async def test_subscribing_during_an_outage_fails_at_once(impatient, signals_on, own_server):
-    """A listener has one subscription when its server stops. A further `subscribe` call raises
-    DatabaseError instead of hanging. When the server is running again, the existing subscription
-    gets a RECONNECTED wake.
+    """A store is subscribed to a notification channel when its Postgres server stops. A second
+    attempt to subscribe raises DatabaseError instead of hanging. Once the server is running again,
+    the existing subscription gets a RECONNECTED notice.
     """
     signals = signals_on(own_server.url)
     subscription = await signals.subscribe(X)
@@ -278,9 +284,9 @@ async def test_subscribing_during_an_outage_fails_at_once(impatient, signals_on,
 async def test_the_listener_resumes_only_after_a_standby_is_promoted(
     impatient, signals_on, caplog, own_server
 ):
-    """A listener has a subscription when its Postgres server restarts as a standby, where LISTEN
-    fails. The subscriber is not told that the listener has reconnected until the server is
-    promoted. After that, it gets notifications again.
+    """A store is subscribed to a notification channel when its Postgres server restarts as a
+    standby, where LISTEN fails. The subscription gets no RECONNECTED notice until the server is
+    promoted to primary. After that, it receives notifications again.
     """
     caplog.set_level(logging.DEBUG, listener.__name__)
     signals = signals_on(own_server.url)
@@ -299,8 +305,9 @@ async def test_the_listener_resumes_only_after_a_standby_is_promoted(
 
 
 async def test_closing_does_not_wait_for_the_server(signals_on, proxy_to, postgres_url, own_server):
-    """Shutting a listener down returns promptly and ends its subscriptions, even if its connection
-    is stalled, it is still connecting, or the server is down.
+    """A store's notification listener is shut down while its LISTEN connection is stalled, while it
+    is still connecting, or while the Postgres server is down. In each case the shutdown returns
+    promptly, and subscribers are told that the listener has closed.
     """
     proxy = await proxy_to(postgres_url)
     silent, connecting = signals_on(proxy.url), signals_on(proxy.url)

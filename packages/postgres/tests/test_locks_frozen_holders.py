@@ -116,9 +116,9 @@ async def test_waiting_for_one_lock_delays_no_other(store, sql):
 
 
 async def test_taking_over_an_expired_lock_spares_a_transaction_under_another_lock(store, sql):
-    """A caller has taken two locks with `try_lock`, and one of them has expired. It begins a
-    transaction under the other lock, as a stream consumer does. A second caller takes over the
-    expired lock. The transaction is not aborted, and still commits.
+    """A caller has taken locks A and B with `try_lock`, and A has expired. The caller begins a
+    transaction that is tied to B, so only losing B should abort it. A second caller takes over A.
+    The transaction is not aborted, and commits.
     """
     await store.try_lock("expired", "first", 60)
     await sql.execute(EXPIRE)
@@ -131,12 +131,13 @@ async def test_taking_over_an_expired_lock_spares_a_transaction_under_another_lo
 
 
 @pytest.mark.parametrize("same_role", [True, False])
-async def test_takeover_by_an_ordinary_role_terminates_only_its_own_backends(
+async def test_a_lock_takeover_terminates_the_old_holders_session_only_if_the_role_may(
     store, postgres_url, sql, caplog, same_role
 ):
-    """The holder of an expired alkstore lock still has a transaction open. A store whose database
-    role is not a superuser takes the lock over. If the old holder uses the same role, its session
-    is terminated. Otherwise the session survives, and the log advises granting `pg_signal_backend`.
+    """An alkstore lock has expired, but its holder still has a transaction open. A store whose
+    database role is not a superuser takes the lock over. If both use the same role, the old
+    holder's session is terminated. If the old holder is a superuser, its session survives, and the
+    log advises granting `pg_signal_backend`.
     """
     role, parts = f"app_{secrets.token_hex(4)}", urlsplit(postgres_url)
     await sql.execute(

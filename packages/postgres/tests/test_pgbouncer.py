@@ -120,8 +120,9 @@ async def test_polling_wakes_a_queue_without_a_listen_url(pooled_url):
 
 
 async def test_schedules_fire_through_the_pooler(pooled_url, opts):
-    """With two schedulers running through PgBouncer in transaction mode, a schedule enqueues its
-    job.
+    """A store connects through PgBouncer in transaction mode, and has a schedule that is due every
+    second. While two `run_schedules` loops run on that store, the schedule's job is enqueued and
+    can be claimed.
     """
     stop = StopToken()
     async with PostgresStore(pooled_url, opts=opts) as store:
@@ -217,9 +218,9 @@ async def test_an_undeclared_transaction_pooler_is_detected(postgres_url, settin
 async def test_queue_wakes_arrive_when_pooler_detection_fails(
     postgres_url, pooled_url, monkeypatch
 ):
-    """A store connects through PgBouncer in transaction mode, where LISTEN cannot work. The store's
-    check for such a pooler is made to miss PgBouncer. When another store enqueues a job, a receiver
-    that waits on that queue through the first store still wakes.
+    """A store connects through PgBouncer in transaction mode, where LISTEN cannot work, and fails
+    to detect this when it opens. A receiver waiting on a queue in that store still wakes when
+    another store enqueues a job.
     """
     monkeypatch.setattr(probe, "ROUNDS", 0)
     monkeypatch.setattr(probe, "ARRIVAL_TIMEOUT", 0.05)
@@ -353,7 +354,7 @@ async def test_upgrade_through_the_pooler(postgres_url, pooled_url, by, caplog):
     assert ([], "") == (await leftovers(pooled_url), caplog.text)
 
 
-def test_missing_pooler_is_no_silent_skip(monkeypatch, tmp_path):
+def test_a_missing_pooler_program_raises_instead_of_skipping_tests(monkeypatch, tmp_path):
     """The test suite looks for the PgBouncer program, which is not installed. The lookup raises
     LookupError, so that the PgBouncer tests fail instead of being skipped silently. The message
     says that `ALKSTORE_TEST_PGBOUNCER=off` turns them off.
