@@ -205,9 +205,9 @@ async def plans(sql, statement):
 
 @pytest.mark.parametrize("planned", [believed_empty, known, believed_ready, tiny], indirect=True)
 async def test_worker_statements_use_only_their_expected_indexes(planned):
-    """Postgres plans each queue and stream statement of the store, with accurate or misleading
-    table statistics. Every plan uses only the indexes that are listed for its statement in `PLANS`.
-    No plan scans the whole jobs or events table.
+    """The constant `PLANS` lists the store's SQL statements for queues and streams, each with the
+    indexes it may use. Whether the table statistics are accurate or misleading, Postgres's plan for
+    each statement uses only those indexes, and never scans the whole jobs or events table.
     """
     wrong = []
     for name, (statement, expected) in PLANS.items():
@@ -227,8 +227,9 @@ async def test_worker_statements_use_only_their_expected_indexes(planned):
 
 
 async def test_plans_prepared_on_a_small_table_use_indexes(postgres_url, sql):
-    """Statements that the store prepares while there are only 20 jobs have no sequential scan of
-    the jobs table, so they stay fast as it grows.
+    """A store prepares its SQL statements while the jobs table has only 20 rows, so few that
+    Postgres might prefer to scan them all. None of the resulting query plans scans the whole table,
+    so the statements stay fast as the table grows.
     """
     async with PostgresStore(postgres_url, opts=PostgresOpts(pool_size=1)) as store:
         queue = store.queue("q")
@@ -334,8 +335,9 @@ async def rows_read(sql, statement, settings):
 async def test_statements_read_few_rows_after_a_burst_into_an_empty_table(
     store, sql, statistics, burst
 ):
-    """After 60,000 jobs arrive in a table whose statistics say that it is empty, no queue or stream
-    statement reads more than 2,000 rows.
+    """Postgres's statistics say that the jobs and events tables are empty, and then each table
+    receives 60,000 rows. Despite the outdated statistics, none of the store's SQL statements for
+    queues and streams reads more than 2,000 rows.
     """
     put = PUT_READY if burst == "ready" else PUT_DELAYED.replace(LATER, "g")
     puts = {JOBS: put, EVENTS: PUT_EVENTS.replace("% 100", "% 2")}

@@ -139,9 +139,9 @@ async def test_stale_plans_are_replaced_in_joined_transactions(
 
 
 async def test_plans_are_discarded_only_if_the_table_has_grown(postgres_url, scenario, sql):
-    """Reads of a job through `store.join` are slow while the jobs table has one row. The store
-    leaves the connection's cached query plans alone. After 3,000 jobs are added, the next slow read
-    makes the store discard those plans.
+    """A store suspects an outdated query plan when reading a job through `store.join` is slow.
+    While the jobs table has only one row, slow reads do not make the store discard the connection's
+    cached plans. After 3,000 jobs are added, the next slow read does.
     """
     async with (
         PostgresStore(postgres_url, opts=OPTS) as store,

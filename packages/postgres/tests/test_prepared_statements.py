@@ -13,8 +13,8 @@ from alkstore_postgres import PostgresOpts, PostgresStore
 @pytest.mark.parametrize("transactional", [False, True])
 async def test_deallocated_statements_are_prepared_anew(postgres_url, transactional):
     """An application runs DEALLOCATE ALL on a store's only connection, which removes the store's
-    prepared statements. The next enqueue outside a transaction still succeeds. If the next enqueue
-    is inside a transaction, it fails once and succeeds in a new transaction.
+    prepared statements. A plain enqueue afterwards still succeeds. An enqueue inside a transaction
+    raises DatabaseError, but succeeds when it is repeated in a new transaction.
     """
     async with PostgresStore(postgres_url, opts=PostgresOpts(pool_size=1)) as store:
         async with store.transaction() as tx:

@@ -47,8 +47,9 @@ async def pages_read(records, sql):
 @pytest.mark.parametrize(("rate", "concurrency"), [(None, 5), (Rate(50, 3600), None)])
 async def test_checking_a_limit_does_not_reread_old_row_versions(records, sql, rate, concurrency):
     """A task's rate or concurrency limit is stored in one row. Old versions of that row fill 200
-    pages, because a long transaction keeps Postgres from removing them. Checking the limit ten
-    times reads fewer than 800 pages in all, instead of 200 for each check.
+    database pages, because a long transaction keeps Postgres from removing them. Ten checks of the
+    limit read fewer than 800 pages in all, rather than the 2,000 that rereading the old versions
+    each time would take.
     """
     limits = Limits("t", "limit/t", rate, concurrency)
 

@@ -219,8 +219,8 @@ async def test_a_missing_schema_is_refused_without_migrate(engine):
 
 
 async def test_an_older_schema_is_not_upgraded_without_migrate(engine, tmp_path):
-    """A schema is at today's newest revision, and the test adds one later migration script. With
-    `migrate=False`, `ensure_schema` raises no error and does not apply that script.
+    """A database's schema is one revision behind the newest migration script. With `migrate=False`,
+    `ensure_schema` raises no error and leaves the schema at its old revision.
     """
     await ensure_schema(engine, "alkstore", migrate=True)
     newer = later_versions(tmp_path / "versions", "pass")
@@ -377,9 +377,9 @@ with SyncStore(PostgresStore({postgres_url!r})):
 
 
 def test_revision_lookups_without_alembic_agree_with_alembic():
-    """Two helpers describe the schema migrations without loading Alembic. `is_current` is true only
-    for the revision that Alembic considers the newest. `added_indexes` lists the same indexes as it
-    does when it reads the migrations through Alembic.
+    """To avoid importing Alembic, `migrations.is_current` and `migrations.added_indexes` read the
+    migration scripts themselves. They agree with Alembic about which revision is the newest, and
+    about which indexes the migrations add.
     """
     known = migrations.scripts()
     current = [s.revision for s in known.walk_revisions() if migrations.is_current(s.revision)]

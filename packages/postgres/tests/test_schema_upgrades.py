@@ -71,9 +71,8 @@ async def test_calls_that_need_the_records_table_work_only_after_the_upgrade(
     kind, request, tmp_path, monkeypatch
 ):
     """A database has the schema of release 0.1, which lacks the table for alkstore's key-value
-    records. Reading or writing such records in a transaction raises NotSupported, and that
-    transaction can still enqueue a job. After a second store upgrades the schema, the same calls
-    succeed. The cases vary the driver.
+    records. Using such records in a transaction raises NotSupported, but the transaction can still
+    enqueue a job. After a second store upgrades the schema, the first store can use records too.
     """
     monkeypatch.setenv("DJANGO_ALLOW_ASYNC_UNSAFE", "1")
     if "sqlite" in kind:
@@ -277,7 +276,7 @@ async def test_sqlite_locked_file_with_statistics_opens(tmp_path):
     assert [] == query(path, "SELECT * FROM sqlite_stat1")
 
 
-async def test_sqlite_without_migrate_creates_no_tables(tmp_path):
+async def test_sqlite_without_migrate_refuses_to_open_a_new_file(tmp_path):
     """With `migrate=False`, opening a new SQLite file raises an error that
     suggests `migrate=True`.
     """

@@ -9,10 +9,9 @@ PARTS = ("endings", "records", "deletions", "follow_ups", "finished", "copies")
 
 
 def test_cached_statement_variants_share_their_parts():
-    """The SQL statement that saves job outcomes has optional clauses, and alkstore caches one
-    variant for each combination of them. The variants share the SQLAlchemy objects for those
-    clauses. Building all variants a second time therefore adds fewer than 200 Python objects per
-    variant, on average.
+    """The SQL statement that saves job outcomes has one variant for each combination of its
+    optional clauses. To save memory, the variants share the SQLAlchemy objects for those clauses.
+    Once the clauses exist, building a variant allocates fewer than 200 Python objects on average.
     """
     shapes = [
         Shape(**dict(zip(PARTS, chosen, strict=True)))

@@ -43,9 +43,9 @@ async def test_repeated_joins_take_one_lock_per_stream(store, connection):
 
 
 async def test_a_joined_read_sees_only_its_own_events_after_an_uncommitted_one(store, connection):
-    """Transaction A publishes to a stream and stays open, which hides all later events from
-    ordinary readers. Transaction B then publishes two events through `store.join`, and a third
-    writer commits an event between them. When B reads the stream, it gets only its own two events.
+    """One transaction publishes to a stream and stays open, which hides all later events from other
+    readers. A second transaction publishes two events through `store.join` and then reads the
+    stream. It gets its own two events, but not an event that someone else committed between them.
     """
     async with store.begin_tx() as slow, connection.begin():
         await slow.publish_tx("s", "uncommitted")

@@ -126,9 +126,9 @@ async def test_streams_do_not_hold_each_other_back(store):
 
 
 async def test_uncommitted_events_hold_readers_back_at_offsets_above_31_bits(store, sql):
-    """An open transaction's event hides later events from readers until it commits. This also works
-    for offsets around and above 2**31, although the advisory lock that does the hiding stores only
-    31 bits of the offset.
+    """A transaction publishes an event and stays open. A later event in the same stream stays
+    hidden from readers until that transaction commits. This holds even when the events' offsets are
+    around or above 2**31, and so do not fit in 31 bits.
     """
     name = "alkstore.__alkstore_events_offset_seq"
     for start in (2**31 - 2, 5 * 2**31 - 1, 2**40):
@@ -145,8 +145,9 @@ async def test_uncommitted_events_hold_readers_back_at_offsets_above_31_bits(sto
 
 
 async def test_reading_events_at_repeatable_read_raises(store, postgres_url):
-    """A joined REPEATABLE READ transaction can publish, but `read_since_tx` raises, because its
-    snapshot could skip events.
+    """An application passes a REPEATABLE READ transaction to `store.join`. Publishing an event in
+    it succeeds. Reading the stream with `read_since_tx` raises DatabaseError, because the
+    transaction's old snapshot could make the reader miss events.
     """
     engine = create_async_engine(sqlalchemy_url(postgres_url), isolation_level="REPEATABLE READ")
     async with engine.begin() as connection:

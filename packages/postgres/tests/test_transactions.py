@@ -41,8 +41,9 @@ async def test_commit_after_a_failed_statement_raises(store, sql):
 
 @pytest.mark.parametrize("end", ["ROLLBACK", "COMMIT"])
 async def test_commit_after_a_manual_commit_or_rollback_raises(store, sql, end):
-    """After the application has run COMMIT or ROLLBACK on `tx.connection`, `tx.commit` raises
-    "nothing to commit", and later transactions work.
+    """An application calls `store.begin_tx`, and then runs a raw SQL COMMIT or ROLLBACK on
+    `tx.connection`. `tx.commit` raises "nothing to commit". A new transaction on the same store
+    succeeds.
     """
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", 1)
@@ -73,8 +74,9 @@ async def test_a_deferred_constraint_violation_is_a_definite_failure(store, sql)
 
 
 async def test_rolling_back_a_savepoint_keeps_earlier_writes(store):
-    """After a failed statement, rolling back to a savepoint lets the transaction commit the job
-    that it enqueued before the savepoint.
+    """A transaction enqueues a job and opens a savepoint, in which a statement fails. The
+    application rolls back to the savepoint and commits. The job from before the savepoint is
+    stored.
     """
     async with store.transaction() as tx:
         await tx.enqueue_tx("q", 1)
@@ -86,8 +88,9 @@ async def test_rolling_back_a_savepoint_keeps_earlier_writes(store):
 
 
 async def test_statements_on_tx_connection_commit_or_roll_back_with_the_transaction(store, sql):
-    """Rows that the application inserts on `tx.connection` are committed with the transaction's
-    jobs, and are discarded by a rollback.
+    """Inside a store's transaction `tx`, an application inserts a row of its own through
+    `tx.connection`. If `tx` commits, the row is stored along with a job enqueued in `tx`. If `tx`
+    rolls back, the row is discarded.
     """
     await sql.execute("CREATE TABLE business (n int)")
     async with store.transaction() as tx:
@@ -111,8 +114,9 @@ async def test_transactions_keep_the_default_planner_settings(store):
 
 
 async def test_a_terminated_session_fails_only_its_own_transaction(store, sql):
-    """After a transaction's backend is terminated, its calls and commit raise DatabaseError,
-    nothing is stored, and the next transaction works.
+    """A transaction enqueues a job, and its Postgres session is then terminated. A further enqueue
+    and the commit both raise DatabaseError, and the job is not stored. A new transaction on the
+    same store succeeds.
     """
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", 1)
@@ -128,8 +132,8 @@ async def test_a_terminated_session_fails_only_its_own_transaction(store, sql):
 
 
 async def test_commit_on_a_lost_connection_reports_an_unknown_outcome(store, sql):
-    """When `tx.commit` finds that its backend was terminated, the error says that the outcome is
-    unknown.
+    """A transaction enqueues a job, and its Postgres session is then terminated. `tx.commit` raises
+    a DatabaseError that says it is unknown whether the commit took effect.
     """
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", 1)
@@ -139,8 +143,9 @@ async def test_commit_on_a_lost_connection_reports_an_unknown_outcome(store, sql
 
 
 async def test_cancelling_a_statement_on_tx_connection_rolls_back(store, sql):
-    """After a statement on `tx.connection` is cancelled, `tx.commit` raises, no job is stored and
-    no transaction stays open.
+    """A store's transaction `tx` enqueues a job. An asyncio task then runs a slow statement on
+    `tx.connection` and is cancelled. `tx.commit` raises, the job is not stored, and Postgres is
+    left with no open transaction.
     """
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", 1)

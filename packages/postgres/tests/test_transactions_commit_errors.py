@@ -80,9 +80,9 @@ async def store(proxy, request):
 
 
 async def test_a_committed_enqueue_is_not_repeated(store, proxy, sql, request):
-    """The server commits an enqueue but answers with an error. The call raises an error that says
-    the outcome is unknown, and is not retried, so the job is stored once. This holds for single
-    enqueues, concurrent ones and those inside `with_tx`.
+    """Postgres commits an enqueue, but a proxy makes the client receive an error in reply. The
+    store does not retry, so the job is stored only once. The caller gets an error that says the
+    outcome is unknown.
     """
     await on_commit(sql, f"INSERT ON {JOBS}")
     queue = store.queue("q")
@@ -133,9 +133,9 @@ async def test_a_workflow_step_is_not_repeated_if_its_commit_succeeds_but_report
 
 @pytest.mark.parametrize("store", ["implicit"], indirect=True)
 async def test_transactions_and_joined_connections_report_an_unknown_outcome(store, proxy, sql):
-    """The server commits a job but answers with an error. The caller gets an error that says the
-    outcome is unknown, and the job is stored. This holds for `tx.commit`, and for an enqueue
-    through `store.join` on an asyncpg or psycopg autocommit connection.
+    """Postgres commits an enqueue, but a proxy makes the client receive an error in reply. The
+    caller gets an error that says the outcome is unknown, and the job is stored. This holds for
+    `tx.commit`, and for an enqueue on an autocommit connection passed to `store.join`.
     """
     await on_commit(sql, f"INSERT ON {JOBS}")
     tx = await store.begin_tx()
@@ -195,9 +195,10 @@ async def test_a_timeout_behind_a_table_lock_sets_not_written(direct, sql, setti
 async def test_a_locked_row_fails_only_its_own_ack_even_if_another_session_waits_first(
     direct, postgres_url, sql
 ):
-    """Three jobs are claimed. One session locks the first job's row, and a second session waits for
-    that row. A store then acks all three jobs concurrently. The first job's ack times out, with
-    `not_written` set to show that it changed nothing. The other two acks succeed.
+    """A store acknowledges three claimed jobs concurrently. Another session has locked one job's
+    row, and yet another is already waiting for that row. Only the locked job's `ack` times out,
+    with `not_written` set on the error to show that it changed nothing. The other two calls
+    succeed.
     """
     ids = await direct.queue("q").enqueue_many(range(3))
     handles = await direct.queue("q").claim_batch("w", 3)

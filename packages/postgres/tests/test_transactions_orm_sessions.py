@@ -41,9 +41,9 @@ async def stored(store, sql):
 
 @pytest.mark.parametrize("how", ["session", "connection", "failed flush"])
 async def test_a_rollback_on_tx_connection_makes_the_commit_raise(store, sql, stored, how):
-    """A store's transaction `tx` enqueues a job. The application calls `rollback` on
-    `tx.connection`, and then inserts a row. `tx.commit` raises, and neither the job nor the row is
-    stored. Other cases roll back through an ORM session on that connection.
+    """A store's transaction `tx` enqueues a job. The application rolls back `tx.connection`,
+    directly or through an ORM session, and then inserts a row on that connection. `tx.commit`
+    raises, and neither the job nor the row is stored.
     """
     async with store.begin_tx() as tx, AsyncSession(tx.connection) as session:
         await tx.enqueue_tx("q", 1)
@@ -81,8 +81,9 @@ async def test_a_closed_session_commits_with_the_block(store, stored, end):
 
 
 async def test_begin_on_the_connection_is_a_savepoint(store, stored):
-    """`tx.connection.begin()` starts a savepoint, so rolling it back undoes only the statements
-    inside it.
+    """Inside a `store.transaction` block, `tx.connection.begin()` starts a savepoint instead of a
+    new transaction. Rolling that savepoint back discards a row inserted in it. A job enqueued
+    earlier in the block is still committed.
     """
     async with store.transaction() as tx:
         async with tx.connection.begin():
@@ -94,9 +95,9 @@ async def test_begin_on_the_connection_is_a_savepoint(store, stored):
 
 
 async def test_closing_tx_connection_discards_its_uncommitted_row(store, stored):
-    """In a store's transaction `tx`, the application inserts a row on `tx.connection` and then
-    closes that connection. A later enqueue outside `tx` commits its job without also committing
-    that row. `tx.commit` raises DatabaseError.
+    """An application calls `store.begin_tx`, inserts a row on `tx.connection` and closes that
+    connection. `tx.commit` raises DatabaseError, and the row is not stored. A job that was enqueued
+    outside the transaction, after the connection closed, is stored.
     """
     async with store.begin_tx() as tx:
         await tx.connection.execute(text("INSERT INTO orders VALUES (1)"))

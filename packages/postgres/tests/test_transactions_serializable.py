@@ -38,8 +38,8 @@ async def eight_workers(stores):
 
 
 async def test_workers_drain_a_queue_on_a_serializable_database(serializable):
-    """On a database that defaults to SERIALIZABLE, eight workers of two stores finish each of 400
-    jobs once, without an error.
+    """A database defaults to SERIALIZABLE. Eight workers, spread over two stores, concurrently
+    process a queue of 400 jobs. Every job is processed exactly once, and no worker gets an error.
     """
     async with PostgresStore(serializable) as one, PostgresStore(serializable) as two:
         await eight_workers([one, two])

@@ -109,8 +109,8 @@ async def none_running(sql):
 
 @pytest.mark.parametrize("schema", ["alkstore", 'My "jobs" 100%'])
 async def test_vacuums_let_the_jobs_table_reuse_its_space(postgres_url, sql, schema):
-    """In each of three rounds, many rows are added to the jobs table and deleted, and a store then
-    runs a job. The store vacuums the table once in each round. Because the space is reused, the
+    """A store vacuums the jobs table when it runs a job and finds many deleted rows. Three times
+    over, many rows are added and deleted, and a job is run. Each round causes one vacuum, and the
     table ends at less than 2.5 times its size after the first round.
     """
     table, sizes = qualified(schema, "__alkstore_jobs"), []
@@ -162,17 +162,17 @@ async def test_vacuuming_can_be_turned_off(postgres_url, sql, how):
 
 
 def test_an_invalid_vacuum_value_in_the_url_is_rejected():
-    """A `vacuum` value in the URL that is not a boolean raises InvalidArgument, which quotes the
-    value.
+    """A Postgres store is created with `?vacuum=never` in its URL, although that option must be a
+    boolean. This raises InvalidArgument, with a message that quotes the invalid value.
     """
     with pytest.raises(InvalidArgument, match=r"vacuum in the Postgres URL .* not 'never'"):
         PostgresStore("postgresql://localhost/d?vacuum=never")
 
 
 async def test_a_backlog_raises_the_threshold(store, sql):
-    """The jobs table has enough deleted rows to trigger a vacuum, but it also has five times as
-    many pending jobs. The store does not vacuum yet, because its threshold grows with the number of
-    jobs. It vacuums once the number of deleted rows has doubled.
+    """The number of deleted rows at which a store vacuums the jobs table grows with the number of
+    pending jobs. With many jobs pending, a number of deleted rows that would normally cause a
+    vacuum does not. Twice that number does.
     """
     await add_jobs(sql, 5 * DEAD)
     await leave_dead_rows(sql)
@@ -185,8 +185,8 @@ async def test_a_backlog_raises_the_threshold(store, sql):
 
 async def test_only_one_of_several_stores_vacuums(postgres_url, sql, monkeypatch):
     """The jobs table needs a vacuum, and four stores claim jobs at the same time. Only one store
-    vacuums. More rows are then deleted, but all four stores observe the pause that follows a
-    vacuum, so there is no second vacuum.
+    vacuums. When more rows are deleted right afterwards and the stores claim again, none vacuums,
+    because the minimum interval between vacuums applies to all of them.
     """
     monkeypatch.setattr(_vacuum, "REST", 1e9)
     monkeypatch.setattr(_vacuum, "FUTILE_REST", 1e9)
@@ -200,8 +200,9 @@ async def test_only_one_of_several_stores_vacuums(postgres_url, sql, monkeypatch
 
 
 async def test_an_old_snapshot_suspends_vacuums(store, sql, postgres_url):
-    """When a vacuum frees nothing because another transaction holds an old snapshot, the store does
-    not vacuum again until that transaction has ended.
+    """An open REPEATABLE READ transaction can still see deleted rows of the jobs table, so a
+    store's vacuum of that table frees nothing. The store does not vacuum again until that
+    transaction has ended.
     """
     reader = await asyncpg.connect(postgres_url)
     await reader.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1")
@@ -251,8 +252,9 @@ async def test_alter_table_cancels_a_running_vacuum(postgres_url, sql):
 async def test_a_vacuum_that_holds_a_poolers_only_connection_is_cancelled(
     store, sql, postgres_url, monkeypatch
 ):
-    """When a slow vacuum occupies PgBouncer's only server connection, so that the store's calls get
-    no answer, the store cancels the vacuum.
+    """A store connects through PgBouncer, which has only one connection to Postgres. The store
+    starts a slow vacuum, which occupies that connection and so blocks the store's other queries.
+    The store cancels the vacuum.
     """
     await slow_down(sql)
     monkeypatch.setattr(_vacuum, "ANSWER_S", 1)
@@ -266,8 +268,9 @@ async def test_a_vacuum_that_holds_a_poolers_only_connection_is_cancelled(
 
 
 async def test_close_cancels_a_vacuum_and_the_next_store_restarts_it(postgres_url, sql):
-    """Closing a store cancels its running vacuum instead of waiting for it, and the next store
-    starts one again.
+    """A store is closed while it runs a slow vacuum of the jobs table. Closing cancels the vacuum
+    instead of waiting for it. When a new store is then opened on that database and runs a job, it
+    starts the vacuum again.
     """
     for _ in range(2):
         async with asyncio.timeout(25), PostgresStore(postgres_url) as store:

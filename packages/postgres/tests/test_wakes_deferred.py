@@ -94,9 +94,9 @@ async def test_only_one_transaction_at_a_time_runs_notify_for_its_writes(
 async def test_a_deferred_notification_reaches_a_session_that_runs_listen(
     store, postgres_url, heard
 ):
-    """Only one open transaction at a time may run NOTIFY to announce its jobs or events. While one
-    such transaction stays open, a store enqueues and publishes, and must send those notifications
-    after committing. A separate session that runs LISTEN receives each of them.
+    """A store normally runs NOTIFY in the transaction that writes a job or event. Here another open
+    transaction holds the advisory lock required for that, so the store sends its notifications in
+    the background after committing. A session that runs LISTEN still receives them.
     """
     await asyncio.gather(store.queue("q").enqueue(1), store.queue("r").enqueue(1))
     assert {"q", "r"} == {(await heard()).name, (await heard()).name}
@@ -119,10 +119,9 @@ async def test_a_deferred_notification_reaches_a_session_that_runs_listen(
 
 @pytest.mark.usefixtures("gate_holder")
 async def test_a_deferred_notification_is_sent_only_after_a_commit(store, heard):
-    """A store has to send its notifications of new work in the background, because an unrelated
-    transaction holds the advisory lock that permits NOTIFY. A job enqueued in a transaction is
-    announced only after that transaction commits. An event whose transaction rolls back is not
-    announced.
+    """A store sends its notifications of new work in the background, separately from the
+    transactions that write the work. A job enqueued in a transaction is still announced only after
+    that transaction commits. An event whose transaction rolls back is never announced.
     """
     async with store.begin_tx() as slow:
         await slow.enqueue_tx("q", 1)
@@ -164,8 +163,8 @@ async def test_a_claim_that_stops_at_its_byte_limit_notifies_the_queue(store, he
 
 
 async def test_a_failed_notification_is_retried(caplog):
-    """When sending a notification in the background fails twice, `Notifier` sends it successfully
-    on the third attempt, and logs the failure only once.
+    """`Notifier` sends a store's notifications in the background. When sending one fails twice, it
+    tries a third time and succeeds. Only one of the two failures is logged.
     """
     attempts, sent = [], asyncio.Event()
 
@@ -223,10 +222,10 @@ async def test_the_poll_reports_each_commit_once(store, poll):
 
 
 async def test_the_poll_survives_a_locked_or_missing_table(store, postgres_url, poll):
-    """A store polls the jobs and events tables for writes whose notification was lost. A job is
-    enqueued, and another session locks the events table. A poll then reports nothing, and the first
-    poll after the unlock reports the job's queue. After the events table is dropped, a poll reports
-    every watched queue and stream instead of raising.
+    """A store polls the jobs and events tables for writes whose notification was lost. While
+    another session locks the events table, a poll reports nothing, and a new job is reported once
+    the lock is gone. If the table is dropped, a poll reports all watched queues and streams as
+    changed instead of raising.
     """
     await poll()
     await store.queue("q").enqueue(1)

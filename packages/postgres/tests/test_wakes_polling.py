@@ -231,8 +231,8 @@ async def test_an_outage_ends_in_a_reconnect_wake(tables, monkeypatch):
 
 async def test_the_delay_between_polls_stays_short_in_a_long_outage(tables, monkeypatch):
     """A store polls the database for changes, and 40 polls in a row fail. The delay between polls
-    stays under five seconds, even when a worker's longest back-off after an error is added to it.
-    Workers can therefore resume soon after an outage.
+    remains short: even with a worker's longest back-off added, it is under five seconds. Workers
+    can therefore resume soon after an outage.
     """
     pauses, sleep = [], asyncio.sleep
     subscription = await tables.signals.subscribe(S)
@@ -263,9 +263,9 @@ async def test_polling_resumes_after_a_server_restart(own_server):
 
 
 async def test_ending_the_poller_closes_every_subscription(tables):
-    """A store's subscriptions are served by a background loop that polls the database. After that
-    loop is shut down with `signals.end`, waiting on a subscription returns CLOSED. So does waiting
-    on a subscription that is opened later.
+    """A store that does not use LISTEN has a background loop that polls the database for its
+    subscriptions. After that loop is shut down, waiting on a subscription returns CLOSED, even if
+    the subscription was opened after the shutdown.
     """
     subscription = await tables.signals.subscribe(S)
     await tables.signals.end()

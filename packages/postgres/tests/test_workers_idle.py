@@ -33,9 +33,9 @@ def cooling(monkeypatch):
 
 
 async def test_notifications_are_merged_after_repeated_empty_claims(cooling):
-    """An idle worker is repeatedly notified of new jobs on a queue, but finds no job to claim each
-    time. The first few notifications each wake the worker at once. To avoid more useless claims,
-    the next ten notifications cause only one wake, after a delay.
+    """A store is repeatedly notified of new jobs on a queue, but every claim finds the queue empty.
+    At first, each notification wakes the store's workers at once. After several empty claims, ten
+    further notifications are merged into one delayed wake.
     """
     hub, wakes = cooling
     for _ in range(cooldown.FREE_MISSES + 10):
@@ -46,9 +46,9 @@ async def test_notifications_are_merged_after_repeated_empty_claims(cooling):
 
 
 async def test_a_successful_claim_stops_the_delaying_of_notifications(cooling):
-    """After 100 claims have found a queue empty, a notification of new jobs is held back to avoid
-    more useless claims. When a claim then finds a job, the held notification is delivered at once.
-    The next notification is not held back either.
+    """After 100 claims have found a queue empty, a store delays waking its workers for that queue,
+    to avoid more useless claims. As soon as a claim finds a job, the delayed wake is delivered. The
+    next notification of new jobs also wakes the workers at once.
     """
     hub, wakes = cooling
     for _ in range(100):
@@ -61,8 +61,8 @@ async def test_a_successful_claim_stops_the_delaying_of_notifications(cooling):
 
 
 async def test_an_empty_claim_is_one_statement(store, sql, monkeypatch):
-    """A claim that finds nothing because the only job is locked by another transaction sends a
-    single statement.
+    """A queue's only job is locked by another transaction. `claim_one` returns None after a single
+    SQL statement, without sending further queries to look for a job.
     """
     queue, execute = store.queue("q"), Mock(wraps=driver.execute)
     await queue.enqueue(1)

@@ -153,9 +153,9 @@ async def test_only_the_worker_on_duty_claims(fleet, store, monkeypatch, kind):
 
 
 async def test_a_few_workers_do_not_take_turns(fleet, store):
-    """When many workers are idle, they take turns at watching for jobs. Here there are too few
-    workers for that to be worthwhile. They send each other no message except an initial "hello",
-    and a newly enqueued job still runs.
+    """In a large pool, idle workers exchange messages to take turns at watching for jobs. With only
+    a few workers, they take no turns: the only messages are the "hello" with which each announces
+    itself. A newly enqueued job still runs.
     """
     await fleet.add(rotation.FEW)
     await until(lambda: all(len(m._rotation.others) == rotation.FEW - 1 for m in fleet.members))
@@ -240,9 +240,10 @@ def test_unknown_messages_are_ignored(text):
 
 
 async def test_a_worker_that_was_recently_on_duty_may_not_skip_its_periodic_check(store):
-    """Idle workers take turns being "on duty", which means polling the database for the others.
-    `can_skip_check` normally tells an off-duty worker to skip its own periodic poll. For a worker
-    that was on duty within the last polling interval, it returns False.
+    """Idle workers take turns at polling the database on behalf of the others, which is called
+    being "on duty". For a worker that is off duty, `can_skip_check` normally returns True, so it
+    skips its own periodic poll. If that worker was on duty within the last polling interval, the
+    result is False.
     """
     records, wakes = Records(store), store._runtime.queue_wakes
     wakes.stand_by(print, ["q"])

@@ -29,8 +29,9 @@ def writes(monkeypatch, store):
     return seen
 
 
-async def test_different_options_share_one_statement(store, writes):
-    """Concurrent enqueues with different options run as one statement, and each job is stored as if
+async def test_concurrent_enqueues_with_different_options_share_one_statement(store, writes):
+    """Many jobs are enqueued concurrently, with different priorities, delays and headers. The store
+    combines the calls into one SQL statement. Each job is still stored with its own options, as if
     it had been enqueued alone.
     """
     choose = random.Random(14).choice

@@ -83,9 +83,10 @@ async def test_concurrent_calls_of_different_kinds_get_their_own_results(store):
     assert list(range(10)) == sorted(number % 10 for number in owners)
 
 
-async def test_rows_that_a_trigger_keeps_out_are_an_error(path):
-    """When a trigger silently ignores one of three concurrent enqueues, that call raises, and the
-    others get their own jobs' ids.
+async def test_an_enqueue_that_a_trigger_skips_raises(path):
+    """Three jobs are enqueued concurrently, and a database trigger silently skips the insert of one
+    of them. The call for the skipped job raises DatabaseError. The other two calls each return the
+    id of their own job.
     """
     async with SqliteStore(path) as store:
         async with store.transaction() as tx:

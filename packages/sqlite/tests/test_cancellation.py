@@ -60,8 +60,8 @@ async def test_cancelled_bulk_writes_are_atomic(store, seed):
 
 @pytest.mark.parametrize("form", ["claim_one", "claim_batch"])
 async def test_a_cancelled_claim_releases_its_jobs(store, form):
-    """When a claim is cancelled at any moment, its jobs return to pending without using
-    an attempt.
+    """Calls of `claim_one` or `claim_batch` are cancelled at random moments. Any job that a
+    cancelled call had already claimed returns to pending, without using an attempt.
     """
     dice = random.Random(7)
     queue = store.queue("x")
@@ -209,8 +209,9 @@ async def _begun(store) -> None:
 
 
 async def test_a_started_commit_finishes_despite_cancellation(store, descriptors):
-    """When a task is cancelled repeatedly after its `tx.commit` has started, the commit completes
-    before the task raises CancelledError. No file descriptor leaks.
+    """An asyncio task calls `tx.commit`, and is cancelled repeatedly while the commit runs. The
+    commit still completes before the task raises CancelledError. Repeating this leaks no file
+    descriptors.
     """
     opened = []
     for number in range(40):

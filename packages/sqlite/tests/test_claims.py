@@ -86,10 +86,10 @@ async def test_an_expired_job_with_an_expired_claim_waits_for_the_sweep(store, c
     assert ("dead", "expired", NOW + 30) == (job.state, job.last_error, job.expires_at)
 
 
-async def test_a_live_claim_outlives_its_jobs_expiry(store, clock):
-    """A worker claims two jobs, and both then pass their `expires` time. Acknowledging the first
-    job still succeeds. `sweep_expired` then marks the second job as dead, and acknowledging that
-    one returns False.
+async def test_an_expired_job_can_be_acknowledged_until_it_is_swept(store, clock):
+    """A worker claims two jobs, and both then pass their `expires` time. The worker can still
+    acknowledge one of them, because no sweep has run yet. After `sweep_expired` has marked the
+    other job as dead, acknowledging that job returns False.
     """
     queue = store.queue("x")
     for _ in range(2):

@@ -42,8 +42,8 @@ async def test_each_call_in_a_joined_transaction_reads_the_clock(store, clock, p
 
 
 async def test_a_call_that_waited_sees_the_time_at_which_it_runs(store, clock):
-    """An enqueue that waits behind another write gets the time at which it runs as `created_at`,
-    not the time of the call.
+    """An enqueue has to wait for another write, and the clock advances 10 s meanwhile. The job's
+    `created_at` is the time after the wait, not the time at which `enqueue` was called.
     """
     reached, opened = threading.Event(), threading.Event()
 

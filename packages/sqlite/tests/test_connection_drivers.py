@@ -95,8 +95,8 @@ async def test_a_cancelled_operation_runs_to_its_end(connection, run):
 
 
 async def test_a_driver_error_is_wrapped_in_database_error(connection, run):
-    """An operation on a missing table raises DatabaseError, with the driver's OperationalError as
-    its cause.
+    """The jobs table has been dropped, so alkstore's query for a job fails. The caller gets a
+    DatabaseError whose `__cause__` is the database driver's OperationalError.
     """
     await connection.exec_driver_sql("DROP TABLE __alkstore_jobs")
     with pytest.raises(DatabaseError, match="no such table") as caught:

@@ -204,8 +204,8 @@ def test_task_on_a_joined_store_rolls_back(path, store):
 
 
 def test_task_does_not_block_the_stores_loop(store, task):
-    """Calling `task.enqueue_sync` on the store's event loop raises an error that says to await
-    `task.enqueue`.
+    """A coroutine on the store's own event loop calls `task.enqueue_sync`, which would block that
+    loop. The call raises an error that says to use `await task.enqueue` instead.
     """
 
     async def block():

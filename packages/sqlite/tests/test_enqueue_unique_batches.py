@@ -15,9 +15,9 @@ from alkstore_core.sql.session import SqlSession
 def test_a_batch_writes_before_it_reads(
     owner: type[Session], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """An application calls `enqueue_many_sync` with unique keys in its own transaction. The call
-    writes to the table of unique keys before it reads from that table. After a read, SQLite would
-    fail a write at once if another connection held the write lock, instead of waiting.
+    """If a SQLite transaction reads first, a later write fails instead of waiting for a busy write
+    lock. So when `enqueue_many_sync` adds jobs with unique keys in an application's transaction,
+    its first statement on the table of those keys is a write, not a read.
     """
     monkeypatch.setattr(SqlSession, "add_or_lock_records", owner.add_or_lock_records)
     app = App(f"sqlite:///{tmp_path / 'jobs.db'}")

@@ -52,8 +52,8 @@ async def test_a_child_can_open_another_file(path, spawn):
     [("nobody", '"before" 1'), ("closed store", '"before" 1 1'), ("disposed engine", '"before" 1')],
 )
 async def test_a_child_can_open_a_file_that_was_closed_before_the_fork(path, spawn, who, jobs):
-    """If the parent closed its store or disposed of its engine before the fork, the child can open
-    the file and enqueue.
+    """A process uses a SQLite file through a store or a SQLAlchemy engine, closes all its
+    connections and then forks. The child can open a new store on that file and enqueue a job.
     """
     process = spawn("fork_opener.py", path, who, "store")
 

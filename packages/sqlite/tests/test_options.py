@@ -92,8 +92,8 @@ def test_poll_interval_and_busy_timeout_must_be_positive(name, value):
     ("opts", "seconds"), [(SqliteOpts(), 0.001), (SqliteOpts(poll_interval=0.02), 0.02)]
 )
 async def test_the_watcher_sleeps_for_poll_interval(path, opts, seconds, monkeypatch):
-    """The thread that watches the file for commits sleeps for `poll_interval` between polls, which
-    is 1 ms by default.
+    """While a store has a listener, a background thread polls the database file for commits. That
+    thread sleeps for `SqliteOpts.poll_interval` between polls, which is 1 ms by default.
     """
     naps = asyncio.Queue()
     loop = asyncio.get_running_loop()

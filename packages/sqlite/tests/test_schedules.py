@@ -115,7 +115,7 @@ async def _jobs(store, count) -> bool:
     return len(await store.queue("q").jobs()) == count
 
 
-async def test_a_nearer_schedule_of_another_process_wakes_the_leader(
+async def test_a_sleeping_scheduler_wakes_for_a_schedule_that_another_process_adds(
     store, path, clock, run, spawn
 ):
     """A scheduler has nothing due, so it goes to sleep for 20 seconds. Another process then adds a
@@ -133,7 +133,7 @@ async def test_a_nearer_schedule_of_another_process_wakes_the_leader(
     await until(lambda: _jobs(store, 1))
 
 
-async def test_a_released_leadership_of_another_process_wakes_a_standby(
+async def test_a_waiting_scheduler_takes_over_as_soon_as_the_leader_stops(
     store, path, clock, run, spawn
 ):
     """Two processes run schedulers. One holds the lease that makes it the leader, and the other

@@ -89,7 +89,9 @@ async def test_a_path_is_a_file_name_whatever_it_looks_like(tmp_path, name, form
 
 @pytest.mark.parametrize("path", ["", "nul\0.db"])
 async def test_a_path_that_names_no_file_is_refused(path, tmp_path, monkeypatch):
-    """An empty path or one that contains NUL raises, and creates no file."""
+    """A store is given a database path that is empty or contains a NUL character. Trying to use the
+    store raises an error, and no file is created.
+    """
     monkeypatch.chdir(tmp_path)
 
     with pytest.raises((DatabaseError, ValueError)):
@@ -172,9 +174,9 @@ async def test_a_missing_directory_is_an_error_until_it_is_there(tmp_path):
         assert 1 == await store.queue("work").enqueue("tea")
 
 
-async def test_a_directory_is_no_database(path):
-    """`open` raises if the path is a directory, and the same store opens once the directory is
-    removed.
+async def test_a_path_that_is_a_directory_is_refused(path):
+    """A store's database path points to a directory, so `open` raises DatabaseError. After the
+    directory is removed, the same store opens and can enqueue a job.
     """
     path.mkdir()
     store = SqliteStore(path)
@@ -210,8 +212,8 @@ async def test_garbage_is_refused_and_kept(path, garbage):
 
 
 async def test_a_readonly_file_is_an_error_until_it_can_be_written(path, spawn):
-    """Using a read-only file raises an error that says so, and the same store can enqueue once the
-    file is writable.
+    """A store is used on a database file without write permission, and raises an error that says
+    "read-only". After the file is made writable, the same store can enqueue a job.
     """
     async with SqliteStore(path) as store:
         assert 1 == await store.queue("work").enqueue("tea")
@@ -227,8 +229,8 @@ async def test_a_readonly_file_is_an_error_until_it_can_be_written(path, spawn):
 
 
 async def test_a_readonly_directory_is_an_error_until_it_can_be_written(tmp_path, spawn):
-    """A store on a new file in a read-only directory raises, and the same store works once the
-    directory is writable.
+    """A store's database file does not exist yet, and its directory is read-only. Trying to use the
+    store raises an error. After the directory is made writable, the same store can enqueue a job.
     """
     directory = tmp_path / "readonly"
     directory.mkdir(mode=0o555)

@@ -21,7 +21,7 @@ async def test_large_events_are_read_a_few_at_a_time(tmp_path):
     assert seen == list(zip(offsets, [0, 1, 0, 1, 0], strict=True))
 
 
-async def test_first_saves_in_parallel_end_at_the_maximum(path):
+async def test_concurrent_first_saves_of_an_offset_keep_the_highest(path):
     """A stream consumer has no saved offset yet. Two stores concurrently save six different offsets
     for it. The highest of the six is the one that is kept.
     """

@@ -93,9 +93,9 @@ async def ended(coroutine, reached=None) -> str:
 
 @pytest.mark.parametrize("way", HANDLES + BLOCKS + JOINED)
 async def test_a_commit_shows_every_write_to_another_process(way, ways, store, path, witness):
-    """A transaction writes an application's row, a job, an event, a notification and a consumer's
-    offset. Another process notices nothing before the commit, and afterwards is woken and sees the
-    writes.
+    """One process writes a job, an event and other data in a transaction, and sends a notification
+    in it. A second process that is listening is not woken before the commit. After the commit, it
+    is woken and sees every write.
     """
 
     async def inside(_owner) -> bool:
@@ -154,8 +154,8 @@ async def test_a_dropped_transaction_discards_every_write(way, ways, store, path
 
 @pytest.mark.parametrize("way", HANDLES + BLOCKS + JOINED)
 async def test_cancelling_the_task_discards_every_write(way, ways, store, path, witness):
-    """When a task is cancelled inside its transaction, another process sees none of the
-    transaction's writes.
+    """An asyncio task makes several writes in a transaction, and is cancelled before it commits.
+    Another process sees none of those writes.
     """
     reached = asyncio.Event()
 
@@ -173,8 +173,8 @@ async def test_cancelling_the_task_discards_every_write(way, ways, store, path, 
 @pytest.mark.parametrize("way", HANDLES + BLOCKS + JOINED)
 @pytest.mark.slow
 async def test_a_kill_before_the_commit_discards_every_write(way, store, path, witness, spawn):
-    """When a process is killed between its last write and the commit, none of its writes are
-    visible, and other processes can write.
+    """A process makes several writes in a transaction, such as a job and an event, and is killed
+    before it commits. Another process sees none of those writes.
     """
     child = spawn("five.py", path, way)
     await child.expect("written")

@@ -130,8 +130,9 @@ async def test_calls_raise_after_sqlite_rolled_the_transaction_back(
 async def test_commit_raises_after_sqlite_rolled_the_transaction_back(
     store, sql, begun, kind, cause
 ):
-    """After SQLite has rolled a transaction back by itself, its commit raises DatabaseError, and
-    nothing is stored.
+    """A statement such as INSERT OR ROLLBACK fails and makes SQLite roll back the whole
+    transaction. The application catches the error and commits anyway. The commit raises
+    DatabaseError, and none of the transaction's writes are stored.
     """
     async with begun(kind) as tx:
         await tx.vanish(cause)
@@ -142,8 +143,9 @@ async def test_commit_raises_after_sqlite_rolled_the_transaction_back(
 
 
 async def test_with_tx_raises_after_a_suppressed_rollback(store, sql):
-    """When the function given to `with_tx` suppresses the error of a statement that rolled the
-    transaction back, `with_tx` raises and nothing is stored.
+    """A function passed to `store.with_tx` enqueues a job. It then runs an INSERT OR ROLLBACK that
+    fails and rolls the transaction back, and it ignores that error. `with_tx` still raises
+    DatabaseError, and nothing is stored.
     """
 
     async def work(tx) -> None:
@@ -187,9 +189,11 @@ async def test_enqueue_tx_raises_after_the_application_ends_the_underlying_trans
 
 
 @pytest.mark.parametrize("ending", ENDINGS)
-async def test_a_commit_after_the_connection_ended_it_is_an_error(store, sql, ending):
-    """When the function given to `with_tx` rolls back or closes `tx.connection`, `with_tx` raises
-    and its job is not stored.
+async def test_with_tx_raises_if_its_function_rolls_back_or_closes_the_connection(
+    store, sql, ending
+):
+    """A function passed to `store.with_tx` enqueues a job, and then rolls back or closes
+    `tx.connection`. `with_tx` raises DatabaseError, and the job is not stored.
     """
 
     async def work(tx) -> None:

@@ -74,8 +74,8 @@ async def test_database_errors_quote_neither_the_statement_nor_the_payload(
 
 
 async def test_a_failing_statement_on_tx_connection_raises_its_own_error(store):
-    """When the application's statement on `tx.connection` fails, `with_tx` raises an error with
-    SQLite's message.
+    """A function passed to `store.with_tx` inserts into a missing table through `tx.connection`.
+    `with_tx` raises an error that contains SQLite's own message, "no such table".
     """
     with pytest.raises(Exception, match="no such table: missing"):
         await store.with_tx(
@@ -84,8 +84,9 @@ async def test_a_failing_statement_on_tx_connection_raises_its_own_error(store):
 
 
 async def test_commit_raises_after_a_failed_call(store, sql):
-    """After an `enqueue_tx` has failed, `commit` raises "nothing was committed", and the
-    transaction's earlier job is not stored.
+    """A transaction enqueues one job. A second `enqueue_tx` in it fails, and the application
+    catches the error. `tx.commit` then raises "nothing was committed", and the first job is not
+    stored.
     """
     sql(
         "CREATE TRIGGER picky BEFORE INSERT ON __alkstore_jobs "

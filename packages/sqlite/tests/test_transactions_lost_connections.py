@@ -118,8 +118,9 @@ async def test_a_waiting_transaction_commits_after_the_previous_one_is_cancelled
 
 
 async def test_cancelling_a_statement_logs_no_cleanup_error(path, caplog):
-    """Cancelling a statement on `tx.connection` makes alkstore log nothing, and the store can write
-    afterwards.
+    """An asyncio task is cancelled while it runs a slow SQL statement inside `store.transaction`.
+    The interrupted transaction is cleaned up without any log message from alkstore, and the store
+    can enqueue a job afterwards.
     """
     begun = asyncio.Event()
 

@@ -124,7 +124,7 @@ async def test_a_url_with_four_slashes_is_absolute(path):
 
 
 @pytest.mark.parametrize("scheme", ["SQLITE", "Sqlite"])
-async def test_a_urls_scheme_is_in_any_case(path, scheme):
+async def test_a_urls_scheme_is_case_insensitive(path, scheme):
     """A URL whose scheme is `SQLITE` or `Sqlite` opens a working store."""
     async with engine_from_url(f"{scheme}:///{path}") as store:
         assert 1 == await store.queue("x").enqueue(1)

@@ -212,7 +212,7 @@ async def test_backoff_stays_in_its_range(store, base, least, most):
     assert NOW + least <= (await queue.get_job(job_id)).run_at <= NOW + most
 
 
-async def test_forty_thousand_acks_in_one_call(store, clock):
+async def test_ack_batch_takes_forty_thousand_jobs_and_counts_those_acknowledged(store, clock):
     """One `ack_batch` call can take 40,000 or more job ids or handles. It returns the number of
     jobs that it acknowledged. That number leaves out repeated ids, unknown ids, jobs in another
     queue, and jobs claimed by another worker.

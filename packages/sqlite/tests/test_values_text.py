@@ -168,8 +168,8 @@ async def test_reserved_names_are_refused(store, everything, call):
 
 @pytest.mark.parametrize("name", GOOD)
 async def test_odd_names_come_back_as_they_were(store, name):
-    """Names with spaces, capitals, Unicode or SQL syntax are stored and returned unchanged for
-    queues, streams, keys, workers and locks.
+    """A name with spaces, capitals, Unicode or SQL syntax is used for a queue, a stream, an event's
+    key, a worker and a lock. In each case, the store returns the name unchanged.
     """
     await store.queue(name).enqueue(1)
     await store.stream(name).publish_with_key(name, 1)
@@ -227,8 +227,10 @@ async def test_a_long_error_text_is_cut(store, unit):
 
 
 @pytest.mark.parametrize("call", ["retry", "fail"])
-async def test_an_exception_is_an_error_text(store, call):
-    """`retry` and `fail` accept an exception, and store its type and message as `last_error`."""
+async def test_retry_and_fail_store_an_exception_as_last_error(store, call):
+    """An exception object is passed to a claimed job's `retry` or `fail` in place of an error text.
+    The job's `last_error` then holds the exception's type and message.
+    """
     queue = store.queue("x")
     job_id = await queue.enqueue(1)
     handle = await queue.claim_one("me")

@@ -67,7 +67,7 @@ async def test_a_write_wakes_a_receiver_in_another_process(store, path, receivin
 
 
 @pytest.mark.parametrize("kind", ["AsyncSession", "AsyncConnection", "Session", "Connection"])
-async def test_a_joined_commit_wakes_the_own_process(store, path, ways, kind):
+async def test_a_joined_commit_wakes_receivers_in_the_same_process(store, path, ways, kind):
     """A process waits on a channel, a queue and a stream. The application in that process writes to
     all three in one transaction, through `store.join`. The commit ends all three waits, even if the
     transaction runs in another thread.
@@ -96,7 +96,7 @@ async def test_a_joined_commit_wakes_the_own_process(store, path, ways, kind):
         assert b"1" == (await soon(events.recv())).payload
 
 
-async def test_commits_of_another_store_wake(store, path):
+async def test_a_notification_from_another_store_wakes_a_listener(store, path):
     """A notification from another store on the same file in the same process wakes a listener."""
     async with SqliteStore(path) as other, store.listen("x") as receiver:
         await other.notify("x", 1)
@@ -159,8 +159,8 @@ async def test_a_listener_gets_no_notification_sent_before_it_started(store, pat
 
 
 async def test_unread_notifications_merge_into_one_wake(store):
-    """A hundred unread notifications give a listener a single wake, and a later notification gives
-    another.
+    """A channel gets 100 notifications while its listener is not reading. When the listener reads,
+    it is woken only once for all of them. A notification sent after that wakes it again.
     """
     async with store.listen("x") as x, store.listen("fence") as fence:
         for number in range(100):
@@ -225,7 +225,7 @@ async def test_an_expiring_claim_wakes_the_queue(store, clock):
 
 
 @pytest.mark.parametrize("where", ["here", "elsewhere"])
-async def test_a_retry_wakes(store, path, where):
+async def test_retrying_a_job_wakes_its_queue(store, path, where):
     """A claimed job is put back with `retry` and a delay of 0. Code that waits on `queue.wakes` for
     that queue is woken, whether it uses the same store or a second store on the same file.
     """
@@ -283,7 +283,7 @@ async def test_a_waiting_receiver_ends_when_it_is_stopped_or_loses_its_store(
     await store.close()
 
 
-async def test_a_subscription_misses_nothing_between_read_and_wait(store, path):
+async def test_a_subscriber_misses_no_event_while_two_stores_publish(store, path):
     """While two stores take turns to publish 300 events, a subscriber that is reading at the same
     time gets every event, in order.
     """
@@ -327,7 +327,7 @@ async def test_a_rolled_back_savepoint_hides_no_event(store):
         assert b'"real"' == (await soon(waiting)).payload
 
 
-async def test_a_rolled_back_savepoint_hides_no_notify(store):
+async def test_notifications_still_arrive_after_a_rolled_back_savepoint(store):
     """After a notification is sent in a savepoint that is rolled back, a listener on that channel
     is still woken by each of the next three notifications.
     """

@@ -97,8 +97,9 @@ async def test_a_poll_that_fails_halfway_loses_no_change(store, path, table):
 
 
 async def test_a_listener_added_during_a_poll_gets_its_notification(path, monkeypatch):
-    """A listener attaches, and its channel is notified, while the thread that watches the file is
-    in the middle of a poll. The listener still receives that notification.
+    """A store's background thread is in the middle of polling the database file for notifications.
+    At that moment, `store.listen` is called for a new channel, and a second store notifies that
+    channel. The new listener still receives the notification.
     """
     looking, go_on = threading.Event(), threading.Event()
     read = TableProbe._rows

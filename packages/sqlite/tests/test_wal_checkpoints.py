@@ -60,8 +60,8 @@ def locked(monkeypatch, path):
 @pytest.mark.parametrize("way", ["auto", "own", "async engine", "sync engine"])
 async def test_every_writer_checkpoints_under_the_write_lock(store, path, locked, sql, way):
     """Some SQLite versions can lose data if a checkpoint of the write-ahead log overlaps a write.
-    On such a version, 15 large writes cause several checkpoints, and each runs while the write lock
-    is held. The cases write through the store or through a SQLAlchemy engine.
+    On such a version, 15 large writes are made through a store, or through a SQLAlchemy engine set
+    up with `prepare_engine`. Every checkpoint that they cause runs while the write lock is held.
     """
     sql("CREATE TABLE t (x)")
     insert = text("INSERT INTO t VALUES (:x)").bindparams(x=BLOCK)

@@ -146,7 +146,9 @@ async def test_reads_do_not_wait_for_a_writer(store, call):
 
 
 async def test_other_tasks_write_after_the_transaction_ends(store):
-    """Writes from other tasks wait while a transaction is open, and succeed once it commits."""
+    """One asyncio task has a transaction open, so it holds SQLite's write lock. Writes that other
+    asyncio tasks start on the same store wait, and succeed once the transaction commits.
+    """
     async with store.begin_tx() as tx:
         waiting = [
             asyncio.create_task(store.queue("x").enqueue("beside")),
@@ -282,8 +284,9 @@ async def test_a_transaction_begun_with_a_read_can_write_later(store, path, ways
 
 
 async def test_writes_of_many_tasks_and_transactions_interleave(store):
-    """When 30 tasks enqueue directly and 30 use transactions, all at once, every job and event is
-    stored once.
+    """Sixty asyncio tasks write to one store at the same time. Half of them enqueue jobs directly,
+    and half use transactions that each write a job and an event. In the end, the store holds
+    exactly as many jobs and events as were written.
     """
 
     async def auto(number) -> None:

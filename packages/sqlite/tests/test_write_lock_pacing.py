@@ -38,9 +38,10 @@ def time(monkeypatch):
 @pytest.mark.parametrize("seconds", [0.01, 0.09, 0.59, 2])
 @pytest.mark.parametrize("offset", [0, 0.13, 0.29])
 async def test_bulk_write_loops_pause_at_the_same_clock_times(store, time, seconds, offset):
-    """`paced` inserts pauses into a loop of bulk writes, so that others can get SQLite's write
-    lock. The pauses follow a fixed cycle of the clock, so that all processes pause together. No
-    matter when the loop begins, every batch after the first 30 starts outside the cycle's pause.
+    """`paced` makes a loop of bulk writes pause regularly, so that others can get SQLite's write
+    lock. The pauses fall at fixed clock times, so that all processes pause together. No matter when
+    the loop begins, it settles into that rhythm: after 30 batches, no batch starts during one of
+    those pauses.
     """
     time.now += offset
     began, starts = time.now, []
@@ -53,9 +54,9 @@ async def test_bulk_write_loops_pause_at_the_same_clock_times(store, time, secon
 
 
 async def test_time_spent_waiting_for_the_lock_counts_towards_a_pause(time):
-    """`Pacer` tells a bulk write to pause after a set time, so that others can get SQLite's write
-    lock. A batch starts, and that time passes without any write, as if the batch were waiting for
-    the lock. `Pacer.is_pausing` then returns True.
+    """`Pacer` tells a bulk write to pause after it has run for `RUN_S` seconds, so that others can
+    get SQLite's write lock. It counts elapsed time, including any wait for the lock. So
+    `Pacer.is_pausing` returns True after `RUN_S` seconds even if nothing has been written.
     """
     async with (pacing := pacer.Pacer()):
         assert not pacing.is_pausing()

@@ -114,9 +114,9 @@ async def test_the_stores_transactions_yield_the_write_lock(
 
 
 async def test_waiting_for_the_write_lock_resets_the_time_held(path, ways, time):
-    """A SQLAlchemy session is made to pause once it has held SQLite's write lock for too long
-    without a break. Here a session runs one transaction, waits while another connection holds the
-    lock, and runs three more. That wait counts as a break, so alkstore adds no pause.
+    """A SQLAlchemy session is made to pause once its transactions have held SQLite's write lock for
+    too long without a break. Here the session has to wait between two transactions, because another
+    connection holds the lock. That wait counts as a break, so alkstore adds no pause of its own.
     """
     other = sqlite3.connect(path, isolation_level=None)
 
