@@ -68,13 +68,15 @@ async def test_cancelled_calls_leak_no_sessions_or_claims(postgres_url, sql):
                     kept += 1
             assert await sql.fetchval(SESSIONS) <= 5 + 1
         await asyncio.wait_for(store.queue("q").enqueue(1), 10)
-        # Jobs of cancelled claims are released in the background.
+        # A cancelled claim can still commit, and its jobs are then released in the background.
+        rest = []
         async with asyncio.timeout(10):
-            while (await store.queue("q").stats()).processing != kept:  # noqa: ASYNC110 - no event
+            while True:
+                rest += await store.queue("q").claim_batch("w", 10_000)
+                stats = await store.queue("q").stats()
+                if (stats.ready, stats.processing) == (0, kept + len(rest)):
+                    break
                 await asyncio.sleep(0.01)
-        stats = await store.queue("q").stats()
-        rest = await store.queue("q").claim_batch("w", 10_000)
-        assert stats.ready == len(rest)
         assert {1} == {handle.job.attempts for handle in rest}
         assert 0 == await sql.fetchval(OPEN)
     assert 0 == await sql.fetchval(SESSIONS)
