@@ -213,6 +213,8 @@ class _Moment:
             # After a copy, a redrive can give the job an id that it has had before.
             earlier = reversed(job.runs[: job.runs.index(run) + 1])
             runs = itertools.takewhile(lambda each: each.claim.row.id == run.claim.row.id, earlier)
+            # A thread that has timed out can still reach a wait, but does not save its start.
+            runs = (each for each in runs if each.ending != "interrupted")
             sound = (each for each in runs if name in each.parked and history.is_sound(each.claim))
             since = min((each.entered[name][1] for each in sound), default=math.inf)
             seconds = node.get("seconds", 1) if node["do"] == "sleep" else node.get("timeout")
