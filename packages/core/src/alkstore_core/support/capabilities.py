@@ -42,7 +42,7 @@ class IdentifiesDatabase(ABC):
 
 def identifies_database(engine: object) -> TypeGuard[IdentifiesDatabase]:
     """Return whether an engine has this ability, or forwards attributes to one that has."""
-    return hasattr(engine, "owns")
+    return hasattr(engine, "identify")
 
 
 class PurgesInBulk:

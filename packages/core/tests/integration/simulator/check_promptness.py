@@ -17,6 +17,7 @@ from alkstore_core.support.stored_names import (
     CONCURRENCY_HEADER,
     GROUP_HEADER,
     KEY_HEADER,
+    LOCK_HEADER,
     PARENT_HEADER,
     SCHEDULED_HEADER,
     SENT_HEADER,
@@ -32,7 +33,6 @@ RECOVERY_S = 6
 """How long it may take to notice an event of which nothing notified it."""
 SET_BACK_S = 10
 """worker-failures.md: how much later the periodic checks may be after the clock is set back."""
-_LOCK_HEADER = "alkstore-lock"
 
 
 def check_promptness(history):
@@ -227,12 +227,12 @@ class _Moment:
     def _rivals(self, ref, row):
         """Yield a reason for each job that has the lock or is ahead in the group."""
         rows, headers = self._rows, row["headers"]
-        if lock := headers.get(_LOCK_HEADER):
+        if lock := headers.get(LOCK_HEADER):
             for claim in self._busy:
-                if claim.row.headers.get(_LOCK_HEADER) == lock:
+                if claim.row.headers.get(LOCK_HEADER) == lock:
                     yield self._handover(claim.ref)
             # A queue's waiters are woken one at a time, and that one may be waiting for a slot.
-            for other in self._sharing(_LOCK_HEADER, lock) if row["state"] == "delayed" else ():
+            for other in self._sharing(LOCK_HEADER, lock) if row["state"] == "delayed" else ():
                 is_alike = other != ref and rows[other]["queue"] == row["queue"]
                 if is_alike and rows[other]["run_at"] <= self._wall:
                     yield self._handover(other)
