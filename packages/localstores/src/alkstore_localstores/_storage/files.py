@@ -79,7 +79,9 @@ class StoreFile:
         self._writer = self._runner(
             "BEGIN IMMEDIATE", gives_way=format_.multiprocess, checkpoint=self._opener.checkpoint
         )
-        self._reader = self._runner("BEGIN") if format_.multiprocess else None
+        # On Turso, reads take the same lock as writes, so a busy reader must pause too.
+        reader = self._runner("BEGIN", gives_way=self._opener.dbapi.is_turso)
+        self._reader = reader if format_.multiprocess else None
 
     async def open(self) -> None:
         """Create or validate the file and connect. On failure, nothing is left open.

@@ -26,7 +26,6 @@ except ImportError:
     SUPPORTED = False
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
     from typing import Final
 
 SUFFIX: Final = "-tshm"
@@ -103,36 +102,6 @@ class Guard:
                     os.unlink(self._path)  # noqa: PTH108
         finally:
             os.close(descriptor)
-
-
-@contextlib.contextmanager
-def opening_lock(directory: str, timeout: float) -> Iterator[None]:
-    """Let one process at a time open a database in this directory.
-
-    A process that is still opening holds locks that look like an incompatible driver's, and Turso
-    fails if it finds a `-tshm` file that another process is still initializing. This lock prevents
-    only such false refusals, so the caller proceeds without it if the directory cannot be locked
-    or stays locked for `timeout` seconds.
-    """
-    with contextlib.ExitStack() as held:
-        if SUPPORTED:
-            with contextlib.suppress(OSError):
-                descriptor = os.open(directory, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
-                held.callback(os.close, descriptor)
-                if _flock(descriptor, timeout):
-                    # Closing is not enough: a child forked meanwhile would keep the lock.
-                    held.callback(fcntl.flock, descriptor, fcntl.LOCK_UN)
-        yield
-
-
-def _flock(descriptor: int, timeout: float) -> bool:
-    deadline = time.monotonic() + timeout
-    while time.monotonic() < deadline:
-        with contextlib.suppress(BlockingIOError):
-            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-            return True
-        time.sleep(retry_pause())
-    return False
 
 
 def is_live(database: str) -> bool:

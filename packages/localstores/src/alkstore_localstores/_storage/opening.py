@@ -15,6 +15,7 @@ from alkstore_localstores._storage.driver_lookup import find
 from alkstore_localstores._storage.drivers import BUSY_SECONDS, retry_while_busy
 from alkstore_localstores._storage.formats import COMPILER, SET_MARKER
 from alkstore_localstores._storage.probe import has_schema, probe, refused
+from alkstore_localstores._storage.turns import opening_lock
 from alkstore_localstores.errors import (
     BINDING_SETUP_FAILED,
     LOCAL_FILESYSTEM_ERROR,
@@ -88,7 +89,7 @@ class Opener:
             if self._key is None:
                 self._path = real_name(self._given)
                 make_directory(os.path.dirname(self._path))  # noqa: PTH120
-            with guard.opening_lock(os.path.dirname(self._path), BUSY_SECONDS):  # noqa: PTH120
+            with opening_lock(os.path.dirname(self._path), BUSY_SECONDS):  # noqa: PTH120
                 release = self._acquire()
                 try:
                     self.check()

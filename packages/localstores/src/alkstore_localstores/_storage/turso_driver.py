@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import os
 import sys
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -10,6 +12,7 @@ from turso._turso import PyTursoStatusCode as _Status
 
 from alkstore_core.sql.drivers.dbapi import Fault
 from alkstore_localstores._storage.drivers import BUSY_SECONDS
+from alkstore_localstores._storage.turns import access_lock, opening_lock
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -71,12 +74,16 @@ class TursoConnection:
 
     def close(self) -> None:
         """Close the connection, then release its file locks. Idempotent."""
+        self._close(checkpoint=True)
+
+    def _close(self, *, checkpoint: bool) -> None:
         connection, self._connection = self._connection, None
         release, self.release = self.release, None
         try:
             if connection is not None:
                 _call_driver(self._finalize_all)
-                _call_driver(connection.close)
+                if checkpoint:
+                    _call_driver(connection.close)
         finally:
             # Turso releases its file locks only when the connection object is freed.
             del connection
@@ -106,6 +113,59 @@ class TursoConnection:
         prepared, self._prepared = self._prepared, {}
         for statement in prepared.values():
             statement.finalize()
+
+
+class SharedTursoConnection(TursoConnection):
+    """A multi-process connection that opens, runs transactions and closes under `access_lock`.
+
+    Turso's own locks are not enough. A process that opens the file during another's commit can
+    lose that commit or corrupt the file. Overlapping transactions, even reads, can abort the
+    process with "reader slot released by non-owner".
+    """
+
+    def __init__(self, path: str) -> None:
+        self._path = path
+        self._turn: contextlib.ExitStack | None = None
+        with self._take_turn():
+            super().__init__(path, _MULTIPROCESS)
+
+    def execute(self, sql: str, parameters: Sequence[Any] = (), /) -> Cursor:
+        """Execute a statement, and keep the lock for as long as a transaction is open."""
+        turn = self._turn or self._take_turn()
+        try:
+            return super().execute(sql, parameters)
+        finally:
+            self._turn = turn if self.in_transaction else None
+            if self._turn is None:
+                turn.close()
+
+    def close(self) -> None:
+        """Close the connection, then release its file locks. Idempotent."""
+        if self._connection is None:
+            return
+        turn, self._turn = self._turn, None
+        with contextlib.ExitStack() as held:
+            # A process that is opening holds the directory's lock while it waits for its turn, so
+            # do not wait for that lock during our own turn.
+            timeout = 0 if turn else BUSY_SECONDS
+            held.enter_context(opening_lock(os.path.dirname(self._path), timeout))  # noqa: PTH120
+            try:
+                held.enter_context(turn or self._take_turn())
+            except TursoError:
+                # The commits are durable in the write-ahead log, which the next process reads.
+                self._close(checkpoint=False)
+            else:
+                self._close(checkpoint=True)
+
+    def _take_turn(self) -> contextlib.ExitStack:
+        """Wait for the lock. Closing the returned stack releases it."""
+        turn = contextlib.ExitStack()
+        try:
+            turn.enter_context(access_lock(self._path, BUSY_SECONDS))
+        except OSError as error:
+            fault = Fault.BUSY if isinstance(error, TimeoutError) else Fault.CONNECTION
+            raise TursoError(str(error), fault) from None
+        return turn
 
 
 class _Finished(NamedTuple):
@@ -141,14 +201,18 @@ class TursoDbapi:
     is_turso = True
 
     def connect(self, path: str, release: Callable[[], None], *, multiprocess: bool) -> Connection:
-        """Connect and set a busy timeout, without which Turso fails at once on a locked file."""
-        connection = TursoConnection(path, _MULTIPROCESS if multiprocess else None)
+        """Connect to a file, with durable commits."""
+        connection = SharedTursoConnection(path) if multiprocess else TursoConnection(path, None)
         try:
             connection.execute(f"PRAGMA busy_timeout={int(BUSY_SECONDS * 1000)}")
             connection.execute("PRAGMA synchronous=FULL")
             if sys.platform == "darwin":
                 # On macOS, a plain fsync leaves the data in the drive's cache.
                 connection.execute("PRAGMA fullfsync=ON")
+            if multiprocess:
+                # If another program holds Turso's write lock, waiting inside Turso would keep our
+                # turn and so block every reader. Core's `Runner` retries instead.
+                connection.execute("PRAGMA busy_timeout=0")
         except BaseException:
             connection.close()
             raise

@@ -1,0 +1,155 @@
+"""Connections that share a file on Turso take turns to open, use and close it."""
+
+import contextlib
+import os
+import shutil
+
+import pytest
+
+from alkstore_core.sql.drivers.dbapi import Fault
+from alkstore_localstores import LocalKv, LocalStoreError
+from alkstore_localstores._storage import files, turso_driver
+from alkstore_localstores._storage.turns import access_lock
+from alkstore_localstores._storage.turso_driver import TursoConnection, TursoDbapi, TursoError
+
+pytestmark = pytest.mark.oldest
+
+
+@pytest.fixture(autouse=True)
+def short_timeouts(monkeypatch):
+    """Make every wait for a lock end quickly."""
+    monkeypatch.setattr(files, "BUSY_SECONDS", 0.05)
+    monkeypatch.setattr(turso_driver, "BUSY_SECONDS", 0.05)
+
+
+@pytest.fixture
+def path(tmp_path):
+    """The path of the key-value store's database file."""
+    return str(tmp_path / "localkv.sqlite")
+
+
+@pytest.fixture
+def connect(path):
+    """A function that opens a multi-process connection, which is closed after the test."""
+    with contextlib.ExitStack() as opened:
+
+        def open_connection():
+            connection = TursoDbapi().connect(path, lambda: None, multiprocess=True)
+            opened.callback(connection.close)
+            return connection
+
+        yield open_connection
+
+
+@pytest.mark.parametrize("begin", ["BEGIN", "BEGIN IMMEDIATE"])
+@pytest.mark.parametrize("end", ["COMMIT", "ROLLBACK", "close"])
+def test_a_transaction_excludes_other_connections(connect, begin, end):
+    """While one connection is in a transaction, another can neither open the file nor read it.
+    Both work again once the transaction has ended.
+    """
+    first, second = connect(), connect()
+    first.execute("CREATE TABLE t (a)")
+    first.execute(begin)
+    first.execute("SELECT * FROM t")
+    for call in (connect, lambda: second.execute("SELECT * FROM t")):
+        with pytest.raises(TursoError, match="-lock stayed locked") as caught:
+            call()
+        assert caught.value.fault is Fault.BUSY
+    if end == "close":
+        first.close()
+    else:
+        first.execute(end)
+    assert second.execute("SELECT * FROM t").fetchall() == []
+    assert connect().execute("SELECT * FROM t").fetchall() == []
+
+
+def test_a_failed_statement_keeps_the_lock_only_in_a_transaction(connect):
+    """A statement fails on one connection. Another connection can read afterwards, unless the first
+    is still in a transaction.
+    """
+    first, second = connect(), connect()
+    with pytest.raises(TursoError):
+        first.execute("nonsense")
+    assert second.execute("SELECT 1").fetchall() == [(1,)]
+    first.execute("BEGIN IMMEDIATE")
+    with pytest.raises(TursoError):
+        first.execute("nonsense")
+    with pytest.raises(TursoError, match="stayed locked"):
+        second.execute("SELECT 1")
+
+
+async def test_calls_time_out_while_another_process_keeps_its_turn(tmp_path, path):
+    """Another process holds the lock and does not release it. `put`, `get` and `open` fail with an
+    error that says so. After the lock is released, the store has its old value.
+    """
+    async with LocalKv(tmp_path, driver="turso") as kv:
+        await kv.put("k", b"old")
+        with access_lock(path, 1):
+            for call in (kv.put("k", b"new"), kv.get("k")):
+                with pytest.raises(LocalStoreError, match="stayed locked") as caught:
+                    await call
+                assert (caught.value.code, caught.value.retryable) == ("KV_OPERATION_FAILED", True)
+            with pytest.raises(LocalStoreError, match=r"BINDING_SETUP_FAILED.*stayed locked"):
+                await LocalKv(tmp_path, driver="turso").open()
+        assert (await kv.get("k")).value == b"old"
+
+
+async def test_closing_without_a_turn_changes_no_data_file(tmp_path, path, driver, snapshot):
+    """A store is closed while another process holds the lock. Closing does not checkpoint the
+    write-ahead log, and either driver then opens the store and finds its entry.
+    """
+    async with LocalKv(tmp_path, driver="turso") as kv:
+        await kv.put("k", b"v")
+        before = snapshot(tmp_path)
+        with access_lock(path, 1):
+            await kv.close()
+    after = snapshot(tmp_path)
+    assert before["localkv.sqlite-wal"]
+    for name in ("localkv.sqlite", "localkv.sqlite-wal"):
+        assert after[name] == before[name]
+    async with LocalKv(tmp_path, driver=driver) as kv:
+        assert (await kv.get("k")).value == b"v"
+
+
+async def test_a_store_closes_after_its_directory_was_deleted(tmp_path):
+    """A store's directory is deleted while the store is open. Closing succeeds, and does not
+    recreate the directory.
+    """
+    async with LocalKv(tmp_path / "kv", driver="turso") as kv:
+        await kv.put("k", b"v")
+        shutil.rmtree(tmp_path / "kv")
+    assert list(tmp_path.iterdir()) == []
+
+
+async def test_a_write_waits_for_another_program_without_keeping_its_turn(tmp_path, path):
+    """A program that does not take turns holds Turso's write lock. The store's connection does not
+    wait inside Turso, where it would block readers. `put` times out, and `get` still works.
+    """
+    async with LocalKv(tmp_path, driver="turso") as kv:
+        await kv.put("k", b"v")
+        with contextlib.closing(TursoDbapi().connect(path, lambda: None, multiprocess=True)) as own:
+            assert own.execute("PRAGMA busy_timeout").fetchall() == [(0,)]
+        with contextlib.closing(TursoConnection(path, "multiprocess_wal")) as other:
+            other.execute("BEGIN IMMEDIATE")
+            with pytest.raises(LocalStoreError, match="stayed locked"):
+                await kv.put("k", b"w")
+            assert (await kv.get("k")).value == b"v"
+            other.execute("ROLLBACK")
+        assert await kv.put("k", b"w") is True
+
+
+def test_a_copied_descriptor_does_not_keep_the_lock(path, monkeypatch):
+    """The lock's descriptor is duplicated during a turn, as a fork would do. The lock is still
+    released when the turn ends.
+    """
+    copies, close = [], os.close
+
+    def copy_then_close(descriptor):
+        copies.append(os.dup(descriptor))
+        close(descriptor)
+
+    with monkeypatch.context() as patch, access_lock(path, 0):
+        patch.setattr(os, "close", copy_then_close)
+    with access_lock(path, 0):
+        (copy,) = copies
+        close(copy)
