@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from typing import TYPE_CHECKING
 
-from alkstore_core.support.capabilities import WritesDirectly
+from alkstore_core.support.capabilities import writes_directly
 from alkstore_core.support.native_threads import is_patched
 
 if TYPE_CHECKING:
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 def direct_writer(runtime: Runtime) -> DirectWriter | None:
     """Return the engine's direct writer if it has one that this thread may use now."""
     engine = runtime.engine
-    writer = engine.direct_writer if isinstance(engine, WritesDirectly) else None
+    writer = engine.direct_writer if writes_directly(engine) else None
     if (
         writer is not None
         and runtime.allows_direct_writes

@@ -9,8 +9,6 @@ from typing import Any
 from django.conf import settings
 from django.utils.module_loading import import_string
 
-from alkstore_core.support.capabilities import DjangoTaskBackend
-
 
 def own_aliases() -> list[str]:
     """Return the aliases of `AlkstoreBackend` and its subclasses, including misconfigured ones."""
@@ -29,7 +27,5 @@ def _is_own(params: Any) -> bool:
     # Ignore errors, because a third-party backend may import a package that is not installed.
     with contextlib.suppress(Exception):
         path = params["BACKEND"]
-        return path.startswith("alkstore_core.") or issubclass(
-            import_string(path), DjangoTaskBackend
-        )
+        return path.startswith("alkstore_core.") or hasattr(import_string(path), "declare_queues")
     return False

@@ -32,6 +32,11 @@ class WritesDirectly:
     direct_writer: DirectWriter | None
 
 
+def writes_directly(engine: object) -> TypeGuard[WritesDirectly]:
+    """Return whether an engine has this ability, or forwards attributes to one that has."""
+    return hasattr(engine, "direct_writer")
+
+
 class IdentifiesDatabase(ABC):
     """An engine that can tell whether an application's connection is on its database."""
 
@@ -43,6 +48,11 @@ class IdentifiesDatabase(ABC):
 def identifies_database(engine: object) -> TypeGuard[IdentifiesDatabase]:
     """Return whether an engine has this ability, or forwards attributes to one that has."""
     return hasattr(engine, "identify")
+
+
+def knows_own_connections(engine: object) -> bool:
+    """Return whether an engine has `SqlEngine.owns`, which a wrapper may forward on its own."""
+    return hasattr(engine, "owns")
 
 
 class PurgesInBulk:
@@ -77,3 +87,8 @@ class DjangoTaskBackend(ABC):
     @abstractmethod
     def queue_task(self, queue_name: str) -> Any:
         """See `AlkstoreBackend.queue_task`."""
+
+
+def is_django_task_backend(backend: object) -> TypeGuard[DjangoTaskBackend]:
+    """Return whether a backend is an `AlkstoreBackend`, or forwards attributes to one."""
+    return hasattr(backend, "queue_task")

@@ -12,7 +12,7 @@ import pytest
 from join_clients import KINDS, connect
 from task_rig import ENGINES, counts, running, url_for
 
-from alkstore_core import DatabaseError, open_store
+from alkstore_core import DatabaseError, TaskRef, open_store
 from alkstore_core.sync import SyncStore
 from alkstore_core.worker import App, current_job
 from alkstore_mem import MemStore
@@ -134,9 +134,16 @@ async def test_enqueue_on_a_mock_store_raises(spec):
     """A mock has no event loop to run a write on, so enqueuing raises instead of hanging."""
     task = App(mock.MagicMock(spec=spec)).task(name="work")(lambda: None)
     with pytest.raises(TypeError, match="probably a mock"):
-        task.enqueue_sync()
-    with pytest.raises(TypeError, match="probably a mock"):
         await task.enqueue()
+    if spec is None:
+        with pytest.raises(TypeError, match="probably a mock"):
+            task.enqueue_sync()
+
+
+def test_enqueue_sync_on_a_mock_with_a_spec_succeeds():
+    """A mock with a store's spec accepts a direct write, which needs no event loop."""
+    task = App(mock.MagicMock(spec=MemStore())).task(name="work")(lambda: None)
+    assert isinstance(task.enqueue_sync(), TaskRef)
 
 
 def test_a_mock_store_can_be_replaced():

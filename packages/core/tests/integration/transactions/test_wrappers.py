@@ -7,6 +7,7 @@ from unittest import mock
 import pytest
 
 from alkstore_core import App, Finding, InvalidArgument, Store, current_job
+from alkstore_core._blocking.direct import direct_writer
 from alkstore_core.cli._commands.doctor_checks import Bounds, examine
 from alkstore_core.sql import SqlStore
 from alkstore_core.sync import SyncStore
@@ -36,6 +37,20 @@ class ForwardingStore(Forwarding, Store):
 def with_forwarding_engine(path):
     """Return a third-party store whose engine wraps the SQLite engine."""
     return SqlStore(Forwarding(SqliteStore(path)._runtime.engine))
+
+
+class ForwardingWithoutIdentify(Forwarding):
+    """A wrapper of an engine that leaves out the optional method `identify`."""
+
+    def __getattr__(self, name):
+        if name == "identify":
+            raise AttributeError(name)
+        return super().__getattr__(name)
+
+
+def with_partly_forwarding_engine(path):
+    """Return a third-party store whose engine has only some methods of the SQLite engine."""
+    return SqlStore(ForwardingWithoutIdentify(SqliteStore(path)._runtime.engine))
 
 
 def charge():
@@ -122,7 +137,9 @@ def test_app_on_a_proxy_of_a_joined_transaction_writes_in_it(store, connection):
     assert store.queue("charge").jobs() == []
 
 
-@pytest.mark.parametrize("build", [ForwardingStore, with_forwarding_engine])
+@pytest.mark.parametrize(
+    "build", [ForwardingStore, with_forwarding_engine, with_partly_forwarding_engine]
+)
 def test_shard_that_wraps_a_sql_store_or_engine_joins(path, connection, build):
     """An App's shard is a third-party store that forwards its calls to alkstore's SQLite store or
     engine. A job is enqueued with `tx` set to a `sqlite3` connection to the shard's file. The job
@@ -135,6 +152,14 @@ def test_shard_that_wraps_a_sql_store_or_engine_joins(path, connection, build):
             task.using(tx=connection).enqueue_sync()
             connection.execute(end)
             assert len(store.queue("charge").jobs()) == expected
+
+
+def test_a_wrapped_engine_keeps_direct_writes(path):
+    """Synchronous code may write in its own thread through a wrapper of the SQLite engine."""
+    with SyncStore(with_forwarding_engine(path)) as store:
+        store.queue("q").enqueue(1)
+        runtime = store.wrapped._runtime
+        assert direct_writer(runtime) is runtime.engine.direct_writer is not None
 
 
 async def test_doctor_shows_the_advisories_of_a_wrapped_store(path, monkeypatch):

@@ -7,7 +7,7 @@ import inspect
 from typing import TYPE_CHECKING, Any, Protocol
 
 from alkstore_core import Store
-from alkstore_core.support.capabilities import DjangoTaskBackend
+from alkstore_core.support.capabilities import is_django_task_backend
 from alkstore_core.sync import SyncStore
 from alkstore_core.testing_support import JoinedStore, is_joined
 from alkstore_core.worker import Task
@@ -55,7 +55,7 @@ class TaskCalls:
     def __init__(self, task: Any) -> None:
         self._django = None if isinstance(task, Task) else task
         if self._django is not None:
-            if not isinstance(backend := task.get_backend(), DjangoTaskBackend):
+            if not is_django_task_backend(backend := task.get_backend()):
                 raise TypeError(f"task {task.module_path!r} does not use AlkstoreBackend")
             task = backend.queue_task(task.queue_name)
         self.carrier: Task[..., Any, Any] = task

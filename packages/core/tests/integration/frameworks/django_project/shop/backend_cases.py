@@ -4,6 +4,7 @@ import json
 import logging
 import sys
 from datetime import UTC, datetime, timedelta
+from unittest import mock
 
 import pytest
 from django.conf import settings
@@ -51,6 +52,13 @@ class Cases:
         assert ["READY", "RUNNING", result.status] == self.sent
         with pytest.raises(exceptions.TaskResultMismatch):
             urgent.get_result(result.id)
+
+    def test_wrapped_backend(self):
+        """The test helpers find a task's jobs through a backend that forwards to ours."""
+        add.enqueue(1, b=2)
+        wrapper = mock.Mock(wraps=add.get_backend())
+        with mock.patch.object(type(add), "get_backend", return_value=wrapper):
+            assert_enqueued(add, {"a": 1, "b": 2})
 
     def test_missing_results(self):
         """A rolled-back task, a job of another kind and arbitrary text have no result."""
