@@ -15,7 +15,7 @@ from alkstore_localstores._storage.driver_lookup import find
 from alkstore_localstores._storage.drivers import BUSY_SECONDS, retry_while_busy
 from alkstore_localstores._storage.formats import COMPILER, SET_MARKER
 from alkstore_localstores._storage.probe import has_schema, probe, refused
-from alkstore_localstores._storage.turns import opening_lock
+from alkstore_localstores._storage.process_locks import opening_lock
 from alkstore_localstores.errors import (
     BINDING_SETUP_FAILED,
     LOCAL_FILESYSTEM_ERROR,

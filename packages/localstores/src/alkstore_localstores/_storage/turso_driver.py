@@ -12,7 +12,7 @@ from turso._turso import PyTursoStatusCode as _Status
 
 from alkstore_core.sql.drivers.dbapi import Fault
 from alkstore_localstores._storage.drivers import BUSY_SECONDS
-from alkstore_localstores._storage.turns import access_lock, opening_lock
+from alkstore_localstores._storage.process_locks import access_lock, opening_lock
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -20,9 +20,14 @@ if TYPE_CHECKING:
     from alkstore_core.sql.drivers.dbapi import Connection, Cursor
     from alkstore_localstores._storage.drivers import DriverName
 
+_BEGINS = frozenset({"BEGIN", "BEGIN IMMEDIATE"})
+
 # A prepared statement is cached only if it has parameters, or is one of these, which every
 # transaction runs.
-_TRANSACTIONS = frozenset({"BEGIN", "BEGIN IMMEDIATE", "COMMIT", "ROLLBACK"})
+_TRANSACTIONS = _BEGINS | {"COMMIT", "ROLLBACK"}
+
+# How long `close` waits for each lock before it leaves the checkpoint to another connection.
+_CLOSE_SECONDS = 0.5
 
 _MULTIPROCESS = "multiprocess_wal"
 _BUSY = "Busy"
@@ -125,47 +130,47 @@ class SharedTursoConnection(TursoConnection):
 
     def __init__(self, path: str) -> None:
         self._path = path
-        self._turn: contextlib.ExitStack | None = None
-        with self._take_turn():
+        self._lock: contextlib.ExitStack | None = None
+        with self._acquire(BUSY_SECONDS):
             super().__init__(path, _MULTIPROCESS)
 
     def execute(self, sql: str, parameters: Sequence[Any] = (), /) -> Cursor:
         """Execute a statement, and keep the lock for as long as a transaction is open."""
-        turn = self._turn or self._take_turn()
+        # Core's `Runner` retries a busy BEGIN, and checks for deadlines and cancellation meanwhile.
+        lock = self._lock or self._acquire(0 if sql in _BEGINS else BUSY_SECONDS)
         try:
             return super().execute(sql, parameters)
         finally:
-            self._turn = turn if self.in_transaction else None
-            if self._turn is None:
-                turn.close()
+            self._lock = lock if self.in_transaction else None
+            if self._lock is None:
+                lock.close()
 
     def close(self) -> None:
         """Close the connection, then release its file locks. Idempotent."""
         if self._connection is None:
             return
-        turn, self._turn = self._turn, None
-        with contextlib.ExitStack() as held:
-            # A process that is opening holds the directory's lock while it waits for its turn, so
-            # do not wait for that lock during our own turn.
-            timeout = 0 if turn else BUSY_SECONDS
-            held.enter_context(opening_lock(os.path.dirname(self._path), timeout))  # noqa: PTH120
-            try:
-                held.enter_context(turn or self._take_turn())
-            except TursoError:
-                # The commits are durable in the write-ahead log, which the next process reads.
-                self._close(checkpoint=False)
-            else:
+        lock, self._lock = self._lock, None
+        directory = os.path.dirname(self._path)  # noqa: PTH120
+        if lock is not None:
+            # Do not wait for the directory: a process that holds it may be waiting for our lock.
+            with lock, opening_lock(directory, 0):
                 self._close(checkpoint=True)
+            return
+        with contextlib.ExitStack() as held:
+            if held.enter_context(opening_lock(directory, _CLOSE_SECONDS)):
+                with contextlib.suppress(TursoError, OSError):
+                    lock = held.enter_context(self._acquire(_CLOSE_SECONDS))
+            # Without a checkpoint, the commits are still durable in the write-ahead log.
+            self._close(checkpoint=lock is not None)
 
-    def _take_turn(self) -> contextlib.ExitStack:
-        """Wait for the lock. Closing the returned stack releases it."""
-        turn = contextlib.ExitStack()
+    def _acquire(self, timeout: float) -> contextlib.ExitStack:
+        """Take `access_lock`. Closing the returned stack releases it."""
+        lock = contextlib.ExitStack()
         try:
-            turn.enter_context(access_lock(self._path, BUSY_SECONDS))
-        except OSError as error:
-            fault = Fault.BUSY if isinstance(error, TimeoutError) else Fault.CONNECTION
-            raise TursoError(str(error), fault) from None
-        return turn
+            lock.enter_context(access_lock(self._path, timeout))
+        except TimeoutError as error:
+            raise TursoError(str(error), Fault.BUSY) from None
+        return lock
 
 
 class _Finished(NamedTuple):
@@ -210,8 +215,8 @@ class TursoDbapi:
                 # On macOS, a plain fsync leaves the data in the drive's cache.
                 connection.execute("PRAGMA fullfsync=ON")
             if multiprocess:
-                # If another program holds Turso's write lock, waiting inside Turso would keep our
-                # turn and so block every reader. Core's `Runner` retries instead.
+                # If another program holds Turso's write lock, waiting inside Turso would keep
+                # `access_lock` and so block every reader. Core's `Runner` retries instead.
                 connection.execute("PRAGMA busy_timeout=0")
         except BaseException:
             connection.close()

@@ -18,18 +18,22 @@ if TYPE_CHECKING:
 
 
 @contextlib.contextmanager
-def opening_lock(directory: str, timeout: float) -> Iterator[None]:
+def opening_lock(directory: str, timeout: float) -> Iterator[bool]:
     """Let one process at a time open a database in this directory, or close it on Turso.
 
     A process that is opening or closing holds locks that look like an incompatible driver's, or
     briefly holds none. Turso also fails if it finds a `-tshm` file that another process is still
-    initializing. Other programs may lock a directory too, so the caller proceeds without the lock
+    initializing. Other programs may lock a directory too, so this yields false instead of raising
     if the directory cannot be locked or stays locked for `timeout` seconds.
     """
     with contextlib.ExitStack() as held:
-        with contextlib.suppress(OSError):
+        try:
             held.enter_context(_locked(directory, os.O_DIRECTORY, timeout))
-        yield
+        except OSError:
+            is_held = False
+        else:
+            is_held = True
+        yield is_held
 
 
 def access_lock(database: str, timeout: float) -> contextlib.AbstractContextManager[None]:
@@ -46,8 +50,8 @@ def access_lock(database: str, timeout: float) -> contextlib.AbstractContextMana
 
 @contextlib.contextmanager
 def _locked(path: str, flags: int, timeout: float) -> Iterator[None]:
-    # Open the file for each turn. A forked child would share a descriptor that stayed open, and
-    # would keep the lock if this process were killed during a later turn.
+    # Open the file each time. A forked child would share a descriptor that stayed open, and would
+    # keep the lock if this process were later killed while holding it.
     descriptor = os.open(path, os.O_RDONLY | os.O_CLOEXEC | flags, 0o666)
     try:
         deadline = time.monotonic() + timeout

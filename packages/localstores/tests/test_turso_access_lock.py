@@ -1,6 +1,8 @@
 """Connections that share a file on Turso take turns to open, use and close it."""
 
+import asyncio
 import contextlib
+import errno
 import os
 import shutil
 
@@ -9,7 +11,7 @@ import pytest
 from alkstore_core.sql.drivers.dbapi import Fault
 from alkstore_localstores import LocalKv, LocalStoreError
 from alkstore_localstores._storage import files, turso_driver
-from alkstore_localstores._storage.turns import access_lock
+from alkstore_localstores._storage.process_locks import access_lock, opening_lock
 from alkstore_localstores._storage.turso_driver import TursoConnection, TursoDbapi, TursoError
 
 pytestmark = pytest.mark.oldest
@@ -20,6 +22,7 @@ def short_timeouts(monkeypatch):
     """Make every wait for a lock end quickly."""
     monkeypatch.setattr(files, "BUSY_SECONDS", 0.05)
     monkeypatch.setattr(turso_driver, "BUSY_SECONDS", 0.05)
+    monkeypatch.setattr(turso_driver, "_CLOSE_SECONDS", 0.05)
 
 
 @pytest.fixture
@@ -39,6 +42,12 @@ def connect(path):
             return connection
 
         yield open_connection
+
+
+async def wait_until_idle(kv):
+    """Wait until the store's writer has no call left."""
+    while not kv._file._writer.idle:  # noqa: ASYNC110 - the runner has no event for this
+        await asyncio.sleep(0.005)
 
 
 @pytest.mark.parametrize("begin", ["BEGIN", "BEGIN IMMEDIATE"])
@@ -63,6 +72,13 @@ def test_a_transaction_excludes_other_connections(connect, begin, end):
     assert connect().execute("SELECT * FROM t").fetchall() == []
 
 
+def test_turso_does_not_open_the_file_without_the_lock(tmp_path, path, connect):
+    """Another process holds the lock. Connecting fails before Turso has created any file."""
+    with access_lock(path, 1), pytest.raises(TursoError, match="stayed locked"):
+        connect()
+    assert [file.name for file in tmp_path.iterdir()] == ["localkv.sqlite-lock"]
+
+
 def test_a_failed_statement_keeps_the_lock_only_in_a_transaction(connect):
     """A statement fails on one connection. Another connection can read afterwards, unless the first
     is still in a transaction.
@@ -78,7 +94,7 @@ def test_a_failed_statement_keeps_the_lock_only_in_a_transaction(connect):
         second.execute("SELECT 1")
 
 
-async def test_calls_time_out_while_another_process_keeps_its_turn(tmp_path, path):
+async def test_calls_time_out_while_another_process_holds_the_lock(tmp_path, path):
     """Another process holds the lock and does not release it. `put`, `get` and `open` fail with an
     error that says so. After the lock is released, the store has its old value.
     """
@@ -94,14 +110,49 @@ async def test_calls_time_out_while_another_process_keeps_its_turn(tmp_path, pat
         assert (await kv.get("k")).value == b"old"
 
 
-async def test_closing_without_a_turn_changes_no_data_file(tmp_path, path, driver, snapshot):
-    """A store is closed while another process holds the lock. Closing does not checkpoint the
-    write-ahead log, and either driver then opens the store and finds its entry.
+async def test_a_put_that_is_cancelled_while_it_waits_is_not_written(tmp_path, path, monkeypatch):
+    """A `put` is cancelled while another process holds the lock. It is not written after the lock
+    has been released.
+    """
+    monkeypatch.setattr(files, "BUSY_SECONDS", 60)
+    monkeypatch.setattr(turso_driver, "BUSY_SECONDS", 60)
+    async with LocalKv(tmp_path, driver="turso") as kv:
+        with access_lock(path, 1):
+            with pytest.raises(TimeoutError):
+                await asyncio.wait_for(kv.put("cancelled", b"v"), 0.05)
+            # An attempt that began before the cancellation must not find the lock free.
+            await asyncio.wait_for(wait_until_idle(kv), 30)
+        await kv.put("later", b"v")
+        assert await kv.get("cancelled") is None
+
+
+async def test_a_store_works_again_after_running_out_of_descriptors(tmp_path, monkeypatch):
+    """The lock file cannot be opened. A `put` fails and `open` reports a file system error. The
+    open store works again as soon as the file can be opened.
+    """
+
+    def fail(*_):
+        raise OSError(errno.EMFILE, "Too many open files")
+
+    async with LocalKv(tmp_path, driver="turso") as kv:
+        with monkeypatch.context() as patch:
+            patch.setattr(turso_driver, "access_lock", fail)
+            with pytest.raises(LocalStoreError, match=r"KV_OPERATION_FAILED.*Too many"):
+                await kv.put("k", b"v")
+            with pytest.raises(LocalStoreError, match=r"LOCAL_FILESYSTEM_ERROR.*Too many"):
+                await LocalKv(tmp_path, driver="turso").open()
+        assert await kv.put("k", b"v", if_absent=True) is True
+
+
+@pytest.mark.parametrize("held", ["access", "opening"])
+async def test_closing_without_a_lock_changes_no_data_file(tmp_path, path, driver, snapshot, held):
+    """A store is closed while another process is using or opening it. Closing does not checkpoint
+    the write-ahead log, and either driver then opens the store and finds its entry.
     """
     async with LocalKv(tmp_path, driver="turso") as kv:
         await kv.put("k", b"v")
         before = snapshot(tmp_path)
-        with access_lock(path, 1):
+        with access_lock(path, 1) if held == "access" else opening_lock(str(tmp_path), 1):
             await kv.close()
     after = snapshot(tmp_path)
     assert before["localkv.sqlite-wal"]
@@ -121,8 +172,8 @@ async def test_a_store_closes_after_its_directory_was_deleted(tmp_path):
     assert list(tmp_path.iterdir()) == []
 
 
-async def test_a_write_waits_for_another_program_without_keeping_its_turn(tmp_path, path):
-    """A program that does not take turns holds Turso's write lock. The store's connection does not
+async def test_a_write_waits_for_another_program_without_the_lock(tmp_path, path):
+    """A program that ignores the lock holds Turso's write lock. The store's connection does not
     wait inside Turso, where it would block readers. `put` times out, and `get` still works.
     """
     async with LocalKv(tmp_path, driver="turso") as kv:
@@ -139,8 +190,8 @@ async def test_a_write_waits_for_another_program_without_keeping_its_turn(tmp_pa
 
 
 def test_a_copied_descriptor_does_not_keep_the_lock(path, monkeypatch):
-    """The lock's descriptor is duplicated during a turn, as a fork would do. The lock is still
-    released when the turn ends.
+    """The lock's descriptor is duplicated while the lock is held, as a fork would do. Releasing
+    the lock still lets the next caller take it.
     """
     copies, close = [], os.close
 
