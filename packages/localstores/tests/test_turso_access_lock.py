@@ -162,6 +162,25 @@ async def test_closing_without_a_lock_changes_no_data_file(tmp_path, path, drive
         assert (await kv.get("k")).value == b"v"
 
 
+@pytest.mark.parametrize("is_alone", [False, True])
+def test_closing_in_a_transaction_during_an_open_rolls_back(tmp_path, connect, snapshot, is_alone):
+    """A connection is closed in a write transaction while another process is opening the file.
+    There is no checkpoint, the uncommitted row is lost, and the next connection can write.
+    """
+    first = connect()
+    second = None if is_alone else connect()
+    first.execute("CREATE TABLE t (a)")
+    first.execute("BEGIN IMMEDIATE")
+    first.execute("INSERT INTO t VALUES (?)", (1,))
+    before = snapshot(tmp_path)
+    with opening_lock(str(tmp_path), 1):
+        first.close()
+    assert snapshot(tmp_path)["localkv.sqlite"] == before["localkv.sqlite"]
+    second = second or connect()
+    second.execute("INSERT INTO t VALUES (?)", (2,))
+    assert second.execute("SELECT a FROM t").fetchall() == [(2,)]
+
+
 async def test_a_store_closes_after_its_directory_was_deleted(tmp_path):
     """A store's directory is deleted while the store is open. Closing succeeds, and does not
     recreate the directory.

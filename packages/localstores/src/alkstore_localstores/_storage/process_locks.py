@@ -57,8 +57,7 @@ def _locked(path: str, flags: int, timeout: float) -> Iterator[None]:
         deadline = time.monotonic() + timeout
         while not _try_lock(descriptor):
             if time.monotonic() >= deadline:
-                message = f"{path} stayed locked by another process for {timeout:g} s"
-                raise TimeoutError(message)
+                raise TimeoutError(f"{path} stayed locked by another process")
             time.sleep(retry_pause())
         try:
             yield

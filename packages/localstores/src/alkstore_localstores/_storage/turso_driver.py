@@ -153,8 +153,8 @@ class SharedTursoConnection(TursoConnection):
         directory = os.path.dirname(self._path)  # noqa: PTH120
         if lock is not None:
             # Do not wait for the directory: a process that holds it may be waiting for our lock.
-            with lock, opening_lock(directory, 0):
-                self._close(checkpoint=True)
+            with lock, opening_lock(directory, 0) as is_held:
+                self._close(checkpoint=is_held)
             return
         with contextlib.ExitStack() as held:
             if held.enter_context(opening_lock(directory, _CLOSE_SECONDS)):
