@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import functools
 import inspect
-import json
 import logging
 import weakref
 from typing import TYPE_CHECKING, Any, Final, NamedTuple, NoReturn
@@ -15,17 +14,12 @@ from attrs import evolve
 from alkstore_core._attempts.decision import Cause, decide
 from alkstore_core._attempts.exceptions import ClaimLost, TaskFailed, error_type
 from alkstore_core._attempts.outcomes import Outcome
-from alkstore_core._job_records.history import short_error
-from alkstore_core._state import keys
-from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.layout import check_size
 from alkstore_core._state.run_now import run_now_key
-from alkstore_core._state.statistics.failures import KEPT_ERRORS, failure_record
 from alkstore_core._store.joined import JoinedStore
 from alkstore_core.errors import CodecError, DatabaseError, InvalidArgument
 from alkstore_core.store import Store
 from alkstore_core.support.logs import job_event
-from alkstore_core.support.stored_names import ERROR_PART, STEP_ATTEMPT_PART
 from alkstore_core.support.urls import hiding_locals
 from alkstore_core.tasks._running import once
 from alkstore_core.tasks._running.context import running_job
@@ -39,6 +33,7 @@ from alkstore_core.worker._tasks.workflows.engine.step_calls import (
     in_thread,
     time_limit,
 )
+from alkstore_core.worker._tasks.workflows.engine.step_errors import keep_error, report_after_commit
 from alkstore_core.worker._tasks.workflows.engine.unawaited import dropped_coroutines
 
 if TYPE_CHECKING:
@@ -111,28 +106,41 @@ async def transaction(
         if not callable(factory):
             point.fail(f"expected a factory such as engine.begin or atomic, not {factory!r}")
         await _begin(point)
+        await _commit(point, factory, _Call(function, args, kwargs, options.timeout), options)
+    return _result(point, function)
+
+
+async def _commit(
+    point: Checkpoint, factory: Callable[[], Any], call: _Call, options: StepOptions
+) -> None:
+    """Run a transaction until its value or its final failure is saved."""
     errors = 0
     while not point.has("value"):
         try:
             # Keep this transaction's session out of the checks of other steps.
             with Changes(functools.partial(int), weakref.WeakSet(), ()):
-                await _attempt(point, factory, _Call(function, args, kwargs, options.timeout))
+                await _attempt(point, factory, call)
         except ClaimLost as error:
             point.stop(error)
         except Exception as error:  # noqa: BLE001 - retried, or raised as `TaskFailed`.
-            # The transaction may have committed, although its answer was lost. If it has not, and
-            # the database is to blame, repeat it without using an attempt.
+            # The transaction may have committed before a hook raised or its answer was lost. If it
+            # has not, and the database is to blame, repeat it without using an attempt.
             outages, errors = point.outages, errors + 1
             is_blip = type(error) is DatabaseError and errors <= BLIPS
             if not (await point.read("value") or point.outages > outages or is_blip):
                 await _failed(point, error, options)
+            elif point.has("value") and not _is_of_store(factory):  # A store has no commit hooks.
+                await report_after_commit(point, error)
         else:
             if not await point.read("value"):
                 point.fail(
                     "its transaction was not committed; pass a factory that commits, such as "
                     "engine.begin, Session.begin or atomic, and call it outside other transactions"
                 )
-    return _result(point, function)
+
+
+def _is_of_store(factory: object) -> bool:
+    return isinstance(getattr(factory, "__self__", None), Store)
 
 
 async def _begin(point: Checkpoint) -> None:
@@ -165,7 +173,7 @@ def _run_now(point: Checkpoint) -> str | None:
 async def _attempt(point: Checkpoint, factory: Callable[[], Any], call: _Call) -> None:
     manager = factory()
     if hasattr(manager, "__aenter__") and not point.blocks:
-        is_shared = point.strand and isinstance(getattr(factory, "__self__", None), Store)
+        is_shared = point.strand and _is_of_store(factory)
         async with point.strand.board.store_transaction if is_shared else contextlib.nullcontext():
             await point.confirm_call()
             await _transact(point, factory, manager, call)
@@ -279,18 +287,6 @@ def _result(point: Checkpoint, call: Callable[..., Any]) -> Any:
         point.mismatch(f"cannot decode its saved value: {error}")
 
 
-def _failure_count(point: Checkpoint) -> int:
-    """Return how many attempts of the job's steps have failed before."""
-    workflow, prefix = point.workflow, f"{layout.steps(point.ref)}{STEP_ATTEMPT_PART}"
-    records = {**workflow.saved, **workflow.deferred, **workflow.times}.values()
-    # A step's `tries` leave out its last failure, and release 0.3 has numbered no failures.
-    retried = sum(
-        json.loads(each.value)["count"] for each in records if each.key.endswith(".tries")
-    )
-    numbers = (json.loads(each.value)["n"] for each in records if each.key.startswith(prefix))
-    return int(max([retried, *numbers]))
-
-
 async def _failed(point: Checkpoint, error: Exception, options: StepOptions) -> None:
     """Wait for the failed step's next attempt, or save the failure as final."""
     workflow = point.workflow
@@ -321,21 +317,13 @@ async def _failed(point: Checkpoint, error: Exception, options: StepOptions) -> 
         kept = {key: before[key] for key in ("count", "error") if key in before}
         point.defer(point.write("tries", **kept, **wait))
         point.park(delay)
-    # A job has `KEPT_ERRORS` numbered error records. Failed attempts of the job use the lowest
-    # numbers, so failed steps count down from the highest.
-    slot = -1 - _failure_count(point)
-    failure = decision.failure._replace(error=f"{point}: {decision.failure.error}")
-    write = failure_record(job, failure, workflow.task.status_ttl)
-    point.defer(write._replace(key=keys.job(point.ref, f"{ERROR_PART}{slot % KEPT_ERRORS}")))
-    key = f"{layout.steps(point.ref)}{STEP_ATTEMPT_PART}{slot % KEPT_ERRORS}"
-    tried = point.write("tries", n=-slot, error=short_error(decision.message))
-    workflow.times[key] = tried._replace(key=key)
+    keep_error(point, job, decision.failure, decision.message)
     is_final = decision.outcome is Outcome.DEAD
     _log.warning(
         "%s: job %d: %s failed (attempt %d of %d), %s: %s",
         *(workflow.run.route.executor.label, job.id, point, tries, job.max_attempts),
         *("giving up" if is_final else f"retrying in {delay} s", decision.message),
-        exc_info=error if decision.unexpected and failure.printable else None,
+        exc_info=error if decision.unexpected and decision.failure.printable else None,
         extra=job_event("step.failed", job, step=point.name, error=decision.message),
     )
     point.original = error
