@@ -49,6 +49,7 @@ USES = [
         lambda kind: kind(),
         "_on_connect_isolation_level",
     ),
+    ("sqlalchemy.engine.default:DefaultExecutionContext", itself, "rowcount"),
     ("sqlalchemy.exc", itself, "DBAPIError.instance"),
     ("sqlalchemy.orm:Session", lambda kind: kind().begin(), "_connections"),
     ("sqlalchemy.util", itself, "await_only greenlet_spawn"),

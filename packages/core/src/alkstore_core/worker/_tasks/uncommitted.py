@@ -14,18 +14,20 @@ import sys
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Final
 
+from alkstore_core.worker._tasks.pending_writes import HAS_WRITTEN, PendingWrites, needs_commit
+
 if TYPE_CHECKING:
     import weakref
     from collections.abc import Callable, Iterable
 
 _WRITE: Final = re.compile(
     r"(\s|--[^\n]*\n|/\*.*?\*/)*+"
-    r"((INSERT|UPDATE|DELETE|MERGE|REPLACE)\b"
-    r"|WITH\b.*[()]\s*(INSERT\s+INTO|UPDATE|DELETE\s+FROM)\s)",
+    r"((?P<verb>INSERT|UPDATE|DELETE|MERGE|REPLACE)\b"
+    r"|WITH\b(?>'[^']*'|\"[^\"]*\"|--[^\n]*|/\*.*?\*/|.)*?"
+    r"[()]\s*(INSERT\s+INTO|UPDATE|DELETE\s+FROM)\s)",
     re.IGNORECASE | re.DOTALL,
 )
 _PSYCOPG_IN_TRANSACTION: Final = 2
-_HAS_WRITTEN: Final = "SELECT 1 WHERE pg_current_xact_id_if_assigned() IS NOT NULL"
 
 _current: Final[ContextVar[Changes | None]] = ContextVar("alkstore_changes", default=None)
 
@@ -41,7 +43,9 @@ class Changes:
         self, call: functools.partial[Any], sessions: weakref.WeakSet[Any], shared: Iterable[Any]
     ) -> None:
         self.written: dict[Any, Any] = {}
-        """Maps each SQLAlchemy connection to the transaction of its latest write."""
+        """Maps each SQLAlchemy connection on a known driver to its latest write's transaction."""
+        self.pending = PendingWrites()
+        """The writes on other drivers."""
         self.used: set[Any] = set()
         self._sessions = sessions
         self._holders = [*call.args, *call.keywords.values(), getattr(call.func, "__self__", None)]
@@ -75,6 +79,9 @@ class Changes:
         ]
         if any(map(_is_open, drivers)):
             return True
+        for connection in self.pending.connections():
+            if await _confirm(connection, blocks=blocks):
+                return True
         for holder in (*self._holders, *self.used, *(self._shared if alone else ())):
             if _is_open(holder) and await _may_have_written(holder, blocks=blocks):
                 return True
@@ -113,15 +120,26 @@ async def _may_have_written(holder: Any, *, blocks: bool) -> bool:
                 # In this mode a transaction is open even right after a commit.
                 return getattr(holder, "autocommit", None) is not False
             case ("psycopg", "asyncconnection") if not blocks:
-                return bool(await (await holder.execute(_HAS_WRITTEN)).fetchall())
+                return bool(await (await holder.execute(HAS_WRITTEN)).fetchall())
             case ("psycopg" | "psycopg2", "connection"):
                 return _ask(holder) if blocks else await asyncio.to_thread(_ask, holder)
     return True
 
 
+async def _confirm(connection: Any, *, blocks: bool) -> bool:
+    from sqlalchemy.util import greenlet_spawn  # noqa: PLC0415 - only if the application uses it.
+
+    dialect, driver = connection.dialect, connection.connection.dbapi_connection
+    if blocks:
+        return needs_commit(dialect, driver)
+    if dialect.is_async:
+        return await greenlet_spawn(needs_commit, dialect, driver)
+    return await asyncio.to_thread(needs_commit, dialect, driver)
+
+
 def _ask(connection: Any) -> bool:
     with connection.cursor() as cursor:
-        cursor.execute(_HAS_WRITTEN)
+        cursor.execute(HAS_WRITTEN)
         return bool(cursor.fetchall())
 
 
@@ -153,13 +171,25 @@ def _listen_to_statements() -> None:
 
     def executes(_cursor: object, statement: str, *others: Any) -> None:
         changes, context = _current.get(), others[-1]
-        if changes is not None and context is not None and _WRITE.match(statement):
-            connection = context.root_connection
-            if transaction := connection.get_transaction():
+        if changes is None or context is None:
+            return
+        connection = context.root_connection
+        if not (write := _WRITE.match(statement)):
+            changes.pending.follow(connection, statement)
+        elif transaction := connection.get_transaction():
+            driver: type = type(connection.connection.driver_connection)
+            if _kind_of(driver):
                 changes.written[connection] = transaction
+            else:
+                changes.pending.add(context, transaction, has_count=bool(write["verb"]))
+
+    def failed(error: Any) -> None:
+        if (changes := _current.get()) is not None:
+            changes.pending.fail(error.connection, error.execution_context)
 
     for name in ("do_execute", "do_executemany", "do_execute_no_params"):
         event.listen(Dialect, name, executes)
+    event.listen(Dialect, "handle_error", failed)
 
 
 @functools.cache
@@ -178,6 +208,7 @@ def _listen_to_sessions(jobs: ContextVar[Any]) -> None:
         # session's commit as final, so that those writes are not reported.
         if (changes := _current.get()) is not None and not session.in_nested_transaction():
             changes.written.pop(session.bind, None)
+            changes.pending.forget(session.bind)
 
     event.listen(Session, "after_attach", used)
     event.listen(Session, "after_transaction_create", used)
