@@ -7,6 +7,7 @@ import contextlib
 import functools
 import threading
 from datetime import date, datetime
+from types import GenericAlias
 from typing import (
     TYPE_CHECKING,
     Any,
@@ -36,6 +37,7 @@ from alkstore_core._codec.fields import (
     state_of,
     unwrap,
 )
+from alkstore_core._codec.hints import quoted_types, written_types
 from alkstore_core._codec.keys import decode_key, split_key_type
 from alkstore_core._codec.models import decode_model
 from alkstore_core._codec.text import FORMATS
@@ -126,6 +128,8 @@ def _guard(target: Any) -> Callable[[Any, Any], Any]:
         inner = _pydantic_dataclass(target)
     elif split := split_key_type(target):
         inner = _with_typed_keys(*split)
+    elif not _converted_fields(target) and (quoted := quoted_types(target)):
+        inner = _with_resolved_fields(target, quoted)
     else:
         inner = _original_hook(target)
 
@@ -143,6 +147,20 @@ def _original_hook(target: Any) -> Callable[[Any, Any], Any]:
         return decoder.get_structure_hook(target, cache_result=False)
     finally:
         _building.ids.discard(id(target))
+
+
+def _with_resolved_fields(target: Any, quoted: dict[str, Any]) -> Callable[[Any, Any], Any]:
+    # Look the hooks up on use, because a field may refer to its own class.
+    def field(hint: Any, value: Any, _: Any) -> Any:
+        return decoder.structure(value, hint)
+
+    if not has_fields(kind := class_of(target)):
+        items: Any = GenericAlias(tuple, tuple((written_types(kind) | quoted).values()))
+        return lambda value, _: kind(*decoder.structure(value, items))
+    overrides: dict[str, Any] = {
+        name: override(struct_hook=functools.partial(field, hint)) for name, hint in quoted.items()
+    }
+    return make_dict_structure_fn(target, decoder, **overrides)
 
 
 def _with_typed_keys(key_type: Any, untyped: Any) -> Callable[[Any, Any], Any]:

@@ -18,6 +18,7 @@ from pathlib import Path, PurePath
 from typing import Any, Final, Protocol
 
 from cattrs import Converter
+from cattrs.gen import make_dict_unstructure_fn, override
 from cattrs.preconf.json import configure_converter
 
 from alkstore_core._codec.decoding import decoder
@@ -36,6 +37,7 @@ from alkstore_core._codec.fields import (
     members_of,
     name_of,
 )
+from alkstore_core._codec.hints import quoted_types, written_types
 from alkstore_core._codec.keys import decode_key, key_text, split_key_type
 from alkstore_core._codec.models import decode_model, encode_model
 from alkstore_core._codec.text import FORMATS
@@ -82,7 +84,8 @@ class Encoder(Converter):
             return _record_hook(type, kind)
         if (split := split_key_type(type)) and split[0] is not _Inferred:
             return _checked(type, kind, _with_text_keys(*split))
-        return _checked(type, kind, super().get_unstructure_hook(type, cache_result))
+        hook = _with_resolved_fields(type) or super().get_unstructure_hook(type, cache_result)
+        return _checked(type, kind, hook)
 
 
 @functools.lru_cache(maxsize=1024)
@@ -135,6 +138,28 @@ def _checked(declared: Any, kind: Any, hook: Hook) -> Hook:
     return collection if is_mapping or is_array else hook
 
 
+def _with_resolved_fields(declared: Any) -> Hook | None:
+    if not (quoted := quoted_types(declared)):
+        return None
+    written = written_types(kind := class_of(declared))
+    # Look the hooks up on use, because a field may refer to its own class.
+    hook_of = functools.cache(lambda name: encoder.get_unstructure_hook((written | quoted)[name]))
+
+    def field(name: str, value: Any) -> Any:
+        try:
+            return hook_of(name)(value)
+        except (CodecError, AttributeError, LookupError, NameError, TypeError):
+            # A plain queue accepts any class where the type is quoted. `to_json` rejects it.
+            return encoder.unstructure(value, written[name])
+
+    if not has_fields(kind):
+        return lambda value: list(map(field, written, value))
+    overrides: dict[str, Any] = {
+        name: override(unstruct_hook=functools.partial(field, name)) for name in quoted
+    }
+    return make_dict_unstructure_fn(declared, encoder, **overrides)
+
+
 def _with_text_keys(key_type: Any, untyped: Any) -> Hook:
     convert, inner = encoder.get_unstructure_hook(key_type), encoder.get_unstructure_hook(untyped)
 
@@ -170,7 +195,7 @@ def _record_hook(declared: Any, kind: Any) -> Hook:
             return lambda value: encode_model(value, kind, decode_model)
         if is_pydantic_dataclass(kind):
             return _pydantic_dataclass_hook(declared)
-        return encoder.gen_unstructure_attrs_fromdict(declared)
+        return _with_resolved_fields(declared) or encoder.gen_unstructure_attrs_fromdict(declared)
 
     def hook(value: Any) -> Any:
         if value.__class__ is not kind:

@@ -22,7 +22,7 @@ from collections.abc import Set as AbstractSet
 from datetime import timedelta
 from decimal import Decimal
 from types import NoneType
-from typing import Any, Final, TypeVar, get_args, get_type_hints
+from typing import Any, Final, get_args, get_type_hints
 
 from alkstore_core._codec.fields import (
     aliases_of,
@@ -35,6 +35,7 @@ from alkstore_core._codec.fields import (
     members_of,
     state_of,
 )
+from alkstore_core._codec.hints import filled
 from alkstore_core._codec.structuring import structure_value
 from alkstore_core._codec.text import FORMATS
 from alkstore_core.errors import CodecError
@@ -172,19 +173,8 @@ def _field_types(annotation: Any) -> dict[str, Any]:
         types = {name: field.annotation for name, field in kind.model_fields.items()}
     else:
         with contextlib.suppress(NameError):
-            given = dict(
-                zip(getattr(kind, "__parameters__", ()), get_args(annotation), strict=False)
-            )
-            types = {name: _filled(hint, given) for name, hint in get_type_hints(kind).items()}
+            types = {name: filled(hint, annotation) for name, hint in get_type_hints(kind).items()}
     return types | {alias: types.get(name, Any) for alias, name in aliases_of(kind).items()}
-
-
-def _filled(hint: Any, given: dict[Any, Any]) -> Any:
-    """Replace the type variables in the annotation of a generic class's field."""
-    if isinstance(hint, TypeVar):
-        return given.get(hint, Any)
-    variables = getattr(hint, "__parameters__", ()) if get_args(hint) else ()
-    return hint[tuple(given.get(each, Any) for each in variables)] if variables else hint
 
 
 def _value_type(annotation: Any) -> Any:
