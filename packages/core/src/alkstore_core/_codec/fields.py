@@ -6,14 +6,17 @@ import dataclasses
 import functools
 import types
 from collections.abc import Mapping, Sequence
-from datetime import datetime
+from datetime import date, datetime
 from decimal import Decimal
 from enum import Enum
 from typing import Annotated, Any, Final, NamedTuple, TypeGuard, Union, get_args, get_origin
+from uuid import UUID
 
 import attrs
 
 SCALARS: Final = frozenset({str, int, float, bool, types.NoneType})
+LEAVES: Final = SCALARS | {bytes, bytearray, memoryview, date, datetime, Decimal, UUID}
+"""Common classes whose values have no parts to look into."""
 
 
 class Field(NamedTuple):
@@ -146,6 +149,8 @@ def difference(sent: Any, received: Any, path: str = "$") -> str | None:
     field, because their `==` may compare identity or ORM state.
     """
     kind, other = type(sent), type(received)
+    if kind in LEAVES and sent == received:
+        return None
     if has_fields(kind) and is_same_class(kind, other):
         sent, received = state_of(sent), state_of(received)
     if isinstance(sent, Mapping) and isinstance(received, Mapping) and set(sent) == set(received):

@@ -5,8 +5,9 @@ it. Decoding that JSON marks every field as set. The unset ones are therefore st
 value, as JSON that follows the value's shape and leaves out each part that has none:
 
 * For a class with fields or a dictionary, it is an object with those fields or keys. A model's
-  object also lists its own unset fields under `"*"`. Under `"+"`, it lists those that were set to
-  their default of `None`, because its serializer may leave them out of the JSON.
+  object also lists its own unset fields under `"*"`. Under `"+"`, it lists the set fields that
+  decoding may not read: those of `unread.py`, and those that were set to their default of `None`.
+  `"="` has the values of the former, by name.
 * For a sequence, it is a list of `[count, description]` pairs, each for a run of similar items.
 * For a set, it is an object whose keys are the JSON of the items.
 
@@ -24,6 +25,7 @@ from enum import Enum
 from typing import Any, Final, TypeVar
 
 from alkstore_core._codec.fields import (
+    LEAVES,
     SCALARS,
     aliases_of,
     has_fields,
@@ -33,13 +35,21 @@ from alkstore_core._codec.fields import (
 )
 from alkstore_core._codec.jsontree import encoder_for
 from alkstore_core._codec.structuring import unstructure
+from alkstore_core._codec.unread import (
+    Copy,
+    decoded_copy,
+    encode_fields,
+    restore_field,
+    unread_fields,
+)
 
 T = TypeVar("T")
 
 _UNSET: Final = "*"
 _SET: Final = "+"
-_OWN: Final = frozenset({_UNSET, _SET})
-_LEAVES: Final = SCALARS | {bytearray, memoryview}
+_VALUES: Final = "="
+_OWN: Final = frozenset({_UNSET, _SET, _VALUES})
+_NO_COPIES: Final = itertools.repeat(None)
 
 
 def unset_fields(value: object) -> Any:
@@ -68,6 +78,10 @@ def restore_unset(value: T, unset: Any) -> T:
         kind: Any = type(value)
         renamed = aliases_of(kind)
         unset = {renamed.get(name, name): each for name, each in unset.items()}
+        if _VALUES in unset and has_fields(kind):
+            for name, tree in unset[_VALUES].items():
+                is_given = name in unset.get(_SET, ())
+                restore_field(value, renamed.get(name, name), tree, is_given=is_given)
         if is_model(kind):
             model: Any = value
             fields_set = model.model_fields_set
@@ -88,19 +102,29 @@ def _unset_name(model: Any, name: str, renamed: dict[str, str]) -> str:
     return current if field.default_factory or getattr(model, current) == field.default else name
 
 
-def _describe(value: Any) -> Any:
-    if type(value) in _LEAVES:
+def _describe(value: Any, copy: Copy | None = None) -> Any:
+    if type(value) in LEAVES:
         return None
     if is_array(value):
-        runs = [[len(list(run)), each] for each, run in itertools.groupby(map(_describe, value))]
+        copies = (Copy(each, copy.aliases) for each in copy.value) if copy else _NO_COPIES
+        groups = itertools.groupby(map(_describe, value, copies))
+        runs = [[len(list(run)), each] for each, run in groups]
         return runs if any(each for _, each in runs) else None
-    found = {name: each for name, part in _named_parts(value) if (each := _describe(part))}
+    unread, read = [], {}
+    if copy := copy or decoded_copy(value):
+        unread = unread_fields(value, copy)
+        read = {n: Copy(p, copy.aliases) for n, p in _named_parts(copy.value) if n not in unread}
+    parts = _named_parts(value)
+    found = {name: each for name, part in parts if (each := _describe(part, read.get(name)))}
+    if unread:
+        found[_VALUES] = encode_fields(value, unread)
     if is_model(kind := type(value)):
         fields, given = kind.model_fields, value.model_fields_set
         if names := [name for name in fields if name not in given]:
             found[_UNSET] = names
-        nulls = (name for name, field in fields.items() if name in given and field.default is None)
-        if names := [name for name in nulls if getattr(value, name) is None]:
+        nulls = (name for name, field in fields.items() if field.default is None)
+        doubtful = dict.fromkeys(unread + [name for name in nulls if getattr(value, name) is None])
+        if names := [name for name in doubtful if name in given]:
             found[_SET] = names
     return found or None
 
