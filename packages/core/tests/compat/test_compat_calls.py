@@ -64,6 +64,11 @@ CORRECTIONS = [
         (*AS_BUILT_IN, (r"(Post\(.*?), False", r"\1, True")),
     ),
     Correction("An empty list for `*args` arrived as a keyword.", ("0.6",), r'.*"rest": \[\]'),
+    Correction(
+        "A step without an annotation turned a `StrEnum` or `IntEnum` into its value.",
+        (*BEFORE_0_6, "0.6"),
+        "unannotated step: (str enum|int enum|dict by enum)",
+    ),
 ]
 
 

@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+import contextlib
+import itertools
 import json
 import pkgutil
+from collections.abc import Mapping
+from enum import Enum
 from types import NoneType
 from typing import TYPE_CHECKING, Annotated, Any, Final, Union, get_args, get_origin
 
-from alkstore_core._codec.fields import generic_origin, is_union
+from alkstore_core._codec.fields import class_of, generic_origin, is_array, is_union, members_of
+from alkstore_core._codec.jsontree import encoder_for
 from alkstore_core._codec.unset import restore_unset, unset_fields
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core.errors import CodecError
@@ -18,8 +23,9 @@ from alkstore_core.tasks._definition.stable_sets import built_in_class, stable_i
 from alkstore_core.tasks._refs.refs import TaskRef
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterator
 
+    from alkstore_core.tasks._definition.annotations import ValueCodec
     from alkstore_core.tasks._definition.definition import Definition
 
 _PLAIN: Final = (type(None), bool, int, float, str)
@@ -33,7 +39,7 @@ def encode(function: Callable[..., Any], value: object) -> tuple[str, dict[str, 
     if not isinstance(value[0] if type(value) is list and value else value, TaskRef):
         codec = return_codec(function)
         try:
-            return codec.encode(value), {"unset": unset_fields(value)}
+            return codec.encode(value), {"unset": unset_fields(value), **_enums(value, codec.type)}
         except CodecError as error:
             rejection = None if codec.type is Any else str(error)
     try:
@@ -50,7 +56,10 @@ def decode(function: Callable[..., Any], saved: dict[str, Any], task: Definition
     """Rebuild a value from the fields of its record, in a job of `task`."""
     if "types" in saved:
         return decode_typed(saved, task)
-    value = return_codec(function).decode_checkpoint(saved["value"])
+    codec = return_codec(function)
+    value = codec.decode_checkpoint(saved["value"])
+    if "enums" in saved and _is_untyped(codec.type):
+        value = _with_enums(value, saved["enums"])
     return restore_unset(value, saved.get("unset"))
 
 
@@ -91,6 +100,61 @@ def decode_error(saved: dict[str, Any], task: Definition) -> Exception:
         raise CodecError(f"cannot rebuild a {name}: {problem}") from None
     vars(error).update(attributes)
     return error
+
+
+def _is_untyped(annotation: Any) -> bool:
+    """Return whether an annotation gives no item a type, like `Any` or `list[dict[str, Any]]`."""
+    return all(
+        each in (Any, object, NoneType)
+        or (class_of(each) in {dict, list} and all(map(_is_untyped, get_args(each)[-1:])))
+        for each in members_of(annotation)
+    )
+
+
+def _enums(value: object, annotation: Any) -> dict[str, Any]:
+    """Return the field that locates the members which pass as JSON, such as those of a `StrEnum`.
+
+    It maps the name of each class to positions among the value's keys and scalars. `types` would
+    describe every other item too, which can take a large value over the size limit.
+    """
+    found: dict[type, list[int]] = {}
+
+    def note(position: int, scalar: object) -> None:
+        if isinstance(scalar, Enum):
+            found.setdefault(type(scalar), []).append(position)
+
+    if not encoder_for(value) and _is_untyped(annotation):
+        _map_scalars(value, note, itertools.count())
+    enums = {}
+    for kind, positions in found.items():
+        with contextlib.suppress(CodecError):  # A class that has no importable name gives values.
+            if _class_named(name := class_name(kind)) is kind:
+                enums[name] = positions
+    return {"enums": enums} if enums else {}
+
+
+def _with_enums(value: Any, enums: dict[str, list[int]]) -> Any:
+    codecs: dict[int, ValueCodec] = {}
+    for name, positions in enums.items():
+        try:
+            codecs |= dict.fromkeys(positions, codec_of(_class_named(name)))
+        except CodecError:
+            if "<locals>" not in name:  # The step may define the class, and a replay skips it.
+                raise
+
+    def build(position: int, scalar: object) -> Any:
+        return codecs[position].decode(scalar) if position in codecs else scalar
+
+    return _map_scalars(value, build, itertools.count())
+
+
+def _map_scalars(value: Any, function: Callable[[int, Any], Any], count: Iterator[int]) -> Any:
+    if isinstance(value, Mapping):
+        pairs = value.items()
+        return {function(next(count), k): _map_scalars(v, function, count) for k, v in pairs}
+    if is_array(value):
+        return [_map_scalars(item, function, count) for item in value]
+    return function(next(count), value)
 
 
 def _describe(value: Any, refs: list[object]) -> tuple[Any, Any]:
