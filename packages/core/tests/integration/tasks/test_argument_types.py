@@ -3,6 +3,7 @@
 # ruff: noqa: ARG005 - the lambdas are only signatures.
 
 import collections
+import contextlib
 import enum
 import functools
 import json
@@ -11,7 +12,7 @@ from dataclasses import dataclass, fields, is_dataclass, make_dataclass
 from datetime import UTC, date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from pathlib import Path
-from typing import Annotated, Generic, NamedTuple, TypedDict, TypeVar
+from typing import Annotated, Any, Generic, NamedTuple, Optional, TypedDict, TypeVar
 from uuid import UUID, uuid4
 
 import attrs
@@ -25,12 +26,16 @@ from task_rig import OnEveryEngine, running
 from alkstore_core import App, current_job, encode_payload, open_store
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
+from alkstore_core.tasks._definition.stable_sets import built_in_class
 from alkstore_core.worker import ResultUnavailable
 from alkstore_mem.testing import drain
 
 T = TypeVar("T")
+TODAY = [date(2027, 1, 31)]
+"""Its last item is the default of some fields."""
 Colour = enum.Enum("Colour", {"RED": "red", "BLUE": 2})
 Level = enum.IntEnum("Level", {"LOW": 1, "HIGH": 2})
+Status = enum.StrEnum("Status", {"PAID": "paid", "DECLINED": "declined"})
 
 
 class Change(pydantic.BaseModel, frozen=True, extra="forbid"):
@@ -62,11 +67,30 @@ class Upload:
     data: bytes
 
 
+class Charge(pydantic.BaseModel):
+    """Has JSON from which it does not read its fields."""
+
+    day: date = pydantic.Field(default_factory=lambda: TODAY[-1], serialization_alias="Day")
+    paid: bool = pydantic.Field(default=True, serialization_alias="Paid")
+    fee: int = pydantic.Field(0, exclude_if=lambda fee: not fee)
+
+
+@dataclass
+class Node:
+    """Quotes classes inside its annotations."""
+
+    children: list["Node"]
+    key: Optional["UUID"] = None
+
+
 TEXT = st.text(max_size=3)
 ZONES = st.sampled_from([None, UTC, timezone(timedelta(hours=5, minutes=30))])
 CHANGES = st.fixed_dictionaries(
     {}, optional={"Name": st.none() | TEXT, "age": st.integers(0, 9), "token": st.uuids()}
 ).map(Change.model_validate)
+CHARGES = st.fixed_dictionaries(
+    {}, optional={"day": st.just(TODAY[0]), "paid": st.booleans(), "fee": st.integers(0, 1)}
+).map(Charge.model_validate)
 KEYS = {
     str: TEXT,
     int: st.integers(),
@@ -76,6 +100,7 @@ KEYS = {
     UUID: st.uuids(),
     date: st.dates(),
     Level: st.sampled_from(Level),
+    Status: st.sampled_from(Status),
 }
 MODEL_LEAVES = KEYS | {
     datetime: st.datetimes(timezones=ZONES),
@@ -89,6 +114,7 @@ MODEL_LEAVES = KEYS | {
 }
 OTHER_KEYS = {bytes: st.binary(max_size=3), tuple[int, str]: st.tuples(st.integers(), TEXT)}
 OTHER_LEAVES = OTHER_KEYS | {
+    Node: st.builds(Node, st.lists(st.builds(Node, st.just([]), st.uuids()), max_size=2)),
     Upload: st.builds(Upload, st.binary(max_size=3)),
     set[Change]: st.sets(CHANGES, max_size=2),
     collections.Counter[int]: st.lists(st.integers(0, 3)).map(collections.Counter),
@@ -144,32 +170,71 @@ def in_classes(inner):
     return in_containers(inner, KEYS | OTHER_KEYS) | classes
 
 
-CHANGE = st.just((Change, CHANGES))
-MODELS = st.recursive(st.sampled_from([*MODEL_LEAVES.items()]) | CHANGE, in_models, max_leaves=3)
+PARTIAL = st.sampled_from([(Change, CHANGES), (Charge, CHARGES)])
+MODELS = st.recursive(st.sampled_from([*MODEL_LEAVES.items()]) | PARTIAL, in_models, max_leaves=3)
 TYPED = st.recursive(MODELS | st.sampled_from([*OTHER_LEAVES.items()]), in_classes, max_leaves=3)
+MEMBERS = st.sampled_from([*Status, *Level])
+UNTYPED = st.recursive(
+    MEMBERS
+    | TEXT
+    | st.sampled_from([*(MODEL_LEAVES | OTHER_KEYS).values(), CHARGES]).flatmap(st.one_of),
+    lambda inner: st.lists(inner, max_size=3) | st.dictionaries(TEXT | MEMBERS, inner, max_size=2),
+    max_leaves=4,
+)
 
 
-def behaviour(value):
+def behaviour(value, class_of=type):
     """Return what a program can tell about a value: types, digits, order and set fields."""
-    kind = type(value)
+    kind, inner = class_of(value), functools.partial(behaviour, class_of=class_of)
     if isinstance(value, pydantic.BaseModel):
-        return kind, sorted(value.model_fields_set), behaviour(dict(value))
+        return kind, sorted(value.model_fields_set), inner(dict(value))
     if is_dataclass(value) or attrs.has(kind):
         declared = fields(value) if is_dataclass(value) else attrs.fields(kind)
-        return kind, [behaviour(getattr(value, each.name)) for each in declared]
+        return kind, [inner(getattr(value, each.name)) for each in declared]
     if isinstance(value, set | frozenset):
-        return kind, sorted(map(repr, map(behaviour, value)))
+        return kind, sorted(map(repr, map(inner, value)))
     if isinstance(value, dict | list | tuple):
-        return kind, [*map(behaviour, value.items() if isinstance(value, dict) else value)]
+        return kind, [*map(inner, value.items() if isinstance(value, dict) else value)]
     return kind, str(value)
 
 
+@contextlib.contextmanager
+def next_day():
+    """Change what a default factory returns."""
+    TODAY.append(TODAY[-1] + timedelta(1))
+    try:
+        yield
+    finally:
+        TODAY.pop()
+
+
+def run_as_step(function):
+    """Return what a workflow gets from a step in its first run, and in a replay on the next day."""
+    app, received = App("mem:"), []
+
+    @app.workflow(name="w")
+    async def flow():
+        received.append(await current_job().step("step", function))
+        await current_job().wait_for("morning")
+
+    try:
+        ref = flow.enqueue_sync()
+        drain(app)
+        with next_day():
+            ref.signal_sync("morning")
+            drain(app)
+        return [behaviour(each, built_in_class) for each in (received[0], received[-1])]
+    finally:
+        app.close_sync()
+
+
 def run_as_job(function, *args, **kwargs):
-    """Enqueue a call, run it, and return its stored result."""
+    """Enqueue a call, run it on the next day, and return its stored result."""
     app = App("mem:")
     try:
         ref = app.task(function, name="t", keep_result=60).enqueue_sync(*args, **kwargs)
-        drain(app)
+        with next_day():
+            drain(app)
         return ref.result_sync(5)
     finally:
         app.close_sync()
@@ -199,6 +264,166 @@ def test_supported_types_survive_a_round_trip(typed, data):
     result = run_as_job(echo, value)
     assert received == [value] == [result]
     assert behaviour(received[0]) == behaviour(value) == behaviour(result)
+
+
+@seed(1)
+@settings(max_examples=100, deadline=None, database=None)
+@given(TYPED | st.just((None, UNTYPED)), st.data())
+def test_supported_types_survive_a_step(typed, data):
+    """A step returns a random value, with or without an annotation. In its first run and in a
+    replay, the workflow gets what a direct call returns.
+    """
+    value = data.draw(typed[1])
+
+    def give():
+        return value
+
+    give.__annotations__ = {"return": typed[0]} if typed[0] else {}
+    assert run_as_step(give) == [behaviour(value)] * 2
+
+
+@pytest.mark.parametrize("annotation", [Any, dict, dict[str, Any] | None, dict[str, list]])
+def test_a_step_keeps_enum_members_among_untyped_items(annotation):
+    """A step's annotation gives its items no type. Members of a `StrEnum` or `IntEnum` stay
+    members, and the equal plain values beside them stay plain.
+    """
+
+    def give() -> annotation:
+        return {"a": ["paid", Status.PAID, 1, {Status.DECLINED: Level.LOW}]}
+
+    assert run_as_step(give) == [behaviour(give())] * 2
+
+
+def test_a_step_returns_the_value_of_a_member_whose_class_cannot_be_found():
+    """A `StrEnum` cannot be imported by its name. Its member arrives as text, without an error."""
+    kind = enum.StrEnum("Nameless", {"PAID": "paid"})
+    assert run_as_step(lambda: [kind.PAID, Level.LOW]) == [behaviour(["paid", Level.LOW])] * 2
+
+
+def today(**options):
+    """Return a field whose default changes overnight."""
+    return pydantic.Field(default_factory=lambda: TODAY[-1], **options)
+
+
+def model(annotation, field=..., **config):
+    """Return a model with one field, `day`."""
+    return pydantic.create_model("Model", __config__=config, day=(annotation, field))
+
+
+class Invoice(Charge):
+    """Computes one field from another."""
+
+    due: date | None = None
+
+    @pydantic.model_validator(mode="after")
+    def _set_due(self):
+        self.due = self.day + timedelta(30)
+        return self
+
+
+class Terse(pydantic.BaseModel):
+    """Has a serializer that leaves out today's date."""
+
+    day: date = today()
+
+    @pydantic.model_serializer
+    def _dump(self):
+        return {} if self.day == TODAY[-1] else {"day": self.day}
+
+
+@pydantic.dataclasses.dataclass(frozen=True)
+class Booking:
+    """A dataclass with an alias for output."""
+
+    day: date = today(serialization_alias="Day")
+
+
+WITHOUT_TODAY = pydantic.PlainSerializer(lambda part: {} if part.day == TODAY[-1] else dict(part))
+
+
+@pytest.mark.parametrize(
+    "value",
+    [
+        model(date, today(serialization_alias="Day"), frozen=True)(day=TODAY[0]),
+        model(date, today(serialization_alias="Day"))(),
+        model(date, today(alias="Day"), validate_by_alias=False)(day=TODAY[0]),
+        model(date, today(exclude=True), extra="forbid")(day=TODAY[0]),
+        model(float, pydantic.Field(float("inf"), exclude=True))(day=float("inf")),
+        model(Charge, pydantic.Field(Charge(), serialization_alias="Day"))(day={"paid": True}),
+        model(list[Annotated[model(date, today()), WITHOUT_TODAY]])(day=[{"day": TODAY[0]}]),
+        model(Booking)(day=Booking()),
+        Terse(day=TODAY[0]),
+        Invoice(day=TODAY[0]),
+    ],
+)
+def test_a_field_that_equals_its_default_keeps_its_value(value):
+    """A model does not read a field from its own JSON, and the field's default changes while the
+    job waits. The job gets the enqueued value. The payload is the model's usual JSON, because
+    waiting workflows have saved its digest.
+    """
+
+    def is_same(received: type(value)) -> bool:
+        return behaviour(received) == behaviour(value)
+
+    assert run_as_job(is_same, value)
+    assert encode_payload(value).decode() == value.model_dump_json(by_alias=True)
+
+
+def test_an_excluded_field_is_not_stored_unless_it_was_set():
+    """An excluded field, which may be a secret, is unset. The job gets the worker's default."""
+    kind = model(date, today(exclude=True))
+
+    def read(value: kind) -> date:
+        return value.day
+
+    assert run_as_job(read, kind()) == TODAY[0] + timedelta(1)
+
+
+@attrs.frozen
+class Folder(Generic[T]):
+    """A generic attrs class that quotes itself."""
+
+    item: T
+    folders: dict[str, "Folder[T]"]
+
+
+@attrs.frozen
+class Prices(Folder[Decimal]):
+    """Inherits a quoted field, and gives its type argument."""
+
+
+class Link(NamedTuple):
+    """A named tuple that quotes itself."""
+
+    key: "UUID"
+    rest: Optional["Link"]
+
+
+Local = make_dataclass("Part", [("parts", list["Part"])])  # noqa: F821 - no module has this name.
+
+
+@pytest.mark.parametrize(
+    ("annotation", "value"),
+    [
+        (Node | Upload, Node([Node([], UUID(int=1))])),
+        (Folder[date], Folder(date.min, {"a": Folder(date.max, {})})),
+        (Prices, Prices(Decimal(1), {"a": Folder(Decimal(2), {})})),
+        (Link, Link(UUID(int=1), Link(UUID(int=2), None))),
+        (Local, Local([Local([])])),
+    ],
+)
+def test_a_field_can_quote_a_class(annotation, value):
+    """A field has an annotation such as `list["Node"]`. The job gets the enqueued value."""
+
+    def is_same(received: annotation) -> bool:
+        return behaviour(received) == behaviour(value)
+
+    assert run_as_job(is_same, value)
+
+
+def test_a_plain_payload_can_have_another_class_in_a_quoted_field():
+    """A payload for a plain queue has another dataclass in a `list["Node"]`, which is stored."""
+    assert encode_payload(Node([Upload(b"")])) == b'{"children":[{"data":""}],"key":null}'
 
 
 def spy(function):
@@ -279,6 +504,7 @@ class Open:
         (dict[int, int] | dict[str, int], {1: 1}, "is ambiguous"),
         (Page, Page(item=Change(age=1)), "would be decoded as dict"),
         (Page[bytes], Page[bytes](item=b"\xff"), "set ser_json_bytes and val_json_bytes"),
+        (Node, Node([Upload(b"")]), "expected a Node"),
         (Hook, Upload(b""), "expected a Hook"),
         (SignedHook, SignedHook("https://example.org", b"a"), "HttpUrl"),
         (Open, Open(1, y=2), "Open at . would be decoded as a different value"),
