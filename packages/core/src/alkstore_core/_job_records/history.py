@@ -14,6 +14,7 @@ from alkstore_core.support.stored_names import (
     CHANGES_PART,
     ERROR_PART,
     JOB_PREFIX,
+    MISMATCHES_PART,
     STEP_PREFIX,
 )
 
@@ -34,12 +35,16 @@ _READ_NESTED: Final = 16 * READ
 """The same for a record with a long name. In a branch, the name is a path, and is stored twice."""
 _LONG_NAME: Final = re.compile(r'\{"v": 2, "name": "(?!.{0,1000}?", "kind")')
 
+CHANGE_STATES: Final = {CHANGES_PART: "excused", MISMATCHES_PART: "undeclared"}
+"""The records that list mismatches, each with the state that the timeline gives those."""
+
 _KEY: Final = re.compile(r'[{,]\s*"(\w+)":\s*')
 _DECODER: Final = json.JSONDecoder()
 _KEPT: Final = frozenset(
     {
         *("name", "kind", "n", "from", "to", "worker", "state", "error", "attempt", "at"),
-        *("count", "until", "base", "tasks", "failed", "branch", "raised", "excused"),
+        *("count", "until", "base", "tasks", "failed", "branch", "raised"),
+        *CHANGE_STATES.values(),
     }
 )
 _PAGE: Final = 500
@@ -80,13 +85,13 @@ def parse_history(records: Iterable[StoredRecord | RecordWrite]) -> History:
     return {
         part: _parsed(part, value)
         for part, value in parts
-        if "." in part or part.startswith((ATTEMPT_PART, ERROR_PART, CHANGES_PART))
+        if "." in part or part.startswith((ATTEMPT_PART, ERROR_PART, *CHANGE_STATES))
     }
 
 
 def _parsed(part: str, value: str) -> dict[str, Any]:
-    if part == CHANGES_PART:
-        return {"excused": {name: short_error(text) for name, text in json.loads(value).items()}}
+    if state := CHANGE_STATES.get(part):
+        return {state: {name: short_error(text) for name, text in json.loads(value).items()}}
     return fields_of(value[: _READ_NESTED if _LONG_NAME.match(value) else READ])
 
 
@@ -99,9 +104,10 @@ async def read_history(session: Session, ref: str) -> History:
             cut = [each.key for each, size in page if size and _LONG_NAME.match(each.value)]
             longer = await session.get_previews(cut, _READ_NESTED) if cut else ()
             found = {each.key: each for each, _ in (*page, *longer)}
-            # This record cannot be parsed in part. The workflow limits its number of entries.
-            if found.pop(key := f"{STEP_PREFIX}{ref}/{CHANGES_PART}", None):
-                history |= parse_history(await session.get_records((key,)))
+            # These cannot be parsed in part. The workflow limits their number of entries.
+            for part in CHANGE_STATES:
+                if found.pop(key := f"{STEP_PREFIX}{ref}/{part}", None):
+                    history |= parse_history(await session.get_records((key,)))
             history |= parse_history(found.values())
             if len(page) < _PAGE:
                 break

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Final
 from attrs import evolve
 
 from alkstore_core._job_records.finished import as_job
-from alkstore_core._job_records.history import CRASHED, short_error
+from alkstore_core._job_records.history import CHANGE_STATES, CRASHED, short_error
 from alkstore_core._state import keys
 from alkstore_core._state.flows.holds import held_among
 from alkstore_core._state.frameworks import call_in
@@ -20,9 +20,9 @@ from alkstore_core.fleet._workflows import describe, read_run, read_starts
 from alkstore_core.jobs import EXHAUSTED
 from alkstore_core.support.stored_names import (
     ATTEMPT_PART,
-    CHANGES_PART,
     ERROR_PART,
     OUTCOME_PART,
+    REPLAY_ERROR_PART,
     STEP_ATTEMPT_PART,
 )
 from alkstore_core.values import JobState
@@ -63,11 +63,12 @@ async def read_timeline(records: Records, ref: str) -> list[TimelineEvent]:
     if flow := await describe(records, ref, run, 0, CHILDREN, has_states=False):
         is_cancelled = (run.kept.state if run.kept else outcome.get("state")) == "cancelled"
         events += _checkpoints(run, flow, is_cancelled=is_cancelled)
-    for name, text in run.history.get(CHANGES_PART, {}).get("excused", {}).items():
-        # A checkpoint that the code no longer reaches may have no event of its own.
-        own = [n for n, event in enumerate(events, 1) if event.name == name]
-        change = _entry("change", name, "excused", {"error": text})
-        events.insert(max(own, default=len(events)), change)
+    for part, state in CHANGE_STATES.items():
+        for name, text in run.history.get(part, {}).get(state, {}).items():
+            # A checkpoint that the code no longer reaches may have no event of its own.
+            own = [n for n, event in enumerate(events, 1) if event.name == name]
+            change = _entry("change", name, state, {"error": text})
+            events.insert(max(own, default=len(events)), change)
     # An event without a time stays behind the one that it follows.
     timed, time = [], -math.inf
     for event in events:
@@ -104,7 +105,9 @@ def _saved_attempts(history: History) -> list[_Attempt]:
     ]
     known = {(each["attempt"], (each["error"] or "")[:100]) for each in found}
     # Release 0.3 stores only an attempt's error and end.
-    for each in (each for part, each in history.items() if part.startswith(ERROR_PART)):
+    for part, each in history.items():
+        if not part.startswith(ERROR_PART) or part.startswith(REPLAY_ERROR_PART):
+            continue
         error = short_error(each["error"]) or ""
         if (each["attempt"], error[:100]) not in known and not _OF_STEP.match(error):
             state = "crashed" if error.startswith(CRASHED) else "failed"

@@ -120,7 +120,10 @@ class TimelineEvent:
     """
 
     kind: Literal["attempt", "step", "wait", "child", "map", "parallel", "race", "branch", "change"]
-    """A `change` is a mismatch that `job.changed` has `excused`. Its `error` describes it."""
+    """A `change` is a mismatch with an earlier run, which its `error` describes.
+
+    Its state is `excused` if `job.changed` has named the checkpoint, and otherwise `undeclared`.
+    """
     name: str
     """`attempt N`, the name of the checkpoint, or the child's task."""
     state: str

@@ -62,6 +62,8 @@ OUTCOME_PART: Final = "outcome"
 """How the job ended, with its result."""
 PROGRESS_PART: Final = "progress"
 """The progress that the job last reported."""
+REPLAY_ERROR_PART: Final = "error/replay-"
+"""The error of a workflow's replay, which has used no attempt. The next kind covers it."""
 ERROR_PART: Final = "error/"
 """The error of a failed attempt of the job or of a step."""
 DJANGO_PART: Final = "django"
@@ -102,6 +104,8 @@ CHILD_PREFIX: Final = "child/"
 """The result of a workflow's child."""
 CODE_PREFIX: Final = "code/"
 """A suspended job, listed under the version of its code."""
+HOLDER_PREFIX: Final = "code/held-"
+"""A held job, listed under the process that has held it. Release 0.6 skips these."""
 HELD_PREFIX: Final = "held/"
 """A held job, listed under its queue."""
 FAILED_BRANCH_PREFIX: Final = "failed-branch/"
@@ -128,6 +132,10 @@ STALLS_PART: Final = "stalls"
 """How many runs in a row were suspended while a branch was busy."""
 CHANGES_PART: Final = "changes"
 """The mismatches that `job.changed` has excused."""
+MISMATCHES_PART: Final = "mismatches"
+"""The finished steps that have got other arguments without a declaration or a hold."""
+FAILED_REPLAYS_PART: Final = "failed-replays"
+"""How many runs in a row have raised in code that an earlier run had passed."""
 RUN_NOW_PART: Final = "run-now"
 """The latest request to run the job now."""
 CHILD_ERROR_PART: Final = "error"
@@ -143,6 +151,7 @@ CheckpointPart = Literal[
     "tries",
     "until",
     "signal",
+    "rejected",
     "children",
     "again",
     "failure",

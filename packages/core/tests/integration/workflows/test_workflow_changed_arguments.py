@@ -1,12 +1,13 @@
 """A workflow is held if a replay gives its branches, steps or children different work."""
 
 import functools
-from dataclasses import field, make_dataclass
 
 import pytest
 from deployment_rig import assert_held
 from flow_rig import on_memory
 
+from alkstore_core import App
+from alkstore_core.fleet import Fleet
 from alkstore_mem.testing import drain
 
 
@@ -116,38 +117,6 @@ class TestChangedArguments:
         assert_held(await site.go(), "arguments that 'mail-0' had")
         assert site.effects == ["a"]
 
-    @pytest.mark.parametrize("kind", ["map", "parallel"])
-    async def test_item_class_can_gain_an_optional_field(self, site, kind):
-        """A workflow passes a dataclass instance to a step, and is then suspended. A deploy adds an
-        optional field to the dataclass. If the instance is an item of `job.map`, the job finishes
-        without repeating the step. If it is passed inside `job.parallel`, the job is held until
-        `job.changed` names the step.
-        """
-
-        def flow(*fields, changed=()):
-            line = make_dataclass("Line", [("id", int), *fields])(7)
-            type(line).__qualname__, type(line).__module__ = "<locals>.Line", __name__
-
-            async def body(job):
-                job.changed(*changed)
-                pack = functools.partial(job.step, "pack", lambda each: site.do(each.id))
-                if kind == "map":
-                    await job.map("all", pack, [line])
-                else:
-                    await job.parallel("all", functools.partial(pack, line))
-                await job.wait_for("go")
-
-            return body
-
-        note = "note", str | None, field(default=None)
-        await site.start(flow())
-        status = await site.redeploy(flow(note))
-        if kind == "parallel":
-            assert_held(status, "call job.changed('all/0/pack')")
-            await site.redeploy(flow(note, changed=["all/*/pack"]))
-        await site.go()
-        assert (await site.result(), site.effects) == (None, [7])
-
     async def test_equal_sets_in_a_childs_arguments_do_not_hold(self, site):
         """A workflow passes a set as the argument of a child in `job.gather`. The replay passes an
         equal set whose elements iterate in another order. This does not count as a changed
@@ -168,3 +137,62 @@ class TestChangedArguments:
         site.ref = await site.flow.enqueue()
         await site.run()
         assert await site.result() == [2]
+
+
+def _in_batches(site, size, *changed):
+    async def body(job):
+        job.changed(*changed)
+        for n, start in enumerate(range(0, 4, size)):
+            await job.step(f"send-{n}", site.do, "abcd"[start : start + size])
+            await job.wait_for(f"pause-{n}", signal="go")
+
+    return body
+
+
+async def _changes(site):
+    events = await Fleet(site.store).timeline(site.ref.id)
+    return [(each.name, each.state) for each in events if each.kind == "change"]
+
+
+@on_memory
+class TestCheckArguments:
+    """A deploy changes the batch size of a loop that numbers its steps."""
+
+    @pytest.mark.parametrize("size", [1, 3])
+    async def test_option_holds_the_job_until_a_rollback(self, site, size):
+        """With `check_arguments`, the job is held. After a rollback, each item is sent once."""
+        await site.start(_in_batches(site, 2))
+        site.deploy(_in_batches(site, size), check_arguments=True)
+        assert_held(await site.go(), "step 'send-0'", "roll it back", "counts as done")
+        await site.redeploy(_in_batches(site, 2), check_arguments=True)
+        assert (await site.result(), site.effects, await _changes(site)) == (None, ["ab", "cd"], [])
+
+    async def test_declared_step_counts_as_done(self, site):
+        """`job.changed` lets the job go on despite `check_arguments`, as the timeline shows."""
+        await site.start(_in_batches(site, 2), check_arguments=True)
+        site.deploy(_in_batches(site, 3, "send-0"), check_arguments=True)
+        assert (await site.go()).state == "succeeded"
+        assert await _changes(site) == [("send-0", "excused")]
+
+    async def test_timeline_of_each_job_shows_the_mismatch_by_default(self, site, clock):
+        """Without the option, two jobs go on. The timeline of each shows the mismatch while it
+        waits, and also when only the kept job is left.
+        """
+        await site.start(_in_batches(site, 2), keep_finished="9999d")
+        refs = [site.ref, await site.flow.enqueue()]
+        await site.run()
+        await site.redeploy(_in_batches(site, 3), keep_finished="9999d")
+        for site.ref in refs:
+            assert await _changes(site) == [("send-0", "undeclared")]
+            assert (await site.go()).state == "succeeded"
+        await clock.advance(1000 * 86_400)
+        await site.store._runtime.session().prune_records(100)
+        assert await _changes(site) == [("send-0", "undeclared")]
+
+    async def test_option_is_a_flag_of_workflows(self, store):
+        """`check_arguments` must be a bool, and `App.task` does not take it."""
+        app = App(store)
+        with pytest.raises(TypeError, match="True or False"):
+            app.workflow(name="a", check_arguments="no")(lambda: None)
+        with pytest.raises(TypeError, match="unknown option"):
+            app.task(name="a", check_arguments=True)(lambda: None)

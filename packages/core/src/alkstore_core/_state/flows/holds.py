@@ -34,9 +34,9 @@ class Hold(NamedTuple):
     """False if another run may repeat an effect, so that only an operator may start it."""
 
 
-def changes_key(ref: str) -> str:
-    """Return the key of the record of the mismatches that `job.changed` has excused."""
-    return f"{layout.steps(ref)}{CHANGES_PART}"
+def changes_key(ref: str, part: str = CHANGES_PART) -> str:
+    """Return the key of a record of mismatches, by default those that `job.changed` excused."""
+    return f"{layout.steps(ref)}{part}"
 
 
 def with_hold(settlement: Settlement, job: Job) -> Settlement:

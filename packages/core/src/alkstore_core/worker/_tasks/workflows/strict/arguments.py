@@ -2,7 +2,8 @@
 
 A worker lets a deploy change the arguments of a finished step, because its name says what it is.
 That is not so in `parallel` and `gather`, whose results are found by position. Nor is it so in a
-loop that numbers its steps, which shows when one gets the arguments that another had.
+loop that numbers its steps, which shows when one gets the arguments that another had. With
+`check_arguments`, any other arguments hold the job.
 """
 
 from __future__ import annotations
@@ -12,9 +13,12 @@ import inspect
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._state.keys import digest
+from alkstore_core.errors import CodecError
+from alkstore_core.support.stored_names import MISMATCHES_PART
 from alkstore_core.tasks._definition.comparing import text_of
 from alkstore_core.worker._tasks.workflows.engine.children import has_other_tasks
-from alkstore_core.worker._tasks.workflows.strict.past import ANONYMOUS
+from alkstore_core.worker._tasks.workflows.strict.outlines import differs_only_in_fields, outline_of
+from alkstore_core.worker._tasks.workflows.strict.past import ANONYMOUS, declaration
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -41,7 +45,7 @@ class Arguments:
     def check_call(self, point: Checkpoint, call: Callable[..., Any]) -> None:
         """Note the call of a step or transaction, and compare it with the saved one."""
         if "call" not in point.fields:
-            self._compare(point, _digest(call))
+            self._compare(point, _digest(call), lambda: outline_of(_parts(call)))
             if self._is_rehearsed and not point.has("value"):
                 self._running[point.name] = call
 
@@ -51,7 +55,8 @@ class Arguments:
             return
         if has_other_tasks(point, calls):
             self._past.differs(point, "its calls differ from those that an earlier run has started")
-        self._compare(point, digest("\n".join(map(_child_text, calls)))[:_LENGTH])
+        given = digest("\n".join(map(_child_text, calls)))[:_LENGTH]
+        self._compare(point, given, lambda: _children_outline(calls))
 
     def check_unchanged(self, point: Checkpoint) -> None:
         """In a test, hold the job if a step that has just run has changed its arguments."""
@@ -62,39 +67,71 @@ class Arguments:
                 "return the new value instead"
             )
 
-    def _compare(self, point: Checkpoint, given: str) -> None:
+    def _compare(self, point: Checkpoint, given: str, outline: Callable[[], str | None]) -> None:
         point.fields["call"] = given
         # The results of a `gather` belong to the calls that started it, whichever run saved them.
-        saved = (point.get("children") or point.get("value") or {}).get("call")
-        if saved == given:
+        record = point.get("children") or point.get("value") or {}
+        if (saved := record.get("call")) == given:
+            return
+        if "outline" in record and differs_only_in_fields(record["outline"], outline()):
             return
         if (other := self._replaced.get(given)) is not None:
             self._past.differs(point, f"it has the arguments that {other!r} had in an earlier run")
-        if saved is None:
-            return
-        if not saved.startswith(ANONYMOUS):
-            self._replaced[saved] = point.name
+        if saved is not None:
+            if not saved.startswith(ANONYMOUS):
+                self._replaced[saved] = point.name
+            self._report(point)
+        elif not record and (text := outline()):
+            point.fields["outline"] = text
+
+    def _report(self, point: Checkpoint) -> None:
+        """Hold the job of a finished checkpoint that has other arguments, or only note that."""
         forks = point.strand.path if point.strand else ()
         is_positional = point.kind == "gather" or any(f.point.kind == "parallel" for f in forks)
-        if is_positional or self._is_rehearsed or self._past.is_declared(point.name):
+        if self._past.is_declared(point.name):
             self._past.differs(point, _DIFFER)
+        elif is_positional or self._is_rehearsed or point.workflow.task.check_arguments:
+            point.mismatch(
+                f"{_DIFFER}, so going on could skip or repeat work; if a deploy has changed them, "
+                "roll it back, and otherwise read what they depend on in a step; only if it is "
+                "still the same work, which then counts as done, call "
+                f"{declaration([point.name])} at the top of the workflow"
+            )
         else:
-            text = f"{point}: {_DIFFER}, so its saved value may belong to other work"
-            point.workflow.warn_once("step.other_arguments", text)
+            problem = f"{_DIFFER}, so its saved value may belong to other work"
+            self._past.note(MISMATCHES_PART, point.name, problem)
+            point.workflow.warn_once("step.other_arguments", f"{point}: {problem}")
 
 
-def _digest(call: Callable[..., Any]) -> str:
-    """Identify a function by its name and the arguments that are bound to it."""
+def _parts(call: Callable[..., Any]) -> tuple[str, tuple[Any, ...], dict[str, Any]]:
+    """Return a function's name, and the arguments and keywords that are bound to it."""
     bound = functools.partial(call)
     name = getattr(bound.func, "__name__", type(bound.func).__name__)
     owner = bound.func.__self__ if inspect.ismethod(bound.func) else None
     kind = owner if isinstance(owner, type) else type(owner)
-    is_anonymous = name == "<lambda>" and not (bound.args or bound.keywords)
-    values = " ".join(map(text_of, (*bound.args, bound.keywords)))
-    return ANONYMOUS * is_anonymous + digest(f"{kind.__name__} {name} {values}")[:_LENGTH]
+    return f"{kind.__name__} {name}", bound.args, bound.keywords
 
 
+def _digest(call: Callable[..., Any]) -> str:
+    """Identify a function by its name and the arguments that are bound to it."""
+    name, args, keywords = _parts(call)
+    is_anonymous = name.endswith(" <lambda>") and not (args or keywords)
+    values = " ".join(map(text_of, (*args, keywords)))
+    return ANONYMOUS * is_anonymous + digest(f"{name} {values}")[:_LENGTH]
+
+
+# ruff: noqa: SLF001 - internal to core.
 def _child_text(call: Call[Any]) -> str:
-    signature, payload = call._task.signature, call._payload  # noqa: SLF001 - internal to core.
+    signature, payload = call._task.signature, call._payload
     text = text_of(signature.decode(payload)) if signature.has_sets() else payload.decode()
     return f"{call.name} {text}"
+
+
+def _children_outline(calls: Sequence[Call[Any]]) -> str | None:
+    # Decoding is slow, and an argument with fields is a JSON object inside that of the payload.
+    if not any(b"{" in call._payload[1:] for call in calls):
+        return None
+    try:
+        return outline_of([(c.name, c._task.signature.decode(c._payload)) for c in calls])
+    except CodecError:  # The child reports that.
+        return None

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from alkstore_core.worker._tasks.workflows.engine.forks import items
+from alkstore_core.worker._tasks.workflows.strict.outlines import differs_only_in_fields, outline_of
 
 if TYPE_CHECKING:
     from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
@@ -19,6 +20,8 @@ async def open_fork(point: Checkpoint, given: Any) -> list[Any]:
     # Look at the items before any wait for a turn, in which another branch may change them.
     if items.is_new(point):
         encoded, problem = items.encode(point, listed), None
+        if outline := outline_of(listed):
+            point.fields["outline"] = outline
         await point.begin()
         await items.save(point, encoded)
     else:
@@ -41,6 +44,8 @@ def _difference(point: Checkpoint, listed: list[Any]) -> str | None:
         )
     if point.kind == "race" and set(saved["value"]) != set(listed):
         return "its branches differ from those of an earlier run"
-    if point.kind == "map" and not items.are_saved(point, listed):
-        return "its items differ from those of an earlier run, to which its results belong"
-    return None
+    if point.kind != "map" or items.are_saved(point, listed):
+        return None
+    if "outline" in saved and differs_only_in_fields(saved["outline"], outline_of(listed)):
+        return None
+    return "its items differ from those of an earlier run, to which its results belong"

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Final
 from alkstore_core._state.flows.holds import changes_key
 from alkstore_core._store.records import record
 from alkstore_core.support.logs import job_event
+from alkstore_core.support.stored_names import CHANGES_PART
 from alkstore_core.worker._tasks.workflows.engine.run_state import PARTS
 
 if TYPE_CHECKING:
@@ -26,7 +27,7 @@ if TYPE_CHECKING:
 NAMED: Final = 10
 """The most checkpoints that the reason of a hold names."""
 NOTED: Final = 100
-"""The most excused mismatches that are stored for a job."""
+"""The most excused mismatches, and the most others, that are stored for a job."""
 
 ANONYMOUS: Final = "?"
 """Precedes the digest of a lambda without arguments, which does not tell it from others."""
@@ -64,8 +65,8 @@ class Past:
                 self._unreached.setdefault(head.get("branch", ""), {})[name] = None
         self._inserted = {head["name"] for head in heads if "declared" in head}
         """The declared checkpoints that have begun before saved ones."""
-        stored = workflow.saved.get(changes_key(workflow.context.ref))
-        self._excused: dict[str, str] = json.loads(stored.value) if stored else {}
+        self._noted: dict[str, dict[str, str]] = {}
+        """The content of each record that `note` has read."""
 
     def declare(self, names: Sequence[str]) -> None:
         """Let these checkpoints differ from the saved ones. Only `*` is special in a name."""
@@ -149,14 +150,25 @@ class Past:
         for name in self._unreached.get(branch, ()):
             self._excuse(name, f"it is saved, but {caller} returned without it")
 
+    def note(self, part: str, name: str, problem: str) -> bool:
+        """Add a checkpoint's mismatch to a record for the timeline. Return whether it was added."""
+        workflow, ref = self._workflow, self._workflow.context.ref
+        if (key := changes_key(ref, part)) not in self._noted:
+            stored = workflow.saved.get(key)
+            self._noted[key] = json.loads(stored.value) if stored else {}
+        noted = self._noted[key]
+        if name in noted or len(noted) >= NOTED:
+            return False
+        noted[name] = problem
+        write = record(key, noted, workflow.task.status_ttl, ref)
+        workflow.deferred[key] = workflow.times[key] = write
+        return True
+
     def _excuse(self, name: str, problem: str) -> None:
         """Store a declared mismatch for the timeline, since a wrong declaration can skip work."""
-        if name in self._excused or len(self._excused) >= NOTED:
+        if not self.note(CHANGES_PART, name, problem):
             return
         workflow, job = self._workflow, self._workflow.run.job
-        self._excused[name], ref = problem, workflow.context.ref
-        write = record(changes_key(ref), self._excused, workflow.task.status_ttl, ref)
-        workflow.deferred[write.key] = workflow.times[write.key] = write
         _log.info(
             "%s: job %d: job.changed has excused %r: %s",
             *(workflow.run.route.executor.label, job.id, name, problem),

@@ -1,0 +1,126 @@
+"""Describe a call so that it can still be recognized when its classes gain or lose optional fields.
+
+An *outline* has a digest of the call without the fields that have their defaults, and a digest for
+each of those fields. Two outlines match if they agree wherever both have a digest. So a new field
+does not count as a difference, but a changed default does.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+import functools
+from collections import defaultdict
+from typing import Any, Final
+
+import attrs
+
+from alkstore_core._codec.fields import (
+    SCALARS,
+    has_fields,
+    is_model,
+    is_pydantic_dataclass,
+    pydantic_fields,
+    state_of,
+)
+from alkstore_core._state.keys import digest
+from alkstore_core.tasks._definition.comparing import is_encodable, text_of
+
+MAX_FIELDS: Final = 150
+"""The most optional fields in an outline. The tools read only the start of a record."""
+
+_LENGTH: Final = 16
+_FIELD_LENGTH: Final = 5
+_CONTAINERS: Final = (list, tuple, dict, set, frozenset)
+
+
+def outline_of(call: object) -> str | None:
+    """Return the outline of a call's name and arguments, or `None` if they have no fields."""
+    writer = _Writer()
+    try:
+        text = writer.text(call, "")
+    except (RecursionError, RuntimeError, ValueError):  # As in `text_of`.
+        return None
+    if not writer.has_fields or len(writer.optional) > MAX_FIELDS:
+        return None
+    fields = (
+        digest(path)[:_FIELD_LENGTH] + digest(",".join(values))[:_FIELD_LENGTH]
+        for path, values in writer.optional.items()
+    )
+    return " ".join([digest(text)[:_LENGTH], *fields])
+
+
+def differs_only_in_fields(saved: str, given: str | None) -> bool:
+    """Return whether two outlines match, and one has optional fields that the other lacks."""
+    if given is None or saved[:_LENGTH] != given[:_LENGTH]:
+        return False
+    old, new = (
+        {field[:_FIELD_LENGTH]: field for field in each.split()[1:]} for each in (saved, given)
+    )
+    return old.keys() != new.keys() and all(old[key] == new[key] for key in old.keys() & new.keys())
+
+
+class _Writer:
+    """Works like `text_of`, but collects the fields that have their defaults apart."""
+
+    def __init__(self) -> None:
+        self.has_fields = False
+        self.optional: dict[str, list[str]] = defaultdict(list)
+        """The values that were left out, by the classes and fields that lead to them."""
+
+    def text(self, value: Any, path: str) -> str:
+        kind: Any = type(value)
+        if kind in SCALARS:
+            return ascii(value)
+        if issubclass(type(value), dict):
+            value = sorted(value.items(), key=lambda pair: text_of(pair[0]))
+        elif issubclass(type(value), set | frozenset):
+            value = sorted(value, key=text_of)
+        if issubclass(type(value), list | tuple):
+            return f"[{','.join(self.text(item, path) for item in value)}]"
+        if has_fields(kind) and is_encodable(kind):
+            return self._record(value, kind, path)
+        return text_of(value)
+
+    def _record(self, record: object, kind: type, path: str) -> str:
+        self.has_fields = True
+        defaults, given = _defaults(kind), []
+        for name, value in sorted(state_of(record).items()):
+            inner = f"{path}/{kind.__name__}.{name}"
+            text = self.text(value, inner)
+            if name in defaults and defaults[name] in {None, text_of(value)}:
+                self.optional[inner].append(text)
+            else:
+                given.append(f"{name!a}:{text}")
+        # Without its name, a class would look like another that differs only in a constant field.
+        return f"{kind.__name__}({','.join(given)})"
+
+
+@functools.lru_cache(maxsize=256)
+def _defaults(kind: Any) -> dict[str, str | None]:
+    """Return the text of each optional field's default, or `None` if it can be any value."""
+    fields: list[tuple[str, Any, Any]]
+    if is_model(kind) or is_pydantic_dataclass(kind):
+        named = pydantic_fields(kind).items()
+        fields = [(name, f.default, f.default_factory) for name, f in named if not f.is_required()]
+    elif attrs.has(kind):
+        factory: Any = attrs.Factory  # Its stub declares a function.
+        fields = [
+            (f.name, f.default, f.default.factory if isinstance(f.default, factory) else None)
+            for f in attrs.fields(kind)
+            if f.default is not attrs.NOTHING
+        ]
+    else:
+        missing = dataclasses.MISSING
+        fields = [
+            (f.name, f.default, None if f.default_factory is missing else f.default_factory)
+            for f in dataclasses.fields(kind)
+            if not (f.default is missing and f.default_factory is missing)
+        ]
+    return {name: _default_text(default, factory) for name, default, factory in fields}
+
+
+def _default_text(default: object, factory: Any) -> str | None:
+    if factory is None:
+        return text_of(default)
+    # Any other factory may have an effect, or return a new value each time.
+    return text_of(factory()) if factory in _CONTAINERS else None
