@@ -3,6 +3,7 @@
 import asyncio
 import functools
 import logging
+import uuid
 
 import pytest
 from deployment_rig import assert_held
@@ -11,6 +12,7 @@ from flow_rig import engine_independent, stored_job
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import Fail, Snooze, WorkflowHeld
+from alkstore_core.worker._tasks.workflows import versions
 from alkstore_mem.testing import drain, eager
 
 pytestmark = pytest.mark.interpreter
@@ -113,3 +115,52 @@ class TestHeldJobs:
         async with eager(site.app):
             with pytest.raises(WorkflowHeld, match=r"job\.step"):
                 await getattr(site, task).enqueue()
+
+
+@engine_independent
+class TestRestarts:
+    """A new process tries a held job again, although the workflow's own code is the same."""
+
+    @pytest.fixture
+    def restart(self, site, monkeypatch):
+        async def restart():
+            """Run a burst worker as another process, and return the job's status."""
+            name = versions.PROCESS_PREFIX + uuid.uuid4().hex
+            monkeypatch.setattr(versions, "_process_version", lambda _: name)
+            await site.app.run(site.store, burst=True, signals=False)
+            return await site.ref.status()
+
+        return restart
+
+    async def test_retries_have_growing_pauses(self, site, clock, restart):
+        """A setting holds a job. The first restart retries it at once, and later ones only after a
+        pause. The process that has held it never does. Once the setting is right, it finishes.
+        """
+        is_broken = True
+
+        async def body(_job):
+            site.do("run")
+            if is_broken:
+                await asyncio.sleep(1)
+
+        await site.start(body)
+        await site.app.run(site.store, burst=True, signals=False)
+        runs = [len(site.effects)]
+        for seconds in (0, 59, 60, 119, 60):
+            await clock.advance(seconds)
+            assert_held(await restart())
+            runs.append(len(site.effects))
+        assert runs == [1, 2, 2, 3, 3, 4]
+        is_broken = False
+        await clock.advance(360)
+        assert (await restart()).state == "succeeded"
+
+    async def test_hold_that_needs_an_operator_stays(self, site, restart):
+        """A job is held after it may have had an effect outside a step. No restart repeats that."""
+
+        async def body(job):
+            await job.parallel("p", lambda: site.do("sent"))
+
+        await site.start(body)
+        assert_held(await restart(), "Run now")
+        assert site.effects == ["sent"]

@@ -4,6 +4,9 @@ The new code may have removed, renamed or skipped the job's wait. If it has not,
 wait again. Each wait is listed under its queue and the version of its code, and each worker's entry
 lists the versions that it runs. So an older worker never takes a job past a wait that it does not
 know while a newer one is alive, and a deploy reads nothing of the workflows that it did not change.
+
+The cause of a hold can lie outside that code. So a held job is also listed under `PROCESS@TIME`, a
+version that ends when the process which held the job has gone and that time has come.
 """
 
 from __future__ import annotations
@@ -12,6 +15,7 @@ import asyncio
 import contextlib
 import json
 import logging
+import math
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._process.timers import Retrier
@@ -28,12 +32,17 @@ from alkstore_core.support.outages import OutageLog
 from alkstore_core.support.stored_names import (
     CODE_INDEXED_KEY,
     CODE_PREFIX,
+    HOLDER_PREFIX,
     OLDER_START_PREFIX,
     STEP_PREFIX,
     WORKER_PREFIX,
 )
 from alkstore_core.worker._tasks.workflows.deploy_checks import begin_checks
-from alkstore_core.worker._tasks.workflows.versions import version_of
+from alkstore_core.worker._tasks.workflows.versions import (
+    PROCESS_PREFIX,
+    process_version,
+    version_of,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
@@ -57,14 +66,24 @@ RECHECK_S: Final = 600.0
 """Seconds between searches for other versions, if no worker has announced that it left."""
 ROLLING_RECHECK_S: Final = 30.0
 """The same while other code serves these tasks too, since its worker may be killed."""
+HOLD_PAUSES_S: Final = (0, 60, 120, 300, 600, 1800, 3600)
+"""The least seconds from a hold to its retry, by the number of retries that were in vain."""
 
 
 _log = logging.getLogger("alkstore_core.worker.tasks")
 
 
-def listing(queue: str, version: str, ref: str) -> RecordWrite:
+def listing(queue: str, version: str, ref: str, prefix: str = CODE_PREFIX) -> RecordWrite:
     """Build the record that lists a job as suspended by a version of its task's code."""
-    return record(f"{CODE_PREFIX}{keys.digest(queue)}/{version}/{ref}", None, keys.SHORT_TTL, ref)
+    return record(f"{prefix}{keys.digest(queue)}/{version}/{ref}", None, keys.SHORT_TTL, ref)
+
+
+def holder_version(retries: int, now: int) -> str:
+    """Return the version under which this process lists a job that it holds."""
+    pause = HOLD_PAUSES_S[min(retries, len(HOLD_PAUSES_S) - 1)]
+    # Round up to a minute, because a search reads one record of each version.
+    due = math.ceil((now + pause) / 60) * 60 if pause else 0
+    return f"{process_version()}@{due}"
 
 
 class Deploys:
@@ -83,6 +102,8 @@ class Deploys:
         self._holders: dict[str, str] = {}
         """For each other version, the key of the entry of a worker that runs it."""
         self._absent_since: dict[str, float] = {}
+        self._retry_at = math.inf
+        """The loop's time at which the next pause of a held job ends."""
 
     async def run(self) -> None:
         """Resume the jobs in the background, a batch at a time, until cancelled."""
@@ -101,10 +122,11 @@ class Deploys:
                             # At start-up, the entry of such a worker may not be written yet.
                             is_rolling = not search_at or await self._is_rolling()
                             search_at = _time() + (ROLLING_RECHECK_S if is_rolling else RECHECK_S)
-                        if is_due or fired:
+                        if is_due or fired or _time() >= self._retry_at:
                             await self._search()
                             retrier.recovered()
-                        fired, pause = None, min(await self._resume_batches(), search_at - _time())
+                        fired, pause = None, await self._resume_batches()
+                        pause = min(pause, search_at - _time(), self._retry_at - _time())
                         with contextlib.suppress(TimeoutError):
                             async with asyncio.timeout(pause):
                                 fired = await wakes.wait()
@@ -117,7 +139,7 @@ class Deploys:
         for prefix in [each for each, version in self._others.items() if version in gone]:
             after = ""
             while page := await self._records.reader().scan_records(prefix, after, PAGE):
-                await self._resume(page, self._others[prefix])
+                await self._resume(page)
                 after = page[-1].key
 
     async def _resume_batches(self) -> float:
@@ -128,9 +150,13 @@ class Deploys:
             page = await self._records.reader().scan_records(prefix, "", BATCH)
             if not page:
                 del self._others[prefix]
-            elif await self._resume(page, self._others[prefix]):
+            elif await self._resume(page):
                 pause = PAUSE_S
-        return pause if self._versions() else RECHECK_S
+        if not (versions := self._versions()):
+            return RECHECK_S
+        # Unlike a deploy, a process that has held a job can last for weeks.
+        is_steady = all(v.startswith(PROCESS_PREFIX) and v in self._holders for v in versions)
+        return ROLLING_RECHECK_S if is_steady else pause
 
     def _versions(self) -> set[str]:
         return {*self._others.values(), *([RELEASE_0_3] if self._lacks_index else [])}
@@ -148,20 +174,27 @@ class Deploys:
         ours = {version_of(task.function) for task in self._tasks().values()}
         async with contextlib.aclosing(self._records.scan(WORKER_PREFIX)) as entries:
             async for entry in entries:
-                if (theirs := self._versions_in(entry)) - ours and ours - theirs:
+                theirs = {v for v in self._versions_in(entry) if not v.startswith(PROCESS_PREFIX)}
+                if theirs - ours and ours - theirs:
                     return True
         return False
 
     async def _search(self) -> None:
         """Find the other versions that have suspended jobs, reading one record of each."""
         records, after = self._records, ""
-        tasks = {keys.digest(queue): task for queue, task in self._tasks().items()}
-        self._others, self._holders = {}, {}
+        ours = {}
+        for queue, task in self._tasks().items():
+            ours[CODE_PREFIX + keys.digest(queue)] = version_of(task.function)
+            ours[HOLDER_PREFIX + keys.digest(queue)] = process_version()
+        self._others, self._holders, self._retry_at = {}, {}, math.inf
         while page := await records.reader().scan_records(CODE_PREFIX, after, 1):
-            _, queue, version, _ = page[0].key.split("/")
-            prefix = f"{CODE_PREFIX}{queue}/{version}/"
-            if queue in tasks and version != version_of(tasks[queue].function):
-                self._others[prefix] = version
+            index, listed, _ = page[0].key.rsplit("/", 2)
+            prefix, (version, _, due) = f"{index}/{listed}/", listed.partition("@")
+            if index in ours and version != ours[index]:
+                if due and (pause := int(due) - page[0].read_at) > 0:
+                    self._retry_at = min(self._retry_at, _time() + pause)
+                else:
+                    self._others[prefix] = version
             after = prefix + "~"
         signs = await records.reader().scan_records(OLDER_START_PREFIX, "", 2)
         self._lacks_index = [each.key for each in signs] != [CODE_INDEXED_KEY]
@@ -181,18 +214,19 @@ class Deploys:
         self._absent_since = {each: self._absent_since.get(each, now) for each in absent}
         return {each for each, since in self._absent_since.items() if now - since >= grace}
 
-    async def _resume(self, page: list[StoredRecord], version: str) -> bool:
-        """Make the listed jobs ready if this version suspended them. Return whether any changed.
+    async def _resume(self, page: list[StoredRecord]) -> bool:
+        """Make the listed jobs ready if their version suspended them. Return whether any changed.
 
         A job stays listed until it is claimed, so all workers together keep one batch ready.
         """
-        records, now = self._records, page[0].read_at
+        records, now, version = self._records, page[0].read_at, page[0].key.split("/")[2]
         found = await locate_waits(records, [each.owner or "" for each in page])
         waiting = {}
         async for listed in records.get_many([layout.wait(ref) for ref in found]):
             each = found[listed.owner or ""]
             wait = each.wait(now, listed)
-            if wait and wait.reason not in PLACEHOLDERS and _version_in(listed) == version:
+            is_current = version in {_version_in(listed), json.loads(listed.value).get("holder")}
+            if wait and wait.reason not in PLACEHOLDERS and is_current:
                 waiting[listed.owner] = each.job, wait, listed
         begun = await begin_checks(records, list(waiting.values())) if waiting else 0
         kept = {*waiting, *(ref for ref, (job, _) in found.items() if job.standing(now) == "ready")}

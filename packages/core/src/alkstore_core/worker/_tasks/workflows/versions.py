@@ -12,12 +12,25 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._state.keys import digest
+from alkstore_core._store.records import new_id
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
     from importlib.resources.abc import Traversable
 
 _NOT_SOURCE: Final = frozenset({"__pycache__", "node_modules"})
+
+PROCESS_PREFIX: Final = "process-"
+
+
+def process_version() -> str:
+    """Return a version that only this process has. It covers other packages and settings too."""
+    return _process_version(os.getpid())
+
+
+@functools.cache
+def _process_version(_pid: int) -> str:
+    return PROCESS_PREFIX + new_id()
 
 
 def version_of(function: Callable[..., object]) -> str:

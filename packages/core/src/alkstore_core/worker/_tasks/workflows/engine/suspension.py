@@ -14,7 +14,8 @@ from alkstore_core._state.waits import identity, workflow_reason
 from alkstore_core._store.records import Records, record
 from alkstore_core.spi import NewWait
 from alkstore_core.support.logs import job_event
-from alkstore_core.worker._tasks.workflows.deploys import listing
+from alkstore_core.support.stored_names import HOLDER_PREFIX
+from alkstore_core.worker._tasks.workflows.deploys import holder_version, listing
 from alkstore_core.worker._tasks.workflows.versions import version_of
 
 if TYPE_CHECKING:
@@ -40,6 +41,8 @@ class Waits:
         """The error of each branch whose `map` or `parallel` still waits for other branches."""
         self.hold: Hold | None = None
         """Why the job is held, instead of waiting at these checkpoints."""
+        self.rejected: list[str] = []
+        """The signals that the hold sets aside. Sending one again ends the hold."""
         self._signals: list[str] = []
         self._children: dict[str, int] = {}
         self._due = math.inf
@@ -70,7 +73,8 @@ class Waits:
         `before` is the same record from the job's previous suspension.
         """
         if (hold := self.hold) is not None:
-            self.checkpoints, self._signals, self._children, self._due = [], [], {}, math.inf
+            self.checkpoints, self._children, self._due = [], {}, math.inf
+            self._signals = self.rejected
         left = min(self._due - context.store.mark(), layout.FOREVER_S)
         delay = max(math.ceil(round(left, 6)), 0)
         claimed_at, version = context.job.claimed_at or 0, version_of(task.function)
@@ -83,6 +87,11 @@ class Waits:
             "children": self._children,
             "version": version,
         }
+        records = [listing(context.job.queue, version, context.ref)]
+        if hold is not None and hold.ends_with_deploy:
+            retries = before.get("retries", -1) + 1 if before.get("version") == version else 0
+            wait |= {"retries": retries, "holder": holder_version(retries, claimed_at)}
+            records.append(listing(context.job.queue, wait["holder"], context.ref, HOLDER_PREFIX))
         if hold is not None:
             # A deploy resumes only the jobs whose wait has the version under which they are listed.
             wait |= {"held": hold._asdict(), "version": version if hold.ends_with_deploy else None}
@@ -92,8 +101,7 @@ class Waits:
         if self.failures or known:
             wait["failures"] = failures = self._report_failures(run, known)
             settlement = with_failed_branches(settlement, context.ref, failures)
-        records = [record(layout.wait(context.ref), wait, task.status_ttl, context.ref)]
-        records.append(listing(context.job.queue, version, context.ref))
+        records.append(record(layout.wait(context.ref), wait, task.status_ttl, context.ref))
         if self._signals or self._children:
             records.append(layout.watch(layout.JOB + context.ref))
         why = NewWait(workflow_reason(wait)) if delay else None
