@@ -261,8 +261,10 @@ class _Facts:
         elif kind == "group":
             text, until = self._group(job, other)
         elif kind == "held":
-            hold = self._value(layout.wait(ref_of(job))).get("held", {})
+            flow = self._value(layout.wait(ref_of(job)))
+            hold = flow.get("held", {})
             text = "a deploy or Run now" if hold.get("ends_with_deploy") else "Run now"
+            text = "a corrected signal or a deploy" if flow.get("signals") else text
             text, can_run_now = f"{text}, because it is held ({hold.get('reason')})", True
         else:
             flow = self._value(layout.wait(ref_of(job)))

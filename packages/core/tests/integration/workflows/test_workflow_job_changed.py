@@ -10,6 +10,7 @@ from flow_rig import engine_independent, on_memory, redrive
 from alkstore_core import DatabaseError
 from alkstore_core._state.flows.holds import changes_key
 from alkstore_core._store.records import Records
+from alkstore_core.fleet import Fleet
 from alkstore_core.worker import Fail, Retry, TaskFailed
 
 
@@ -175,8 +176,8 @@ class TestUndeclaredChanges:
     @pytest.mark.parametrize("wrap", [lambda body: body, in_branches], ids=["top", "branch"])
     async def test_persistent_error_in_a_replay_holds_the_job(self, site, wrap):
         """After a deploy, a suspended workflow always raises before it reaches its saved step. When
-        its attempts run out, the job is held instead of dead. Deploying the same bug again uses no
-        further attempt, and a rollback lets the job finish.
+        its retries run out, the job is held instead of dead, and has used no attempt. Deploying the
+        same bug again holds it at once, and a rollback lets the job finish.
         """
 
         async def typo(_job):
@@ -185,11 +186,41 @@ class TestUndeclaredChanges:
         await site.start(good := wrap(steps(site, "pay go")))
         await site.redeploy(wrap(typo))
         status = await site.go()
-        assert (status.state, status.attempts) == ("pending", 2)
-        assert status.last_error.endswith("now raises AttributeError: typo")
-        assert (await site.redeploy(wrap(typo))).attempts == 2
+        assert_held(status, "now raises AttributeError: typo")
+        assert [each.error for each in status.errors] == ["AttributeError: typo"] * 2
+        events = await Fleet(site.store).timeline(site.ref.id)
+        assert [each.state for each in events if each.kind == "attempt"] == ["held"]
+        assert_held(await site.redeploy(wrap(typo)))
+        assert len(site.handled) == 1
         await site.redeploy(good)
         assert await site.result() is None
+
+    async def test_job_has_all_its_retries_after_a_hold(self, site, clock):
+        """A replay raises until the job is held, with a growing backoff. The corrected code then
+        fails four times in the replay and four times after it, and the job still succeeds with
+        `max_attempts=5`.
+        """
+        times, early, late = [], [ConnectionError()] * 4, [ConnectionError()] * 4
+
+        async def typo(_job):
+            times.append(clock.now())
+            raise AttributeError("typo")
+
+        async def corrected(job):
+            if early:
+                raise early.pop()
+            await steps(site, "pay go")(job)
+            if late:
+                raise late.pop()
+
+        await site.start(steps(site, "pay go"), max_attempts=5, backoff=10)
+        await site.redeploy(typo)
+        times.clear()
+        assert_held(await site.go())
+        assert len(times) == 5
+        assert times[4] - times[3] > 2 * (times[1] - times[0]) > 0
+        status = await site.redeploy(corrected)
+        assert (status.state, status.attempts, site.effects) == ("succeeded", 5, ["pay"])
 
     async def test_outage_in_a_replay_does_not_hold_the_job(self, site):
         """A replay on the job's last attempt raises `Retry` because the database is down. That

@@ -5,7 +5,7 @@ import itertools
 import json
 
 import pytest
-from flow_rig import engine_independent, error_of, settle, start
+from flow_rig import engine_independent, settle, start
 from task_rig import OnEveryEngine
 
 from alkstore_core._state.flows import layout
@@ -58,13 +58,10 @@ class TestMixedReleases(OnEveryEngine):
         assert await ref.result(timeout=0) == ["0", None]
 
     @pytest.mark.parametrize("accepted", [False, True])
-    async def test_late_stored_signal_counts_only_if_0_4_accepted_it(
-        self, app, store, clock, accepted
-    ):
+    async def test_late_stored_signal_is_delivered(self, app, store, clock, accepted):
         """A job waits for a signal with a 10-second timeout. The database holds a signal that was
-        sent after exactly 10 seconds, which the current release considers too late, so the wait
-        times out. But if a worker of release 0.4 has already marked that signal as received, the
-        job gets its value.
+        sent after exactly 10 seconds, and whose sender was told true. The job gets its value,
+        whether or not a worker of release 0.4 has already marked that signal as received.
         """
         ref = await start(app, lambda job: job.wait_for("answer", timeout=10), advance=False)
         await clock.advance(10)
@@ -75,7 +72,4 @@ class TestMixedReleases(OnEveryEngine):
             waited = json.loads((await Records(store).get(key)).value)
             await _put(store, ref, key, waited | {"to": clock.now()})
         await settle(app)
-        if accepted:
-            assert await ref.result(timeout=0) == "late"
-        else:
-            assert "did not arrive in time" in await error_of(store, ref)
+        assert await ref.result(timeout=0) == "late"

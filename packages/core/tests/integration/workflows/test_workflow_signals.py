@@ -111,6 +111,25 @@ class TestDelivery(OnEveryEngine):
                 assert await ref.signal("paid", {"amount": Decimal(2)}, tx=tx)
             assert await ref.result() == "Charge(amount=Decimal('2'))"
 
+    @pytest.mark.parametrize("url", ["postgres"], indirect=True)
+    @pytest.mark.parametrize("signal", [None, "stop"])
+    @pytest.mark.parametrize("limit", [0, "2001-01-01T00:00Z"])
+    async def test_signal_that_commits_after_the_check_is_heard(self, app, store, signal, limit):
+        """A signal is accepted in an open transaction, and the job then checks for it with no time
+        left. Once that transaction commits, the job gets the value, in its replays too.
+        """
+
+        @app.workflow(keep_result=60)
+        async def export() -> int:
+            return await current_job().wait_for("stop", int, timeout=limit, signal=signal)
+
+        ref = await export.enqueue()
+        async with store.transaction() as tx:
+            assert await ref.signal("stop", 7, tx=tx)
+            await drain(app)
+        await drain(app)
+        assert await ref.result(timeout=0) == 7
+
     async def test_signal_sent_while_the_job_suspends_is_not_lost(self, app, store):
         """A job calls `wait_for`, finds no signal and starts to suspend. The signal arrives before
         the worker has stored the job as suspended. The job still resumes, and gets the signal's

@@ -47,7 +47,7 @@ async def resume(
     waiting, events, now = {}, {}, 0
     async for listed in records.get_many([layout.wait(ref) for ref in found]):
         each, now = found[ref := listed.owner or ""], listed.read_at
-        if (wait := each.wait(now, listed)) and wait.reason in {"signal", "children"}:
+        if (wait := each.wait(now, listed)) and wait.reason in {"signal", "children", "held"}:
             waiting[ref], events[ref] = (each.job, wait), json.loads(listed.value)
     keys = [layout.step(ref, name, "signal") for ref in events for name in events[ref]["signals"]]
     # Any signal that was sent during a wait for a signal resumes the job, which may find that the

@@ -285,6 +285,7 @@ class Run:
         *(
             "error",
             "excused",
+            "counts_as",
             "handle",
             "in_series",
             "job",
@@ -312,6 +313,8 @@ class Run:
         self.timeout: float | None = timeout
         self.error: BaseException | None = None
         """The error that dead-lettered the job, kept until the death is committed and logged."""
+        self.counts_as: Job | None = None
+        """If its failure uses no attempt, the job with the attempts that set its backoff."""
         self.excused: Settlement | None = None
         """The release to store instead of this attempt's failure, which does not count."""
         self.kept: FinishedJob | PlainFinish | None = None
@@ -375,8 +378,9 @@ class Run:
         if self._is_excused():
             return Decision(Outcome.RELEASED, requested=True)
         handle, policy = self.handle, self.route.executor.policy
+        job = self.counts_as or handle.job
         decision = decide(
-            handle.job, error, self.cause, self.timeout, settled=handle.settled, policy=policy
+            job, error, self.cause, self.timeout, settled=handle.settled, policy=policy
         )
         if decision.outcome is Outcome.DEAD and decision.failure and decision.failure.printable:
             self.error = error

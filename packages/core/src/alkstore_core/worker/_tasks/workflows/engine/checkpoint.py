@@ -23,7 +23,6 @@ from alkstore_core._codec.unset import unset_suffix
 from alkstore_core._process.timers import Backoff
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
-from alkstore_core._state.flows.layout import MAX_JOB_BYTES
 from alkstore_core._store.joined import JoinedStore
 from alkstore_core._store.records import new_id
 from alkstore_core.errors import AlkstoreError, DatabaseError, InvalidArgument, NotSupported
@@ -65,6 +64,8 @@ class Checkpoint:
     resets: Sequence[CheckpointPart] = ()
     """The records to delete so that a redrive runs this checkpoint again."""
     signal = ""
+    is_mistyped = False
+    """Whether its failure is that a signal's value does not fit the type that it waits for."""
     outages = 0
     inner: Sequence[Checkpoint] = ()
     """The failures in its strands that a redrive resumes together with it."""
@@ -99,6 +100,17 @@ class Checkpoint:
 
     def __str__(self) -> str:
         return f"{self.kind} {self.name!r}"
+
+    @property
+    def max_bytes(self) -> int:
+        """The most that the job's saved values may take, together with this checkpoint's."""
+        return layout.MAX_JOB_BYTES if self.strand is None else layout.MAX_BRANCH_BYTES
+
+    def count_size(self) -> None:
+        """Add the size of its saved values to `RunState.passed_size`, as its caller leaves it."""
+        for key in (self.key("value"), self.key("items")):
+            if stored := self.workflow.saved.get(key):
+                self.workflow.passed_size += len(stored.value)
 
     def stop(self, ending: Exception) -> NoReturn:
         """End the attempt with `ending`, an exception that the task function cannot catch."""
@@ -228,7 +240,7 @@ class Checkpoint:
 
     def key(self, part: CheckpointPart) -> str:
         """Return the key of one of the checkpoint's records."""
-        if part == "signal" and self.signal:
+        if part in {"signal", "rejected"} and self.signal:
             return layout.step(self.ref, self.signal, part)
         return self.prefix + part
 
@@ -259,24 +271,25 @@ class Checkpoint:
         value = FORMAT + json.dumps(head)[1:]
         if text is not None:
             value = f'{value[:-1]}, "value": {text}{unset_suffix(unset)}}}'
-            if self.workflow.size + len(value) > MAX_JOB_BYTES:
-                self.fail(f"the job's saved values exceed {MAX_JOB_BYTES} bytes; save ids instead")
+            if self.workflow.size + len(value) > self.max_bytes:
+                self.fail(f"the job's saved values exceed {self.max_bytes} bytes; save ids instead")
         return RecordWrite(self.key(part), value, new_id(), self.workflow.task.status_ttl, self.ref)
 
     def defer(self, write: RecordWrite) -> None:
         """Queue a record to be committed together with this attempt's outcome."""
         self.workflow.deferred[write.key] = write
 
-    def note_wait(self, *, is_over: bool, had_value: bool = False) -> None:
+    def note_wait(self, *, is_over: bool, had_value: bool = False, fits: bool = False) -> None:
         """Note when a wait for a signal begins, or when and how it ends, unless that is saved."""
         noted = self.get("waited")
         if noted is None or (noted["to"] is not None) != is_over:
             times = {"from": noted["from"]} if noted else {}
-        elif had_value and not noted.get("had_value"):
+        elif (had_value and not noted.get("had_value")) or (fits and not noted.get("fits")):
             times = {"from": noted["from"], "to": noted["to"]}
         else:
             return
-        fields: dict[str, Any] = {**times, "had_value": had_value} if is_over else {"to": None}
+        outcome = {"had_value": had_value, "fits": fits}
+        fields: dict[str, Any] = {**times, **outcome} if is_over else {"to": None}
         write = self.write("waited", **fields)
         self.workflow.times[write.key] = write
 

@@ -12,7 +12,6 @@ from alkstore_core._codec.unset import restore_unset
 from alkstore_core._job_records.watches import redrive
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
-from alkstore_core._state.flows.layout import MAX_JOB_BYTES
 from alkstore_core._state.flows.releasing import locate
 from alkstore_core._store.records import PAGE, new_id
 from alkstore_core.errors import AlkstoreError, CodecError
@@ -258,7 +257,7 @@ async def _collect(point: Checkpoint, started: dict[str, Any]) -> None:
         async for stored in records.scan(CHILD_PREFIX + base):
             results[stored.key.removeprefix(CHILD_PREFIX)] = stored
             ends.append(ended_at(stored))
-            if (size := size + len(stored.value)) > MAX_JOB_BYTES:
+            if (size := size + len(stored.value)) > point.max_bytes:
                 break
         missing = {keys.job(ref, OUTCOME_PART): ref for ref in refs if ref not in results}
         outcomes = records.get_many(list(missing))

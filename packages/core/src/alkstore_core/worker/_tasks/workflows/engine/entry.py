@@ -27,8 +27,8 @@ def check_entry(
     if in_atomic_block():
         problem = "is inside atomic(), which a wait would roll back; use job.transaction instead"
     elif (f"{strand.name}/{name}" if strand else name) in workflow.entered:
-        problem = "repeats the name of another checkpoint; in a loop, add the index to it"
-    elif len(workflow.entered) >= MAX_CHECKPOINTS:
+        problem = "repeats the name of another checkpoint; in a loop, add the item's id to it"
+    elif workflow.counts[strand.name if strand else ""] >= MAX_CHECKPOINTS:
         problem = f"exceeds the limit of {MAX_CHECKPOINTS} checkpoints; continue in a new job"
     else:
         return

@@ -40,9 +40,7 @@ def with_records(
         records += workflow.times.values() if workflow.task.keep_result else ()
         deletions += _attached_children(workflow)
     elif decision.outcome is Outcome.DEAD:
-        keys = {each.key(part) for each in resets for part in (*each.resets, *_ORDER)}
-        # Outside strands, this record is not a permission, so it stays.
-        keys.update(each.key("begun") for each in resets if each.strand)
+        keys = _reset_keys(resets)
         records = [write for write in records if write.key not in keys]
         records += _for_redrive(resets)
         records += workflow.undoing(resets, is_dead=True)
@@ -59,10 +57,30 @@ def with_records(
             workflow.context, workflow.task, workflow.run, before, settlement
         )
         records += _attempt_start(workflow)
+        if waits.rejected:
+            keys, copies = _reset_keys(resets), _set_aside(workflow, resets)
+            records = [*(write for write in records if write.key not in keys), *copies.values()]
+            deletions += _versions(workflow, sorted(keys - copies.keys()))
     merged = {write.key: write for write in (*settlement.records, *records)}
     return settlement._replace(
         records=list(merged.values()), deletions=(*settlement.deletions, *deletions)
     )
+
+
+def _reset_keys(resets: Sequence[Checkpoint]) -> set[str]:
+    """Return the keys of the records to delete, so that the next run repeats these checkpoints."""
+    keys = {each.key(part) for each in resets for part in (*each.resets, *_ORDER)}
+    # Outside strands, this record is not a permission, so it stays.
+    return keys | {each.key("begun") for each in resets if each.strand}
+
+
+def _set_aside(workflow: RunState, resets: Sequence[Checkpoint]) -> dict[str, RecordWrite]:
+    """Return, by key, a copy of each signal that is deleted to make room for a corrected one."""
+    return {
+        point.key("rejected"): point.write("rejected")._replace(value=sent.value)
+        for point in resets
+        if (sent := workflow.saved.get(point.key("signal")))
+    }
 
 
 def _versions(workflow: RunState, keys: Iterable[str]) -> list[tuple[str, str]]:

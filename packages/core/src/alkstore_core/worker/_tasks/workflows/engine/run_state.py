@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import logging
+from collections import Counter
 from typing import TYPE_CHECKING, Any, Final, NoReturn
 
 from alkstore_core._attempts.exceptions import Held, Parked, Suspended, WorkflowHeld
@@ -40,6 +41,8 @@ class RunState(Rules):
         self.host = host
         self.saved: dict[str, StoredRecord | RecordWrite] = {}
         self.size = 0
+        self.passed_size = 0
+        """The part of `size` that this run has got past, which grows alike in every replay."""
         self.is_loaded = False
         self.deferred: dict[str, RecordWrite] = {}
         """Records to commit with the attempt's outcome, if the worker still holds the claim."""
@@ -47,6 +50,8 @@ class RunState(Rules):
         """Like `deferred`, for the times that the timeline shows. They never commit earlier."""
         self.entered: dict[str, str] = {}
         """The key prefix of each checkpoint that the function has entered, by its name."""
+        self.counts: Counter[str] = Counter()
+        """How many of those each strand has entered. The function's own have the name ""."""
         self.ending: Exception | None = None
         """The exception that will end this attempt, whatever the task function does from now on."""
         self.is_over = False

@@ -57,27 +57,40 @@ async def wait_for(point: Checkpoint, kind: Any, limit: When | None, signal: Any
         await _await_signal(point, limit, closes=not signal)
     sent, deadline = point.get("signal") or {}, point.get("until") or {}
     until = deadline.get("until", math.inf)
-    # A sender stores a late signal if the name stays open, or if its snapshot lacks the deadline.
+    # A sender stores a late signal if the name stays open, or if it cannot see the deadline yet.
     is_late = limit is not None and sent.get("at", 0) >= until and not sent["dead"]
     # Release 0.4 accepts a late signal, so keep it if 0.4 has begun the wait or ended it.
     was_accepted = is_late and part == "signal" and (point.get("waited") or {}).get("to")
     if is_late and "closes" in deadline and not was_accepted:
-        sent, part = {}, "value"
+        # Leave it for a later wait only if the name stays open, and it was sent after this began.
+        if part == "value" and sent["at"] > deadline.get("since", 0):
+            sent = {}
+        part = "value"  # Without a saved outcome, releases 0.5 and 0.6 would replay a timeout.
     _note_time(point, sent, until)
     if not point.has(part):
         point.workflow.check_new(point)
         text = encode_stored(sent["value"]).decode() if "value" in sent else None
         await point.add(point.write("value", text, unset=sent.get("unset")))
     saved = point.outcome(part)
-    point.note_wait(is_over=True, had_value="value" in saved)
     if "value" not in saved:
+        point.note_wait(is_over=True)
         point.raise_failure(TimeoutError(f"signal {name!r} did not arrive in time"), part, "until")
+    return _decoded(point, kind, saved)
+
+
+def _decoded(point: Checkpoint, kind: Any, saved: dict[str, Any]) -> Any:
     try:
-        return restore_unset(codec_of(kind).decode_checkpoint(saved["value"]), saved.get("unset"))
+        value = restore_unset(codec_of(kind).decode_checkpoint(saved["value"]), saved.get("unset"))
     except CodecError as error:
+        point.note_wait(is_over=True, had_value=True)
+        point.is_mistyped, failure = True, CodecError(f"signal {point.signal!r}: {error}")
+        if point.workflow.task.is_workflow and (point.get("waited") or {}).get("fits"):
+            point.raise_failure(failure)  # An earlier run has used the value, so it must stay.
         # If this error makes the job dead, the invalid signal is deleted, so that the job can wait
         # for a valid signal after a redrive.
-        point.raise_failure(CodecError(f"signal {name!r}: {error}"), "value", "signal", "until")
+        point.raise_failure(failure, "value", "signal", "rejected", "until")
+    point.note_wait(is_over=True, had_value=True, fits=True)
+    return value
 
 
 def _note_time(point: Checkpoint, sent: dict[str, Any], until: float) -> None:
@@ -95,6 +108,10 @@ def _note_time(point: Checkpoint, sent: dict[str, Any], until: float) -> None:
 async def _await_signal(point: Checkpoint, limit: When | None, *, closes: bool) -> None:
     """Wait for a signal that has not come. Return if the deadline has passed."""
     point.workflow.check_new(point)
+    if rejected := point.workflow.saved.get(point.key("rejected")):
+        # A hold has set this value aside and no other has come, but the code may accept it now.
+        await _close(point, point.write("signal")._replace(value=rejected.value))
+        return
     key = layout.step(point.ref, point.signal, "until")
     if (stored := point.workflow.saved.get(key)) and not (closes and limit is not None):
         # Senders must not be refused for a deadline that a deploy or a cancellation has removed.
@@ -109,7 +126,13 @@ async def _await_signal(point: Checkpoint, limit: When | None, *, closes: bool) 
         point.workflow.remember(sent)
         if busy:
             point.park(SENDER_S, signal=point.signal)
-    elif first := await point.on_store(functools.partial(_time_out, point.write("signal"))):
+    else:
+        await _close(point, point.write("signal"))
+
+
+async def _close(point: Checkpoint, write: RecordWrite) -> None:
+    """Store the outcome of a signal, unless a sender has stored one or may still commit it."""
+    if first := await point.on_store(functools.partial(_reserve, write)):
         point.workflow.remember((first,))
     else:
         point.park(SENDER_S, signal=point.signal)
@@ -121,8 +144,8 @@ async def _peek(key: str, records: Records) -> tuple[list[StoredRecord], set[str
         return await session.peek_records((key,))
 
 
-async def _time_out(write: RecordWrite, records: Records) -> StoredRecord | None:
-    """Store a timeout under the signal's key, so that a later signal is rejected.
+async def _reserve(write: RecordWrite, records: Records) -> StoredRecord | None:
+    """Store a record under the signal's key, so that a later signal is rejected.
 
     Return the stored record, which is the signal if that arrived first. Return `None` if an open
     transaction has written the signal and may still commit it.
@@ -141,7 +164,7 @@ async def _seconds_left(point: Checkpoint, limit: When, **fields: bool) -> int:
         until: int = saved["until"]
     else:
         until = min(_deadline(point, limit, now), now + layout.FOREVER_S)
-        point.defer(point.write("until", None, until=until, **fields))
+        point.defer(point.write("until", None, until=until, since=now, **fields))
     point.due = until
     return max(until - now, 0)
 

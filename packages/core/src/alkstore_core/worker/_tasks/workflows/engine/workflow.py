@@ -40,8 +40,8 @@ class Workflow(RunState):
     def __init__(self, context: JobContext, task: Definition, run: Run, host: Host) -> None:
         super().__init__(context, task, run, host)
         self.failures: Failures[Any] = Failures()
-        self.uncaught: list[str] = []
-        """The checkpoints whose failure the function has raised, once it has ended."""
+        self.uncaught: list[Checkpoint] = []
+        """The checkpoints whose failure the function has raised, during `check_end`."""
         self._owner: Any = None
         self._resets: list[Checkpoint] = []
         self._dead_end: str | None = None
@@ -57,6 +57,7 @@ class Workflow(RunState):
         point: Checkpoint = self.new_checkpoint(kind, path, strand, blocks=blocks)
         point.check_claim()
         self.entered[path] = point.prefix
+        self.counts[strand.name if strand else ""] += 1
         if self.context.sets is not None:
             self.context.sets.enter(point, len(self.entered))
         if strand is None:
@@ -67,6 +68,7 @@ class Workflow(RunState):
         finally:
             if strand is None:
                 self.failures.left(point)
+                point.count_size()
             elif point.error is not None:
                 self.failures.raised.append(point)
             # `reset` raises if the garbage collector closes this coroutine in another context.
@@ -111,7 +113,7 @@ class Workflow(RunState):
         self.is_over, self._owner = True, None
         failures, self.failures = self.failures, Failures()
         unhandled = [point for point in failures.raised if _contains(error, point.error)]
-        self.uncaught = [point.name for point in unhandled]
+        self.uncaught = unhandled
         # A run that ended before it caught up with the earlier ones does not know what they did.
         if (resets := failures.to_reset(unhandled)) and (unhandled or self.has_reached(PARTS)):
             self._resets = [each for point in resets for each in (point, *point.inner)]
@@ -130,6 +132,7 @@ class Workflow(RunState):
                 point.error.__cause__ = point.original  # For logs and error trackers.
             point.error = point.original = None  # Their tracebacks refer to the checkpoint.
         self.check_end(error)
+        self.uncaught = []  # They refer to this object.
         if (ending := self.ending) is not None:
             # Store a new exception in place of the one that is about to be raised. The raised
             # exception's traceback refers to this object, so keeping it would create a reference

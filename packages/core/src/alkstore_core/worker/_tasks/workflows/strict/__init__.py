@@ -5,7 +5,9 @@
 | Await only checkpoints | `guard.py` |
 | A branch is async, and reaches a checkpoint or calls `job.skip` | `branches.py` |
 | A replay reaches the saved checkpoints, unless `job.changed` names them | `past.py` |
-| It gives them the same work | `arguments.py`, `items.py` |
+| It gives them the same work | `arguments.py`, `outlines.py`, `items.py` |
+| It does not keep raising before it has reached them | `failed_replays.py` |
+| A signal has the type that its wait expects | `signals.py` |
 
 `replays.py` and `workflow.py` connect these to the engine.
 """

@@ -5,6 +5,8 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Any, Final, NoReturn, TypeVar
 
+from attrs import evolve
+
 from alkstore_core._attempts.decision import ending_of
 from alkstore_core._attempts.exceptions import (
     ClaimLost,
@@ -20,8 +22,10 @@ from alkstore_core._state.waits import identity
 from alkstore_core._store.records import Records
 from alkstore_core.errors import DatabaseError
 from alkstore_core.worker._tasks.workflows.engine.workflow import Workflow
+from alkstore_core.worker._tasks.workflows.strict import failed_replays
 from alkstore_core.worker._tasks.workflows.strict.arguments import Arguments
 from alkstore_core.worker._tasks.workflows.strict.past import Past
+from alkstore_core.worker._tasks.workflows.strict.signals import hold_for_signal
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Sequence
@@ -55,6 +59,7 @@ class CheckedWorkflow(Workflow):
             self.set_records(await self.read_records(Records(self.context.store)))
         except DatabaseError as error:
             raise Snooze(1) from error
+        self.run.counts_as = None  # A middleware may call the task again after a failure.
         self.is_rehearsed = self.host.replays is not False
         self.past = Past(self)
         self.arguments = Arguments(self.past, is_rehearsed=self.is_rehearsed)
@@ -90,10 +95,12 @@ class CheckedWorkflow(Workflow):
             self.past.check_return("")
             if self.is_rehearsed and self.has_advanced:
                 self.end(Rehearsal(0))
-        elif self._is_in_replay() and self._must_hold(failure):
-            shown = failure.__cause__ if isinstance(failure, Unhandled) else failure
-            self.ending = None
-            self.hold(f"{_RAISES} {storable_error(shown)}")
+        elif self._is_only_check():
+            return
+        elif self._is_in_replay():
+            self._retry_or_hold(failure)
+        elif self.uncaught and isinstance(failure, Unhandled) and self.task.is_workflow:
+            self._resets = hold_for_signal(self, self._resets, failure.__cause__)
 
     def with_writes(self, decision: Decision, settlement: Settlement) -> Settlement:
         # A new wait may have ended at once. After a rollback, its records would hold the job again.
@@ -101,7 +108,10 @@ class CheckedWorkflow(Workflow):
             for key in [key for key in writes if key.endswith((".until", ".waited"))]:
                 if json.loads(writes[key].value)["name"] not in self.past.kinds:
                     del writes[key]
-        return super().with_writes(decision, settlement)
+        settlement = super().with_writes(decision, settlement)
+        if self.run.counts_as and decision.outcome is Outcome.RETRIED and decision.failure:
+            return failed_replays.without_attempt(self, decision.failure, settlement)
+        return failed_replays.without_count(self, settlement)
 
     def _is_replay_due(self) -> bool:
         # A replay has only the text of a step's error, and the test should see its traceback.
@@ -110,18 +120,28 @@ class CheckedWorkflow(Workflow):
         return len(self.entered) <= REHEARSALS or len(self.entered) >= 2 * len(self.past.kinds)
 
     def _is_in_replay(self) -> bool:
-        return self.has_left_branch or self.past.is_early("", self.uncaught)
+        return self.has_left_branch or self.past.is_early("", [p.name for p in self.uncaught])
 
-    def _must_hold(self, failure: BaseException) -> bool:
-        """Return whether to hold a job that has failed in its replay. The error may be passing."""
+    def _is_only_check(self) -> bool:
+        """Return whether a failure sends the job back to its wait; see `failed_checks.py`."""
+        return self.is_deploy_check and not self.has_advanced
+
+    def _retry_or_hold(self, failure: BaseException) -> None:
+        """Hold a job that has failed in its replay, unless the error may still pass."""
         is_outage = isinstance(failure, Retry) and isinstance(failure.__cause__, DatabaseError)
         if is_outage or isinstance(failure, ClaimLost):
-            return False
-        if self.is_deploy_check and not self.has_advanced:
-            return False  # The job goes back to its wait; see `failed_checks.py`.
-        outcome = ending_of(self.run.job, failure, policy=self.task.policy).outcome
-        wait = self.last_wait()
-        # Each further bad deploy must not use up another attempt.
-        has_raised = wait.get("held", {}).get("reason", "").startswith(_RAISES)
-        is_repeated = has_raised and wait["run"] == identity(self.run.job)["run"]
-        return outcome is Outcome.DEAD or (outcome is Outcome.RETRIED and is_repeated)
+            return
+        job, count = self.run.job, failed_replays.count(self)
+        counted = evolve(job, attempts=job.attempts + count)
+        outcome = ending_of(counted, failure, policy=self.task.policy).outcome
+        if outcome is Outcome.RELEASED:
+            return
+        shown = failure.__cause__ if isinstance(failure, Unhandled) else failure
+        reason, wait = f"{_RAISES} {storable_error(shown)}", self.last_wait()
+        # If a held job is tried again in vain, it stays held instead of starting its retries over.
+        is_same = wait.get("held", {}).get("reason") == reason
+        if outcome is Outcome.DEAD or (is_same and wait["run"] == identity(job)["run"]):
+            self.ending = None
+            self.hold(reason)
+        elif self.task.is_workflow:
+            self.run.counts_as = counted

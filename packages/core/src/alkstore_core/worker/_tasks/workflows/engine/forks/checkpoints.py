@@ -54,6 +54,7 @@ async def pass_through(strand: Strand, point: Checkpoint, work: Callable[[], Awa
         strand.moment = entered_at  # A loser has not waited until its deadline.
         strand.stop()
     finally:
+        point.count_size()
         strand.board.inserted.pop(strand, None)
         strand.failures = [point, *point.inner] if point.resets else []
         strand.become(State.RUNNING)

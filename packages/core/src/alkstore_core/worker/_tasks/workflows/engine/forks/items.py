@@ -26,22 +26,22 @@ def is_new(point: Checkpoint) -> bool:
 
 async def listed(point: Checkpoint, given: Any) -> list[Any]:
     """Return the items of an iterable or an async iterable."""
-    room, items = MAX_CHECKPOINTS - len(point.workflow.entered), []
+    items = []
     try:
         # This comes first, because an async function cannot iterate a Django query otherwise.
         if hasattr(given, "__aiter__"):
             async for item in given:
                 items.append(item)
-                if len(items) > room:
+                if len(items) > MAX_CHECKPOINTS:
                     break
         else:
-            items += itertools.islice(given, room + 1)
+            items += itertools.islice(given, MAX_CHECKPOINTS + 1)
     except Exception as error:  # noqa: BLE001 - if it were caught, a replay might not repeat it.
         point.stop(error)
-    if len(items) > room:
+    if len(items) > MAX_CHECKPOINTS:
         point.fail(
-            f"its items exceed the limit of {MAX_CHECKPOINTS} checkpoints per job; pass batches, "
-            "or run them as child jobs with job.gather"
+            f"its items exceed the limit of {MAX_CHECKPOINTS} checkpoints or branches; pass "
+            "batches, or run them as child jobs with job.gather"
         )
     return items
 

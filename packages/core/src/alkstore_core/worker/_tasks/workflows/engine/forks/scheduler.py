@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final
 
 from alkstore_core._attempts.exceptions import Fail, Parked, Suspended
 from alkstore_core._policy.error_text import storable_error
+from alkstore_core._state.flows import layout
 from alkstore_core.worker._tasks.workflows.engine.forks import races
 from alkstore_core.worker._tasks.workflows.engine.forks.functions import start_strand
 from alkstore_core.worker._tasks.workflows.engine.forks.outcomes import save_outcome
@@ -16,7 +17,7 @@ from alkstore_core.worker._tasks.workflows.engine.forks.strands import CANCELLED
 if TYPE_CHECKING:
     from alkstore_core.worker._tasks.workflows.engine.forks.strands import Fork, Strand
 
-_BLOCKED: Final = State.WAITING, State.BEGINNING, State.LEAVING
+_BLOCKED: Final = State.WAITING, State.BEGINNING, State.LEAVING, State.REFUSED
 _ACTIVE: Final = State.RUNNING, State.STORING, State.CALLING
 
 
@@ -177,7 +178,14 @@ class Scheduler:
         return math.inf
 
     def _suspend(self) -> None:
-        if not (waiting := self._waiting()):
+        waiting = self._waiting()
+        refused = [each for each in self._board.states[State.REFUSED] if not each.lost_races()]
+        if refused and not any(f.point.kind == "map" for each in waiting for f in each.path):
+            refused[0].fork.point.fail(
+                f"the job's saved values exceed {layout.MAX_JOB_BYTES} bytes, so the items from "
+                f"index {refused[0].key} on were not started; save ids instead"
+            )
+        if not waiting:
             raise AssertionError(f"{self._point} has no branch that runs or waits")
         for strand in waiting:
             strand.point.suspend()

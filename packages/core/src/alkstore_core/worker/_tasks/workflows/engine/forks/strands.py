@@ -41,6 +41,7 @@ class State(enum.Enum):
     LEAVING = "waiting for permission to leave a wait"
     READY = "waiting for its turn"
     JOINING = "waiting for its own strands"
+    REFUSED = "never going to start, because the job's saved values have reached their limit"
     DONE = "ended"
 
     __hash__ = object.__hash__  # That of `Enum` is written in Python, and is slow.

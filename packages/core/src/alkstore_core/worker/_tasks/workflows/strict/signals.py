@@ -1,0 +1,49 @@
+"""Hold a job that has not caught the error of a signal whose value has the wrong type.
+
+The sender may be at fault, or a deploy that has changed the type. So the hold sets the value aside:
+a sender can replace it, and otherwise the job's next run gets it again.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from alkstore_core._state.flows import layout
+
+if TYPE_CHECKING:
+    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+    from alkstore_core.worker._tasks.workflows.engine.workflow import Workflow
+
+
+def hold_for_signal(
+    workflow: Workflow, resets: list[Checkpoint], error: object
+) -> list[Checkpoint]:
+    """Hold the job if such a signal has ended its run. Return the checkpoints to repeat.
+
+    `resets` are the failures that the function has not acted on, and `error` is the uncaught one.
+    """
+    first = workflow.uncaught[0]
+    if not first.is_mistyped or (first.resets and first not in resets):
+        return resets
+    workflow.ending = None
+    if not first.resets or _is_outcome_of_another(first):
+        workflow.hold(
+            f"{error}; the workflow has already used this value, so correct the type of {first}, "
+            "or roll back the deploy that has changed it"
+        )
+        return []
+    # A fork raises the error of only one branch, but each sender should be able to correct its own.
+    failed = (each for each in resets if each.strand is None or each.strand.error is not None)
+    waits = [each for each in failed if each.is_mistyped and not _is_outcome_of_another(each)]
+    waits = [first, *waits]
+    workflow.waits.rejected = sorted({each.signal for each in waits})
+    workflow.hold(
+        f"{error}; send the signal again with a valid value, or correct the type of {first}"
+    )
+    return [*waits, *(fork.point for each in waits if each.strand for fork in each.strand.path)]
+
+
+def _is_outcome_of_another(point: Checkpoint) -> bool:
+    """Return whether the replay of an earlier wait, named after the signal, needs its record."""
+    workflow, key = point.workflow, layout.step(point.ref, point.signal, "waited")
+    return point.name != point.signal and (key in workflow.saved or key in workflow.times)
