@@ -268,3 +268,16 @@ class TestFailedChildren(OnEveryEngine):
         await redrive(store, ref)
         await drain(app)
         assert await ref.result() == 1
+
+
+@pytest.mark.parametrize("url", ["mem"], indirect=True)
+async def test_children_of_an_expired_parent_carry_on(site, store):
+    """A parent expires while its child is delayed. The child still runs, and a redrive of the
+    parent gets its result without repeating it.
+    """
+    site.deploy(lambda job: job.call_sync("ship", site.child.using(delay=60).bind("shipped")))
+    site.ref = await site.flow.using(expires=10).enqueue()
+    assert ((await site.run()).last_error, site.effects.count("shipped")) == ("expired", 1)
+    await redrive(store, site.ref)
+    await site.run()
+    assert (await site.result(), site.effects.count("shipped")) == ("shipped", 1)
