@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import base64
 import contextlib
-import itertools
+import functools
 import json
 import pkgutil
+import zlib
 from collections.abc import Mapping
 from enum import Enum
 from types import NoneType
@@ -23,9 +25,8 @@ from alkstore_core.tasks._definition.stable_sets import built_in_class, stable_i
 from alkstore_core.tasks._refs.refs import TaskRef
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
+    from collections.abc import Callable
 
-    from alkstore_core.tasks._definition.annotations import ValueCodec
     from alkstore_core.tasks._definition.definition import Definition
 
 _PLAIN: Final = (type(None), bool, int, float, str)
@@ -59,7 +60,7 @@ def decode(function: Callable[..., Any], saved: dict[str, Any], task: Definition
     codec = return_codec(function)
     value = codec.decode_checkpoint(saved["value"])
     if "enums" in saved and _is_untyped(codec.type):
-        value = _with_enums(value, saved["enums"])
+        value = _with_enums(value, *saved["enums"])
     return restore_unset(value, saved.get("unset"))
 
 
@@ -114,47 +115,49 @@ def _is_untyped(annotation: Any) -> bool:
 def _enums(value: object, annotation: Any) -> dict[str, Any]:
     """Return the field that locates the members which pass as JSON, such as those of a `StrEnum`.
 
-    It maps the name of each class to positions among the value's keys and scalars. `types` would
-    describe every other item too, which can take a large value over the size limit.
+    It lists their classes, and has a compressed text with a character for each key and scalar: the
+    number of its class, or 0. `types` could take a large value over the size limit.
     """
-    found: dict[type, list[int]] = {}
+    names: list[str] = []
+    marks: list[str] = []
 
-    def note(position: int, scalar: object) -> None:
-        if isinstance(scalar, Enum):
-            found.setdefault(type(scalar), []).append(position)
+    @functools.cache
+    def mark(kind: type) -> str:
+        with contextlib.suppress(CodecError):  # A class that has no importable name gives values.
+            if issubclass(kind, Enum) and _class_named(name := class_name(kind)) is kind:
+                names.append(name)
+                return chr(len(names))
+        return chr(0)
 
     if not encoder_for(value) and _is_untyped(annotation):
-        _map_scalars(value, note, itertools.count())
-    enums = {}
-    for kind, positions in found.items():
-        with contextlib.suppress(CodecError):  # A class that has no importable name gives values.
-            if _class_named(name := class_name(kind)) is kind:
-                enums[name] = positions
-    return {"enums": enums} if enums else {}
+        _map_scalars(value, lambda scalar: marks.append(mark(scalar.__class__)))
+    if not names:
+        return {}
+    return {"enums": [names, base64.b64encode(zlib.compress("".join(marks).encode())).decode()]}
 
 
-def _with_enums(value: Any, enums: dict[str, list[int]]) -> Any:
-    codecs: dict[int, ValueCodec] = {}
-    for name, positions in enums.items():
+def _with_enums(value: Any, names: list[str], packed: str) -> Any:
+    marks = map(ord, zlib.decompress(base64.b64decode(packed)).decode())
+
+    @functools.cache
+    def member(name: str, scalar: object) -> Any:
         try:
-            codecs |= dict.fromkeys(positions, codec_of(_class_named(name)))
+            kind: Any = _class_named(name)
         except CodecError:
-            if "<locals>" not in name:  # The step may define the class, and a replay skips it.
-                raise
+            if "<locals>" in name:  # The step may define the class, and a replay skips it.
+                return scalar
+            raise
+        # The JSON equals the member, whose `value` can be something else.
+        equal = [each for each in kind if each == scalar] if issubclass(kind, Enum) else []
+        return equal[0] if len(equal) == 1 else codec_of(kind).decode(scalar)
 
-    def build(position: int, scalar: object) -> Any:
-        return codecs[position].decode(scalar) if position in codecs else scalar
-
-    return _map_scalars(value, build, itertools.count())
+    return _map_scalars(value, lambda v: member(names[n - 1], v) if (n := next(marks)) else v)
 
 
-def _map_scalars(value: Any, function: Callable[[int, Any], Any], count: Iterator[int]) -> Any:
+def _map_scalars(value: Any, function: Callable[[Any], Any]) -> Any:
     if isinstance(value, Mapping):
-        pairs = value.items()
-        return {function(next(count), k): _map_scalars(v, function, count) for k, v in pairs}
-    if is_array(value):
-        return [_map_scalars(item, function, count) for item in value]
-    return function(next(count), value)
+        return {function(key): _map_scalars(item, function) for key, item in value.items()}
+    return [_map_scalars(item, function) for item in value] if is_array(value) else function(value)
 
 
 def _describe(value: Any, refs: list[object]) -> tuple[Any, Any]:
