@@ -1,4 +1,4 @@
-"""Release 0.5 and the current code run each other's jobs that have pydantic values."""
+"""Earlier releases and the current code run each other's jobs that have pydantic values."""
 
 import json
 import os
@@ -58,3 +58,57 @@ def test_pydantic_values_arrive_intact_across_versions(old, environment_of, tmp_
     run("parent", "parent")
     run("child", "child")
     assert json.loads(run("parent", "parent")) == [500, {"name": "a", "active": True}, "ff"]
+
+
+ALIASES = """
+import asyncio, functools, sys
+from pydantic import BaseModel, Field
+from alkstore_core import App, current_job
+
+url, kind, command, today = sys.argv[1:]
+app = App(url)
+
+class Charge(BaseModel, frozen=True):
+    day: str = Field(default_factory=lambda: today, serialization_alias="Day")
+    note: str = ""
+
+@app.task(name="child")
+def child(charge: Charge, fee: float, parts: dict[int, list]) -> str:
+    return charge.day
+
+async def book(charge):
+    return await current_job().gather("book", [child.bind(charge, 1, {1: []})])
+
+@getattr(app, kind)(name="parent")
+async def parent(charges: frozenset[Charge]) -> None:
+    job, charge = current_job(), Charge(day="Mon")
+    mapped = await job.map("map", book, [charge])
+    forked = await job.parallel("parallel", functools.partial(book, charge))
+    print(*mapped, *forked, *("note" in each.model_fields_set for each in charges))
+
+if command == "start":
+    parent.enqueue_sync(frozenset({Charge(day="Mon")}))
+for queue in ("parent", "child", "parent") if command == "start" else ("child", "parent"):
+    asyncio.run(app.run(burst=True, signals=False, queues=[queue]))
+app.close_sync()
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("kind", "old"),
+    [(kind, old) for kind in ("workflow", "task") for old in ("start", "finish")]
+    + [("workflow", None)],
+)
+def test_a_workflow_goes_on_when_a_model_has_another_form(kind, old, environment_of, tmp_path):
+    """A workflow gives its branches and children a model that 0.6 stores in another form. It
+    finishes after an upgrade, after a rollback, and after the model's default has changed.
+    """
+
+    def run(command, today):
+        environment = environment_of(RELEASES["0.6"]) if command == old else os.environ
+        arguments = [sys.executable, "-c", ALIASES, f"sqlite:///{tmp_path}/a.db", kind, command]
+        return subprocess.check_output([*arguments, today], env=environment, timeout=60, text=True)
+
+    assert not run("start", "Mon")
+    assert run("finish", "Mon" if old else "Tue") == "['Mon'] ['Mon'] False\n"

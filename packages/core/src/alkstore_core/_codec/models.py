@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import inspect
 import json
 import sys
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from contextvars import ContextVar
+from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from alkstore_core._codec.fields import (
     SCALARS,
@@ -19,31 +21,83 @@ from alkstore_core._codec.fields import (
     pydantic_config,
     state_of,
 )
+from alkstore_core._codec.unread import Unread, unread_fields
 from alkstore_core.errors import CodecError
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
 
+T = TypeVar("T")
+
+_accepts_unread: Final = ContextVar("accepts_unread", default=False)
+_unread_forms: Final = ContextVar("unread_forms", default=0)
+
 
 def encode_model(model: Any, declared: Any, decode: Callable[[Any, Any], Any]) -> Any:
     """Dump a model or pydantic dataclass as JSON that `decode(tree, declared)` restores.
+
+    Of the forms that do, choose the first that leaves the fewest fields unread.
 
     Raises:
         CodecError: The fields differ, as for a masked `SecretStr` or an excluded field.
 
     """
     _load_expired(model)
-    problem = None
-    for tree in _dumps(model, declared):
+    problem = copy = None
+    forms: list[tuple[int, Any]] = []
+    for by_alias, tree in _dumps(model, declared):
         try:
-            problem = difference(model, decode(tree, declared))
+            problem = difference(model, copy := decode(tree, declared))
         except CodecError as error:
             problem = f"its JSON fails validation: {error}"
         except Exception as error:  # noqa: BLE001 - pydantic passes on most errors of a validator.
             problem = f"a validator raises {type(error).__name__} when it reads the JSON"
-        if problem is None:
+        if problem is not None:
+            continue
+        if _accepts_unread.get() or not (unread := unread_fields(model, copy, tree)):
             return tree
+        _unread_forms.set(_unread_forms.get() + 1)
+        forms.append((len(unread), json.loads(json.dumps(tree))))
+        for field in unread:
+            _add_by_name(field, by_alias=by_alias)
+        with contextlib.suppress(Exception):  # A validator may reject the added fields.
+            if difference(model, copy := decode(tree, declared)) is None:
+                if not (unread := unread_fields(model, copy, tree)):
+                    return tree
+                forms.append((len(unread), tree))
+    if forms:
+        return min(forms, key=lambda form: form[0])[1]
     raise CodecError(f"{problem}; declare a field type that keeps the value")
+
+
+def both_forms(encode: Callable[..., T], *args: Any) -> tuple[T, T]:
+    """Return `encode(*args)`, and its result in release 0.6, which accepted unread fields.
+
+    Saved digests are those of the second. It is usually the same object as the first.
+    """
+    before, current = _unread_forms.get(), encode(*args)
+    if _unread_forms.get() == before:
+        return current, current
+    token = _accepts_unread.set(True)
+    try:
+        return current, encode(*args)
+    finally:
+        _accepts_unread.reset(token)
+
+
+def _add_by_name(field: Unread, *, by_alias: bool) -> None:
+    record, name, node, alias, ran_factory = field
+    # Once the factory returns another value, only the form by name is equal. Use that form from the
+    # start, because a replay must give a child the same payload.
+    if by_alias and alias and ran_factory:
+        return
+    with contextlib.suppress(Exception):  # Not every value can be stored, such as a `SecretStr`.
+        if alias:
+            node[name] = node[alias]
+        else:
+            annotation = type(record).model_fields[name].annotation
+            tree = encode_model(getattr(record, name), annotation, decode_model)
+            node[name] = json.loads(json.dumps(tree, allow_nan=False))
 
 
 def decode_model(tree: Any, declared: Any) -> Any:
@@ -71,8 +125,8 @@ def decode_model(tree: Any, declared: Any) -> Any:
     raise CodecError(", ".join(places[:5]))
 
 
-def _dumps(model: Any, declared: Any) -> Iterator[Any]:
-    """Yield the JSON forms of a model, the preferred one first."""
+def _dumps(model: Any, declared: Any) -> Iterator[tuple[bool, Any]]:
+    """Yield `by_alias` and the JSON of each form of a model, the preferred one first."""
     if is_model(declared):
         dump = model.model_dump
     else:
@@ -81,18 +135,18 @@ def _dumps(model: Any, declared: Any) -> Iterator[Any]:
     # Try field aliases first, as they are a model's usual JSON form. Fall back to field names,
     # because a serialization-only alias cannot be read back.
     try:
-        yield dump(by_alias=True)
+        yield True, dump(by_alias=True)
     except UnicodeDecodeError:
         raise CodecError(
             "it has bytes that are not UTF-8; set ser_json_bytes and val_json_bytes to 'base64' in "
             "its configuration"
         ) from None
-    yield dump(by_alias=False)
+    yield False, dump(by_alias=False)
     # pydantic does not validate defaults. A default of `None` may be valid only if it is left out,
     # as for `name: str = None` or a validator that expects a string.
     if exclude := _unset_nulls(model):
         for by_alias in (True, False):
-            yield dump(by_alias=by_alias, exclude=exclude)
+            yield by_alias, dump(by_alias=by_alias, exclude=exclude)
 
 
 def _unset_nulls(value: Any) -> dict[Any, Any]:

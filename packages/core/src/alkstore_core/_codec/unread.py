@@ -1,128 +1,103 @@
-"""Find the fields that pydantic does not read back from a model's JSON, and restore their values.
+"""Find the fields that pydantic does not read back from a model's JSON.
 
-The JSON may have a field under an alias that is only for output, or may leave it out. Such JSON is
-accepted while the field equals its default, but the default can be another when the job runs.
-
-`unset.py` stores those values beside the JSON. Choosing other JSON would instead change what other
-programs read, and would hold each workflow that has saved the digest of its children's payloads.
+The JSON may have a field under an alias that is only for output, or may leave it out. The decoded
+copy is then equal only through the field's default, which can be another when the job runs.
 """
 
 from __future__ import annotations
 
-import contextlib
 import functools
+import itertools
 import json
-from typing import TYPE_CHECKING, Any, Final, NamedTuple, get_type_hints
+from collections.abc import Iterator, Mapping
+from collections.abc import Set as AbstractSet
+from typing import Any, Final, NamedTuple
 
-from alkstore_core._codec.fields import difference, is_model, is_pydantic_dataclass
-from alkstore_core._codec.jsontree import to_plain
-from alkstore_core._codec.models import decode_model, encode_model
-from alkstore_core._codec.structuring import structure_value, unstructure
-from alkstore_core.errors import CodecError
+from alkstore_core._codec.fields import LEAVES, difference, has_fields, is_array, state_of
 
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-Aliases = dict[type, dict[str, str]]
-"""The output-only aliases of the fields that have a default, by class and field name."""
-
-_MODELS: Final = frozenset({"model", "definition-ref"})
+_MODELS: Final = ("model", "definition-ref")
+_CONSTANT: Final = (None, list, dict, set, frozenset, tuple)
 
 
-class Copy(NamedTuple):
-    """A part of a model as decoding returns it, and the aliases that the model's JSON has used."""
+class Unread(NamedTuple):
+    """A field of `record`, and the JSON object that should have it under `name`."""
 
-    value: Any
-    aliases: Aliases
-
-
-def decoded_copy(value: Any) -> Copy | None:
-    """Encode and decode a value, unless it is of a class that reads all that it is given."""
-    if (aliases := _output_aliases(value.__class__)) is None:
-        return None
-    try:
-        text = json.dumps(tree := unstructure(value))
-        copy = structure_value(tree, type(value))
-    except (CodecError, TypeError):  # A generic class may need the parameters of its annotation.
-        return None
-    used = {
-        kind: {name: alias for name, alias in fields.items() if f"{json.dumps(alias)}:" in text}
-        for kind, fields in aliases.items()
-    }
-    return None if difference(value, copy) else Copy(copy, used)
+    record: Any
+    name: str
+    node: dict[str, Any]
+    alias: str | None
+    ran_factory: bool
 
 
-def unread_fields(value: Any, copy: Copy) -> list[str]:
-    """List the fields that were written under an output-only alias, or given but left out."""
-    names = set(copy.aliases.get(kind := type(value), ()))
-    if is_model(kind) and type(copy.value) is kind:
-        names |= value.model_fields_set - copy.value.model_fields_set
-    return sorted(names)
+def unread_fields(model: Any, decoded: Any, dumped: Any) -> list[Unread]:
+    """List the fields whose values the JSON of a model can lose."""
+    if not (known := doubtful_classes(decoded.__class__)):
+        return []
+    text = json.dumps(dumped)  # A serializer may have moved an alias to any place.
+
+    def visit(value: Any, copy: Any, tree: Any) -> Iterator[Unread]:
+        if (kind := copy.__class__) in LEAVES:
+            return
+        if not has_fields(kind):
+            for parts in _items(value, copy, tree):
+                yield from visit(*parts)
+            return
+        fields = known.get(kind) or doubtful_classes(kind).get(kind, {})
+        node, copies = tree if fields and type(tree) is dict else {"root": tree}, state_of(copy)
+        given, read = (getattr(each, "model_fields_set", ()) for each in (value, copy))
+        for name, part in state_of(value).items():
+            key, is_output_only, schema = fields.get(name, (name, False, {}))
+            varies = schema.get("default_factory") not in _CONSTANT
+            ran_factory = varies and name not in read
+            # `read` does not settle this case, because it includes what validators have assigned.
+            if is_output_only and name not in node and f"{json.dumps(key)}:" in text:
+                is_tag = len(schema["schema"].get("expected", ())) == 1
+                is_computed = difference(part, schema.get("default", part))
+                if varies or is_computed or (name in given and not is_tag):
+                    yield Unread(value, name, node, key, ran_factory)
+            # What is left out may be a secret. For a constant, the mark of `unset.py` is enough.
+            elif ran_factory and name in given:
+                yield Unread(value, name, node, None, ran_factory)
+            else:
+                yield from visit(part, copies.get(name), node.get(key, node.get(name)))
+
+    return list(visit(model, decoded, dumped))
 
 
-def encode_fields(record: Any, names: list[str]) -> dict[str, Any]:
-    """Return the JSON of those of the named fields that can be stored, unlike a `SecretStr`."""
-    trees = {}
-    for name in names:
-        with contextlib.suppress(Exception):  # The field may have any type.
-            tree = encode_model(getattr(record, name), _type_of(record, name), decode_model)
-            trees[name] = to_plain(tree)
-    return trees
-
-
-def restore_field(record: Any, name: str, tree: Any, *, is_given: bool) -> None:
-    """Replace the default that decoding has given to a field with the value from `tree`."""
-    kind = record.__class__
-    is_read = not is_model(kind) or name in record.model_fields_set
-    aliases = _output_aliases(kind) or {}
-    if is_read and _is_pydantic(kind) and name not in aliases.get(kind, ()):
-        return  # The reader has another class than the writer.
-    try:
-        value = decode_model(tree, _type_of(record, name))
-    except Exception:  # noqa: BLE001 - a deploy has removed the field, or changed its type.
+def _items(value: Any, copy: Any, tree: Any) -> Iterator[tuple[Any, Any, Any]]:
+    if isinstance(value, Mapping):
+        value, copy = value.values(), map(copy.get, value)
+    elif isinstance(value, AbstractSet):
+        copy = map({each: each for each in copy}.get, value)
+    elif not is_array(value):
         return
-    if has_changed := difference(value, getattr(record, name)):
-        # Let model validators compute other fields again. They accepted this value in the writer.
-        with contextlib.suppress(Exception):
-            kind.__pydantic_validator__.validate_assignment(record, name, value)
-    if has_changed or is_given:
-        object.__setattr__(record, name, value)
-
-
-def _type_of(record: Any, name: str) -> Any:
-    kind = type(record)
-    return kind.model_fields[name].annotation if is_model(kind) else get_type_hints(kind)[name]
-
-
-def _is_pydantic(kind: Any) -> bool:
-    return is_model(kind) or is_pydantic_dataclass(kind)
+    trees = tree.values() if type(tree) is dict else tree if type(tree) is list else ()
+    yield from zip(value, copy, itertools.chain(trees, itertools.repeat(None)), strict=False)
 
 
 @functools.lru_cache(maxsize=1024)
-def _output_aliases(kind: Any) -> Aliases | None:
-    """Search a class and those in its fields. Return `None` if no field can be left unread."""
-    aliases: Aliases = {}
-    can_omit = False
-    for schema, owner in _schemas(kind.__pydantic_core_schema__ if _is_pydantic(kind) else None):
+def doubtful_classes(kind: Any) -> dict[type, dict[str, tuple[str, bool, Any]]]:
+    """Describe a pydantic class and those in its fields, unless they always read all their JSON.
+
+    Each field has its key in the JSON, whether that key is only for output, and its core schema.
+    """
+    classes: dict[type, dict[str, tuple[str, bool, Any]]] = {}
+    is_doubtful = False
+    for schema, owner in _schemas(getattr(kind, "__pydantic_core_schema__", None)):
         if "serialization" in schema:  # A custom serializer can drop the fields of any model in it.
-            can_omit |= any(each["type"] in _MODELS for each, _ in _schemas(schema))
+            is_doubtful |= any(each["type"] in _MODELS for each, _ in _schemas(schema))
         fields = schema["fields"] if schema["type"] == "model-fields" else {}
         if schema["type"] == "dataclass-field":
             fields = {schema["name"]: schema}
         for name, field in fields.items():
-            if field["schema"]["type"] != "default":
-                continue
-            is_excluded = bool(field.get("serialization_exclude"))
-            can_omit |= is_excluded or "serialization_exclude_if" in field
-            by_alias = owner.get("config", {}).get("validate_by_alias", True)
-            alias = name if is_excluded else field.get("serialization_alias", name)
-            if alias != name and not (by_alias and _reads(field.get("validation_alias"), alias)):
-                aliases.setdefault(owner["cls"], {})[name] = alias
-    return aliases if aliases or can_omit else None
-
-
-def _reads(paths: Any, key: str) -> bool:
-    return paths in (key, [key]) or (isinstance(paths, list) and [key] in paths)
+            key, paths = field.get("serialization_alias", name), field.get("validation_alias")
+            reads = paths in (key, [key]) or (isinstance(paths, list) and [key] in paths)
+            reads &= owner.get("config", {}).get("validate_by_alias", True)
+            is_output_only = key != name and not reads and field["schema"]["type"] == "default"
+            is_excluded = field.get("serialization_exclude") or "serialization_exclude_if" in field
+            is_doubtful |= is_output_only or is_excluded
+            classes.setdefault(owner["cls"], {})[name] = key, is_output_only, field["schema"]
+    return classes if is_doubtful else {}
 
 
 def _schemas(part: Any, owner: Any = None) -> Iterator[tuple[dict[str, Any], Any]]:

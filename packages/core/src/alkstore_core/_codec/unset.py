@@ -6,8 +6,7 @@ value, as JSON that follows the value's shape and leaves out each part that has 
 
 * For a class with fields or a dictionary, it is an object with those fields or keys. A model's
   object also lists its own unset fields under `"*"`. Under `"+"`, it lists the set fields that
-  decoding may not read: those of `unread.py`, and those that were set to their default of `None`.
-  `"="` has the values of the former, by name.
+  decoding may take from their defaults, because the JSON may leave them out.
 * For a sequence, it is a list of `[count, description]` pairs, each for a run of similar items.
 * For a set, it is an object whose keys are the JSON of the items.
 
@@ -16,6 +15,7 @@ This format is stored data.
 
 from __future__ import annotations
 
+import functools
 import itertools
 import json
 import sys
@@ -34,22 +34,15 @@ from alkstore_core._codec.fields import (
     state_of,
 )
 from alkstore_core._codec.jsontree import encoder_for
+from alkstore_core._codec.models import both_forms
 from alkstore_core._codec.structuring import unstructure
-from alkstore_core._codec.unread import (
-    Copy,
-    decoded_copy,
-    encode_fields,
-    restore_field,
-    unread_fields,
-)
+from alkstore_core._codec.unread import doubtful_classes
 
 T = TypeVar("T")
 
 _UNSET: Final = "*"
 _SET: Final = "+"
-_VALUES: Final = "="
-_OWN: Final = frozenset({_UNSET, _SET, _VALUES})
-_NO_COPIES: Final = itertools.repeat(None)
+_OWN: Final = frozenset({_UNSET, _SET})
 
 
 def unset_fields(value: object) -> Any:
@@ -78,10 +71,6 @@ def restore_unset(value: T, unset: Any) -> T:
         kind: Any = type(value)
         renamed = aliases_of(kind)
         unset = {renamed.get(name, name): each for name, each in unset.items()}
-        if _VALUES in unset and has_fields(kind):
-            for name, tree in unset[_VALUES].items():
-                is_given = name in unset.get(_SET, ())
-                restore_field(value, renamed.get(name, name), tree, is_given=is_given)
         if is_model(kind):
             model: Any = value
             fields_set = model.model_fields_set
@@ -102,29 +91,25 @@ def _unset_name(model: Any, name: str, renamed: dict[str, str]) -> str:
     return current if field.default_factory or getattr(model, current) == field.default else name
 
 
-def _describe(value: Any, copy: Copy | None = None) -> Any:
-    if type(value) in LEAVES:
+def _describe(value: Any, *, may_omit: bool = False) -> Any:
+    if (kind := value.__class__) in LEAVES:
         return None
+    may_omit = may_omit or bool(doubtful_classes(kind))
+    describe = functools.partial(_describe, may_omit=True) if may_omit else _describe
     if is_array(value):
-        copies = (Copy(each, copy.aliases) for each in copy.value) if copy else _NO_COPIES
-        groups = itertools.groupby(map(_describe, value, copies))
-        runs = [[len(list(run)), each] for each, run in groups]
+        runs = [[len(list(run)), each] for each, run in itertools.groupby(map(describe, value))]
         return runs if any(each for _, each in runs) else None
-    unread, read = [], {}
-    if copy := copy or decoded_copy(value):
-        unread = unread_fields(value, copy)
-        read = {n: Copy(p, copy.aliases) for n, p in _named_parts(copy.value) if n not in unread}
-    parts = _named_parts(value)
-    found = {name: each for name, part in parts if (each := _describe(part, read.get(name)))}
-    if unread:
-        found[_VALUES] = encode_fields(value, unread)
-    if is_model(kind := type(value)):
+    found = {name: each for name, part in _named_parts(value) if (each := describe(part))}
+    if is_model(type(value)):
         fields, given = kind.model_fields, value.model_fields_set
         if names := [name for name in fields if name not in given]:
             found[_UNSET] = names
-        nulls = (name for name, field in fields.items() if field.default is None)
-        doubtful = dict.fromkeys(unread + [name for name in nulls if getattr(value, name) is None])
-        if names := [name for name in doubtful if name in given]:
+        if names := [
+            name
+            for name, f in fields.items()
+            if name in given
+            and (not f.is_required() if may_omit else f.default is None is getattr(value, name))
+        ]:
             found[_SET] = names
     return found or None
 
@@ -134,13 +119,17 @@ def _named_parts(value: Any) -> Iterator[tuple[str, Any]]:
     if has_fields(type(value)):
         yield from state_of(value).items()
     elif isinstance(value, Mapping):
-        yield from ((_name(key), item) for key, item in value.items() if type(item) not in SCALARS)
+        yield from ((n, v) for k, v in value.items() if type(v) not in SCALARS for n in _names(k))
     elif isinstance(value, AbstractSet):
-        yield from ((_name(item), item) for item in _containers(value))
+        yield from ((name, item) for item in _containers(value) for name in _names(item))
 
 
 def _containers(items: Iterable[Any]) -> Iterator[Any]:
     return (item for item in items if has_fields(type(item)) or isinstance(item, tuple | frozenset))
+
+
+def _names(value: object) -> Iterable[str]:
+    return (value,) if type(value) is str else dict.fromkeys(both_forms(_name, value))
 
 
 def _name(value: object) -> str:

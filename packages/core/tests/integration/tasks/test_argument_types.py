@@ -7,12 +7,13 @@ import contextlib
 import enum
 import functools
 import json
+import re
 import sys
 from dataclasses import dataclass, fields, is_dataclass, make_dataclass
 from datetime import UTC, date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from pathlib import Path
-from typing import Annotated, Any, Generic, NamedTuple, Optional, TypedDict, TypeVar
+from typing import Annotated, Any, Generic, Literal, NamedTuple, Optional, TypedDict, TypeVar
 from uuid import UUID, uuid4
 
 import attrs
@@ -300,6 +301,24 @@ def test_a_step_returns_the_value_of_a_member_whose_class_cannot_be_found():
     assert run_as_step(lambda: [kind.PAID, Level.LOW]) == [behaviour(["paid", Level.LOW])] * 2
 
 
+class Rank(int, enum.Enum):
+    """Its members equal other numbers than their values."""
+
+    def __new__(cls, value):
+        """Create a member."""
+        member = int.__new__(cls, value + 1)
+        member._value_ = value
+        return member
+
+    FIRST, SECOND = 0, 1
+
+
+def test_a_step_keeps_members_that_are_not_found_by_value_or_name():
+    """A step returns members that differ from their values, and combined flags. All are kept."""
+    value = [*Rank, re.IGNORECASE | re.MULTILINE]
+    assert run_as_step(lambda: value) == [behaviour(value)] * 2
+
+
 def today(**options):
     """Return a field whose default changes overnight."""
     return pydantic.Field(default_factory=lambda: TODAY[-1], **options)
@@ -319,6 +338,16 @@ class Invoice(Charge):
     def _set_due(self):
         self.due = self.day + timedelta(30)
         return self
+
+
+class Filled(pydantic.BaseModel):
+    """Has a field that counts as set whether or not it was read."""
+
+    day: date | None = pydantic.Field(None, serialization_alias="Day")
+
+    def model_post_init(self, _):
+        """Fill in the date."""
+        self.day = self.day or TODAY[-1]
 
 
 class Terse(pydantic.BaseModel):
@@ -354,19 +383,46 @@ WITHOUT_TODAY = pydantic.PlainSerializer(lambda part: {} if part.day == TODAY[-1
         model(Booking)(day=Booking()),
         Terse(day=TODAY[0]),
         Invoice(day=TODAY[0]),
+        Filled(),
+        model(tuple[re.RegexFlag, Charge])(day=(re.IGNORECASE, {})),
+        model(set[model(date, today(serialization_alias="Day"), frozen=True)])(day=[{}]),
+        pydantic.RootModel[dict[int, Terse]]({1: Terse(day=TODAY[0])}),
     ],
 )
 def test_a_field_that_equals_its_default_keeps_its_value(value):
     """A model does not read a field from its own JSON, and the field's default changes while the
-    job waits. The job gets the enqueued value. The payload is the model's usual JSON, because
-    waiting workflows have saved its digest.
+    job waits. The job gets the enqueued value.
     """
 
     def is_same(received: type(value)) -> bool:
         return behaviour(received) == behaviour(value)
 
     assert run_as_job(is_same, value)
-    assert encode_payload(value).decode() == value.model_dump_json(by_alias=True)
+
+
+@pytest.mark.parametrize(
+    ("annotation", "field", "given", "stored"),
+    [
+        (int, pydantic.Field(1, serialization_alias="D"), {}, {"D": 1}),
+        (int, pydantic.Field(1, serialization_alias="D"), {"day": 1}, {"D": 1, "day": 1}),
+        (Literal[1], pydantic.Field(1, serialization_alias="D"), {"day": 1}, {"D": 1}),
+        (list, pydantic.Field(default_factory=list, serialization_alias="D"), {}, {"D": []}),
+        (str, pydantic.Field("secret", exclude=True), {"day": "secret"}, {}),
+        (
+            pydantic.SecretStr,
+            pydantic.Field(default_factory=lambda: pydantic.SecretStr("a"), exclude=True),
+            {"day": "a"},
+            {},
+        ),
+    ],
+)
+def test_a_constant_or_secret_keeps_its_usual_json(annotation, field, given, stored):
+    """A model does not read a constant or a secret from its JSON. Other programs still find the
+    alias, the secret is not stored, and the job gets the same fields.
+    """
+    value = model(annotation, field)(**given)
+    assert json.loads(encode_payload(value)) == stored
+    test_a_field_that_equals_its_default_keeps_its_value(value)
 
 
 def test_an_excluded_field_is_not_stored_unless_it_was_set():

@@ -38,15 +38,17 @@ class Call(Child[R_co]):
     call is enqueued, it becomes a new job. The type parameter is the job's result.
     """
 
-    __slots__ = ("_app", "_options", "_payload", "_source", "_task")
+    __slots__ = ("_app", "_compared", "_options", "_payload", "_source", "_task")
 
     def __init__(
-        self, task: Definition, app: Catalog, payload: bytes, options: CallOptions
+        self, task: Definition, app: Catalog, payload: bytes, options: CallOptions, compared: bytes
     ) -> None:
         self._task = task
         self._app = app
         self._source = app._source  # noqa: SLF001 - the call's own App
         self._payload = payload
+        self._compared = compared
+        """The payload in the form whose digest workflows save; see `both_forms`."""
         self._options = options
 
     def __repr__(self) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import functools
 from typing import TYPE_CHECKING, Any, Generic, ParamSpec, Protocol, TypeVar, Unpack, cast, overload
 
+from alkstore_core._codec.models import both_forms
 from alkstore_core.payload import encode_stored
 from alkstore_core.tasks._api.calls import Call
 from alkstore_core.tasks._api.unawaited import log_if_dropped
@@ -81,9 +82,10 @@ class Task(Generic[P, R, C]):
             TypeError: The arguments do not match the function's signature.
 
         """
-        arguments, unset = self._task.signature.encode(args, kwargs)
-        options = for_payload(self._options, unset)
-        return Call(self._task, self._app, encode_stored(arguments), options)
+        (arguments, unset), (older, _) = both_forms(self._task.signature.encode, args, kwargs)
+        payload = encode_stored(arguments)
+        compared = payload if older is arguments else encode_stored(older)
+        return Call(self._task, self._app, payload, for_payload(self._options, unset), compared)
 
     @log_if_dropped
     async def enqueue(self, /, *args: P.args, **kwargs: P.kwargs) -> TaskRef[R]:

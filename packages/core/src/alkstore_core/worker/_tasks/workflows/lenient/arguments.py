@@ -20,6 +20,7 @@ from typing import TYPE_CHECKING, Any, Final
 from uuid import UUID
 
 from alkstore_core._attempts.exceptions import Suspended
+from alkstore_core._codec.models import both_forms
 from alkstore_core._state.keys import digest
 from alkstore_core.errors import CodecError
 from alkstore_core.tasks._definition.annotations import codec_of
@@ -151,5 +152,5 @@ def _plain(value: object) -> object:
     kind: type = type(value)
     if is_encodable(kind):
         with contextlib.suppress(CodecError):
-            return codec_of(kind).to_json(value)
+            return both_forms(codec_of(kind).to_json, value)[1]
     return kind.__name__

@@ -133,7 +133,7 @@ class LenientWorkflow(LenientState):
         check_arguments(point, call)
 
     def check_children(self, point: LenientCheckpoint, calls: Sequence[Call[Any]]) -> None:
-        payloads = [(call.name, call._payload) for call in calls]  # noqa: SLF001
+        payloads = [(call.name, call._compared) for call in calls]  # noqa: SLF001
         check_arguments(point, functools.partial(list, payloads))
         if has_other_tasks(point, calls):
             self.warn("workflow.other_items", f"{point} returns the results of other, saved calls")

@@ -55,7 +55,10 @@ class Arguments:
             return
         if has_other_tasks(point, calls):
             self._past.differs(point, "its calls differ from those that an earlier run has started")
-        given = digest("\n".join(map(_child_text, calls)))[:_LENGTH]
+        given = _children_digest(calls, compared := [call._compared for call in calls])
+        # Release 0.6 computes only that digest, which can change with the defaults of a model.
+        if (payloads := [call._payload for call in calls]) != compared:
+            point.fields["payloads"] = _children_digest(calls, payloads)
         self._compare(point, given, lambda: _children_outline(calls))
 
     def check_unchanged(self, point: Checkpoint) -> None:
@@ -71,7 +74,8 @@ class Arguments:
         point.fields["call"] = given
         # The results of a `gather` belong to the calls that started it, whichever run saved them.
         record = point.get("children") or point.get("value") or {}
-        if (saved := record.get("call")) == given:
+        saved = record.get("call")
+        if saved == given or record.get("payloads", saved) == point.fields.get("payloads", given):
             return
         if "outline" in record and differs_only_in_fields(record["outline"], outline()):
             return
@@ -121,8 +125,12 @@ def _digest(call: Callable[..., Any]) -> str:
 
 
 # ruff: noqa: SLF001 - internal to core.
-def _child_text(call: Call[Any]) -> str:
-    signature, payload = call._task.signature, call._payload
+def _children_digest(calls: Sequence[Call[Any]], payloads: list[bytes]) -> str:
+    return digest("\n".join(map(_child_text, calls, payloads)))[:_LENGTH]
+
+
+def _child_text(call: Call[Any], payload: bytes) -> str:
+    signature = call._task.signature
     text = text_of(signature.decode(payload)) if signature.has_sets() else payload.decode()
     return f"{call.name} {text}"
 
