@@ -100,3 +100,14 @@ class TestBranchLimits:
 
         await site.start(body, decorator)
         assert await site.result() == [60_000] * 3
+
+    async def test_no_step_runs_after_items_that_have_filled_the_job(self, site, decorator):
+        """All items finish above the limit. The next step cannot be saved, and does not run."""
+
+        async def body(job):
+            await _transfers(site, job, range(2), 30_000)
+            await job.step("report", site.do, "report")
+
+        status = await site.start(body, decorator)
+        assert (status.state, _finished(site)) == ("failed", [0, 1])
+        assert "report" not in site.effects

@@ -95,6 +95,7 @@ class TestChangedFields:
 
         numbers = itertools.count()
         more = {"note": _NOTE, "tags": (list[str], list), "n": (int, lambda: next(numbers))}
+        more["discount"] = float, 0
         status = await _status_after(site, how, *[lines(), lines(**more)][::direction])
         assert (status.state, sorted(site.effects)) == ("succeeded", ["a", "b"])
 
@@ -116,6 +117,12 @@ class TestChangedFields:
         old, new = (_define(_model, n=(int, lambda: 0), **more) for more in ({}, {"note": _NOTE}))
         before, after = [old(sku="a", n=n) for n in (1, 2)], [new(sku="a", n=n) for n in (2, 1)]
         assert_held(await _status_after(site, "gather", before, after), "differ")
+
+    async def test_renamed_field_with_a_factory_holds_the_job(self, site):
+        """A field whose default is unknown gets another name and another value."""
+        old, new = (_define(_model, **{name: (int, lambda: 0)}) for name in "mn")
+        status = await _status_after(site, "step", [old(sku="a", m=1)], [new(sku="a", n=2)])
+        assert_held(status, "differ")
 
     async def test_swapped_classes_hold_the_job(self, site):
         """Two steps get classes that differ only in a constant field, and they change places."""

@@ -151,3 +151,37 @@ class TestMistypedSignals:
         assert_held(await _send(site, 2, "b"), "signal 'a'")
         assert "declined" in (await _send(site, 1, "a")).last_error
         assert site.effects == ["declined", "on_dead"]
+
+    async def test_correction_is_accepted_while_other_branches_wait(self, site):
+        """Of two wrong signals, one is corrected, and its branch goes on to a long wait. The other
+        can still be corrected meanwhile, and the job gets that value.
+        """
+
+        async def body(job):
+            async def approve(name):
+                value = await job.wait_for(name, int)
+                await job.wait_for("go")
+                return value
+
+            return await job.map("m", approve, ["a", "b"])
+
+        await site.start(body)
+        for value, name in [("x", "a"), ("x", "b"), (1, "a"), (2, "b")]:
+            await _send(site, value, name)
+        await site.go()
+        assert await site.result() == [1, 2]
+
+    async def test_correction_wins_the_race_that_the_wrong_value_has_won(self, site, clock):
+        """A wrong value comes before a race's deadline, and two corrections after it."""
+
+        async def body(job):
+            waits = {"late": lambda: job.sleep("s", 60), "ok": lambda: job.wait_for("n", int)}
+            return list(await job.race("r", **waits))
+
+        await _start(site, body)
+        for value in ("x", "y"):
+            assert_held(await _send(site, value))
+            await clock.advance(3600)
+            assert_held(await site.run_now())
+        await _send(site, 1)
+        assert await site.result() == ["ok", 1]

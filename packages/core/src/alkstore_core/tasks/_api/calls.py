@@ -41,13 +41,18 @@ class Call(Child[R_co]):
     __slots__ = ("_app", "_compared", "_options", "_payload", "_source", "_task")
 
     def __init__(
-        self, task: Definition, app: Catalog, payload: bytes, options: CallOptions, compared: bytes
+        self,
+        task: Definition,
+        app: Catalog,
+        payload: bytes,
+        options: CallOptions,
+        compared: bytes = b"",
     ) -> None:
         self._task = task
         self._app = app
         self._source = app._source  # noqa: SLF001 - the call's own App
         self._payload = payload
-        self._compared = compared
+        self._compared = compared or payload
         """The payload in the form whose digest workflows save; see `both_forms`."""
         self._options = options
 

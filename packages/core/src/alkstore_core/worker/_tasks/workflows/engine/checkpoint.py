@@ -170,6 +170,7 @@ class Checkpoint:
     async def begin(self) -> None:
         """Wait until the checkpoint may have an effect."""
         self.workflow.check_new(self)
+        self._check_room(0)  # After branches that have passed the limit, no effect could be saved.
         await self.await_permission()
         self.workflow.has_advanced, self.original = True, None
 
@@ -271,9 +272,12 @@ class Checkpoint:
         value = FORMAT + json.dumps(head)[1:]
         if text is not None:
             value = f'{value[:-1]}, "value": {text}{unset_suffix(unset)}}}'
-            if self.workflow.size + len(value) > self.max_bytes:
-                self.fail(f"the job's saved values exceed {self.max_bytes} bytes; save ids instead")
+            self._check_room(len(value))
         return RecordWrite(self.key(part), value, new_id(), self.workflow.task.status_ttl, self.ref)
+
+    def _check_room(self, size: int) -> None:
+        if self.workflow.size + size > self.max_bytes:
+            self.fail(f"the job's saved values exceed {self.max_bytes} bytes; save ids instead")
 
     def defer(self, write: RecordWrite) -> None:
         """Queue a record to be committed together with this attempt's outcome."""

@@ -79,7 +79,7 @@ def _set_aside(workflow: RunState, resets: Sequence[Checkpoint]) -> dict[str, Re
     return {
         point.key("rejected"): point.write("rejected")._replace(value=sent.value)
         for point in resets
-        if (sent := workflow.saved.get(point.key("signal")))
+        if "signal" in point.resets and (sent := workflow.saved.get(point.key("signal")))
     }
 
 

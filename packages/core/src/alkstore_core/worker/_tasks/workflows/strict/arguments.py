@@ -27,6 +27,9 @@ if TYPE_CHECKING:
     from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
     from alkstore_core.worker._tasks.workflows.strict.past import Past
 
+MAX_OUTLINED: Final = 10_000
+"""The most children whose calls get an outline, because building it blocks the event loop."""
+
 _LENGTH: Final = 16
 _DIFFER: Final = "its arguments differ from those of an earlier run"
 
@@ -137,7 +140,7 @@ def _child_text(call: Call[Any], payload: bytes) -> str:
 
 def _children_outline(calls: Sequence[Call[Any]]) -> str | None:
     # Decoding is slow, and an argument with fields is a JSON object inside that of the payload.
-    if not any(b"{" in call._payload[1:] for call in calls):
+    if len(calls) > MAX_OUTLINED or not any(b"{" in call._payload[1:] for call in calls):
         return None
     try:
         return outline_of([(c.name, c._task.signature.decode(c._payload)) for c in calls])

@@ -10,6 +10,7 @@ from __future__ import annotations
 import dataclasses
 import functools
 from collections import defaultdict
+from numbers import Number
 from typing import Any, Final
 
 import attrs
@@ -31,19 +32,23 @@ MAX_FIELDS: Final = 150
 _LENGTH: Final = 16
 _FIELD_LENGTH: Final = 5
 _CONTAINERS: Final = (list, tuple, dict, set, frozenset)
+_UNKNOWN: Final = object()
+"""The default of a field whose factory may have an effect, or return a new value each time."""
 
 
 def outline_of(call: object) -> str | None:
     """Return the outline of a call's name and arguments, or `None` if they have no fields."""
     writer = _Writer()
     try:
-        text = writer.text(call, "")
+        text = writer.text(call, "") if _has_records(call) else None
     except (RecursionError, RuntimeError, ValueError):  # As in `text_of`.
         return None
-    if not writer.has_fields or len(writer.optional) > MAX_FIELDS:
+    if text is None or len(writer.optional) > MAX_FIELDS:
         return None
     fields = (
-        digest(path)[:_FIELD_LENGTH] + digest(",".join(values))[:_FIELD_LENGTH]
+        digest(path)[:_FIELD_LENGTH]
+        + digest(",".join(values))[:_FIELD_LENGTH]
+        + ("?" if path in writer.unknown else "")
         for path, values in writer.optional.items()
     )
     return " ".join([digest(text)[:_LENGTH], *fields])
@@ -56,16 +61,30 @@ def differs_only_in_fields(saved: str, given: str | None) -> bool:
     old, new = (
         {field[:_FIELD_LENGTH]: field for field in each.split()[1:]} for each in (saved, given)
     )
-    return old.keys() != new.keys() and all(old[key] == new[key] for key in old.keys() & new.keys())
+    dropped = "".join(old[key] for key in old.keys() - new.keys())
+    added = "".join(new[key] for key in new.keys() - old.keys())
+    if "?" in dropped and "?" in added:
+        return False  # It may be one renamed field with another value.
+    return bool(dropped or added) and all(old[key] == new[key] for key in old.keys() & new.keys())
+
+
+def _has_records(value: Any) -> bool:
+    """Look for a class with fields, which is much quicker than describing plain data."""
+    kind: Any = type(value)
+    if not issubclass(kind, _CONTAINERS):
+        return has_fields(kind)
+    items = value.values() if issubclass(kind, dict) else value
+    return any(_has_records(item) for item in items if type(item) not in SCALARS)
 
 
 class _Writer:
     """Works like `text_of`, but collects the fields that have their defaults apart."""
 
     def __init__(self) -> None:
-        self.has_fields = False
         self.optional: dict[str, list[str]] = defaultdict(list)
         """The values that were left out, by the classes and fields that lead to them."""
+        self.unknown: set[str] = set()
+        """Those of them whose default is unknown, so that any value counts as it."""
 
     def text(self, value: Any, path: str) -> str:
         kind: Any = type(value)
@@ -82,12 +101,13 @@ class _Writer:
         return text_of(value)
 
     def _record(self, record: object, kind: type, path: str) -> str:
-        self.has_fields = True
         defaults, given = _defaults(kind), []
         for name, value in sorted(state_of(record).items()):
             inner = f"{path}/{kind.__name__}.{name}"
             text = self.text(value, inner)
-            if name in defaults and defaults[name] in {None, text_of(value)}:
+            if defaults.get(name) is _UNKNOWN:
+                self.unknown.add(inner)
+            if inner in self.unknown or (name in defaults and _is_equal(value, defaults[name])):
                 self.optional[inner].append(text)
             else:
                 given.append(f"{name!a}:{text}")
@@ -95,9 +115,15 @@ class _Writer:
         return f"{kind.__name__}({','.join(given)})"
 
 
+def _is_equal(value: object, default: object) -> bool:
+    # Decoding turns the default of `price: float = 0` into 0.0.
+    are_numbers = isinstance(default, Number) and isinstance(value, Number)
+    return (are_numbers and value == default) or text_of(value) == text_of(default)
+
+
 @functools.lru_cache(maxsize=256)
-def _defaults(kind: Any) -> dict[str, str | None]:
-    """Return the text of each optional field's default, or `None` if it can be any value."""
+def _defaults(kind: Any) -> dict[str, Any]:
+    """Return the default of each optional field."""
     fields: list[tuple[str, Any, Any]]
     if is_model(kind) or is_pydantic_dataclass(kind):
         named = pydantic_fields(kind).items()
@@ -116,11 +142,10 @@ def _defaults(kind: Any) -> dict[str, str | None]:
             for f in dataclasses.fields(kind)
             if not (f.default is missing and f.default_factory is missing)
         ]
-    return {name: _default_text(default, factory) for name, default, factory in fields}
+    return {name: _default(default, factory) for name, default, factory in fields}
 
 
-def _default_text(default: object, factory: Any) -> str | None:
+def _default(constant: object, factory: Any) -> object:
     if factory is None:
-        return text_of(default)
-    # Any other factory may have an effect, or return a new value each time.
-    return text_of(factory()) if factory in _CONTAINERS else None
+        return constant
+    return factory() if factory in _CONTAINERS else _UNKNOWN
