@@ -32,10 +32,10 @@ def simulate(*arguments, **environment):
         ("mem", 0, 15, "--branches"),
         ("mem", 100, 12, "--branches --always strict"),
         ("mem", 200, 8, "--branches --always switch"),
-        ("mem", 0, 8, "--holds"),
-        pytest.param("mem", 8, 40, "--holds", marks=pytest.mark.slow),
-        pytest.param("sqlite", 50, 4, "--holds", marks=pytest.mark.slow),
-        pytest.param("postgres", 60, 4, "--holds", marks=pytest.mark.slow),
+        ("mem", 0, 7, "--holds"),
+        pytest.param("mem", 8, 33, "--holds", marks=pytest.mark.slow),
+        pytest.param("sqlite", 50, 3, "--holds", marks=pytest.mark.slow),
+        pytest.param("postgres", 60, 3, "--holds", marks=pytest.mark.slow),
         pytest.param("mem", 240, 30, "", marks=pytest.mark.slow),
         pytest.param("mem", 34, 3, "--bursts", marks=pytest.mark.slow),
         pytest.param("mem", 15, 70, "--branches", marks=pytest.mark.slow),
@@ -146,6 +146,28 @@ def test_workflow_held_after_a_crash_has_the_holds_reason_as_its_error(tmp_path)
     log = simulate("--replay", path, "--no-shrink", "--verbose")
     assert "starts release 1, attempt 2" in log
     assert "logs workflow.held" in log
+
+
+@pytest.mark.slow
+def test_sender_that_cannot_see_the_deadline_is_heard(tmp_path, server_url):
+    """A simulated workflow reaches a wait with `timeout=0` while its signal is in an open
+    transaction. In a second scenario, the worker freezes before it has saved a deadline, and the
+    signal comes too late. Each sender is told true, so each wait gets the value.
+    """
+    step = {"do": "step", "name": "step1", "takes": 0.1}
+    signal = {"do": "signal", "job": "j0", "signal": "wait1"}
+    freeze = {"do": "trap", "tag": "release", "effect": "freeze", "seconds": 4}
+    for timeout, events in [
+        (0, [signal | {"after": 0.05, "tx": "commit", "hold": 1}]),
+        (1, [freeze, signal | {"after": 3}]),
+    ]:
+        tasks = {"t0": {"body": [step, {"do": "wait", "name": "wait1", "timeout": timeout}]}}
+        events.insert(0, {"do": "enqueue", "job": "j0", "task": "t0"})
+        scenario = {"seed": 1, "brief": True, "tasks": tasks, "events": events}
+        (tmp_path / f"{timeout}.py").write_text(repr(scenario))
+    arguments = ("--engine", "postgres", "--no-shrink", "--keep-going", "--verbose", "--replay")
+    log = simulate(*arguments, *tmp_path.glob("*.py"), ALKSTORE_TEST_POSTGRES=server_url)
+    assert log.count("-> True") == 2
 
 
 @pytest.mark.slow

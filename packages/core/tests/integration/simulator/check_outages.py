@@ -60,12 +60,13 @@ def _is_retried(history, claim):
 
 def _stops_starting(history, failed):
     """A worker starts no job while it has as many unsaved outcomes as slots."""
+    longest = MAX_WAIT_S + history.margin
     certain = [claim for claim in failed if all(each.answer for each in claim.failures)]
     for claim in (each for each in history.all_claims if each.run):
-        # It may still start the jobs that it has prefetched or is claiming.
-        since = claim.started - MAX_WAIT_S - history.margin
+        # It may still start the jobs that it has prefetched or is claiming, perhaps behind a lock.
         unsaved = sum(
-            each.failures[0].ended < since and claim.started < each.failures[-1].ended
+            claim.started < each.failures[-1].ended
+            and history.unlocked_seconds(each.failures[0].ended, claim.started) > longest
             for each in certain
             if each.worker is claim.worker and claim.worker.thawed < each.began
         )

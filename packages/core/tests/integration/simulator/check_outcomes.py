@@ -66,12 +66,16 @@ def _wait(workflow, name, seen, run):
     node, job = workflow.node(name), workflow.job
     sent = workflow.accepted(signal_of(node, name))
     (earliest, latest), wall_at = workflow.deadline(name), workflow.history.wall_at
+    stays_open = "signal" in node or forks_around(workflow.body, name)
     if not seen.failed:
-        if any(wall_at(each.began) > latest for each in sent):
+        # A wait that closes its name hears any sender that could not see its deadline yet.
+        claims = (each.claim for each in job.runs if name in each.parked and each.claim.is_saved)
+        known_at = 0 if stays_open else min((each.settled for each in claims), default=math.inf)
+        if any(wall_at(each.began) > latest and each.began > known_at for each in sent):
             return "it was sent after the deadline"
         return seen.value not in [each.value for each in sent] and "nobody sent that"
-    if "signal" in node or forks_around(workflow.body, name):
-        # The signal stays open, so only one that came before the deadline must win.
+    if stays_open:
+        # Only a signal that came before the deadline must win.
         is_due = any(wall_at(each.ended) < earliest for each in sent)
     else:
         # The job's death opens the signal again.
@@ -80,7 +84,7 @@ def _wait(workflow, name, seen, run):
         is_due = any(each.ended < opens_at for each in sent)
     if is_due and not run.is_disturbed:
         return "the signal was accepted"
-    return _too_soon(workflow, name, seen, node.get("timeout") or math.inf)
+    return _too_soon(workflow, name, seen, node.get("timeout", math.inf))
 
 
 def _children(workflow, name, seen, _run):

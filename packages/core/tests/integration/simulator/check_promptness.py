@@ -109,8 +109,11 @@ class _Moment:
             yield 0
         home = history.task_options(row["queue"]).get("queue")
         if not row["queue"].endswith(f"@{home}"):
-            is_first = all(c.row.queue != row["queue"] or c.began > at for c in history.all_claims)
-            is_new = at < history.first_seen[row["queue"]] + POLL_S
+            # A queue that was empty when the workers started is new to them.
+            claims = (each for each in history.all_claims if each.worker in self._workers)
+            is_first = all(each.row.queue != row["queue"] or each.began > at for each in claims)
+            started = min((each.began for each in self._workers), default=0)
+            is_new = at < max(history.first_seen[row["queue"]], started) + POLL_S
             # A job from SQL that names no queue is not yet in the named queue of its task.
             is_astray = SENT_HEADER in row["headers"] and home
             if ("@" in row["queue"] or is_astray) and is_first and is_new:

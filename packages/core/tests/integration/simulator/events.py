@@ -199,8 +199,9 @@ class Events(Faults, Searches, Serverless):
     async def send_signal(self, job, name, event):
         """Send a value that no other signal has."""
         ref, value = self._world.client.app.ref(job.id), len(self._history.log)
+        value = f"text {value}" if event.get("mistyped") else value
         done = await self.request(
-            f"signal {name} to {job} {event.get('tx', '')}",
+            f"signal {name} = {value!r} to {job} {event.get('tx', '')}",
             lambda: self._write(event, lambda tx: ref.signal(name, value, tx=tx)),
             name=name,
             value=value,

@@ -38,12 +38,12 @@ class Process:
         self.began = self.ended = self.grace_ends = self.exited = float("inf")
         self._stop = StopToken()
         self._exit = contextlib.ExitStack()
-        self._number = len(world.processes)
+        self.number = len(world.processes)
         world.processes.append(self)
         self._define(world.scenario)
 
     def __str__(self):
-        return f"worker {self._number}"
+        return f"worker {self.number}"
 
     @property
     def has_left(self):
@@ -87,6 +87,7 @@ class Process:
             if options.pop("retry_on", False):
                 options["retry_on"] = (probe.ServiceError,)
             function = self.world.function(name)
+            options |= getattr(function, "options", {})
             define = app.workflow if hasattr(function, "is_strict") else app.task
             self.tasks[name] = define(name=name, **options)(function)
 

@@ -155,7 +155,7 @@ class Programs:
         fields = self.maybe("signal_names", 0.6, signal=f"signal{next(self._numbers)}")
         if self.coin():
             return fields
-        timeout = self.rng.choice([1, 2, 4, LONG_S])
+        timeout = self.rng.choice([0, 1, 2, 4, LONG_S])
         if self.has("failures", 0.3):
             return fields | {"timeout": timeout, "raises": True}
         return fields | {"timeout": timeout, "then": block(0), "otherwise": block(0)}

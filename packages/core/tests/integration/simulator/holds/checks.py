@@ -3,17 +3,39 @@
 import itertools
 import logging
 import math
+import re
 from collections import Counter
 
 from .rules import breaches_of
 
 _PREFIX = "held: "
 _LOST_CLAIM = ("max attempts exceeded", "ClaimLost", "claim", "DatabaseError")
+_PAUSES_S = (0, 60, 120, 300, 600, 1800, 3600)
 
 
 def awaits_operator(claim):
     """Return whether the reason of a hold says that only Run now ends it."""
     return "Run now" in claim.settlement.error
+
+
+def rejected_signal(claim):
+    """Return the name of the signal that the reason of a hold asks for again, if any."""
+    found = re.search(r"signal '(\w+)'.*send the signal again", claim.settlement.error)
+    return found and found[1]
+
+
+def accepted(job, name, after=0):
+    """Return the values of a signal for which the sender was told true after a time."""
+    return [s.value for s in job.signals if s.name == name and s.answer and s.ended > after]
+
+
+def pauses_after(history, claim, code_of):
+    """Return the least and the most seconds for which a hold's pause can last, before rounding."""
+    earlier = [each for each in history.claims[claim.ref] if each.began < claim.began]
+    same = [c for c in earlier if c.is_held and code_of(c.worker) == code_of(claim.worker)]
+    certain = [each for each in same if each.is_saved and not awaits_operator(each)]
+    in_a_row = list(itertools.takewhile(certain.__contains__, reversed(earlier)))
+    return [max(_PAUSES_S[: len(holds) + 1]) for holds in (in_a_row, same)]
 
 
 def check_holds(history, code_of):
@@ -35,6 +57,8 @@ def _run_problems(history, run, breaches):
     for breach in breaches:
         if breach.is_certain:
             yield from _unheld(history, run, breach)
+    if run.raises() and run.claim.action in {"retry", "dead"} and history.is_sound(run.claim):
+        yield "error uses an attempt", f"ended with {run.claim.action}"
     if run.claim.is_held:
         yield from _reason(run, breaches)
         yield from _logged(history, run)
@@ -48,7 +72,7 @@ def _unheld(history, run, breach):
             yield "not held", f"started {later.path!r} after {breach.text}"
     if claim.action == "ack":
         yield "wrong success", f"succeeded after {breach.text}"
-    elif claim.settlement and not (claim.is_held or run.has("typo")):
+    elif claim.settlement and not (claim.is_held or run.raises()):
         has_failed = claim.action in {"retry", "dead"} and history.is_sound(claim)
         if has_failed or claim.settlement.wait:
             yield "not held", f"ended with {claim.action} after {breach.text}"
@@ -74,7 +98,8 @@ def _text_of(mark):
     if mark.kind == "violation":
         texts = {"plain": "not async", "no_skip": "job.skip()"}
         return texts.get(mark.name, f"__init__.py:{mark.work}: ")
-    return {"typo": "scripted typo", "return": "returned before"}.get(mark.kind, repr(mark.path))
+    texts = {"typo": "scripted typo", "return": "returned before", "mistyped": repr(mark.name)}
+    return texts.get(mark.kind, repr(mark.path))
 
 
 def _logged(history, run):
@@ -102,6 +127,8 @@ def _values(job):
             saved = first.setdefault((mark.path, mark.kind), mark)
             if saved.value != mark.value:
                 yield "runs disagree", f"got {saved.value}, then {mark.value}, from {mark.path!r}"
+            if mark.kind == "wait" and [mark.value] != (sent := accepted(job, mark.name))[-1:]:
+                yield "signal lost", f"got {mark.value} from {mark.path!r}, but accepted {sent}"
     for run, mark in marks:
         if mark.kind in {"step", "transaction"} and (saved := first.get((mark.path, mark.kind))):
             if saved.got_at < run.claim.began and mark.began_at < math.inf:
@@ -111,19 +138,25 @@ def _values(job):
 
 
 def _retries(history, job, code_of):
-    """A held job keeps its attempt, and runs again only after Run now or a deploy."""
+    """A held job keeps its attempt, and runs again only if something may have ended the cause."""
     for claim, later in itertools.pairwise(history.claims[job.id]):
         if not (claim.is_held and claim.is_saved):
             continue
         if later.row.attempts > claim.row.attempts:
             yield "hold uses an attempt", f"got attempt {later.row.attempts} after a hold"
         has_deploy = any(
-            code_of(each) is not code_of(claim.worker)
+            code_of(each) != code_of(claim.worker)
             for each in history.workers
             if each.began < later.began and claim.began < each.exited
         )
         is_hurried = any(claim.began < at < later.began for at in job.hurried)
-        if not (is_hurried or (has_deploy and not awaits_operator(claim))):
+        # A fault can keep a worker off the list of those that are alive.
+        is_listed = history.is_calm(0, later.began, claim.worker)
+        is_paused = later.began + 1 < claim.began + pauses_after(history, claim, code_of)[0]
+        is_due = not is_paused and (claim.worker.ended < later.began or not is_listed)
+        mistyped = (mark.name for mark in claim.run.marks if mark.kind == "mistyped")
+        is_sent = any(accepted(job, name, claim.settled) for name in mistyped)
+        if not (is_hurried or ((has_deploy or is_due or is_sent) and not awaits_operator(claim))):
             yield "hold ends", f"ran at {later.began - 1000:.2f} s, but is {claim.settlement.error}"
 
 

@@ -6,7 +6,7 @@ STATEMENTS = {
     "task": "asyncio.create_task(asyncio.sleep(0))",
     "gather": "await asyncio.gather(asyncio.sleep(0))",
     "timeout": "await asyncio.timeout(5).__aenter__()",
-    "enqueue": "{wait}tracer.child.enqueue{suffix}('stray')",
+    "enqueue": "{wait}tracer.child.enqueue{suffix}(tracer.work('stray'))",
     "future": "await asyncio.to_thread(int)",
     "blocking": "job.sleep_sync('blocking', 1)",
 }
@@ -26,12 +26,27 @@ def source_of(release, *, is_plain):
     part = writer.block(release["body"], "")
     main = (
         f"{writer.define} flow(key: str) -> list:\n"
-        f"    with Tracer(key) as tracer:\n"
+        f"    with Tracer(key, {release.get('fields', '')!r}) as tracer:\n"
         f"        current_job().changed(*{release.get('declared', [])})\n"
         f"        return tracer.returned('', {writer.wait}{part}(current_job(), tracer, ''))\n"
     )
-    main += "" if release.get("lenient") else "flow.is_strict = True\n"
+    if not release.get("lenient"):
+        options = {"check_arguments": release.get("check_arguments", False)}
+        main += f"flow.is_strict, flow.options = True, {options}\n"
     return "\n".join([_HEAD, *writer.definitions, main])
+
+
+def imported(function, *, is_plain):
+    """Return a workflow that calls `function` in another package, so that its version is fixed."""
+
+    async def flow(key: str) -> list:
+        return await function(key)
+
+    def flow_sync(key: str) -> list:
+        return function(key)
+
+    vars(outer := flow_sync if is_plain else flow).update(vars(function))
+    return outer
 
 
 class _Writer:
@@ -66,26 +81,27 @@ class _Writer:
 
     def _step(self, node):
         function = f"point.step({node.get('takes', 0)}, fails={node.get('fails', False)})"
-        return self._checkpoint(node, _work(node), f"{function}, point.work")
+        return self._checkpoint(node, _work(node), f"{function}, point.argument")
 
     def _transaction(self, node):
         store = "tracer.app.store" if self._suffix else "job.store"
-        arguments = f"{store}.transaction, point.book{self._suffix}, point.work"
+        arguments = f"{store}.transaction, point.book{self._suffix}, point.argument"
         return self._checkpoint(node, _work(node), arguments)
 
     def _sleep(self, node):
         return self._checkpoint(node, None, 2)
 
     def _wait(self, node):
-        return self._checkpoint(node, None, "int", method="wait_for")
+        kind = "list[int]" if node.get("breaks") else "int"
+        return self._checkpoint(node, None, kind, method="wait_for")
 
     def _gather(self, node):
-        return self._checkpoint(node, _work(node), "[tracer.child.bind(point.work)]")
+        return self._checkpoint(node, _work(node), "[tracer.child.bind(point.argument)]")
 
     def _map(self, node):
         items = tuple(f"{n} {node['work']}" for n in range(node["times"]))
         kind = "set" if node.get("breaks") == "set" else "list"
-        arguments = f"{self._branch(node, node['body'])}), {kind}(point.work)"
+        arguments = f"{self._branch(node, node['body'])}), {kind}(map(tracer.work, point.work))"
         return self._fork(node, items, f"{arguments}, concurrency={node.get('concurrency')}")
 
     def _parallel(self, node):

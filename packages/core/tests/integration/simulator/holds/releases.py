@@ -2,7 +2,9 @@
 
 A release has a `body` of nodes, and the names that it passes to `job.changed` in `declared`. It
 uses `App.task` if it is `lenient`. With a `typo`, the branches of the fork of that name raise in
-code that they have passed before; the name "" stands for the function itself.
+code that they have passed before; the name "" stands for the function itself. Each letter of
+`fields` is an optional field of the calls' argument. The `imported` releases have their code in
+another package, so they share one version. A wait that `breaks` has a type that no signal fits.
 """
 
 import copy
@@ -64,6 +66,8 @@ class _Generator:
         self._is_plain = rng.random() < 0.2
         self._has_edits = rng.random() < 0.7
         self._edits = [*_EDITS, *rng.sample(_EDITS, 2) * 10]
+        self._mistypes = rng.random() < 0.35
+        """Whether signals can have the wrong type. `App.task` would die of that."""
         self._undeclared = []
         self._early_signals = []
         self._jobs = 0
@@ -72,11 +76,14 @@ class _Generator:
         rng = self._rng
         body = self._block(0, rng.randint(2, 4))
         body.insert(rng.choice([1, *[len(body)] * 3]), self._node("wait"))
-        releases = [{"body": body, "lenient": rng.random() < 0.2}]
+        releases = [{"body": body, "lenient": rng.random() < 0.2 and not self._mistypes}]
         events = self._events(rng.randint(2, 4))
         if rng.random() < 0.6:  # Let the jobs pass most of the code that is going to change.
             early = [node["name"] for node, _ in walk(body[:-1]) if node["do"] == "wait"]
-            events += [{"do": "signal_all", "signals": early}, {"do": "wait", "after": 6}]
+            events += [
+                {"do": "signal_all", "signals": early} | self._value(),
+                {"do": "wait", "after": 6},
+            ]
         current = previous = 0
         for _ in range(rng.randint(1, 4)):
             # `App.task` kills a job whose past other code has changed, so it must not meet one.
@@ -91,6 +98,13 @@ class _Generator:
                 events.append({"do": "signal_all", "signals": [self._early_signals.pop()]})
             events += [self._deploy(current + 1, overlap), *self._events(rng.randint(0, 3))]
             events += [{"do": "await_retries", "after": 7}] * (rng.random() < 0.7)
+            for _ in range(rng.choice([*[0] * 8, 1, 2])):  # Restart with the same code.
+                retries = {"do": "await_retries", "after": 7, "pause": rng.choice([0, 0, 120])}
+                events += [self._deploy(current + 1, rng.choice([0, 6])), retries]
+        is_imported, fields = rng.random() < 0.25, rng.choice([[""], ["", "a", "b", "ab"]])
+        for release in releases:
+            release |= {"imported": is_imported, "fields": rng.choice(fields)}
+            release["check_arguments"] = rng.random() < 0.3
         options = {"max_attempts": rng.choice([1, 3, 4, 4]), "backoff": 1, "visibility_timeout": 6}
         sturdy = {"options": options | {"max_attempts": 50}}
         return {
@@ -117,6 +131,7 @@ class _Generator:
     def _any(self, depth):
         rng = self._rng
         kinds = ["step", "step", "step", "transaction", "sleep", "wait", "gather"]
+        kinds += ["wait"] * 2 * self._mistypes
         kinds += [] if self._is_plain else ["map", "parallel"] * [3, 1, 0][depth]
         kind = rng.choice(kinds)
         if kind == "step":
@@ -134,7 +149,10 @@ class _Generator:
         rng = self._rng
         body, declared = _without_violations(last["body"]), list(last.get("declared", []))
         release = {"body": body, "declared": declared}
-        if self._undeclared and rng.random() < 0.5:
+        waits = [node for node, _ in walk(body) if node["do"] == "wait"]
+        if self._mistypes and waits and rng.random() < 0.3:
+            rng.choice(waits)["breaks"] = "type"
+        elif self._undeclared and rng.random() < 0.5:
             declared += self._undeclared
             self._undeclared = []
         elif self._has_edits and rng.random() < 0.8:
@@ -150,7 +168,7 @@ class _Generator:
             for _ in range(rng.choice([1, 1, 2])):
                 self._violate(body)
         else:
-            release["lenient"] = rng.random() < 0.5
+            release["lenient"] = rng.random() < 0.5 and not self._mistypes
         return release
 
     def _violate(self, body):
@@ -245,13 +263,18 @@ class _Generator:
 
     def _events(self, count):
         rng, events = self._rng, []
+        signals = ["signal_one", "signal_again"] * self._mistypes
         for _ in range(count):
-            kind = rng.choice(["enqueue", "signal_one", "run_now", "fault"])
+            kind = rng.choice(["enqueue", "signal_one", "run_now", "fault", *signals])
             event = self._enqueue() if kind == "enqueue" else {"do": kind, "nth": rng.randrange(6)}
             if kind == "fault":
                 event = self._fault() if self._faults else event | {"do": "signal_one"}
+            event |= self._value() if kind in signals else {}
             events.append(event | {"after": rng.choice([0, 0.1, 0.5, 2, 4])})
         return events
+
+    def _value(self):
+        return {"mistyped": True} if self._mistypes and self._rng.random() < 0.5 else {}
 
     def _fault(self):
         rng = self._rng

@@ -8,7 +8,7 @@ import math
 from collections import defaultdict
 from typing import NamedTuple
 
-from .tracer import FORKS, Mark
+from .tracer import ERRORS, FORKS, Mark
 
 _CALLS = ("step", "transaction")
 _UNKNOWN = object()
@@ -49,7 +49,7 @@ def breaches_of(job):
 
 
 def _may_save(run, mark, refused):
-    if mark.kind in {"return", "violation", "typo"}:
+    if mark.kind in {"return", "violation", *ERRORS}:
         return False
     if mark.kind in _CALLS:
         return min(mark.began_at, mark.got_at) < math.inf
@@ -67,6 +67,9 @@ class _Past:
         for record in records:
             if record.possible_at < run.began:
                 self._possible[record.mark.path].append(record)
+        # Limitation: a call is not recognized under another name once its class has other fields.
+        earlier = (each for each in run.job.runs if each.began <= run.began)
+        self._has_same_class = len({each.release.get("fields", "") for each in earlier}) == 1
         self._entered = set()
         self._replaced = {}
         """The saved arguments of the checkpoints that have got others, and whether for certain."""
@@ -75,7 +78,7 @@ class _Past:
         """Return what the run may have saved at a mark."""
         run, claim = self._run, self._run.claim
         is_waiting = claim.is_saved and claim.settlement.wait and not claim.is_held
-        settled = claim.settled if is_waiting and not run.has("typo") else math.inf
+        settled = claim.settled if is_waiting and not run.raises() else math.inf
         if mark.kind in _CALLS:
             certain_at = mark.got_at
         elif mark.kind in FORKS:
@@ -89,7 +92,7 @@ class _Past:
     def breaches(self):
         """Yield the run's breaches."""
         for mark in self._run.marks:
-            if mark.kind in {"violation", "typo"}:
+            if mark.kind in {"violation", *ERRORS}:
                 yield Breach(mark, f"{mark.kind} {mark.name}", mark.kind == "violation")
             elif mark.kind == "return":
                 yield from self._skips(mark, is_certain=True)
@@ -127,7 +130,8 @@ class _Past:
         if any(each.mark.kind == mark.kind and each.mark.got_at < began for each in records):
             return
         # A wait whose signal has come starts nothing.
-        is_wait, has_value = mark.kind == "wait", mark.got_at < math.inf
+        is_mistyped = any(m.kind == "mistyped" and m.path == mark.path for m in self._run.marks)
+        is_wait, has_value = mark.kind == "wait", mark.got_at < math.inf or is_mistyped
         is_new = not records and not (is_wait and has_value and not mark.branch)
         yield from self._skips(mark, is_certain=is_new or (is_wait and not has_value))
 
@@ -137,6 +141,7 @@ class _Past:
             calls = {(each.mark.kind, each.work) for each in self._possible[path] if each.work}
             if (mark.kind, mark.work) in calls and not self._certain(mark.path):
                 is_certain = len(calls) == 1 and mark.path not in self._possible
+                is_certain &= self._has_same_class
                 text = f"{mark.path!r} repeats the call of {path!r}"
                 yield Breach(mark, text, is_certain and bool(self._certain(path)))
 
@@ -156,11 +161,12 @@ class _Past:
         is_same = works == {mark.work} and self._is_saved(mark)
         if mark.work in self._replaced and not is_same:
             text = f"{mark.path!r} has the arguments of another checkpoint"
-            yield Breach(mark, text, is_sure and self._replaced[mark.work])
+            yield Breach(mark, text, is_sure and self._replaced[mark.work] and self._has_same_class)
         is_certain = is_sure and self._is_saved(mark)
         if mark.kind not in FORKS:
             self._replaced |= dict.fromkeys(others, is_certain and len(others) == 1)
-        if others and (mark.kind not in _CALLS or self._is_in_parallel(mark)):
+        is_checked = mark.kind not in _CALLS or self._run.release.get("check_arguments")
+        if others and (is_checked or self._is_in_parallel(mark)):
             yield Breach(mark, f"{mark.path!r} had other work: {others}", is_certain)
 
     def _is_in_parallel(self, mark):

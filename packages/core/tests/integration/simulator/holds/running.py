@@ -9,9 +9,17 @@ from simulator.ending import PATIENCE_S, read_outcomes
 from simulator.events import Events
 from simulator.loop import PROCESS
 
-from .checks import awaits_operator, check_endings, check_holds
-from .code import source_of
+from .checks import (
+    accepted,
+    awaits_operator,
+    check_endings,
+    check_holds,
+    pauses_after,
+    rejected_signal,
+)
+from .code import imported, source_of
 from .releases import corrected
+from .tracer import work_class
 
 DEPLOY_S = 40
 """How long a deploy may take to retry the held jobs, once the old workers have left."""
@@ -44,6 +52,8 @@ class _Events(Events):
 
     def function(self, name):
         """Return a task's function in the current release."""
+        world = self._world
+        release, is_plain = world.releases[world.version - 1], world.scenario.get("plain", False)
 
         async def parent(key: str) -> None:
             call = PROCESS.get().tasks["flow"].bind(key := f"{key}/flow")
@@ -52,20 +62,21 @@ class _Events(Events):
             except TaskFailed as error:
                 self.told[key].append(repr(error))
 
-        async def child(work: str) -> str:
-            if work == "stray":
+        async def child(work: work_class(release.get("fields", ""))) -> str:
+            if work.text == "stray":
                 self._history.violate("not held", "a job was enqueued outside a step")
             await asyncio.sleep(0.5)
-            return work
+            return work.text
 
         parent.is_strict = True
-        return {"parent": parent, "child": child}.get(name) or self.code_of(self._world)
+        flow = source.load(world.folder, "flow", source_of(release, is_plain=is_plain))
+        flow = imported(flow, is_plain=is_plain) if release.get("imported") else flow
+        return {"parent": parent, "child": child, "flow": flow}[name]
 
     def code_of(self, process):
-        """Return the workflow's function in a worker, or the current one for the world."""
-        world = self._world
-        release, is_plain = world.releases[process.version - 1], world.scenario.get("plain", False)
-        return source.load(world.folder, "flow", source_of(release, is_plain=is_plain))
+        """Return the source that fixes the workflow's version in a worker, or the current one."""
+        release = self._world.releases[process.version - 1]
+        return "" if release.get("imported") else source_of(release, is_plain=False)
 
     async def _held(self):
         """Return the latest claim of each job that is held."""
@@ -88,13 +99,24 @@ class _Events(Events):
 
     async def signal_one(self, event):
         if waits := self._open_waits():
-            await self.send_signal(*waits[event.get("nth", 0) % len(waits)], {})
+            await self.send_signal(*waits[event.get("nth", 0) % len(waits)], event)
 
     async def signal_all(self, event):
         """Send some signals to every job, whether or not it waits for them yet."""
         for job in [job for job in self._history.jobs.values() if job.task == "flow"]:
             for name in event.get("signals", []):
-                await self.send_signal(job, name, {})
+                await self.send_signal(job, name, event)
+
+    async def signal_again(self, event):
+        """Replace each value that holds a job. With `keeps`, replace only mistyped ones."""
+        history = self._history
+        for claim in await self._held():
+            job, name = history.jobs[claim.ref], rejected_signal(claim)
+            if name and not (event.get("keeps") and isinstance(accepted(job, name)[-1], int)):
+                await self.send_signal(job, name, event)
+                is_held = claim.is_saved and claim is history.claims[job.id][-1]
+                if is_held and not accepted(job, name, claim.began):
+                    history.violate("signal refused", f"{job} is {claim.settlement.error}")
 
     async def run_now(self, event):
         if held := await self._held():
@@ -106,26 +128,35 @@ class _Events(Events):
         await self.request(f"run {job} now", lambda: self._fleet.run_now(row.queue, row.id))
         job.hurried.append(self._history.now())  # It may have waited for a lock.
 
-    async def await_retries(self, _event):
-        """Check that the current code gets each job which other code has held until a deploy."""
-        history, current = self._history, self.code_of(self._world)
+    async def await_retries(self, event):
+        """Check that due holds end, including those that pause for up to `pause` seconds."""
+        history, pause = self._history, event.get("pause", 0)
         await self.calm_down()
         has_left = all(each.has_left for each in history.workers if not each.is_serving)
         deadline = history.now() + (DEPLOY_S if has_left else KILLED_S)
-        while due := [
-            claim
-            for claim in await self._held()
-            if self.code_of(claim.worker) is not current and not awaits_operator(claim)
-        ]:
+        deadline += pause and pause + 60  # Its end is rounded up to a minute.
+        while due := [claim for claim in await self._held() if self._is_due(claim, pause)]:
             if history.now() > deadline:
                 job, error = history.jobs[due[0].ref], due[0].settlement.error
-                history.violate("hold stays", f"a deploy has not retried {job}, which is {error}")
+                history.violate("hold stays", f"no worker has retried {job}, which is {error}")
                 return
             await asyncio.sleep(1)
+
+    def _is_due(self, claim, pause):
+        """Return whether a hold's code or process has gone, or its signal has been replaced."""
+        history, code_of = self._history, self.code_of
+        return not awaits_operator(claim) and (
+            code_of(claim.worker) != code_of(self._world)
+            or (claim.worker.is_killed and pauses_after(history, claim, code_of)[1] <= pause)
+            or accepted(history.jobs[claim.ref], rejected_signal(claim), claim.settled)
+        )
 
     async def finish(self):
         """Let each job end or be held. Then deploy a correction, and let the rest end."""
         world = self._world
+        await self.await_retries({})
+        await self._help_jobs(is_corrected=False)
+        await self.signal_again({"keeps": True})
         await self.await_retries({})
         await self._help_jobs(is_corrected=False)
         if await self._held() and not self._history.violations:
@@ -141,6 +172,8 @@ class _Events(Events):
         while not history.violations:
             for job, name in self._open_waits():
                 await self.send_signal(job, name, {})
+            if is_corrected:
+                await self.signal_again({"keeps": True})
             for claim in await self._held() if is_corrected else ():
                 if awaits_operator(claim):
                     await self._run_now(claim)

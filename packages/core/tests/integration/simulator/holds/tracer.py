@@ -2,19 +2,38 @@
 
 import asyncio
 import contextlib
+import functools
 import inspect
 import math
 import time
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, make_dataclass
 from fnmatch import fnmatchcase
 from typing import Any
 
+from alkstore_core import CodecError
 from alkstore_core.worker import current_job
 from simulator.facts import Job, Run
 from simulator.loop import PROCESS
 from simulator.probe import LEDGER, ServiceError
 
+ERRORS = ("typo", "mistyped")
 FORKS = ("map", "parallel")
+
+
+@functools.cache
+def work_class(fields):
+    """Return the class of the arguments and items, with an optional field for each letter."""
+    kind = make_dataclass("Work", [("text", str), *((f, int, 0) for f in fields)], frozen=True)
+    kind.__module__ = __name__
+    return kind
+
+
+def __getattr__(name):
+    """Give each process the `Work` of its own release, when alkstore decodes saved items."""
+    if name != "Work":
+        raise AttributeError(name)
+    worker = PROCESS.get()
+    return work_class(worker.world.releases[worker.version - 1].get("fields", ""))
 
 
 @dataclass(eq=False)
@@ -24,7 +43,7 @@ class Mark:
     branch: str
     name: str
     kind: str
-    """The kind of a checkpoint, or else `return`, `violation` or `typo`."""
+    """The kind of a checkpoint, or else `return`, `violation`, `typo` or `mistyped`."""
     work: Any
     """The arguments, items or number of branches. For a violation, its line."""
     at: float
@@ -50,17 +69,17 @@ class TracedRun(Run):
         """Return whether the release passes a checkpoint to `job.changed`."""
         return any(fnmatchcase(path, pattern) for pattern in self.release.get("declared", []))
 
-    def has(self, kind):
-        """Return whether it has a mark of a kind."""
-        return any(mark.kind == kind for mark in self.marks)
+    def raises(self):
+        """Return whether a typo or a signal of the wrong type has raised in it."""
+        return any(mark.kind in ERRORS for mark in self.marks)
 
 
 class Tracer:
     """Records one run."""
 
-    def __init__(self, key):
+    def __init__(self, key, fields):
         worker, current = PROCESS.get(), current_job()
-        self.app, self.child = worker.app, worker.tasks["child"]
+        self.app, self.child, self.work = worker.app, worker.tasks["child"], work_class(fields)
         self.history = history = worker.world.history
         job = history.jobs.setdefault(current.id, Job(current.id, key, "flow"))
         claim, is_plain = worker.claims[job.id], history.scenario.get("plain", False)
@@ -115,7 +134,9 @@ class Tracer:
             yield _Point(self, mark)
         except BaseException as error:
             mark.is_parked = type(error).__name__ == "Suspended"
-            self.note(f"stops at {kind} {mark.path}")
+            self.note(f"stops at {kind} {mark.path} with {type(error).__name__}")
+            if kind == "wait" and isinstance(error, CodecError):
+                self._mark(branch, name, "mistyped")
             raise
 
 
@@ -124,7 +145,7 @@ class _Point:
 
     def __init__(self, tracer, mark):
         self._tracer, self._history, self._mark = tracer, tracer.history, mark
-        self.work = mark.work
+        self.work, self.argument = mark.work, tracer.work(mark.work)
         self._items, self._results = {}, {}
 
     def got(self, value):
@@ -181,6 +202,7 @@ class _Point:
 
     async def branch(self, part, first, item):
         """Run a branch. If `first` is set, the first branch returns without a checkpoint."""
+        item = item.text if self._mark.kind == "map" else item
         tracer, index = self._tracer, item.split()[0]
         path, self._items[index] = f"{self._mark.path}/{index}/", item
         self._begin()
