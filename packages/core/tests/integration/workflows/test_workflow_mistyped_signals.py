@@ -7,6 +7,7 @@ from deployment_rig import assert_held
 from flow_rig import on_memory
 
 from alkstore_core import CodecError
+from alkstore_core.fleet import Fleet
 from alkstore_core.worker import Fail
 from alkstore_mem.testing import drain
 
@@ -48,6 +49,8 @@ async def test_next_signal_ends_the_hold(site, clock, how):
     await _start(site, _waiting(how, int))
     for value in ("many", [1]):
         assert_held(await _send(site, value), "signal 'n'", "send the signal again")
+    flow = await Fleet(site.store).workflow(site.ref.id)  # The status page offers these signals.
+    assert {(each.signal or each.name, each.until) for each in flow.waiting_for} == {("n", None)}
     await clock.advance(3600)
     assert_held(await site.run_now(), "send the signal again")
     await _send(site, 0)

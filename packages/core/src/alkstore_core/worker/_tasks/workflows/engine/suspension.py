@@ -41,8 +41,8 @@ class Waits:
         """The error of each branch whose `map` or `parallel` still waits for other branches."""
         self.hold: Hold | None = None
         """Why the job is held, instead of waiting at these checkpoints."""
-        self.rejected: list[str] = []
-        """The signals that the hold sets aside. Sending one again ends the hold."""
+        self.rejected: dict[str, str] = {}
+        """The signals that the hold sets aside, by their waits. Sending one again ends the hold."""
         self._signals: list[str] = []
         self._children: dict[str, int] = {}
         self._due = math.inf
@@ -73,8 +73,8 @@ class Waits:
         `before` is the same record from the job's previous suspension.
         """
         if (hold := self.hold) is not None:
-            self.checkpoints, self._children, self._due = [], {}, math.inf
-            self._signals = self.rejected
+            self.checkpoints = [["wait_for", name] for name in self.rejected]
+            self._signals, self._children, self._due = list(self.rejected.values()), {}, math.inf
         left = min(self._due - context.store.mark(), layout.FOREVER_S)
         delay = max(math.ceil(round(left, 6)), 0)
         claimed_at, version = context.job.claimed_at or 0, version_of(task.function)

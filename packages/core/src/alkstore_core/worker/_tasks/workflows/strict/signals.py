@@ -36,7 +36,7 @@ def hold_for_signal(
     failed = (each for each in resets if each.strand is None or each.strand.error is not None)
     waits = [each for each in failed if each.is_mistyped and not _is_outcome_of_another(each)]
     waits = [first, *waits]
-    workflow.waits.rejected = sorted({each.signal for each in waits})
+    workflow.waits.rejected = {each.name: each.signal for each in waits}
     workflow.hold(
         f"{error}; send the signal again with a valid value, or correct the type of {first}"
     )
