@@ -29,6 +29,7 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
+_is_compared: Final = ContextVar("is_compared", default=False)
 _accepts_unread: Final = ContextVar("accepts_unread", default=False)
 _unread_forms: Final = ContextVar("unread_forms", default=0)
 
@@ -85,11 +86,23 @@ def both_forms(encode: Callable[..., T], *args: Any) -> tuple[T, T]:
         _accepts_unread.reset(token)
 
 
+def in_stable_form(encode: Callable[..., T], *args: Any) -> T:
+    """Return `encode(*args)` in a form that does not depend on what default factories return.
+
+    Otherwise models keep their aliases, which the readers of a stream or a queue may rely on.
+    """
+    token = _is_compared.set(True)
+    try:
+        return encode(*args)
+    finally:
+        _is_compared.reset(token)
+
+
 def _add_by_name(field: Unread, *, by_alias: bool) -> None:
     record, name, node, alias, ran_factory = field
     # Once the factory returns another value, only the form by name is equal. Use that form from the
     # start, because a replay must give a child the same payload.
-    if by_alias and alias and ran_factory:
+    if by_alias and alias and ran_factory and _is_compared.get():
         return
     with contextlib.suppress(Exception):  # Not every value can be stored, such as a `SecretStr`.
         if alias:

@@ -34,7 +34,7 @@ from alkstore_core._codec.fields import (
     state_of,
 )
 from alkstore_core._codec.jsontree import encoder_for
-from alkstore_core._codec.models import both_forms
+from alkstore_core._codec.models import both_forms, in_stable_form
 from alkstore_core._codec.structuring import unstructure
 from alkstore_core._codec.unread import doubtful_classes
 
@@ -133,7 +133,7 @@ def _names(value: object) -> Iterable[str]:
 
 
 def _name(value: object) -> str:
-    tree = unstructure(value)
+    tree = in_stable_form(unstructure, value)
     if isinstance(tree, list | dict):
         return json.dumps(tree, default=str, sort_keys=True)
     return str(tree.value if isinstance(tree, Enum) else tree)

@@ -405,6 +405,7 @@ def test_a_field_that_equals_its_default_keeps_its_value(value):
     [
         (int, pydantic.Field(1, serialization_alias="D"), {}, {"D": 1}),
         (int, pydantic.Field(1, serialization_alias="D"), {"day": 1}, {"D": 1, "day": 1}),
+        (int, pydantic.Field(default_factory=int, serialization_alias="D"), {}, {"D": 0, "day": 0}),
         (Literal[1], pydantic.Field(1, serialization_alias="D"), {"day": 1}, {"D": 1}),
         (list, pydantic.Field(default_factory=list, serialization_alias="D"), {}, {"D": []}),
         (str, pydantic.Field("secret", exclude=True), {"day": "secret"}, {}),

@@ -21,6 +21,8 @@ def _waiting(how, kind):
             return await job.wait_for("round", kind, signal="n", timeout=60)
         if how == "race":
             return (await job.race("r", a=wait, b=lambda: job.wait_for("never")))[1]
+        if how == "shared":
+            return (await job.race("r", a=wait, b=wait))[1]
         if how == "nested":
             return (await job.map("m", lambda _: job.parallel("p", wait), [0, 1]))[1][0]
         return await wait()
@@ -40,7 +42,7 @@ async def _send(site, value, name="n"):
     return await site.run()
 
 
-_each_wait = pytest.mark.parametrize("how", ["async", "plain", "named", "race", "nested"])
+_each_wait = pytest.mark.parametrize("how", ["async", "plain", "named", "race", "shared", "nested"])
 
 
 @_each_wait
@@ -155,9 +157,9 @@ class TestMistypedSignals:
         assert "declined" in (await _send(site, 1, "a")).last_error
         assert site.effects == ["declined", "on_dead"]
 
-    async def test_correction_is_accepted_while_other_branches_wait(self, site):
+    async def test_correction_is_refused_until_the_next_hold(self, site):
         """Of two wrong signals, one is corrected, and its branch goes on to a long wait. The other
-        can still be corrected meanwhile, and the job gets that value.
+        sender is told false meanwhile, and can correct it once the job is held again.
         """
 
         async def body(job):
@@ -169,9 +171,11 @@ class TestMistypedSignals:
             return await job.map("m", approve, ["a", "b"])
 
         await site.start(body)
-        for value, name in [("x", "a"), ("x", "b"), (1, "a"), (2, "b")]:
+        for value, name in [("x", "a"), ("x", "b"), (1, "a")]:
             await _send(site, value, name)
-        await site.go()
+        assert not await site.ref.signal("b", 2)
+        assert_held(await site.go(), "signal 'b'")
+        await _send(site, 2, "b")
         assert await site.result() == [1, 2]
 
     async def test_correction_wins_the_race_that_the_wrong_value_has_won(self, site, clock):
@@ -188,3 +192,17 @@ class TestMistypedSignals:
             assert_held(await site.run_now())
         await _send(site, 1)
         assert await site.result() == ["ok", 1]
+
+    async def test_correction_does_not_overtake_an_earlier_signal(self, site, clock):
+        """A refusal comes before a mistyped approval, and wins a race after the correction."""
+
+        async def body(job):
+            await job.wait_for("first", int, signal="n")
+            waits = {name: functools.partial(job.wait_for, name) for name in ("n", "no")}
+            return (await job.race("r", **waits))[0]
+
+        await _start(site, body)
+        for value, name in [(None, "no"), ("x", "n"), (1, "n")]:
+            await _send(site, value, name)
+            await clock.advance(5)
+        assert await site.result() == "no"

@@ -20,6 +20,7 @@ from inspect import Parameter
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from alkstore_core._attempts.exceptions import InvalidCall
+from alkstore_core._codec.models import in_stable_form
 from alkstore_core._codec.unset import unset_fields
 from alkstore_core.errors import CodecError
 from alkstore_core.tasks._definition.annotations import ValueCodec, parameter_codecs, return_codec
@@ -200,8 +201,8 @@ class DecoratedSignature(Signature):
         """
         for name in codecs:
             with contextlib.suppress(CodecError):
-                return name, self._codec(name).to_json(value, key)
-        return codecs[0], self._apply(self._codec(codecs[0]).to_json, key, value)
+                return name, in_stable_form(self._codec(name).to_json, value, key)
+        return codecs[0], in_stable_form(self._apply, self._codec(codecs[0]).to_json, key, value)
 
     def _make_plan(self, count: int, keywords: tuple[str, ...]) -> _Plan:
         args = tuple(map(_Argument, range(count)))

@@ -6,6 +6,7 @@ from inspect import Parameter
 from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
 from alkstore_core._attempts.exceptions import InvalidCall
+from alkstore_core._codec.models import in_stable_form
 from alkstore_core._codec.sql_forms import from_sql
 from alkstore_core._codec.unset import restore_unset, unset_fields
 from alkstore_core.errors import CodecError, InvalidArgument
@@ -188,7 +189,7 @@ class Signature:
             return value
         if stored:
             return self._decode(codec, key, value)
-        return self._apply(codec.to_json, key, value)
+        return in_stable_form(self._apply, codec.to_json, key, value)
 
     def _decode(self, codec: ValueCodec, key: str, value: object) -> Any:
         if codec.has_sets:

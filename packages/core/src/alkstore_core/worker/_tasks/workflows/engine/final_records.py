@@ -58,7 +58,7 @@ def with_records(
         )
         records += _attempt_start(workflow)
         if waits.rejected:
-            keys, copies = _reset_keys(resets), _set_aside(workflow, resets)
+            keys, copies = _reset_keys(resets), _set_aside(resets)
             records = [*(write for write in records if write.key not in keys), *copies.values()]
             deletions += _versions(workflow, sorted(keys - copies.keys()))
     merged = {write.key: write for write in (*settlement.records, *records)}
@@ -74,13 +74,16 @@ def _reset_keys(resets: Sequence[Checkpoint]) -> set[str]:
     return keys | {each.key("begun") for each in resets if each.strand}
 
 
-def _set_aside(workflow: RunState, resets: Sequence[Checkpoint]) -> dict[str, RecordWrite]:
+def _set_aside(resets: Sequence[Checkpoint]) -> dict[str, RecordWrite]:
     """Return, by key, a copy of each signal that is deleted to make room for a corrected one."""
-    return {
-        point.key("rejected"): point.write("rejected")._replace(value=sent.value)
-        for point in resets
-        if "signal" in point.resets and (sent := workflow.saved.get(point.key("signal")))
-    }
+    copies = {}
+    for point in resets:
+        if point.signal and (sent := point.get("signal")):
+            # Races go by the time of the first value, however often that is replaced.
+            first = point.get("rejected") or {}
+            sent |= {field: first[field] for field in ("at", "wall", "dead") if field in first}
+            copies[point.key("rejected")] = point.write("rejected")._replace(value=json.dumps(sent))
+    return copies
 
 
 def _versions(workflow: RunState, keys: Iterable[str]) -> list[tuple[str, str]]:

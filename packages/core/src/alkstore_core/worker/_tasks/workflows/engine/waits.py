@@ -56,7 +56,8 @@ async def wait_for(point: Checkpoint, kind: Any, limit: When | None, signal: Any
     if not (point.has(part) or point.has("signal")):
         point.workflow.check_new(point)
         if rejected := point.workflow.saved.get(point.key("rejected")):
-            await _take_back(point, kind, rejected.value)
+            # A hold has set it aside and no other has come, but the code may accept it now.
+            await _close(point, point.write("signal")._replace(value=rejected.value))
         else:
             await _await_signal(point, limit, closes=not signal)
     sent, deadline = point.get("signal") or {}, point.get("until") or {}
@@ -90,8 +91,6 @@ def _decoded(point: Checkpoint, kind: Any, saved: dict[str, Any]) -> Any:
         point.is_mistyped, failure = True, CodecError(f"signal {point.signal!r}: {error}")
         if point.workflow.task.is_workflow and (point.get("waited") or {}).get("fits"):
             point.raise_failure(failure)  # An earlier run has used the value, so it must stay.
-        if "set_aside" in saved:
-            point.raise_failure(failure, "value")  # A signal that has come since is a correction.
         # If this error makes the job dead, the invalid signal is deleted, so that the job can wait
         # for a valid signal after a redrive.
         point.raise_failure(failure, "value", "signal", "rejected", "until")
@@ -101,27 +100,15 @@ def _decoded(point: Checkpoint, kind: Any, saved: dict[str, Any]) -> Any:
 
 def _note_time(point: Checkpoint, sent: dict[str, Any], until: float) -> None:
     """Note when the signal was sent or the wait timed out, which decides races."""
-    if sent.get("dead") or point.has("rejected"):
-        point.due = 0  # It continues a dead or held job, so it comes before whatever else resumes.
+    sent = sent and (point.get("rejected") or sent)  # A correction takes the wrong value's place.
+    if sent.get("dead"):
+        point.due = 0  # It is meant for the redrive, so it comes before whatever that resumes.
     elif "at" in sent:
         # The engine's clock has whole seconds. The sender's supplies the fraction, if they agree.
         point.wall = sent["wall"]
         point.due = point.wall if math.floor(point.wall) == sent["at"] else sent["at"]
     elif "value" not in sent and until < math.inf:
         point.due = until
-
-
-async def _take_back(point: Checkpoint, kind: Any, rejected: str) -> None:
-    """Deliver a signal that a hold has set aside, because the code may accept or handle it now."""
-    value = json.loads(rejected)["value"]
-    if point.strand is not None:
-        try:
-            codec_of(kind).decode_checkpoint(value)
-        except CodecError:
-            # Other branches can put the next hold off for days, so leave room for a correction.
-            await point.add(point.write("value", encode_stored(value).decode(), set_aside=True))
-            return
-    await _close(point, point.write("signal")._replace(value=rejected))
 
 
 async def _await_signal(point: Checkpoint, limit: When | None, *, closes: bool) -> None:

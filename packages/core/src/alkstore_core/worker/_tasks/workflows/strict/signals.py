@@ -33,7 +33,9 @@ def hold_for_signal(
         )
         return []
     # A fork raises the error of only one branch, but each sender should be able to correct its own.
-    failed = (each for each in resets if each.strand is None or each.strand.error is not None)
+    failed = (
+        p for p in resets if p.strand and (p.strand.error is not None or p.strand.lost_races())
+    )
     waits = [each for each in failed if each.is_mistyped and not _is_outcome_of_another(each)]
     waits = [first, *waits]
     workflow.waits.rejected = {each.name: each.signal for each in waits}

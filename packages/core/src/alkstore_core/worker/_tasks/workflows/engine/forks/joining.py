@@ -10,6 +10,7 @@ from alkstore_core.worker._tasks.workflows.engine.forks.scheduler import Schedul
 from alkstore_core.worker._tasks.workflows.engine.forks.strands import State
 
 if TYPE_CHECKING:
+    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
     from alkstore_core.worker._tasks.workflows.engine.forks.strands import Fork, Strand
 
 
@@ -26,6 +27,7 @@ async def join(fork: Fork, scheduler: type[Scheduler] = Scheduler) -> list[Stran
         has_failed = any(each.error is not None for each in strands)
         if fork.winner is None or has_failed:  # A race that has returned stays decided.
             point.inner = [failure for each in strands for failure in each.failures]
+            point.inner += _with_same_signals(fork, point.inner)
             point.resets = ("value",) if has_failed or point.inner else ()
             point.may_recover = any(map(_may_recover, strands))
     if point.workflow.ending is not None:
@@ -41,6 +43,13 @@ async def join(fork: Fork, scheduler: type[Scheduler] = Scheduler) -> list[Stran
         owner.moment = max([owner.moment, *(each.moment for each in fork.strands.values())])
         owner.has_waited |= any(each.has_waited for each in strands)
     return strands
+
+
+def _with_same_signals(fork: Fork, failures: list[Checkpoint]) -> list[Checkpoint]:
+    """Return the waits of a race's losers that have saved the same wrong value as its winner."""
+    signals = {each.signal for each in failures if each.is_mistyped}
+    losers = (each for key, each in fork.strands.items() if fork.winner not in {None, key})
+    return [p for each in losers for p in each.failures if p.is_mistyped and p.signal in signals]
 
 
 def _may_recover(strand: Strand) -> bool:
