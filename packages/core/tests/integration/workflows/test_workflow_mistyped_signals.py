@@ -206,3 +206,16 @@ class TestMistypedSignals:
             await _send(site, value, name)
             await clock.advance(5)
         assert await site.result() == "no"
+
+    async def test_wait_that_a_deploy_has_moved_can_be_corrected(self, site):
+        """A deploy moves the job's wait into a branch. The old wait has not used any value."""
+
+        async def moved(job):
+            job.changed("n")
+            return await _waiting("race", int)(job)
+
+        await _start(site, _waiting("async", int))
+        site.deploy(moved)
+        assert_held(await _send(site, "x"), "send the signal again")
+        await _send(site, 1)
+        assert await site.result() == 1

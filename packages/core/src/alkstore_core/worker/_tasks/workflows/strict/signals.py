@@ -6,6 +6,7 @@ a sender can replace it, and otherwise the job's next run gets it again.
 
 from __future__ import annotations
 
+import json
 from typing import TYPE_CHECKING
 
 from alkstore_core._state.flows import layout
@@ -48,4 +49,5 @@ def hold_for_signal(
 def _is_outcome_of_another(point: Checkpoint) -> bool:
     """Return whether the replay of an earlier wait, named after the signal, needs its record."""
     workflow, key = point.workflow, layout.step(point.ref, point.signal, "waited")
-    return point.name != point.signal and (key in workflow.saved or key in workflow.times)
+    waited = workflow.times.get(key) or workflow.saved.get(key)
+    return bool(point.name != point.signal and waited and json.loads(waited.value).get("had_value"))

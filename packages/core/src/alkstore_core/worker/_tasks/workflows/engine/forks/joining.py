@@ -27,7 +27,8 @@ async def join(fork: Fork, scheduler: type[Scheduler] = Scheduler) -> list[Stran
         has_failed = any(each.error is not None for each in strands)
         if fork.winner is None or has_failed:  # A race that has returned stays decided.
             point.inner = [failure for each in strands for failure in each.failures]
-            point.inner += _with_same_signals(fork, point.inner)
+            if any(each.is_mistyped for each in point.inner):
+                point.inner += _mistyped_in_losers(fork)
             point.resets = ("value",) if has_failed or point.inner else ()
             point.may_recover = any(map(_may_recover, strands))
     if point.workflow.ending is not None:
@@ -45,11 +46,10 @@ async def join(fork: Fork, scheduler: type[Scheduler] = Scheduler) -> list[Stran
     return strands
 
 
-def _with_same_signals(fork: Fork, failures: list[Checkpoint]) -> list[Checkpoint]:
-    """Return the waits of a race's losers that have saved the same wrong value as its winner."""
-    signals = {each.signal for each in failures if each.is_mistyped}
+def _mistyped_in_losers(fork: Fork) -> list[Checkpoint]:
+    """Return the waits of a race's losers whose copy of a wrong value would hide a correction."""
     losers = (each for key, each in fork.strands.items() if fork.winner not in {None, key})
-    return [p for each in losers for p in each.failures if p.is_mistyped and p.signal in signals]
+    return [p for each in losers for p in each.failures if p.is_mistyped]
 
 
 def _may_recover(strand: Strand) -> bool:
