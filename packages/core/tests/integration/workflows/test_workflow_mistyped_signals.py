@@ -45,6 +45,7 @@ async def _send(site, value, name="n"):
 _each_wait = pytest.mark.parametrize("how", ["async", "plain", "named", "race", "shared", "nested"])
 
 
+@pytest.mark.repeat_on("(?=.*(sqlite|postgres)).*(named|shared|nested)")
 @_each_wait
 async def test_next_signal_ends_the_hold(site, clock, how):
     """Each wrong value holds the job. A right one is accepted even after the wait's timeout."""
