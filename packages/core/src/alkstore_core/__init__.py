@@ -57,6 +57,7 @@ __version__ = _version("alkstore-core")
 if TYPE_CHECKING:
     from alkstore_core.worker import (
         App,
+        AppEventReceiver,
         AppLock,
         AsyncAppStore,
         AttemptError,
@@ -101,6 +102,7 @@ else:
 __all__ = [
     "AlkstoreError",
     "App",
+    "AppEventReceiver",
     "AppLock",
     "AsyncAppStore",
     "AttemptError",

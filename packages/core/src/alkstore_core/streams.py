@@ -31,6 +31,8 @@ _log = logging.getLogger(__name__)
 PAGE: Final = 100
 PAGE_BYTES: Final = 8 * 2**20
 CHUNK: Final = 1000
+NO_CONSUMER: Final = ""
+"""Stands for a reader that saves no offset. No consumer can have this name."""
 
 
 @final
@@ -140,19 +142,18 @@ class StreamHandle:
         Progress is saved only when you call `save_offset`.
         """
         label = check_label("consumer", consumer)
+        return Attaching(lambda: self._attach(label, stop))
 
-        async def attach() -> EventReceiver:
-            self._runtime.session()
-            topic = Topic("stream", self._name)
-            subscription = await self._runtime.engine.signals.subscribe(topic)
-            try:
-                position = await self.get_offset(label)
-            except BaseException:
-                subscription.close()
-                raise
-            return EventReceiver(self, label, position, self._runtime, subscription, stop)
-
-        return Attaching(attach)
+    async def _attach(self, consumer: str, stop: StopToken | None, after: int = 0) -> EventReceiver:
+        """Subscribe after the consumer's saved offset, or after `after` for `NO_CONSUMER`."""
+        self._runtime.session()
+        subscription = await self._runtime.engine.signals.subscribe(Topic("stream", self._name))
+        try:
+            position = after if consumer == NO_CONSUMER else await self.get_offset(consumer)
+        except BaseException:
+            subscription.close()
+            raise
+        return EventReceiver(self, consumer, position, self._runtime, subscription, stop)
 
     async def consumers(self) -> list[ConsumerPosition]:
         """Return every consumer that has saved an offset, sorted by name."""
@@ -179,6 +180,7 @@ class EventReceiver(Receiver):
         "_last",
         "_position",
         "_reading",
+        "_start",
         "_stream",
         "_unread",
     )
@@ -194,10 +196,11 @@ class EventReceiver(Receiver):
     ) -> None:
         self._stream = stream
         self._consumer = consumer
-        self._position = position
+        self._start = self._position = position
         self._last: int | None = None
         self._event: StreamEvent | None = None
-        self._checkpoint = Checkpoint(runtime, stream.name, consumer, position)
+        saved = 0 if consumer == NO_CONSUMER else position
+        self._checkpoint = Checkpoint(runtime, stream.name, consumer, saved)
         self._buffer: deque[StreamEvent] = deque()
         self._unread = True
         self._reading = asyncio.Lock()
@@ -274,13 +277,16 @@ class EventReceiver(Receiver):
             self._position = page[-1].offset
 
     async def _rewind(self) -> None:
-        saved = await self._stream.get_offset(self._consumer)
+        if self._consumer == NO_CONSUMER:
+            saved, position = 0, self._start
+        else:
+            saved = position = await self._stream.get_offset(self._consumer)
         _log.warning(
             "consumer %r of stream %r had read to offset %d, but the database has lost recent "
             "commits (a failover or restore); resuming after the saved offset %d",
-            *(self._consumer, self._stream.name, self._position, saved),
+            *(self._consumer, self._stream.name, self._position, position),
         )
-        self._position = saved
+        self._position = position
         self._event = self._last = None
         self._checkpoint = Checkpoint(self._runtime, self._stream.name, self._consumer, saved)
 

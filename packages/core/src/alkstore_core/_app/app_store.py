@@ -1,11 +1,17 @@
-"""Publish events and acquire locks on an App's store from any event loop."""
+"""Use streams and acquire locks on an App's store from any event loop."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Self, TypeVar, final
 
+from alkstore_core._app.app_events import AppEventReceiver
 from alkstore_core._runtime.lifecycle import quietly
+from alkstore_core._store.joined import JoinedStore
+from alkstore_core.completion import Attaching
+from alkstore_core.errors import NotSupported
+from alkstore_core.integers import check_i64
 from alkstore_core.locks import LockHandle
+from alkstore_core.streams import NO_CONSUMER
 from alkstore_core.tasks._stores import destination
 from alkstore_core.tasks._stores.stores import call
 
@@ -16,6 +22,7 @@ if TYPE_CHECKING:
 
     from alkstore_core._store.records import Records
     from alkstore_core.locks import Lock
+    from alkstore_core.stop import StopToken
     from alkstore_core.store import Store
     from alkstore_core.tasks._stores.stores import StoreSource
 
@@ -59,6 +66,41 @@ class AsyncAppStore:
         handle: Any = await destination.find(await destination.choose(self._source, tx), tx)
         offset = handle.publish_with_key_tx(stream, key, payload, headers)
         return offset if isinstance(offset, int) else int(await offset)
+
+    def subscribe(
+        self, stream: str, *, after: int = 0, stop: StopToken | None = None
+    ) -> Attaching[AppEventReceiver]:
+        """Receive a stream's stored events, and then each new one, until the App closes.
+
+        Use `async with` on the result, or await it and call `close`. No offset is saved, so every
+        subscriber gets every event; `App.consumer` declares a reader that keeps its place. If a
+        failover loses events that the subscriber has read, it starts again from `after`.
+
+        Args:
+            stream: The stream's name.
+            after: Skip the events up to and including this offset.
+            stop: A token that closes the receiver.
+
+        Raises:
+            NotSupported: `use_store` has replaced the store with a joined connection.
+
+        """
+        source, offset = self._source.current(), check_i64("after", after)
+
+        async def attach_to(store: Store) -> AppEventReceiver:
+            receiver = await store.stream(stream)._attach(NO_CONSUMER, stop, offset)  # noqa: SLF001 - no public form.
+            return AppEventReceiver(store, receiver)
+
+        async def attach() -> AppEventReceiver:
+            store = await source.open()
+            if isinstance(store, JoinedStore):
+                raise NotSupported(
+                    f"cannot subscribe to {stream!r} on a joined connection, whose uncommitted "
+                    "events wake no subscriber; read them with read_since"
+                )
+            return await _run(store, lambda: attach_to(store))
+
+        return Attaching(attach)
 
     async def notify(self, channel: str, payload: Any = None) -> None:
         """Wake a channel's current listeners; see `Store.notify`."""

@@ -4,6 +4,7 @@ import importlib as _importlib
 from typing import TYPE_CHECKING
 
 from alkstore_core._app.app import App
+from alkstore_core._app.app_events import AppEventReceiver
 from alkstore_core._app.app_store import AppLock, AsyncAppStore
 from alkstore_core._attempts.exceptions import (
     ClaimLost,
@@ -58,6 +59,7 @@ else:
 
 __all__ = [
     "App",
+    "AppEventReceiver",
     "AppLock",
     "AsyncAppStore",
     "AttemptError",
