@@ -153,8 +153,9 @@ async def _clean_up(site, job):
 )
 async def test_task_that_is_unsafe_to_replay_logs_one_warning(site, caplog, body, event):
     """An `@app.task` does something that is unsafe to replay, such as passing different items to
-    `job.map` in each run. The job succeeds, and logs a warning that recommends `@app.workflow`. The
-    warning appears only once, although the job is replayed several times.
+    `job.map` in each run. The job succeeds, and logs one warning, although it is replayed several
+    times. The warning recommends `@app.workflow`, except for asyncio's branches, which an agent
+    framework cannot do without.
     """
 
     async def replayed(job):
@@ -165,7 +166,7 @@ async def test_task_that_is_unsafe_to_replay_logs_one_warning(site, caplog, body
     assert (await site.start(replayed, "task")).state == "succeeded"
     (warning,) = [each for each in caplog.records if each.levelname == "WARNING"]
     assert warning.event_name == f"alkstore.{event}"
-    assert "@app.workflow" in warning.getMessage()
+    assert ("@app.workflow" in warning.getMessage()) == (event != "branch.asyncio")
 
 
 async def test_missing_asyncio_internals_delay_only_asyncio_branches(site, monkeypatch):

@@ -216,10 +216,10 @@ class LenientWorkflow(LenientState):
         ):
             return None
         if context.root not in {None, task}:
-            self.warn(
+            self.warn_once(
                 "branch.asyncio",
                 "it has checkpoints in asyncio tasks, whose path can depend on timing that is not "
-                "saved; use job.map, job.parallel or job.race",
+                "saved; use job.map, job.parallel or job.race, unless a framework starts the tasks",
             )
         if self._asyncio is None:
             self._check_asyncio()
