@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._job_records.conversations import end_conversations
 from alkstore_core._job_records.ids import channel, digest, new_id, ref_of
 from alkstore_core._job_records.schedule_runs import save_endings
 from alkstore_core.headers import is_ref
@@ -106,12 +107,16 @@ def fan_outs(ref: str) -> str:
 
 
 async def announce_deleted(session: Session, jobs: Sequence[Job]) -> None:
-    """Ask workers to check the parents and groups of deleted jobs, and to cancel their children."""
+    """Enqueue the clean-ups of cancelled jobs, and have workers check what depends on the jobs.
+
+    Workers then resume their parents and groups, and cancel their children.
+    """
     await save_endings(session, jobs, "cancelled")
     refs = [ref_of(job) for job in jobs]
     found = await session.scan_prefixes([fan_outs(ref) for ref in refs], 1)
-    parents = [JOB + ref for ref, children in zip(refs, found, strict=True) if children]
-    await announce(session, parents + [subject for job in jobs for subject in subjects_of(job)])
+    subjects = [JOB + ref for ref, children in zip(refs, found, strict=True) if children]
+    subjects += await end_conversations(session, jobs)
+    await announce(session, subjects + [subject for job in jobs for subject in subjects_of(job)])
 
 
 async def delete(session: Session, job: Job, cancellation: Cancellation) -> bool:

@@ -21,6 +21,7 @@ from alkstore_core.support.stored_names import (
     OUTCOME_PART,
     PROGRESS_PART,
     SENT_HEADER,
+    SUCCESSOR_PART,
 )
 from alkstore_core.values import JobState
 
@@ -218,6 +219,15 @@ async def iter_outcomes(
             outcomes[kept.ref] = _summary(kept)
     for item in outcomes.items():
         yield item
+
+
+async def read_successors(
+    records: Records, refs: Collection[str], task: str | None = None
+) -> set[str]:
+    """Return the refs of the successors of finished jobs, or of those that belong to `task`."""
+    found = records.get_many([keys.job(ref, SUCCESSOR_PART) for ref in refs])
+    links = [json.loads(each.value) async for each in found]
+    return {link["ref"] for link in links if task is None or is_queue_of(task, link["task"])}
 
 
 def is_sent(job: Job) -> bool:

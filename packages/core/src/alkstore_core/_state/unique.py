@@ -68,6 +68,17 @@ async def take_keys(session: Session, wanted: Sequence[tuple[str, str, bool]]) -
     return holders
 
 
+async def find_holder(key: str, session: Session) -> str | None:
+    """Return the ref of the pending or running job that holds a unique key, without any lock."""
+    ref = None
+    # Between the two reads, a job may end and pass its key to a successor.
+    while (stored := await session.get_records((key,))) and stored[0].version != ref:
+        ref = stored[0].version
+        if any(_is_live(job, stored[0].read_at) for job in await session.locate_jobs((ref,))):
+            return ref
+    return None
+
+
 async def reserve_key(session: Session, key: str, ref: str) -> bool:
     """Lock a unique key, so that `take_keys` will not block on it.
 

@@ -94,8 +94,10 @@ def workflow_reason(wait: dict[str, Any]) -> Reason:
     """Return the reason for a `step/REF/wait` record. Of several branches, an event comes first."""
     if "held" in wait:
         return "held"
-    if wait["signals"] or wait["children"]:
-        return "signal" if wait["signals"] else "children"
+    if wait["signals"] or "topics" in wait:
+        return "signal"
+    if wait["children"]:
+        return "children"
     return "sleep" if any(kind == "sleep" for kind, _ in wait["for"]) else "retry"
 
 

@@ -171,6 +171,18 @@ class Eager(RunMode):
             self._check_ran(ref, await ref.status())
         self._note_wait(ref._ref)
 
+    def before_get_sync(self, ref: TaskRef[object]) -> bool:
+        """Run the job as far as it gets. It may publish a value, and then wait."""
+        if self._is_pending(ref.status_sync()):
+            self._run_sync(skipped=self._to_skip(ref._ref)[-1])
+        return not isinstance(DRAINING.get({}).get(self._app), EagerDrain | None)
+
+    async def before_get(self, ref: TaskRef[object]) -> bool:
+        """Call `before_get_sync` from async code."""
+        if self._is_pending(await ref.status()):
+            await self._run(skipped=self._to_skip(ref._ref)[-1])
+        return not isinstance(DRAINING.get({}).get(self._app), EagerDrain | None)
+
     def _to_skip(self, ref: str) -> list[set[str]]:
         """Return the jobs to leave pending, for each drain that a wait for a result may need.
 

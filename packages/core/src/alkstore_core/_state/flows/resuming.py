@@ -1,21 +1,23 @@
-"""Resume the workflows whose signal has arrived or whose children have ended."""
+"""Resume the workflows whose signal or message has arrived, or whose children have ended."""
 
 from __future__ import annotations
 
 import json
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
+from alkstore_core._job_records.conversations import inbox_of, messages_prefix
 from alkstore_core._job_records.watches import SIGNALLED_AT
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.cancelling import cancel_children
+from alkstore_core._state.flows.inboxes import with_messages
 from alkstore_core._state.flows.releasing import locate
 from alkstore_core._state.limits import RECHECK_S
 from alkstore_core._state.waits import end_waits, locate_waits
-from alkstore_core._store.records import PAGE
+from alkstore_core._store.records import PAGE, ref_of
 from alkstore_core.values import JobState
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Mapping
+    from collections.abc import Collection, Mapping, Sequence
 
     from alkstore_core._state.flows.rechecks import Progress
     from alkstore_core._store.records import Records
@@ -61,6 +63,9 @@ async def resume(
     for start in range(0, len(keys), PAGE):
         for preview in await records.reader().get_previews(keys[start : start + PAGE], 1):
             due.add(preview.record.owner or "")
+    due |= await _can_receive(
+        records, [(found[ref].job, events[ref]) for ref in events.keys() - due]
+    )
     counts = {base: count for each in events.values() for base, count in each["children"].items()}
     running = await _first_unfinished(records, counts, now, hints)
     for ref, event in events.items():
@@ -76,6 +81,19 @@ async def resume(
     now = now or (await records.store.now() if busy else 0)
     for ref in busy:
         progress.postpone(layout.JOB + ref, RECHECK_S, now)
+
+
+async def _can_receive(records: Records, waits: Sequence[tuple[Job, dict[str, Any]]]) -> set[str]:
+    """Return the jobs whose topic has a message, and those whose mistyped message is gone."""
+    topics = {
+        messages_prefix(inbox_of(job), topic): ref_of(job)
+        for job, wait in waits
+        for topic in wait.get("topics", ())
+    }
+    held = {tuple(wait["message"]): ref_of(job) for job, wait in waits if "message" in wait}
+    for stored, _ in await records.reader().get_previews([k for k, _ in held], 1) if held else ():
+        held.pop((stored.key, stored.version), None)
+    return {topics[prefix] for prefix in await with_messages(records, topics)} | {*held.values()}
 
 
 async def unfinished(

@@ -2,17 +2,19 @@
 
 from __future__ import annotations
 
+import logging
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.store import Store
+from alkstore_core.support.logs import job_event
 from alkstore_core.support.names import check_name
 from alkstore_core.support.shards import DEFAULT, public_id
 from alkstore_core.tasks._api.unawaited import log_if_dropped
 from alkstore_core.tasks._definition.definition import check_flag, timetable_of
 from alkstore_core.tasks._enqueuing.producer import NewJob
 from alkstore_core.tasks._refs.refs import TaskRef
-from alkstore_core.tasks._running.context import check_enqueue
+from alkstore_core.tasks._running.context import check_enqueue, running_job
 from alkstore_core.tasks._running.job_context import Child
 from alkstore_core.tasks._schedules.schedules import NewSchedule, TaskSchedule
 from alkstore_core.tasks._stores import destination, stores
@@ -29,6 +31,8 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 R_co = TypeVar("R_co", covariant=True)
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
 
 
 class Call(Child[R_co]):
@@ -181,4 +185,11 @@ class Call(Child[R_co]):
         `holder` is `job.ref`, or the ref of the existing job if its unique key made `job` a
         duplicate.
         """
+        if holder != job.ref and (caller := running_job.get(None)) and caller.ref == holder:
+            _log.warning(
+                "task %r: job %d has enqueued its own unique key, so no new job was created; to "
+                "run again after this job, call current_job().continue_with(task.bind(...))",
+                *(self.name, caller.job.id),
+                extra=job_event("enqueue.own_key", caller.job),
+            )
         return TaskRef(self._task, self._app, public_id(source.name, holder), holder != job.ref)

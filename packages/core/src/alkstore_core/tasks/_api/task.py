@@ -6,17 +6,23 @@ import functools
 from typing import TYPE_CHECKING, Any, Generic, ParamSpec, Protocol, TypeVar, Unpack, cast, overload
 
 from alkstore_core._codec.models import both_forms
+from alkstore_core._state import keys
+from alkstore_core._state.unique import find_holder
 from alkstore_core.payload import encode_stored
+from alkstore_core.support.shards import DEFAULT, public_id
 from alkstore_core.tasks._api.calls import Call
 from alkstore_core.tasks._api.unawaited import log_if_dropped
 from alkstore_core.tasks._enqueuing.option_values import check_option_values
 from alkstore_core.tasks._enqueuing.producer import CallOptions, check_option_names, for_payload
 from alkstore_core.tasks._refs.refs import TaskRef
 from alkstore_core.tasks._running.context import direct_call
+from alkstore_core.tasks._stores import destination, reading
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine
+    from collections.abc import Awaitable, Callable, Coroutine
+    from uuid import UUID
 
+    from alkstore_core.spi import Session
     from alkstore_core.tasks._definition.catalog import Catalog
     from alkstore_core.tasks._definition.definition import Definition
 
@@ -74,6 +80,30 @@ class Task(Generic[P, R, C]):
     def ref(self, id: str) -> TaskRef[R]:  # noqa: A002 - the name of the attribute
         """Return a `TaskRef` for a job id of this task, without reading the database."""
         return TaskRef(self._task, self._app, str(id))
+
+    async def find(self, unique_key: str | int | UUID) -> TaskRef[R] | None:
+        """Return the ref of the pending or running job that holds a `unique_key`, or `None`.
+
+        It stores nothing. It looks where `enqueue` would write, so `using(shard=...)` and
+        `using(tx=...)` apply.
+        """
+        app, tx = self._app._source, self._options.get("tx")  # noqa: SLF001 - the task's own App
+        source = await destination.choose(app, tx, self._options.get("shard", DEFAULT))
+        holder = await reading.read(app, tx, source.name, self._finder(unique_key))
+        return None if holder is None else self.ref(public_id(source.name, holder))
+
+    def find_sync(self, unique_key: str | int | UUID) -> TaskRef[R] | None:
+        """Call `find` from synchronous code."""
+        app, tx = self._app._source, self._options.get("tx")  # noqa: SLF001 - the task's own App
+        source = destination.choose_sync(app, tx, self._options.get("shard", DEFAULT))
+        holder = reading.read_sync(app, tx, source.name, self._finder(unique_key))
+        return None if holder is None else self.ref(public_id(source.name, holder))
+
+    def _finder(self, unique_key: Any) -> Callable[[Session], Awaitable[str | None]]:
+        if unique_key is None:
+            raise TypeError(f"task {self.name!r}: find() needs a unique key, not None")
+        check_option_values(self.name, {"unique_key": unique_key})
+        return functools.partial(find_holder, keys.unique(self.name, keys.digest(str(unique_key))))
 
     def bind(self, /, *args: P.args, **kwargs: P.kwargs) -> Call[R]:
         """Return a call with these arguments and the task's `using` options, without enqueuing it.

@@ -163,6 +163,11 @@ class Definition:
         """How a cancelled job of this task is kept."""
         return Retention(self.name, self.queue, self.keep_finished, self.hooks.call_of)
 
+    @property
+    def published_ttl(self) -> int:
+        """The seconds for which a finished job has a status, and so keeps its published values."""
+        return max(self.status_ttl, self.keep_finished or 0)
+
     def engine_queue(self, queue: str | None = None) -> str:
         """Return the stored queue name for this task's jobs in `queue`, usually `TASK@QUEUE`.
 

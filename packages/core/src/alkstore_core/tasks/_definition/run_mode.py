@@ -39,3 +39,11 @@ class RunMode:
 
     def before_result_sync(self, ref: Any) -> None:
         """Call `before_result` from synchronous code."""
+
+    async def before_get(self, ref: Any) -> bool:
+        """Prepare for `TaskRef.get`. Return false if nothing would run the job during a wait."""
+        return True
+
+    def before_get_sync(self, ref: Any) -> bool:
+        """Call `before_get` from synchronous code."""
+        return True

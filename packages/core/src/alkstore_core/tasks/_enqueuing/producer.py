@@ -21,6 +21,7 @@ from alkstore_core.headers import encode_ref, with_unset
 from alkstore_core.spi import FollowUp, NewWait, Topic
 from alkstore_core.support.durations import round_up, to_seconds
 from alkstore_core.support.stored_names import (
+    INBOX_HEADER,
     KEEP_HEADER,
     KEY_HEADER,
     LOCK_HEADER,
@@ -59,6 +60,7 @@ _NOT_COPIED: Final = layout.HEADERS | {
     TIMEOUT_HEADER,
     TIMES_HEADER,
     KEEP_HEADER,
+    INBOX_HEADER,
 }
 """Internal headers to drop from `headers=`, in case the caller copied them from another job."""
 
@@ -148,7 +150,8 @@ class NewJob:
     is logged and the job is still enqueued.
 
     `clock` is the engine's injected clock, which decides how `delay` and `expires` are rounded.
-    `parent` is the ref of the workflow that starts this job as its child.
+    `parent` is the ref of the workflow that starts this job as its child, and `inbox` is the inbox
+    that a successor inherits.
     """
 
     __slots__ = (
@@ -173,6 +176,7 @@ class NewJob:
         *,
         hooks: Literal["raise", "log", "skip"] = "raise",
         parent: str | None = None,
+        inbox: str | None = None,
     ) -> None:
         if task.hooks.on_enqueue and hooks != "skip":
             headers = hooked_headers(task, options.get("headers") or {}, unattended=hooks == "log")
@@ -183,16 +187,17 @@ class NewJob:
         self._payload = payload
         self._unique: str | None = None
         self._until_started = self._replace = False
-        if parent is None and _WITHOUT_SPEC.issuperset(options):
+        if parent is inbox is None and _WITHOUT_SPEC.issuperset(options):
             text = encode_ref(self.ref)
             if task.keep_finished is not None:
                 text = f'{text[:-1]},"{KEEP_HEADER}":"{task.keep_finished}"}}'
             self._spec = task.resolver.resolve_ready(task.priority, text)
         else:
-            self._spec = self._resolve(task, options, clock, parent)
+            links = {PARENT_HEADER: parent} if parent else {INBOX_HEADER: inbox} if inbox else {}
+            self._spec = self._resolve(task, options, clock, links)
 
     def _resolve(
-        self, task: Definition, options: CallOptions, clock: Clock | None, parent: str | None
+        self, task: Definition, options: CallOptions, clock: Clock | None, links: dict[str, str]
     ) -> JobSpec:
         if options.get("replace"):
             check_replace(task.name, options)
@@ -208,8 +213,7 @@ class NewJob:
         self._group = layout.group_of(headers)
         if task.keep_finished is not None:
             headers[KEEP_HEADER] = str(task.keep_finished)
-        if parent is not None:
-            headers[PARENT_HEADER] = parent
+        headers.update(links)
         if (timeout := options.get("timeout")) is not None:
             check_options(timeout=timeout)
             headers[TIMEOUT_HEADER] = repr(float(to_seconds(timeout)))

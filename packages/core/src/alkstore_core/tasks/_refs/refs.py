@@ -1,9 +1,11 @@
 """A reference to one job of a task."""
 
+# ruff: noqa: ASYNC109 - `timeout` is part of the public API, and matches the `_sync` forms.
 from __future__ import annotations
 
 import functools
-from typing import TYPE_CHECKING, Generic, TypeVar
+from datetime import timedelta
+from typing import TYPE_CHECKING, Any, Generic, TypeAlias, TypeVar, overload
 
 from attrs import field, frozen
 
@@ -22,15 +24,15 @@ from alkstore_core.headers import is_ref
 from alkstore_core.support.durations import check_duration_text, optional_seconds
 from alkstore_core.support.names import is_queue_of, split_task_queue
 from alkstore_core.support.shards import split_id
+from alkstore_core.tasks._refs.messages import Message
+from alkstore_core.tasks._refs.published import Lookup
 from alkstore_core.tasks._refs.signals import Signal
 from alkstore_core.tasks._refs.waiters import wait_for_outcome
-from alkstore_core.tasks._running.context import waiting_for
+from alkstore_core.tasks._running.context import check_enqueue, waiting_for
 from alkstore_core.tasks._stores import destination
 from alkstore_core.tasks._stores.stores import call, call_sync
 
 if TYPE_CHECKING:
-    from datetime import timedelta
-
     from alkstore_core._store.records import Records
     from alkstore_core.tasks._definition.catalog import Catalog
     from alkstore_core.tasks._definition.definition import Definition
@@ -38,6 +40,8 @@ if TYPE_CHECKING:
     from alkstore_core.tasks._stores.stores import StoreSource
 
 R_co = TypeVar("R_co", covariant=True)
+T = TypeVar("T")
+Timeout: TypeAlias = float | timedelta | str | None
 
 
 @frozen
@@ -63,7 +67,7 @@ class TaskRef(Generic[R_co]):
         """Call `status` from synchronous code."""
         return call_sync(self._home.open_sync(), self._status)
 
-    async def result(self, timeout: float | timedelta | None = None) -> R_co:  # noqa: ASYNC109
+    async def result(self, timeout: float | timedelta | None = None) -> R_co:
         """Wait for the job to finish and return its result. The task needs `keep_result`.
 
         If a running job calls this, its worker may run another job in its place while it waits.
@@ -144,6 +148,91 @@ class TaskRef(Generic[R_co]):
             refs.append(self._ref)
             taken = destination.write_sync(target, signal.write)
         return call_sync(self._home.open_sync(), signal.has_job) if taken is None else taken
+
+    async def send(self, topic: str, value: object = None, *, tx: object = None) -> bool:
+        """Add a message for the job's `CurrentJob.receive`, even if the job is not waiting yet.
+
+        Args:
+            topic: The topic that the job passes to `receive`.
+            value: JSON data, or any type that a task's argument can have.
+            tx: Send it in this transaction, as with `using(tx=...)`. Other senders to this topic
+                of the job wait until the transaction ends.
+
+        Returns:
+            True if the message was stored. False if the job has ended or has closed the topic. A
+            dead job accepts messages for its redrive.
+
+        Raises:
+            InvalidArgument: The value exceeds 1 MiB, or the topic has too many unread messages.
+
+        """
+        message = self._message(topic, value)
+        source = await destination.choose(self._source, tx, self._home.name)
+        target = await destination.find(source, tx)
+        async with self._mode.writing(source, target, refs := list[str]()):
+            refs.append(self._ref)
+            if (answer := await destination.write(target, message.write)) is None:
+                await call(await self._home.open(), message.find_job)
+                answer = await destination.write(target, message.write)
+        return message.is_accepted(answer)
+
+    def send_sync(self, topic: str, value: object = None, *, tx: object = None) -> bool:
+        """Call `send` from synchronous code."""
+        message = self._message(topic, value)
+        source = destination.choose_sync(self._source, tx, self._home.name)
+        target = destination.find_sync(source, tx)
+        with self._mode.writing_sync(source, target, refs := list[str]()):
+            refs.append(self._ref)
+            if (answer := destination.write_sync(target, message.write)) is None:
+                call_sync(self._home.open_sync(), message.find_job)
+                answer = destination.write_sync(target, message.write)
+        return message.is_accepted(answer)
+
+    @overload
+    async def get(self, name: str, kind: type[T], /, timeout: Timeout = 0) -> T: ...
+    @overload
+    async def get(self, name: str, kind: Any = ..., /, timeout: Timeout = 0) -> Any: ...
+    async def get(self, name: str, kind: Any = Any, /, timeout: Timeout = 0) -> Any:
+        """Return the latest value that the job has published as `name`, as type `kind`.
+
+        If there is none yet, wait up to `timeout` for the first, or without a limit if that is
+        `None`. If the job has continued without publishing it, look in its successor.
+
+        Raises:
+            TimeoutError: The job has not published it within `timeout`.
+            ResultUnavailable: The job has ended without it, or the value has expired.
+            CodecError: The value does not match `kind`.
+
+        """
+        lookup, store = self._lookup(name, timeout), await self._home.open()
+        has_workers = await self._mode.before_get(self)
+        await call(store, lookup.read)
+        if has_workers and lookup.may_wait:
+            with waiting_for(lookup.task):
+                await call(store.original if isinstance(store, JoinedStore) else store, lookup.wait)
+        return lookup.value(kind)
+
+    @overload
+    def get_sync(self, name: str, kind: type[T], /, timeout: Timeout = 0) -> T: ...
+    @overload
+    def get_sync(self, name: str, kind: Any = ..., /, timeout: Timeout = 0) -> Any: ...
+    def get_sync(self, name: str, kind: Any = Any, /, timeout: Timeout = 0) -> Any:
+        """Call `get` from synchronous code."""
+        lookup, store = self._lookup(name, timeout), self._home.open_sync()
+        has_workers = self._mode.before_get_sync(self)
+        call_sync(store, lookup.read)
+        if has_workers and lookup.may_wait:
+            with waiting_for(lookup.task):
+                call_sync(store.original if isinstance(store, JoinedStore) else store, lookup.wait)
+        return lookup.value(kind)
+
+    def _message(self, topic: str, value: object) -> Message:
+        check_enqueue()
+        return Message(self._ref, self._task.name if self._task else None, topic, value)
+
+    def _lookup(self, name: str, timeout: Timeout) -> Lookup:
+        task = self._task.name if self._task else None
+        return Lookup(self._ref, task, name, timeout, lambda queue: self._owner(queue)[0])
 
     @property
     def _source(self) -> StoreSource:

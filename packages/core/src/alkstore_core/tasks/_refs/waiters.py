@@ -51,6 +51,8 @@ _log = logging.getLogger("alkstore_core.worker.tasks")
 class _Waiter:
     ref: str
     since: float
+    key: str | None = None
+    """The key of a published value that ends the wait too."""
     outcome: dict[str, Any] | Exception | None = None
     checked: asyncio.Event = Factory(asyncio.Event)
     ended: asyncio.Event = Factory(asyncio.Event)
@@ -102,6 +104,7 @@ class _Watcher:
         while self._new:
             new, self._new = self._new, set()
             try:
+                await self._check_values(new)
                 await self._check(new)
             except Exception as error:  # noqa: BLE001 - the waiters raise it.
                 for waiter in new:
@@ -131,7 +134,9 @@ class _Watcher:
             self.older = len(self.waiting) - len(recent)
             if sweeps := began >= sweep_at or not self.older:
                 sweep_at = began + self._sweep_interval()
-            await self._check(await self._maybe_ended(list(self.waiting) if sweeps else recent))
+            due = list(self.waiting) if sweeps else recent
+            await self._check_values(due)
+            await self._check(await self._maybe_ended(due))
             if sweeps:
                 retrier.recovered()
             # A busy task sends notifications constantly. Pause for as long as the check took, so
@@ -169,6 +174,17 @@ class _Watcher:
             ended |= await self._records.reader().ended_refs(refs[start : start + PAGE])
         return [waiter for waiter in waiters if waiter.ref in ended]
 
+    async def _check_values(self, waiters: Iterable[_Waiter]) -> None:
+        by_key: dict[str, list[_Waiter]] = defaultdict(list)
+        for waiter in waiters:
+            if waiter.key is not None:
+                by_key[waiter.key].append(waiter)
+        wanted = list(by_key)
+        for start in range(0, len(wanted), PAGE):
+            for found in await self._records.reader().get_previews(wanted[start : start + PAGE], 1):
+                for waiter in by_key[found.record.key]:
+                    waiter.end({})
+
     async def _check(self, waiters: Iterable[_Waiter]) -> None:
         by_ref: dict[str, list[_Waiter]] = defaultdict(list)
         for waiter in waiters:
@@ -190,14 +206,17 @@ _watchers: dict[tuple[Store, str, asyncio.AbstractEventLoop], _Watcher] = {}
 
 
 async def wait_for_outcome(
-    records: Records, task: str, ref: str, seconds: float | None
+    records: Records, task: str, ref: str, seconds: float | None, value_key: str | None = None
 ) -> dict[str, Any] | None:
-    """Return a job's outcome as `read_outcomes` does, or `None` if it has none after `seconds`."""
+    """Return a job's outcome as `read_outcomes` does, or `None` if it has none after `seconds`.
+
+    Return an empty outcome as soon as the job has published the value with the key `value_key`.
+    """
     loop = asyncio.get_running_loop()
     deadline = None if seconds is None else loop.time() + seconds
     key = (records.store, task, loop)
     watcher = _watchers[key] = _watchers.get(key) or _Watcher(records, task)
-    watcher.add(waiter := _Waiter(ref, loop.time()))
+    watcher.add(waiter := _Waiter(ref, loop.time(), value_key))
     try:
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(None if seconds is None else max(seconds, FIRST_READ_S)):

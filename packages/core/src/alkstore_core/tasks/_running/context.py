@@ -16,6 +16,7 @@ from alkstore_core.support.shards import active_shard, public_id
 from alkstore_core.support.stored_names import HEADER_PREFIX, SCHEDULED_HEADER
 from alkstore_core.tasks._running import once
 from alkstore_core.tasks._running.branching import Branching
+from alkstore_core.tasks._running.conversing import Conversing
 
 if TYPE_CHECKING:
     from collections.abc import Generator
@@ -84,7 +85,7 @@ def current_job() -> CurrentJob:
     return (_WatchedJob if is_watched else CurrentJob)(ref, context)
 
 
-class CurrentJob(Branching):
+class CurrentJob(Branching, Conversing):
     """The job that a task function is running for; see `current_job`."""
 
     def __init__(self, ref: str, context: JobContext | None) -> None:
@@ -200,6 +201,7 @@ class _WatchedJob(CurrentJob):
     transaction = if_dropped(CurrentJob.transaction, _drop_reporter)
     sleep = if_dropped(CurrentJob.sleep, _drop_reporter)
     wait_for = if_dropped(CurrentJob.wait_for, _drop_reporter)
+    receive = if_dropped(CurrentJob.receive, _drop_reporter)
     gather = if_dropped(CurrentJob.gather, _drop_reporter)
     call = if_dropped(CurrentJob.call, _drop_reporter)
     map = if_dropped(CurrentJob.map, _drop_reporter)

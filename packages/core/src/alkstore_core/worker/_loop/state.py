@@ -300,6 +300,7 @@ class Run:
             "task",
             "timeout",
             "until",
+            "wake",
         ),
     )
 
@@ -319,6 +320,8 @@ class Run:
         """The release to store instead of this attempt's failure, which does not count."""
         self.kept: FinishedJob | PlainFinish | None = None
         """The finished job that a plain acknowledgement keeps."""
+        self.wake: Topic | None = None
+        """The channel to notify with this attempt's outcome, whatever that is."""
         self.route: Route = route
         self.task: asyncio.Task[None] | None = None
         self.cause: Cause | None = None

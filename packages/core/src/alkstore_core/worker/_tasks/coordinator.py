@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 from alkstore_core._process.timers import Retrier
 from alkstore_core._state import keys
 from alkstore_core._state.exclusion import has_waiters, promote_waiters
-from alkstore_core._state.status import cancel
+from alkstore_core._state.status import cancel, read_successors
 from alkstore_core._state.task_names import DAY, declare_tasks
 from alkstore_core._store.records import Records, ref_of
 from alkstore_core.errors import NotSupported
@@ -136,12 +136,20 @@ class Coordinator(Runner):
         """Finish cancelling the jobs whose attempt ended before the worker saw the request."""
         records, now = self._records, await self._store.now()
         tasks = self._worker.tasks()
-        for job in await records.reader().locate_jobs(list(refs)):
+        jobs = await records.reader().locate_jobs(list(refs))
+        for job in jobs:
             if job.died_at is not None:
                 # Delete the cancellation request, or it would cancel the job after a redrive.
                 await (await records.writer()).delete_record(CANCEL_PREFIX + ref_of(job), None)
             elif job.queue in tasks and job.standing(now) != "processing":
                 await cancel(records, job, tasks[job.queue].status_ttl, tasks[job.queue].keep)
+        # A job may have continued just before the request came, and its loop must still end.
+        ended = set(refs) - {*map(ref_of, jobs)}
+        while successors := await read_successors(records, ended) - refs:
+            ended = set()
+            for ref in successors:
+                if not ((later := await records.locate_job(ref)) and await cancel(records, later)):
+                    ended.add(ref)
 
     async def _recover_locks(self) -> int:
         """Wake the jobs that are waiting for a lock which a killed worker never released."""

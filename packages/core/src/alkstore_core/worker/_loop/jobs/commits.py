@@ -31,6 +31,8 @@ async def commit(records: Records, batch: Batch) -> int:
             wake.add(Topic("queue", each.queue))
         elif (topic := run.route.executor.wake) is not None:
             wake.add(topic)
+        if run.wake is not None:
+            wake.add(run.wake)
         if has_writes(each):
             needs_transaction = True
             wake.update(Topic("queue", job.queue) for job in each.jobs)

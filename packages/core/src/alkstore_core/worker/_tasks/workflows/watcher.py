@@ -1,6 +1,6 @@
 """Resume waiting workflows, and let the next jobs of groups start.
 
-A *watch record* asks workers to check one job or group, its *subject*; see
+A *watch record* asks workers to check one job, group or inbox, its *subject*; see
 `_state/flows/layout.py`. Checks that are due later are in `rechecks.py`. Any
 worker can do this for the jobs of any task.
 """
@@ -19,6 +19,7 @@ from alkstore_core._state.flows.audit import Audit
 from alkstore_core._state.flows.rechecks import CHECK_S, Progress, Rechecks, seconds_until
 from alkstore_core._state.flows.releasing import ReleasedIds, release
 from alkstore_core._state.flows.resuming import resume
+from alkstore_core._state.flows.unread import check_inboxes
 from alkstore_core._store.records import PAGE
 from alkstore_core.errors import DatabaseError
 from alkstore_core.spi import Fired
@@ -26,6 +27,7 @@ from alkstore_core.support.logs import event
 from alkstore_core.support.outages import OutageLog, outages_of
 from alkstore_core.support.stored_names import (
     ACTIVE_PREFIX,
+    INBOX_PREFIX,
     OLDER_WORKER_KEY,
     RECHECK_PREFIX,
     WATCH_PREFIX,
@@ -266,12 +268,17 @@ class Watcher:
             for each, watches in batch.items()
             if each.startswith(layout.JOB)
         }
+        inboxes = [e.removeprefix(INBOX_PREFIX) for e in batch if e.startswith(INBOX_PREFIX)]
         left, progress = set(batch), Progress()
         try:
             if refs:
                 await resume(self._records, refs, self._hints, progress)
                 # The cancelled children may have been in groups.
                 self._notified |= bool(progress.again)
+            if inboxes:
+                readers = await check_inboxes(self._records, inboxes, progress)
+                if others := dict.fromkeys(readers - refs.keys(), ()):
+                    await resume(self._records, others, self._hints, progress)
             if groups:
                 await self._release(groups, progress)
             await self._rechecks.save(batch, progress.later)

@@ -64,6 +64,10 @@ class Checkpoint:
     resets: Sequence[CheckpointPart] = ()
     """The records to delete so that a redrive runs this checkpoint again."""
     signal = ""
+    messages = ""
+    """The key prefix of the messages for which a `receive` waits."""
+    has_message = False
+    """Whether its value is a message, which would be lost if its branch lost a race now."""
     is_mistyped = False
     """Whether its failure is that a signal's value does not fit the type that it waits for."""
     outages = 0
@@ -149,7 +153,10 @@ class Checkpoint:
         signal: str | None = None,
         children: tuple[str, int] | None = None,
     ) -> NoReturn:
-        """Wait for `seconds`, or until a signal arrives or children end."""
+        """Wait for `seconds`, or until a signal arrives or children end.
+
+        For a `receive`, `signal` is the topic.
+        """
         self.wait = self.store.mark() + seconds, signal, children
         self.wakes_at = self.wait[0]
         if self.due and self.workflow.host.has_real_clock:
@@ -173,6 +180,9 @@ class Checkpoint:
         self._check_room(0)  # After branches that have passed the limit, no effect could be saved.
         await self.await_permission()
         self.workflow.has_advanced, self.original = True, None
+        if self.strand is None:
+            self.workflow.conversation.catch_up()
+        await self.workflow.conversation.flush(self)
 
     async def await_permission(self) -> None:
         """Wait until the other branches let the checkpoint begin."""

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._attempts.exceptions import ClaimLost, TaskCancelled, TaskFailed
 from alkstore_core._codec.unset import restore_unset
+from alkstore_core._job_records.conversations import clean_up_jobs, clean_up_key
 from alkstore_core._job_records.watches import redrive
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
@@ -210,6 +211,8 @@ async def _restart(
         found = await session.locate_jobs((ref,))
         if await session.get_previews((CHILD_PREFIX + ref,), 1):
             continue
+        if not found and any(map(clean_up_jobs, await session.get_records((clean_up_key(ref),)))):
+            continue  # Its clean-up has undone the steps that a replay would take as done.
         if found and (job := found[0]).state is JobState.DEAD:
             await redrive(session, job)
         elif jobs and (

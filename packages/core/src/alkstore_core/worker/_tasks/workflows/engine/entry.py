@@ -30,6 +30,7 @@ def check_entry(
         problem = "repeats the name of another checkpoint; in a loop, add the item's id to it"
     elif workflow.counts[strand.name if strand else ""] >= MAX_CHECKPOINTS:
         problem = f"exceeds the limit of {MAX_CHECKPOINTS} checkpoints; continue in a new job"
+        problem += " with job.continue_with"
     else:
         return
     reject(workflow, kind, name, problem)

@@ -9,6 +9,7 @@ import math
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.inboxes import with_messages
 from alkstore_core._state.flows.rechecks import CHECK_S
 from alkstore_core._state.flows.resuming import unfinished
 from alkstore_core._store.joined import JoinedStore
@@ -76,21 +77,25 @@ class LiveWaits:
         self._armed_for = math.nan
         if self._listener is not None and self._listener.done():
             self._listener = None
-        signals = list({each.key("signal"): None for each in points if each.wait[1]})
+        signals = list({p.key("signal"): None for p in points if p.wait[1] and not p.messages})
+        topics, filled = [each.messages for each in points if each.messages], set[str]()
         counts = dict(each.wait[2] for each in points if each.wait[2])
 
         async def read(records: Records) -> set[str]:
             workflow.remember([each async for each in records.get_many(signals)])
+            filled.update(await with_messages(records, topics))
             if counts:
                 workflow.checked_at = await records.store.now()
             return await unfinished(records, counts, workflow.checked_at, self._hints)
 
         # Take the time first, so that no deadline overtakes a signal that the read has missed.
         now, ended = self._store.mark(), []
-        running = await points[0].on_store(read) if signals or counts else ()
+        running = await points[0].on_store(read) if signals or counts or topics else ()
         for point in points:
             _, signal, children = point.wait
             has_come = point.has("signal") if signal else children and children[0] not in running
+            if point.messages:
+                has_come = point.messages in filled
             if has_come or point.wakes_at <= now:
                 ended.append(point)
             else:

@@ -107,6 +107,10 @@ class Rules(ABC):
     def check_new(self, point: Checkpoint) -> None:
         """End the run if a checkpoint must not wait, have an effect or save an outcome here."""
 
+    def has_saved_ahead(self) -> bool:
+        """Return whether the function is known to have saved checkpoints still to replay."""
+        return False
+
     def check_enqueue(self) -> None:
         """End the run if the caller must not enqueue a job."""
 

@@ -21,7 +21,7 @@ from alkstore_core.worker._tasks.workflows.versions import version_of
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from alkstore_core.spi import Settlement
+    from alkstore_core.spi import Settlement, StoredRecord
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.tasks._running.job_context import JobContext
     from alkstore_core.worker._loop.state import Run
@@ -43,7 +43,12 @@ class Waits:
         """Why the job is held, instead of waiting at these checkpoints."""
         self.rejected: dict[str, str] = {}
         """The signals that the hold sets aside, by their waits. Sending one again ends the hold."""
+        self.mistyped: tuple[str, StoredRecord] | None = None
+        """The `receive` and the message that hold the job. Discarding that ends the hold."""
+        self.closes: tuple[str, str, float] | None = None
+        """The topic, name and deadline of a `receive` outside branches that closes its topic."""
         self._signals: list[str] = []
+        self._topics: list[str] = []
         self._children: dict[str, int] = {}
         self._due = math.inf
 
@@ -52,7 +57,8 @@ class Waits:
     ) -> None:
         """Add a checkpoint that waits until the mark `due`, or for a signal or for children."""
         self.checkpoints.append([kind, name])
-        self._signals += [] if signal is None else [signal]
+        if signal is not None:
+            (self._topics if kind == "receive" else self._signals).append(signal)
         self._children.update([children] if children else [])
         self._due = min(self._due, due)
 
@@ -87,6 +93,12 @@ class Waits:
             "children": self._children,
             "version": version,
         }
+        if hold is None and self._topics:
+            wait["topics"] = self._topics
+            wait |= {"closes": self.closes} if self.closes else {}
+        elif hold is not None and self.mistyped:
+            name, message = self.mistyped
+            wait |= {"for": [["receive", name]], "message": [message.key, message.version]}
         records = [listing(context.job.queue, version, context.ref)]
         if hold is not None and hold.ends_with_deploy:
             retries = before.get("retries", -1) + 1 if before.get("version") == version else 0
@@ -102,7 +114,7 @@ class Waits:
             wait["failures"] = failures = self._report_failures(run, known)
             settlement = with_failed_branches(settlement, context.ref, failures)
         records.append(record(layout.wait(context.ref), wait, task.status_ttl, context.ref))
-        if self._signals or self._children:
+        if self._signals or self._children or self._topics or self.mistyped:
             records.append(layout.watch(layout.JOB + context.ref))
         why = NewWait(workflow_reason(wait)) if delay else None
         return settlement._replace(delay=delay, wait=why, records=(*settlement.records, *records))

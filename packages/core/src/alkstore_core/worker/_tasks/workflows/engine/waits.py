@@ -36,7 +36,7 @@ _LONGEST_TEXT_S: Final = 10**9
 async def sleep(point: Checkpoint, duration: When) -> None:
     """Suspend the job until a deadline, which is saved when the job first reaches this call."""
     point.due = (point.get("until") or {}).get("until", 0)
-    if not point.had_turn() and (left := await _seconds_left(point, duration)):
+    if not point.had_turn() and (left := await seconds_left(point, duration)):
         point.workflow.check_new(point)
         point.park(left)
 
@@ -71,7 +71,7 @@ async def wait_for(point: Checkpoint, kind: Any, limit: When | None, signal: Any
         if part == "value" and sent["at"] > deadline.get("since", 0):
             sent = {}
         part = "value"  # Without a saved outcome, releases 0.5 and 0.6 would replay a timeout.
-    _note_time(point, sent, until)
+    note_time(point, sent, until)
     if not point.has(part):
         point.workflow.check_new(point)
         text = encode_stored(sent["value"]).decode() if "value" in sent else None
@@ -98,7 +98,7 @@ def _decoded(point: Checkpoint, kind: Any, saved: dict[str, Any]) -> Any:
     return value
 
 
-def _note_time(point: Checkpoint, sent: dict[str, Any], until: float) -> None:
+def note_time(point: Checkpoint, sent: dict[str, Any], until: float) -> None:
     """Note when the signal was sent or the wait timed out, which decides races."""
     sent = sent and (point.get("rejected") or sent)  # A correction takes the wrong value's place.
     if sent.get("dead"):
@@ -118,7 +118,7 @@ async def _await_signal(point: Checkpoint, limit: When | None, *, closes: bool) 
         # Senders must not be refused for a deadline that a deploy or a cancellation has removed.
         value = json.dumps(json.loads(stored.value) | {"closes": False})
         point.defer(point.write("until")._replace(key=key, value=value))
-    left = layout.FOREVER_S if limit is None else await _seconds_left(point, limit, closes=closes)
+    left = layout.FOREVER_S if limit is None else await seconds_left(point, limit, closes=closes)
     point.note_wait(is_over=False)
     if left:
         point.park(left, signal=point.signal)
@@ -157,7 +157,8 @@ async def _reserve(write: RecordWrite, records: Records) -> StoredRecord | None:
         return (await session.get_records((write.key,)))[0]
 
 
-async def _seconds_left(point: Checkpoint, limit: When, **fields: bool) -> int:
+async def seconds_left(point: Checkpoint, limit: When, **fields: bool) -> int:
+    """Return the seconds until a checkpoint's deadline, which is saved when it is first reached."""
     saved, now = point.get("until"), point.workflow.context.job.claimed_at or 0
     if saved is None or saved["until"] > now:
         now = await point.now()

@@ -151,7 +151,7 @@ class Workflow(RunState):
         resets, self._resets = self._resets, []
         if decision.outcome is Outcome.DEAD:
             settlement = with_death(settlement, self.run.job, self._dead_end)
-        return with_records(self, resets, decision, settlement)
+        return self.conversation.with_writes(with_records(self, resets, decision, settlement))
 
     async def _work(
         self, point: Checkpoint, work: Callable[..., Awaitable[T]], args: Sequence[Any]

@@ -60,6 +60,9 @@ class StrictWorkflow(CheckedWorkflow):
             attempt.workflow.guard.note_timer(kind)
         return start(*given, **options)
 
+    def has_saved_ahead(self) -> bool:
+        return not self.is_loaded or bool(self.past.ahead(""))
+
     def check_enqueue(self) -> None:
         if self.guard.is_watching():
             self.guard.refuse("every replay would enqueue this again; use job.call or job.step")

@@ -42,6 +42,7 @@ async def race(point: Checkpoint, functions: Mapping[str, Callable[[], Any]]) ->
         )
     await point.workflow.open_fork(point, functions)
     (winner,) = await point.workflow.run_fork(point, functions, None)
+    point.has_message = winner.point.has_message
     if winner.error is not None:
         raise winner.error
     return winner.key, winner.value

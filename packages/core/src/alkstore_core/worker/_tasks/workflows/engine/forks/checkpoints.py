@@ -60,6 +60,12 @@ async def pass_through(strand: Strand, point: Checkpoint, work: Callable[[], Awa
         strand.become(State.RUNNING)
 
 
+async def ask_to_leave(strand: Strand, point: Checkpoint) -> None:
+    """Wait until no rival can come before a wait that has ended. A loser unwinds instead."""
+    strand.moment = Moment(max(strand.moment.time, point.due), point.due, point.wall)
+    await strand.block(State.LEAVING)
+
+
 async def _enter(strand: Strand, point: Checkpoint) -> None:
     replay = strand.board.replay
     await strand.enter(point)
@@ -121,8 +127,7 @@ async def _leave(strand: Strand, point: Checkpoint) -> None:
             strand.resume_at(strand.now())
         elif point.kind not in FORKS:
             strand.workflow.check_new(point)
-            strand.moment = Moment(max(strand.moment.time, point.due), point.due, point.wall)
-            await strand.block(State.LEAVING)
+            await ask_to_leave(strand, point)
             strand.workflow.has_advanced = True
         point.check_claim()
         outcome = point.write("value" if point.kind in CALLS and point.has("value") else "turn")

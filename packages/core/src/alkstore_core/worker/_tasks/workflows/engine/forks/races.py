@@ -60,6 +60,8 @@ def _delay(strand: Strand, rival: Strand, overdue: float) -> float:
 
 def _rank(strand: Strand, overdue: float) -> tuple[float, ...]:
     """Return a request's sort key. Effects go last, unless an `overdue` outcome follows them."""
+    if strand.point.has_message:
+        return -math.inf, strand.born  # It had permission to take that, and must not lose it now.
     if strand.state is not State.BEGINNING:
         return *strand.moment, strand.born
     return strand.moment.time if strand.moment.time < overdue else math.inf, math.inf

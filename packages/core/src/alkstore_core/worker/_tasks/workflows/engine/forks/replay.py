@@ -87,7 +87,7 @@ class Replay:
             self.whole.add(branch)
         if fields["kind"] == "branch" or "inserted" in fields:
             return
-        if part in {"value", "items"} and fields["kind"] != "wait_for":
+        if part in {"value", "items"} and fields["kind"] not in {"wait_for", "receive"}:
             self._steps.setdefault(branch, []).append(name)
         self.branches.update((branch, *fields.get("losers", ())))
         place = fields["to"] or fields["from"], fields["n"], name

@@ -134,6 +134,8 @@ class Scheduler:
         board, workflow, seconds = self._board, self._workflow, math.inf
         if workflow.ending is not None:
             return seconds
+        if not board.turns.is_replaying():
+            workflow.conversation.catch_up()
         if board.waits.is_due():
             await self._end_waits()
         if not board.turns.is_replaying() and races.requests(board):
@@ -144,6 +146,7 @@ class Scheduler:
             board.waits.arm()
             if workflow.deferred:
                 await self._point.flush()
+            await workflow.conversation.flush(self._point)
         if board.changed.is_set() or board.has(*_ACTIVE):
             return seconds
         return min(seconds, self._when_idle())

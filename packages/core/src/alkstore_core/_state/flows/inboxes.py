@@ -1,0 +1,163 @@
+"""Store the messages of workflows.
+
+A message is a record in an *inbox* until a `receive` moves it into a checkpoint. A successor has
+its predecessor's inbox, so a hand-over moves nothing, and need not wait for senders' transactions.
+Messages therefore have no owner and never expire; `unread.py` removes those that are left over.
+
+Senders lock the topic's *head*, which has the next position, so positions follow their commits. A
+worker locks it only to close the topic.
+"""
+
+from __future__ import annotations
+
+import json
+import time
+from typing import TYPE_CHECKING, Final, Literal, NamedTuple
+
+from alkstore_core._job_records.conversations import inbox_of, messages_prefix
+from alkstore_core._job_records.watches import signal_watch
+from alkstore_core._state import keys
+from alkstore_core._state.flows import layout
+from alkstore_core._store.records import PAGE, new_id, record, ref_of
+from alkstore_core.errors import InvalidArgument
+from alkstore_core.spi import RecordWrite
+from alkstore_core.support.stored_names import CLOSED_PART, INBOX_PREFIX, TOPIC_PART
+from alkstore_core.values import JobState
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from alkstore_core._store.records import Records
+    from alkstore_core.spi import Session, StoredRecord
+    from alkstore_core.values import Job
+
+MAX_TOPIC: Final = layout.MAX_NAME - 10
+"""A topic and a number make up the name of a checkpoint."""
+MAX_UNREAD: Final = 10_000
+MAX_UNREAD_BYTES: Final = 64 * 2**20
+
+Answer = Literal["accepted", "refused", "full"]
+
+
+class Position(NamedTuple):
+    """How many messages, and how many bytes, a topic has been sent before one message."""
+
+    number: int = 0
+    offset: int = 0
+
+
+def check_topic(topic: object) -> None:
+    """Raise `InvalidArgument` unless `topic` is a valid topic."""
+    if not isinstance(topic, str) or not 0 < len(topic) <= MAX_TOPIC:
+        raise InvalidArgument(
+            f"a topic is a text of 1 to {MAX_TOPIC} characters, not {topic!r:.200}"
+        )
+
+
+def heads_prefix(inbox: str) -> str:
+    """Return the key prefix of the heads of an inbox's topics."""
+    return f"{layout.steps(inbox)}{TOPIC_PART}"
+
+
+def closed_key(ref: str, topic: str) -> str:
+    """Return the key of the record that closes a topic for one job."""
+    return f"{layout.steps(ref)}{CLOSED_PART}{keys.digest(topic)}"
+
+
+def inherited_by(inbox: str, ref: str) -> RecordWrite:
+    """Build the record that says which successor has an inbox now."""
+    return RecordWrite(INBOX_PREFIX + inbox, "null", ref, keys.SHORT_TTL, ref)
+
+
+async def add_message(session: Session, job: Job, topic: str, text: str) -> Answer:
+    """Add a message in the session's transaction. `text` is the JSON of its value."""
+    inbox, closed = inbox_of(job), closed_key(ref_of(job), topic)
+    head, prefix = _head(inbox, topic), messages_prefix(inbox, topic)
+    await session.add_or_lock_records((head,))
+    wait = layout.wait(ref_of(job))
+    read = {each.key: each for each in await session.get_records((head.key, closed, wait))}
+    if closed in read and await _is_closed(session, read[closed]):
+        return "refused"
+    if wait in read and await _is_overdue(session, job, topic, read[wait]):
+        return "refused"
+    saved = json.loads(read[head.key].value)
+    position = Position(*saved) if saved else await _position_after_last(session, prefix)
+    end = Position(position.number + 1, position.offset + len(text.encode()))
+    if _is_too_long(Position(), end):
+        first = await session.scan_previews(prefix, "", 1, 1)
+        if first and _is_too_long(_position_in(first[0].record.key), end):
+            return "full"
+    fields = {"topic": topic, "at": read[head.key].read_at, "wall": time.time()}
+    fields["dead"] = job.state is JobState.DEAD
+    key = f"{prefix}{position.number:019d}-{position.offset}"
+    message = RecordWrite(key, f'{json.dumps(fields)[:-1]}, "value": {text}}}', new_id())
+    # The inbox's watch also finds a successor. Release 0.6 understands only that of the job.
+    watches = layout.watch(INBOX_PREFIX + inbox), signal_watch(job)
+    await session.put_records((_head(inbox, topic, end), message, *watches))
+    await session.signal((layout.WATCH_CHANNEL,))
+    return "accepted"
+
+
+async def lock_if_empty(session: Session, inbox: str, topic: str) -> bool:
+    """Lock a topic in order to close it. Return false if it has a message or an open sender."""
+    if not await session.reserve_record(head := _head(inbox, topic)):
+        return False
+    if await session.scan_previews(messages_prefix(inbox, topic), "", 1, 1):
+        return False
+    # A sender with an older snapshot cannot see that the topic is closed, so it must conflict.
+    await session.put_records((head,))
+    return True
+
+
+async def with_messages(records: Records, prefixes: Iterable[str]) -> set[str]:
+    """Return those of the prefixes from `messages_prefix` that have an unread message."""
+    wanted, found = sorted(set(prefixes)), set[str]()
+    for start in range(0, len(wanted), PAGE):
+        firsts = await records.reader().scan_prefixes(some := wanted[start : start + PAGE], 1)
+        found.update(prefix for prefix, first in zip(some, firsts, strict=True) if first)
+    return found
+
+
+async def _is_closed(session: Session, mark: StoredRecord) -> bool:
+    # If the timeout has made the job dead, it is deleted, and the redrive waits again.
+    timeouts = await session.get_previews((json.loads(mark.value),), 1)
+    return any(each.record.version == mark.version for each in timeouts)
+
+
+async def _is_overdue(session: Session, job: Job, topic: str, wait: StoredRecord) -> bool:
+    """Return whether the job is certain to close the topic as soon as a worker runs it."""
+    closing, name, until = json.loads(wait.value).get("closes", ("", "", 0))
+    if closing != topic or until > wait.read_at or job.state is JobState.DEAD:
+        return False
+    # A message that came in time moves from the topic to the checkpoint, so read in that order.
+    if await session.scan_previews(messages_prefix(inbox_of(job), topic), "", 1, 1):
+        return False
+    deadline, value = (
+        layout.step(ref_of(job), name, "until"),
+        layout.step(ref_of(job), name, "value"),
+    )
+    found = await session.get_previews((deadline, value), 1)
+    return [each.record.key for each in found] == [deadline]
+
+
+def _head(inbox: str, topic: str, position: Position | None = None) -> RecordWrite:
+    # With an owner, a record cannot expire while it is locked. It must outlast old snapshots.
+    return record(heads_prefix(inbox) + keys.digest(topic), position, keys.ONCE_TTL, inbox)
+
+
+async def _position_after_last(session: Session, prefix: str) -> Position:
+    """Return the next position of a topic whose head is new, or has expired."""
+    last = ""
+    while page := await session.scan_previews(prefix, last, PAGE, 1):
+        last = page[-1].record.key
+    if not last:
+        return Position()
+    return Position(_position_in(last).number + 1, _position_in(last).offset)
+
+
+def _position_in(key: str) -> Position:
+    return Position(*map(int, key.rpartition("/")[2].split("-")))
+
+
+def _is_too_long(start: Position, end: Position) -> bool:
+    return end.number - start.number > MAX_UNREAD or end.offset - start.offset > MAX_UNREAD_BYTES

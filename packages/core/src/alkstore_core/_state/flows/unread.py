@@ -1,0 +1,116 @@
+"""Set aside the messages that no job is going to receive, where the timeline shows them."""
+
+from __future__ import annotations
+
+import json
+import logging
+from collections import Counter
+from typing import TYPE_CHECKING, Final, Literal
+
+from alkstore_core._job_records.conversations import messages_prefix
+from alkstore_core._job_records.history import READ, fields_of
+from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.releasing import locate
+from alkstore_core._store.records import PAGE, ref_of
+from alkstore_core.spi import RecordWrite
+from alkstore_core.support.logs import event
+from alkstore_core.support.stored_names import INBOX_PREFIX, UNREAD_PREFIX
+
+if TYPE_CHECKING:
+    from collections.abc import Collection, Sequence
+
+    from alkstore_core._state.flows.rechecks import Progress
+    from alkstore_core._store.records import Records
+    from alkstore_core.spi import Session, StoredRecord
+    from alkstore_core.values import Job
+
+KEEP_S: Final = 30 * 86_400
+"""How long a message that was set aside is kept."""
+
+_SHORTEST_S, _LONGEST_S = 2**2, 2**16
+"""The bounds of the interval at which an inbox is checked while it has messages."""
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
+
+
+def unread_prefix(ref: str) -> str:
+    """Return the key prefix of a job's messages that were set aside."""
+    return f"{UNREAD_PREFIX}{ref}/"
+
+
+async def check_inboxes(records: Records, inboxes: Sequence[str], progress: Progress) -> set[str]:
+    """Report the messages of jobs that have ended. Return the other jobs that have messages."""
+    found = await records.reader().scan_prefixes([messages_prefix(each) for each in inboxes], 1)
+    firsts = {inbox: first[0] for inbox, first in zip(inboxes, found, strict=True) if first}
+    readers = await _readers(records, firsts)
+    jobs = await locate(records, readers.values())
+    for inbox, ref in readers.items():
+        subject, first = INBOX_PREFIX + inbox, firsts[inbox]
+        if ref in jobs:
+            progress.postpone(subject, _seconds_to_next_check(first), first.read_at)
+            continue
+        progress.again.add(subject)
+        if await _readers(records, (inbox,)) == {inbox: ref}:  # Or else it has just continued.
+            await _report(records, inbox, ref)
+    return set(jobs)
+
+
+async def discard_message(records: Records, job: Job) -> bool:
+    """Set aside the message of the wrong type that holds a job. Return false if there is none."""
+    wait = await records.get(layout.wait(ref := ref_of(job)))
+    key, version = json.loads(wait.value).get("message", ("", "")) if wait else ("", "")
+    if not key or (message := await records.get(key)) is None or message.version != version:
+        return False
+    async with records.transaction() as session:
+        await layout.announce(session, (layout.JOB + ref,))
+        return bool(await _set_aside(session, ref, (message,), "discarded"))
+
+
+async def _readers(records: Records, inboxes: Collection[str]) -> dict[str, str]:
+    """Return the ref of the latest job of each inbox."""
+    readers = {inbox: inbox for inbox in inboxes}
+    async for stored in records.get_many([INBOX_PREFIX + inbox for inbox in inboxes]):
+        readers[stored.key.removeprefix(INBOX_PREFIX)] = stored.version
+    return readers
+
+
+def _seconds_to_next_check(first: StoredRecord) -> int:
+    """Choose when to look again, because a job can end without a watch, as when it is purged.
+
+    The interval grows with the message's age. The time is a multiple of it, so that the checks for
+    many messages share one record.
+    """
+    age = int(first.read_at - fields_of(first.value[:READ])["at"])
+    interval = min(max(1 << age.bit_length(), _SHORTEST_S), _LONGEST_S)
+    return interval - first.read_at % interval
+
+
+async def _report(records: Records, inbox: str, ref: str) -> None:
+    page = await records.reader().scan_records(messages_prefix(inbox), "", PAGE)
+    async with records.transaction() as session:
+        moved = await _set_aside(session, ref, page, "unread")
+    if topics := Counter(fields_of(each.value[:READ])["topic"] for each in moved):
+        _log.warning(
+            "job %s has ended with unread messages, which its timeline shows: %s",
+            *(ref, ", ".join(f"{count} on topic {topic!r}" for topic, count in topics.items())),
+            extra=event("workflow.unread_messages", ref=ref, count=len(moved)),
+        )
+
+
+async def _set_aside(
+    session: Session,
+    ref: str,
+    messages: Sequence[StoredRecord],
+    state: Literal["unread", "discarded"],
+) -> list[RecordWrite]:
+    """Move messages out of their inbox. Return the copies of those that were still there."""
+    copies = []
+    for each in messages:
+        if await session.delete_record(each.key, each.version):
+            # A position can recur once its topic has been empty, so add the version.
+            key = f"{unread_prefix(ref)}{each.key.split('/', 2)[2]}-{each.version}"
+            value = f'{{"state": "{state}", {each.value[1:]}'
+            copies.append(RecordWrite(key, value, each.version, KEEP_S, ref))
+    if copies:
+        await session.put_records(copies)
+    return copies

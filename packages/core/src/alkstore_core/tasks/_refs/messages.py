@@ -1,0 +1,68 @@
+"""Send a message to a workflow."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from alkstore_core._state.flows import inboxes
+from alkstore_core.errors import DatabaseError, InvalidArgument
+from alkstore_core.headers import is_ref
+from alkstore_core.support.failed_writes import not_written
+from alkstore_core.support.names import is_queue_of
+from alkstore_core.tasks._refs.signals import encode_value
+from alkstore_core.tasks._stores.reading import within
+
+if TYPE_CHECKING:
+    from alkstore_core._store.records import Records
+    from alkstore_core.spi import Session
+    from alkstore_core.values import Job
+
+_READ_S: Final = 5.0
+
+
+class Message:
+    """A validated message for the job `ref`, which must belong to `task` unless that is `None`."""
+
+    def __init__(self, ref: str, task: str | None, topic: str, value: object) -> None:
+        inboxes.check_topic(topic)
+        self._ref, self._task, self._topic, self._text = ref, task, topic, encode_value(value)
+        self._found: list[Job] | None = None
+
+    async def write(self, session: Session) -> inboxes.Answer | None:
+        """Write the message in the session's transaction.
+
+        Return `None` if the job may be too new for this transaction's snapshot. The caller must
+        then call `find_job`, and write again.
+        """
+        if not is_ref(self._ref):
+            return "refused"
+        # Write first, even nothing: SQLite cannot upgrade a transaction that began by reading.
+        await session.add_or_lock_records(())
+        if (found := self._found) is None:
+            found = await session.locate_jobs((self._ref,))
+            if not found and await session.has_job(self._ref) is None:
+                return None
+        if not found or (self._task and not is_queue_of(self._task, found[0].queue)):
+            return "refused"
+        return await inboxes.add_message(session, found[0], self._topic, self._text)
+
+    async def find_job(self, records: Records) -> None:
+        """Read the job outside the sender's transaction, which may hold the last connection."""
+        found = await within(_READ_S, lambda session: session.locate_jobs((self._ref,)), records)
+        if not found:
+            problem = (
+                f"job {self._ref} is not in this transaction's snapshot, and no other connection "
+                f"became free within {_READ_S:g} s; retry the transaction"
+            )
+            raise not_written(DatabaseError(problem))
+        self._found = found[0]
+
+    def is_accepted(self, answer: inboxes.Answer | None) -> bool:
+        """Convert the result of `write`. Raising only now leaves the transaction usable."""
+        if answer == "full":
+            raise InvalidArgument(
+                f"topic {self._topic!r} of job {self._ref} is at its limit of {inboxes.MAX_UNREAD} "
+                f"unread messages or {inboxes.MAX_UNREAD_BYTES} bytes; check that the job is "
+                "receiving them, and send this one later"
+            )
+        return answer == "accepted"

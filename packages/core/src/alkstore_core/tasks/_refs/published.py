@@ -1,0 +1,120 @@
+"""Read a value that a workflow has published."""
+
+from __future__ import annotations
+
+import json
+import time
+from typing import TYPE_CHECKING, Any
+
+from alkstore_core._attempts.exceptions import ResultUnavailable
+from alkstore_core._codec.unset import restore_unset
+from alkstore_core._job_records.conversations import published_key
+from alkstore_core._state.flows.layout import MAX_NAME
+from alkstore_core._state.status import read_successors
+from alkstore_core.errors import InvalidArgument
+from alkstore_core.headers import is_ref
+from alkstore_core.support.durations import check_duration_text, optional_seconds
+from alkstore_core.support.names import is_queue_of
+from alkstore_core.tasks._definition.annotations import codec_of
+from alkstore_core.tasks._refs.waiters import wait_for_outcome
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from datetime import timedelta
+
+    from alkstore_core._store.records import Records
+
+
+def check_value_name(name: object) -> None:
+    """Raise `InvalidArgument` unless a value can be published under `name`."""
+    if not isinstance(name, str) or not 0 < len(name) <= MAX_NAME:
+        raise InvalidArgument(
+            f"a published value's name is a text of 1 to {MAX_NAME} characters, not {name!r:.200}"
+        )
+
+
+class Lookup:
+    """One call of `TaskRef.get`.
+
+    Args:
+        ref: The job.
+        task: The task to which it must belong, if any.
+        name: The name of the value.
+        timeout: How long to wait for it.
+        task_of: Returns the name of the task whose jobs are stored in a queue.
+
+    """
+
+    def __init__(
+        self,
+        ref: str,
+        task: str | None,
+        name: str,
+        timeout: float | timedelta | str | None,
+        task_of: Callable[[str], str],
+    ) -> None:
+        check_value_name(name)
+        check_duration_text("timeout", timeout)
+        self._ref, self._expected, self._name, self._task_of = ref, task, name, task_of
+        self._seconds, self._began = optional_seconds(timeout), time.monotonic()
+        self._found: dict[str, Any] | None = None
+        self.task = ""
+        """The task of the job that has yet to publish the value."""
+
+    @property
+    def may_wait(self) -> bool:
+        """Whether the value is still missing, and the timeout has not passed."""
+        return self._found is None and self._seconds_left() != 0
+
+    async def read(self, records: Records) -> None:
+        """Look for the value once. Raise `ResultUnavailable` if it cannot come any more."""
+        while is_ref(self._ref):
+            # Read the job first, because its last values and its successor commit with its end.
+            job = await records.locate_job(self._ref)
+            if job and not self._is_expected(job.queue):
+                break
+            stored = await records.get(published_key(self._ref, self._name))
+            if stored and (job or (stored.expires_at or 0) > stored.read_at):
+                if not self._is_expected((fields := json.loads(stored.value))["task"]):
+                    break
+                self._found = fields
+                return
+            if job is not None:
+                now = await records.store.now() if job.expires_at else 0
+                if (standing := job.standing(now)) in {"dead", "expired"}:
+                    raise ResultUnavailable(f"{self._missing()}, and is {standing}")
+                self.task = self._task_of(job.queue)
+                return
+            # The successor has inherited the unread requests, so it publishes their replies.
+            if not (successors := await read_successors(records, (self._ref,), self._expected)):
+                break
+            self._ref, self._expected = successors.pop(), None
+        raise ResultUnavailable(
+            f"job {self._ref!r} is unknown, has ended without publishing {self._name!r}, or the "
+            "value has expired"
+        )
+
+    async def wait(self, records: Records) -> None:
+        """Wait for the value until the timeout."""
+        while self.may_wait:
+            key = published_key(self._ref, self._name)
+            seconds = self._seconds_left()
+            if await wait_for_outcome(records, self.task, self._ref, seconds, key) is not None:
+                await self.read(records)
+
+    def value(self, kind: Any) -> Any:
+        """Return the value that was found, as type `kind`."""
+        if self._found is None:
+            raise TimeoutError(f"{self._missing()} yet")
+        return restore_unset(codec_of(kind).decode(self._found["value"]), self._found.get("unset"))
+
+    def _is_expected(self, queue: str) -> bool:
+        return self._expected is None or is_queue_of(self._expected, queue)
+
+    def _missing(self) -> str:
+        return f"job {self._ref!r} has not published {self._name!r}"
+
+    def _seconds_left(self) -> float | None:
+        if self._seconds is None:
+            return None
+        return max(0, self._began + self._seconds - time.monotonic())

@@ -1,0 +1,101 @@
+"""The methods of `CurrentJob` through which a workflow talks to its application."""
+
+# ruff: noqa: ASYNC109 - `timeout` limits the job's stored wait, which outlasts the call.
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, TypeVar, overload
+
+from alkstore_core.support.coroutines import run_blocking
+from alkstore_core.tasks._running.checkpoints import Checkpoints
+
+if TYPE_CHECKING:
+    from alkstore_core.tasks._running.job_context import Child, When
+
+R = TypeVar("R")
+
+
+class Conversing(Checkpoints):
+    """The methods for messages, published values, a clean-up and a successor.
+
+    All except `continue_with` need `App.workflow`, and none can be called inside a step.
+    """
+
+    @overload
+    async def receive(
+        self, topic: str, kind: type[R], /, timeout: When | None = None, *, close: bool = False
+    ) -> R: ...
+    @overload
+    async def receive(
+        self, topic: str, kind: Any = ..., /, timeout: When | None = None, *, close: bool = False
+    ) -> Any: ...
+    async def receive(
+        self, topic: str, kind: Any = Any, /, timeout: When | None = None, *, close: bool = False
+    ) -> Any:
+        """Wait for the topic's next message from `TaskRef.send`, and return it as type `kind`.
+
+        Each call is one checkpoint. Messages arrive once, in the order of their commits. One that
+        does not match `kind` holds the job. One branch at a time may receive a topic.
+
+        Args:
+            topic: The topic that senders pass to `send`.
+            kind: The type of the message.
+            timeout: How long to wait. A timeout consumes nothing.
+            close: Let a timeout also close the topic, so that `send` returns false from then on.
+
+        Raises:
+            TimeoutError: No message arrived within `timeout`, or the topic is closed.
+
+        """
+        context = self._running("receive", topic)
+        return await context.receive(topic, kind, timeout, close=close, blocks=False)
+
+    @overload
+    def receive_sync(
+        self, topic: str, kind: type[R], /, timeout: When | None = None, *, close: bool = False
+    ) -> R: ...
+    @overload
+    def receive_sync(
+        self, topic: str, kind: Any = ..., /, timeout: When | None = None, *, close: bool = False
+    ) -> Any: ...
+    def receive_sync(
+        self, topic: str, kind: Any = Any, /, timeout: When | None = None, *, close: bool = False
+    ) -> Any:
+        """Call `receive` from a plain function."""
+        context = self._running("receive", topic)
+        return run_blocking(context.receive(topic, kind, timeout, close=close, blocks=True))
+
+    def publish(self, name: str, value: object) -> None:
+        """Show a value to `TaskRef.get`, from the job's next step, wait or end on.
+
+        It is not a checkpoint, and a replay never shows an older value. The value is encoded now,
+        so later changes to it have no effect.
+
+        Raises:
+            CodecError: The value cannot be stored.
+            InvalidArgument: It exceeds 1 MiB, or the job's values exceed 16 MiB or 10,000 names.
+
+        """
+        if self._context is not None:
+            self._context.publish(name, value)
+
+    def on_cancel(self, call: Child[Any] | None) -> None:
+        """Have `call` enqueued if this job is cancelled, in the transaction that ends the job.
+
+        Call it before the step that `call` undoes. A later call, or `None`, replaces it. Success,
+        death and expiry do not enqueue it.
+        """
+        if self._context is not None:
+            self._context.on_cancel(call)
+
+    def continue_with(self, call: Child[Any]) -> None:
+        """Have `call` enqueued in the transaction in which this job succeeds.
+
+        The successor has a new id, and inherits the unique key and the unread messages. The
+        function goes on after this call, so return from it. A child cannot continue.
+        """
+        if self._context is None:
+            raise RuntimeError(
+                "continue_with needs a job, but the task was called directly; enqueue it, and in a "
+                "test run it with drain()"
+            )
+        self._context.continue_with(call)

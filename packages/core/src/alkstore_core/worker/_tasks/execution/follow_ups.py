@@ -1,0 +1,103 @@
+"""Build the jobs that follow a job's end: its successor, or its clean-up after a cancel."""
+
+# ruff: noqa: SLF001 - calls are internal to core.
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final
+
+from alkstore_core._attempts.exceptions import Fail
+from alkstore_core._job_records.conversations import NO_REF, inbox_of
+from alkstore_core._state import keys
+from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.inboxes import inherited_by
+from alkstore_core._state.unique import find_holder, held_by
+from alkstore_core._store.records import Records, record
+from alkstore_core.errors import InvalidArgument
+from alkstore_core.support.stored_names import ALERT_HEADER, KEY_HEADER, SUCCESSOR_PART
+from alkstore_core.tasks._api.calls import Call
+from alkstore_core.tasks._definition.naming import enqueued_as
+from alkstore_core.tasks._enqueuing.on_enqueue import hooked_headers
+from alkstore_core.tasks._enqueuing.producer import KeyDigest, NewJob
+from alkstore_core.tasks._enqueuing.stored_options import headers_to_copy, options_in_headers
+from alkstore_core.tasks._stores import stores
+
+if TYPE_CHECKING:
+    from collections.abc import Collection
+
+    from alkstore_core.spi import FollowUp, Settlement
+    from alkstore_core.tasks._definition.definition import Definition
+    from alkstore_core.tasks._running.job_context import JobContext
+
+_GROUP: Final = ("group", "group_concurrency", "group_rate_limit")
+
+
+def clean_up_job(context: JobContext, call: Any) -> FollowUp:
+    """Build the job for `CurrentJob.on_cancel`. It gets its ref when it is enqueued."""
+    options: Any = _options(context, call, ("tx", "replace", "unique_key"))
+    layout.check_size(call._payload.decode())
+    clock = stores.clock_of(context.store)
+    return NewJob(call._task, call._payload, options, clock, NO_REF, hooks="skip").follow_up()
+
+
+class Successor:
+    """The job that `CurrentJob.continue_with` has named."""
+
+    def __init__(self, context: JobContext, task: Definition, call: Any) -> None:
+        job, options = context.job, _options(context, call, ("tx", "replace"))
+        if layout.parent_of(job):
+            raise InvalidArgument("a child cannot continue, because its parent awaits its result")
+        if options.get("unique_until") == "started":
+            raise InvalidArgument("a successor holds its key until it ends; remove unique_until")
+        own_name, digest = enqueued_as(task.name, job.queue), (job.headers or {}).get(KEY_HEADER)
+        inherited: dict[str, Any] = {"unique_key": digest and KeyDigest(digest)}
+        if is_same_task := call.name == task.name:
+            names = ("lock", "timeout", *(() if "group" in options else _GROUP))
+            inherited |= {k: v for k, v in options_in_headers(job).items() if k in names}
+            inherited["priority"] = job.priority
+        merged: Any = inherited | options
+        clock, inbox = stores.clock_of(context.store), inbox_of(job)
+        new = NewJob(call._task, call._payload, merged, clock, hooks="skip", inbox=inbox)
+        self._job, self._key = new.follow_up(), new._unique
+        if is_same_task and "queue" not in options:
+            self._job = self._job._replace(queue=job.queue)
+            self._key = self._key and keys.unique(own_name, self._key.rpartition("/")[2])
+        self._has_own_key = bool(digest and self._key == keys.unique(own_name, digest))
+        link = {"task": job.queue, "ref": new.ref}
+        self._records = [
+            record(keys.job(context.ref, SUCCESSOR_PART), link, task.published_ttl),
+            inherited_by(inbox, new.ref),
+            *([held_by(self._key, new.ref)] if self._key else ()),
+        ]
+
+    async def check_key(self, records: Records) -> None:
+        """Fail the job if its successor would take a unique key from another job."""
+        if self._key is None or self._has_own_key:
+            return
+        if holder := await find_holder(self._key, records.reader()):
+            raise Fail(
+                f"continue_with: job {holder} holds the successor's unique key; redrive this job "
+                "once that one has ended"
+            )
+
+    def added_to(self, success: Settlement) -> Settlement:
+        """Add the successor, its unique key and its inbox to the job's acknowledgement."""
+        records = (*success.records, *self._records)
+        return success._replace(jobs=(*success.jobs, self._job), records=records)
+
+
+def _options(context: JobContext, call: Any, refused: Collection[str]) -> dict[str, Any]:
+    """Check a call, and return its options with the headers that it inherits."""
+    if not isinstance(call, Call):
+        raise TypeError(f"expected a call such as task.bind(...), not {call!r:.100}")
+    options: dict[str, Any] = {**call._options}
+    for name in refused:
+        if options.get(name) is not None and options[name] is not False:
+            raise InvalidArgument(
+                f"it cannot use {name}; remove that from the call of {call.name!r}"
+            )
+    named = call._source.named
+    if "shard" in options and named(options["shard"]) is not named(context.shard):
+        raise InvalidArgument(f"{call.name!r} runs in this job's shard; remove shard from its call")
+    # The job's own headers prevail: in an async function, a hook may not see the job's tenant.
+    headers = headers_to_copy(context.job, (ALERT_HEADER,)) | (options.get("headers") or {})
+    return options | {"headers": hooked_headers(call._task, headers) | headers}

@@ -1,0 +1,173 @@
+"""Store what a workflow shows to other processes: its published values and its clean-up.
+
+A replay repeats every earlier `publish` and `on_cancel`, so it passes through older values. Each
+value is therefore only *staged*. It is stored if this run has set it more often than the run that
+stored it last, or once this run has *caught up* with the earlier ones. The second rule is for
+deploys and redrives, which can lower that count.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import json
+import weakref
+from collections import Counter
+from typing import TYPE_CHECKING, Any, Final, TypeVar
+
+from alkstore_core._attempts.exceptions import ClaimLost
+from alkstore_core._job_records.conversations import (
+    clean_up_jobs,
+    clean_up_key,
+    inbox_of,
+    published_key,
+    published_prefix,
+    renewed,
+)
+from alkstore_core._job_records.history import READ, fields_of
+from alkstore_core._state import keys
+from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.inboxes import heads_prefix
+from alkstore_core._store.records import new_id
+from alkstore_core.errors import InvalidArgument
+from alkstore_core.spi import RecordWrite
+from alkstore_core.support.stored_names import INBOX_PREFIX
+from alkstore_core.tasks._refs.published import check_value_name
+from alkstore_core.tasks._refs.signals import encode_value
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable
+
+    from alkstore_core._store.records import Records
+    from alkstore_core.spi import Session, Settlement
+    from alkstore_core.worker._tasks.workflows.engine.rules import Checkpoint, Rules
+
+T = TypeVar("T")
+
+MAX_NAMES: Final = 10_000
+MAX_BYTES: Final = 16 * 2**20
+
+
+class Conversation:
+    """The topics that one run receives, and the values that it has staged."""
+
+    def __init__(self, workflow: Rules) -> None:
+        self._workflow: Any = weakref.proxy(workflow)  # The module of `RunState` imports this one.
+        self.receives: Counter[tuple[str, str]] = Counter()
+        """How often each branch has called `receive` for each topic."""
+        self.receiving: set[str] = set()
+        """The topics at which a branch is now."""
+        self._staged: dict[str, str] = {}
+        self._counts: Counter[str] = Counter()
+        self._sizes: dict[str, int] = {}
+        self._size = 0
+        self._has_caught_up = False
+        self._storing = asyncio.Lock()
+
+    def has_begun(self) -> bool:
+        """Return whether the job is known to have messages or published values."""
+        context = self._workflow.context
+        if self.receives or self._sizes or inbox_of(context.job) != context.ref:
+            return True
+        prefixes = heads_prefix(context.ref), published_prefix(context.ref)
+        return any(key.startswith(prefixes) for key in list(self._workflow.saved))
+
+    def publish(self, name: str, value: object) -> None:
+        """Stage a value for clients."""
+        check_value_name(name)
+        context, text = self._workflow.context, encode_value(value)
+        total = self._size - self._sizes.get(name, 0) + (size := len(text.encode()))
+        if total > MAX_BYTES or (name not in self._sizes and len(self._sizes) >= MAX_NAMES):
+            raise InvalidArgument(
+                f"cannot publish {name!r}: a job can have {MAX_NAMES} values with {MAX_BYTES} "
+                "bytes in all; reuse names, publish ids, or go on in a new job with continue_with"
+            )
+        self._size, self._sizes[name] = total, size
+        self._stage(published_key(context.ref, name), text, name=name, task=context.job.queue)
+
+    def set_clean_up(self, text: str) -> None:
+        """Stage the job to enqueue after a cancel."""
+        self._stage(clean_up_key(self._workflow.context.ref), text)
+
+    def catch_up(self) -> None:
+        """Note that the run is about to work or wait, and that none of its branches replays."""
+        self._has_caught_up = self._has_caught_up or not self._workflow.has_saved_ahead()
+
+    async def flush(self, point: Checkpoint) -> None:
+        """Store the staged values, because the job is about to work."""
+        if self._staged or self._storing.locked():
+            await self.commit(point, None)
+
+    async def commit(
+        self, point: Checkpoint, work: Callable[[Session], Awaitable[T]] | None
+    ) -> T | None:
+        """Run `work` and store the staged values in one transaction, if the claim is still valid.
+
+        A worker that has lost the job must neither take its messages nor show older values.
+        """
+        workflow, run = self._workflow, self._workflow.run
+
+        async def commit(records: Records) -> list[T | None]:
+            async with records.transaction() as session:
+                if not await session.extend(run.route.queue, (run.handle.claim,), run.seconds):
+                    return []
+                if writes:
+                    await session.put_records(writes)
+                    await session.signal((keys.result_channel(workflow.task.name),))
+                return [await work(session) if work else None]
+
+        # Branches take turns, or an older value could commit last.
+        async with contextlib.nullcontext() if point.blocks else self._storing:
+            if not (writes := self._writes()) and work is None:
+                return None
+            result: list[T | None] = await point.on_store(commit)
+            if not result:
+                point.stop(
+                    ClaimLost(f"the claim of job {point.ref} has expired, or it was deleted")
+                )
+            workflow.remember(writes)
+            return result[0]
+
+    def with_writes(self, settlement: Settlement) -> Settlement:
+        """Add the staged values to an attempt's outcome, and the clean-up to a cancel."""
+        workflow, context = self._workflow, self._workflow.context
+        has_ended = settlement.action == "ack"
+        if (has_ended and not context.cancel_seen) or workflow.waits.checkpoints:
+            self.catch_up()
+        writes = {each.key: each for each in self._writes()}
+        latest, jobs = workflow.saved | writes, []
+        if has_ended and context.cancel_seen and (stored := latest.get(clean_up_key(context.ref))):
+            jobs = clean_up_jobs(stored)
+        if not (writes or jobs or (settlement.action in {"ack", "dead"} and self.has_begun())):
+            return settlement
+        workflow.run.wake = keys.result_channel(workflow.task.name)
+        records = [*settlement.records]
+        if has_ended:
+            prefix = published_prefix(context.ref)
+            writes |= {key: renewed(each) for key, each in latest.items() if key.startswith(prefix)}
+            records.append(layout.watch(INBOX_PREFIX + inbox_of(context.job)))
+        records += writes.values()
+        return settlement._replace(records=records, jobs=(*settlement.jobs, *jobs))
+
+    def _stage(self, key: str, text: str, **fields: str) -> None:
+        workflow = self._workflow
+        # A wait or a cancel unwinds the function through `finally` blocks that it has not reached.
+        if workflow.ending is None and not (workflow.context.cancel_seen or workflow.run.cause):
+            self._counts[key] += 1
+            head = {"count": self._counts[key], "ttl": workflow.task.published_ttl, **fields}
+            self._staged[key] = f'{json.dumps(head)[:-1]}, "value": {text}}}'
+
+    def _writes(self) -> list[RecordWrite]:
+        """Return the staged values that are newer than the stored ones."""
+        workflow, writes = self._workflow, list[RecordWrite]()
+        if not self._staged or workflow.has_saved_ahead():
+            return writes
+        for key, value in list(self._staged.items()):
+            stored = workflow.saved.get(key)
+            stored_count = fields_of(stored.value[:READ])["count"] if stored else 0
+            if stored and stored.value == value:
+                del self._staged[key]
+            elif self._has_caught_up or self._counts[key] > stored_count:
+                ttl, ref = workflow.task.published_ttl, workflow.context.ref
+                writes.append(RecordWrite(key, value, new_id(), ttl, ref))
+        return writes

@@ -1,0 +1,187 @@
+"""The checkpoint that receives a message; see `_state/flows/inboxes.py`.
+
+One transaction deletes the message from the inbox and saves it as the checkpoint's value. In a
+race, a branch first needs permission to leave its wait, so that a loser takes no message.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import math
+from typing import TYPE_CHECKING, Any
+
+from alkstore_core._attempts.exceptions import Fail, Suspended
+from alkstore_core._codec.unset import restore_unset, unset_fields
+from alkstore_core._job_records.conversations import inbox_of, messages_prefix
+from alkstore_core._state.flows import inboxes, layout
+from alkstore_core.errors import CodecError
+from alkstore_core.payload import encode_stored
+from alkstore_core.tasks._definition.annotations import codec_of
+from alkstore_core.worker._tasks.workflows.engine.forks.checkpoints import ask_to_leave
+from alkstore_core.worker._tasks.workflows.engine.waits import SENDER_S, note_time, seconds_left
+
+if TYPE_CHECKING:
+    from alkstore_core.spi import RecordWrite, Session, StoredRecord
+    from alkstore_core.tasks._running.job_context import When
+    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+    from alkstore_core.worker._tasks.workflows.engine.workflow import Workflow
+
+
+async def receive(
+    workflow: Workflow, topic: str, kind: Any, limit: When | None, *, close: bool, blocks: bool
+) -> Any:
+    """Enter the calling branch's next checkpoint for a topic, and return its message."""
+    inboxes.check_topic(topic)
+    if close and limit is None:
+        workflow.stop(Fail(f"receive {topic!r}: close=True needs a timeout; 0 does not wait"))
+    conversation, strand = workflow.conversation, workflow.current_strand()
+    if topic in conversation.receiving and workflow.ending is None:
+        workflow.stop(Fail(f"two branches receive {topic!r} at once; give each its own topic"))
+    conversation.receives[caller := (strand.name if strand else "", topic)] += 1
+    name = f"{topic} #{conversation.receives[caller]}"
+    conversation.receiving.add(topic)
+    try:
+        return await workflow.checkpoint(
+            "receive", name, _receive, topic, kind, limit, close, blocks=blocks
+        )
+    finally:
+        conversation.receiving.discard(topic)
+
+
+async def _receive(
+    point: Checkpoint, topic: str, kind: Any, limit: When | None, close: bool
+) -> Any:
+    point.messages = messages_prefix(inbox_of(point.workflow.context.job), topic)
+    while not point.has("value"):
+        await _save_outcome(point, topic, kind, limit, close=close)
+    saved = point.outcome("value")
+    point.has_message = "value" in saved
+    if point.has("waited") or point.key("waited") in point.workflow.times:
+        point.note_wait(is_over=True, had_value="value" in saved)
+    if "value" not in saved:
+        timeout = TimeoutError(f"no message on topic {topic!r} arrived in time")
+        point.raise_failure(timeout, "value", "until")
+    try:
+        return restore_unset(codec_of(kind).decode_checkpoint(saved["value"]), saved.get("unset"))
+    except CodecError as error:
+        point.mismatch(
+            f"{error}; the workflow has already received this message, so correct the type, or "
+            "roll back the deploy that has changed it"
+        )
+
+
+async def _save_outcome(
+    point: Checkpoint, topic: str, kind: Any, limit: When | None, *, close: bool
+) -> None:
+    """Save the next message or a timeout, or wait. Save nothing if the message has gone."""
+    point.workflow.check_new(point)
+    left = layout.FOREVER_S if limit is None else await seconds_left(point, limit)
+    until = math.inf if limit is None else point.due
+    message = await _next_message(point)
+    if point.has("value"):
+        return
+    sent = json.loads(message.value) if message else {}
+    # A late message stays for the next `receive`. After a timeout that closes, there is none.
+    since = (point.get("until") or {}).get("since", math.inf)
+    if sent and not (close or sent["dead"]) and sent["at"] >= until and sent["at"] > since:
+        message, sent = None, {}
+    if _is_closed(point, topic):
+        point.due, until, close = 0, math.inf, False
+    elif message is None and left:
+        if close and point.strand is None:  # A branch may lose its race before the deadline.
+            point.workflow.waits.closes = topic, point.name, until
+        point.note_wait(is_over=False)
+        point.park(left, signal=topic)
+    note_time(point, sent, until)
+    if point.strand is not None:
+        await ask_to_leave(point.strand, point)
+    else:
+        point.workflow.conversation.catch_up()
+    if message is not None:
+        await _take(point, message, kind)
+    elif close:
+        await _close(point, topic)
+    else:
+        await point.add(point.write("value"))
+    point.workflow.has_advanced = True
+
+
+async def _next_message(point: Checkpoint) -> StoredRecord | None:
+    """Read the topic's first message, and the outcome if an overlapping delivery has saved it."""
+    prefixes = point.messages, point.key("value")
+    first, saved = await point.on_store(lambda records: records.reader().scan_prefixes(prefixes, 1))
+    point.workflow.remember(saved)
+    return next(iter(first), None)
+
+
+def _is_closed(point: Checkpoint, topic: str) -> bool:
+    saved = point.workflow.saved
+    mark = saved.get(inboxes.closed_key(point.ref, topic))
+    timeout = mark and saved.get(json.loads(mark.value))
+    return bool(mark and timeout and timeout.version == mark.version)
+
+
+async def _take(point: Checkpoint, message: StoredRecord, kind: Any) -> None:
+    workflow, sent = point.workflow, json.loads(message.value)
+    try:
+        data, unset = _with_defaults(sent, kind)
+    except CodecError as error:
+        workflow.waits.mistyped = point.name, message
+        workflow.hold(
+            f"{point}: the message has the wrong type: {error}; correct the type, or discard the "
+            "message on the status page or with `alkstore discard-message`"
+        )
+        raise Suspended from None
+    write = point.write("value", encode_stored(data).decode(), unset=unset)
+
+    async def take(session: Session) -> list[RecordWrite]:
+        if not await session.add_records((write,)):
+            return []
+        if await session.delete_record(message.key, message.version):
+            return [write]
+        await session.delete_record(write.key, write.version)
+        return []
+
+    workflow.remember(await workflow.conversation.commit(point, take) or ())
+
+
+async def _close(point: Checkpoint, topic: str) -> None:
+    """Save a timeout that closes the topic, or wait for a sender that may still commit."""
+    workflow, timeout = point.workflow, point.write("value")
+    mark = timeout._replace(key=inboxes.closed_key(point.ref, topic), value=json.dumps(timeout.key))
+
+    async def close(session: Session) -> list[StoredRecord]:
+        is_empty = await inboxes.lock_if_empty(session, inbox_of(workflow.context.job), topic)
+        if is_empty and await session.add_records((timeout,)):
+            await session.put_records((mark,))
+        return await session.get_records((timeout.key, mark.key))
+
+    workflow.remember(await workflow.conversation.commit(point, close) or ())
+    if not point.has("value"):
+        point.note_wait(is_over=False)
+        point.park(SENDER_S, signal=topic)
+
+
+def _with_defaults(sent: dict[str, Any], kind: Any) -> tuple[Any, Any]:
+    """Return a message's data with the fields that its sender has left out, and its unset fields.
+
+    Otherwise a default factory, such as one for an id, would run again in every replay. What was
+    sent stays as it is, so that no validator is applied to its own result.
+    """
+    codec, data = codec_of(kind), sent["value"]
+    value = restore_unset(codec.decode_checkpoint(data), sent.get("unset"))
+    with contextlib.suppress(CodecError):
+        merged = _merged(data, whole := codec.to_json(value))
+        if merged != data and codec.to_json(codec.decode_checkpoint(merged)) == whole:
+            return merged, unset_fields(value)
+    return data, sent.get("unset")
+
+
+def _merged(data: Any, whole: Any) -> Any:
+    if isinstance(data, dict) and isinstance(whole, dict):
+        given = {key: _merged(item, whole.get(key)) for key, item in data.items()}
+        return given | {key: item for key, item in whole.items() if key not in data}
+    if isinstance(data, list) and isinstance(whole, list) and len(data) == len(whole):
+        return list(map(_merged, data, whole))
+    return data
