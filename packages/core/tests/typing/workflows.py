@@ -76,6 +76,21 @@ def accepted_sync() -> None:
     assert_type(job.call_sync("a", render.bind(1)), str)
 
 
+async def conversations() -> None:
+    """Messages and published values have the type that the caller names."""
+    job = current_job()
+    assert_type(await job.receive("a", list[int], timeout="1m", close=True), list[int])
+    assert_type(job.receive_sync("a", str), str)
+    assert_type(await job.receive("a"), Any)
+    job.on_cancel(refund.bind(1))
+    job.continue_with(refund)  # type: ignore[arg-type]
+    if ref := await book_trip.find("key"):
+        assert_type(await ref.result(), str)
+        assert_type(await ref.send("a", 1), bool)
+        assert_type(await ref.get("a", int, timeout=5), int)
+        assert_type(ref.get_sync("a", int), int)
+
+
 def rejected() -> None:
     """Arguments are checked against the function."""
     job = current_job()

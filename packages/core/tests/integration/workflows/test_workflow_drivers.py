@@ -99,6 +99,30 @@ async def _check_level(site, client, level):
         assert [await done(signal("go", each, tx=tx)) for each in ("first", "no")] == [True, False]
     assert await settle(app) == []
     assert (calls, await _booked(site, name)) == ([1, 1, "first", 2, "second"], 2)
+    await _check_messages(site, begin)
+
+
+async def _check_messages(site, begin):
+    app = App(site.store)
+
+    @app.workflow(name=secrets.token_hex(6), keep_result=600)
+    async def pair() -> list[int]:
+        return [await current_job().receive("in", int) for _ in range(2)]
+
+    async with begin() as tx:
+        ref = await done(_method(site, pair.using(unique_key="k", tx=tx), "enqueue", tx)())
+        assert await done(_method(site, ref, "send", tx)("in", 1, tx=tx))
+        assert await pair.using(tx=tx).find("k") == ref
+    for value in (0, 2):
+        with contextlib.suppress(KeyError):
+            async with begin() as tx:
+                found = await pair.using(tx=tx).find("k")
+                assert await done(_method(site, found, "send", tx)("in", value, tx=tx))
+                if not value:
+                    raise KeyError
+    assert (await settle(app), await ref.result()) == ([], [1, 2])
+    async with begin() as tx:
+        assert not await ref.send("in", 3, tx=tx)
 
 
 @pytest.mark.parametrize(
@@ -106,9 +130,9 @@ async def _check_level(site, client, level):
     [k if k in {"raw-asyncpg", "raw-sqlite3", "django-psycopg"} else slow(k) for k in KINDS],
 )
 async def test_groups_signals_and_transactions_at_each_isolation_level(sites, kind):
-    """Jobs are enqueued into a group and sent signals inside a caller's transaction. These writes
-    take effect if the transaction commits, and vanish if it rolls back. The test repeats this with
-    each database driver, and with each isolation level on Postgres.
+    """Jobs are enqueued into a group and sent signals and messages inside a caller's transaction.
+    These writes take effect if the transaction commits, and vanish if it rolls back. The test
+    repeats this with each database driver, and with each isolation level on Postgres.
     """
     site = _site(sites, kind)
     async with connect(kind, site.address) as client:
@@ -262,6 +286,52 @@ class TestOpenTransactions:
                     raise KeyError
         await drain(app, advance=True)
         assert await ref.result() == ("signalled" if commits else "timed out")
+
+    @pytest.mark.parametrize("commits", [True, False])
+    async def test_uncommitted_message_keeps_its_topic_open(self, sites, commits):
+        """A message is accepted in a transaction that outlasts a closing timeout. The job waits for
+        that transaction, and receives the message if it commits.
+        """
+        site = sites["postgres"]
+        app = App(site.store)
+
+        @app.workflow(name=secrets.token_hex(6), keep_result=600)
+        async def collect() -> str | None:
+            with contextlib.suppress(TimeoutError):
+                return await current_job().receive("in", str, timeout=5, close=True)
+
+        ref = await collect.enqueue()
+        with contextlib.suppress(KeyError):
+            async with connect("raw-asyncpg", site.address) as client, client.transaction():
+                assert await ref.send("in", "bid", tx=client.subject)
+                await drain(app, advance=10)
+                assert (await ref.status()).state == "pending"
+                if not commits:
+                    raise KeyError
+        await drain(app, advance=True)
+        assert await ref.result() == ("bid" if commits else None)
+
+    @pytest.mark.parametrize("level", LEVELS)
+    async def test_uncommitted_message_follows_the_successor(self, sites, level):
+        """A job that is newer than the sender's snapshot continues while the sender's transaction
+        is open. The commit wakes its successor.
+        """
+        site, got = sites["postgres"], []
+        app = App(site.store)
+
+        @app.workflow(name=secrets.token_hex(6))
+        async def relay(number: int) -> None:
+            if number == 1:
+                current_job().continue_with(relay.bind(2))
+            else:
+                got.append(await current_job().receive("in"))
+
+        async with connect("raw-asyncpg", site.address) as client, client.transaction():
+            await client.execute(f"SET TRANSACTION ISOLATION LEVEL {level}; SELECT 1")
+            assert await (await relay.enqueue(1)).send("in", 7, tx=client.subject)
+            assert len(await drain(app, replay=False)) == 2
+        await drain(app, replay=False)
+        assert got == [7]
 
     async def test_signal_reaches_a_job_that_is_newer_than_the_senders_snapshot(self, sites):
         """A REPEATABLE READ transaction starts on Postgres. Another connection then enqueues a job,

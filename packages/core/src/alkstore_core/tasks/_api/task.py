@@ -7,22 +7,19 @@ from typing import TYPE_CHECKING, Any, Generic, ParamSpec, Protocol, TypeVar, Un
 
 from alkstore_core._codec.models import both_forms
 from alkstore_core._state import keys
-from alkstore_core._state.unique import find_holder
 from alkstore_core.payload import encode_stored
-from alkstore_core.support.shards import DEFAULT, public_id
 from alkstore_core.tasks._api.calls import Call
 from alkstore_core.tasks._api.unawaited import log_if_dropped
 from alkstore_core.tasks._enqueuing.option_values import check_option_values
 from alkstore_core.tasks._enqueuing.producer import CallOptions, check_option_names, for_payload
+from alkstore_core.tasks._refs import finding
 from alkstore_core.tasks._refs.refs import TaskRef
 from alkstore_core.tasks._running.context import direct_call
-from alkstore_core.tasks._stores import destination, reading
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Coroutine
+    from collections.abc import Callable, Coroutine
     from uuid import UUID
 
-    from alkstore_core.spi import Session
     from alkstore_core.tasks._definition.catalog import Catalog
     from alkstore_core.tasks._definition.definition import Definition
 
@@ -87,23 +84,21 @@ class Task(Generic[P, R, C]):
         It stores nothing. It looks where `enqueue` would write, so `using(shard=...)` and
         `using(tx=...)` apply.
         """
-        app, tx = self._app._source, self._options.get("tx")  # noqa: SLF001 - the task's own App
-        source = await destination.choose(app, tx, self._options.get("shard", DEFAULT))
-        holder = await reading.read(app, tx, source.name, self._finder(unique_key))
-        return None if holder is None else self.ref(public_id(source.name, holder))
+        app = self._app._source  # noqa: SLF001 - the task's own App
+        found = await finding.find(app, self._options, self._record_key(unique_key))
+        return None if found is None else self.ref(found)
 
     def find_sync(self, unique_key: str | int | UUID) -> TaskRef[R] | None:
         """Call `find` from synchronous code."""
-        app, tx = self._app._source, self._options.get("tx")  # noqa: SLF001 - the task's own App
-        source = destination.choose_sync(app, tx, self._options.get("shard", DEFAULT))
-        holder = reading.read_sync(app, tx, source.name, self._finder(unique_key))
-        return None if holder is None else self.ref(public_id(source.name, holder))
+        app = self._app._source  # noqa: SLF001 - the task's own App
+        found = finding.find_sync(app, self._options, self._record_key(unique_key))
+        return None if found is None else self.ref(found)
 
-    def _finder(self, unique_key: Any) -> Callable[[Session], Awaitable[str | None]]:
+    def _record_key(self, unique_key: Any) -> str:
         if unique_key is None:
             raise TypeError(f"task {self.name!r}: find() needs a unique key, not None")
         check_option_values(self.name, {"unique_key": unique_key})
-        return functools.partial(find_holder, keys.unique(self.name, keys.digest(str(unique_key))))
+        return keys.unique(self.name, keys.digest(str(unique_key)))
 
     def bind(self, /, *args: P.args, **kwargs: P.kwargs) -> Call[R]:
         """Return a call with these arguments and the task's `using` options, without enqueuing it.

@@ -6,7 +6,6 @@ race, a branch first needs permission to leave its wait, so that a loser takes n
 
 from __future__ import annotations
 
-import contextlib
 import json
 import math
 from typing import TYPE_CHECKING, Any
@@ -166,22 +165,11 @@ async def _close(point: Checkpoint, topic: str) -> None:
 def _with_defaults(sent: dict[str, Any], kind: Any) -> tuple[Any, Any]:
     """Return a message's data with the fields that its sender has left out, and its unset fields.
 
-    Otherwise a default factory, such as one for an id, would run again in every replay. What was
-    sent stays as it is, so that no validator is applied to its own result.
+    Otherwise a default factory, such as one for an id, would run again in every replay.
     """
-    codec, data = codec_of(kind), sent["value"]
-    value = restore_unset(codec.decode_checkpoint(data), sent.get("unset"))
-    with contextlib.suppress(CodecError):
-        merged = _merged(data, whole := codec.to_json(value))
-        if merged != data and codec.to_json(codec.decode_checkpoint(merged)) == whole:
-            return merged, unset_fields(value)
-    return data, sent.get("unset")
-
-
-def _merged(data: Any, whole: Any) -> Any:
-    if isinstance(data, dict) and isinstance(whole, dict):
-        given = {key: _merged(item, whole.get(key)) for key, item in data.items()}
-        return given | {key: item for key, item in whole.items() if key not in data}
-    if isinstance(data, list) and isinstance(whole, list) and len(data) == len(whole):
-        return list(map(_merged, data, whole))
-    return data
+    codec = codec_of(kind)
+    value = restore_unset(codec.decode(sent["value"]), sent.get("unset"))
+    try:
+        return codec.to_json(value), unset_fields(value)
+    except CodecError:  # The type cannot read its own output, as when a validator converts units.
+        return sent["value"], sent.get("unset")

@@ -1,0 +1,129 @@
+"""Clean-ups: `job.on_cancel`."""
+
+import asyncio
+
+import pytest
+from flow_rig import on_memory, redrive, stored_job
+from task_rig import running
+from waiting import until
+
+from alkstore_core import Fail
+from alkstore_core._state.flows.cancelling import request_stop
+from alkstore_core._store.records import Records
+from alkstore_core.fleet import Fleet
+
+
+@pytest.fixture
+def trip(site):
+    """A workflow that books two things, and clears its clean-up in `finally`."""
+
+    async def body(job):
+        try:
+            for what in ("car", "hotel"):
+                job.on_cancel(site.child.bind(f"undo up to {what}"))
+                await job.step(what, site.do, what)
+            await job.wait_for("go")
+        finally:
+            job.on_cancel(None)
+        await job.wait_for("never")
+
+    return body
+
+
+@pytest.mark.parametrize("way", ["ref", "queue", "fleet"])
+@pytest.mark.repeat_on("(sqlite|postgres)-(queue|fleet)")
+async def test_a_cancel_enqueues_the_latest_clean_up_once(site, store, trip, way):
+    """A waiting job is cancelled twice. Only its last clean-up runs."""
+    await site.start(trip)
+    job = await stored_job(store, site.ref)
+    if way == "queue":
+        assert await store.queue("flow").cancel(job.id)
+    elif way == "fleet":
+        assert await Fleet(store).cancel("flow", job.id)
+    assert await site.ref.cancel() == (way == "ref")
+    assert not await site.ref.cancel()
+    await site.run()
+    assert site.effects == ["car", "hotel", "undo up to hotel"]
+
+
+@on_memory
+async def test_none_removes_the_clean_up(site, trip):
+    """The job has passed `on_cancel(None)` when it is cancelled."""
+    await site.start(trip)
+    await site.go()
+    assert await site.ref.cancel()
+    await site.run()
+    assert site.effects == ["car", "hotel"]
+
+
+@on_memory
+@pytest.mark.parametrize("dies", [False, True])
+async def test_success_and_death_do_not_clean_up(site, dies):
+    """Only `on_dead` follows a death."""
+
+    def body(job):
+        job.on_cancel(site.child.bind("undo"))
+        job.step_sync("book", int)
+        if dies:
+            raise Fail
+
+    await site.start(body)
+    assert not await site.ref.cancel()
+    await site.run()
+    assert site.effects == ["on_dead"] * dies
+
+
+@on_memory
+async def test_a_running_job_is_cleaned_up_after_its_step_has_stopped(site):
+    """The worker enqueues the clean-up, although `finally` clears it while the job unwinds."""
+
+    async def book():
+        try:
+            site.do("booking")
+            await asyncio.Event().wait()
+        finally:
+            site.do("stopped")
+
+    async def body(job):
+        job.on_cancel(site.child.bind("undo"))
+        try:
+            await job.step("book", book)
+        finally:
+            job.on_cancel(None)
+
+    site.deploy(body)
+    async with running(site.app):
+        ref = await site.flow.enqueue()
+        await until(lambda: site.effects)
+        assert await ref.cancel()
+        await until(lambda: "undo" in site.effects)
+    assert site.effects == ["booking", "stopped", "undo"]
+
+
+@on_memory
+async def test_a_cancel_before_the_replay_uses_the_stored_clean_up(site, store, trip):
+    """A request to stop is already stored when the job becomes ready again."""
+    await site.start(trip)
+    await request_stop(await Records(store).writer(), [site.ref.id])
+    assert await Fleet(store).run_now("flow", (await stored_job(store, site.ref)).id)
+    async with running(site.app):
+        await until(lambda: len(site.effects) > 2)
+    assert site.effects == ["car", "hotel", "undo up to hotel"]
+
+
+@on_memory
+@pytest.mark.parametrize("cancelled", ["parent", "child"])
+async def test_a_child_is_cleaned_up_for_good(site, store, trip, cancelled):
+    """A parent's cancel reaches its child. A redrive does not resume a child that was undone."""
+    site.deploy(trip)
+    site.ref = await site.parent.enqueue()
+    await site.run()
+    if cancelled == "parent":
+        assert await site.ref.cancel()
+    else:
+        (child,) = await store.queue("flow").jobs("pending")
+        assert await Fleet(store).cancel("flow", child.id)
+        await site.run()
+        await redrive(store, site.ref)
+    assert (await site.run()).finished
+    assert site.effects == ["car", "hotel", "undo up to hotel"]

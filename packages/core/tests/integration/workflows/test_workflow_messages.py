@@ -1,0 +1,267 @@
+"""Messages: `ref.send` and `job.receive`."""
+
+import asyncio
+import contextlib
+import uuid
+from decimal import Decimal
+
+import pydantic
+import pytest
+from deployment_rig import assert_held
+from flow_rig import on_memory, redrive, stored_job
+from task_rig import running
+
+from alkstore_core import App, InvalidArgument, current_job
+from alkstore_core._state.flows import inboxes
+from alkstore_core._state.flows.unread import discard_message
+from alkstore_core._store.records import Records
+from alkstore_mem.testing import drain, eager
+
+
+async def until_zero(job):
+    """Return the numbers that come before a zero."""
+    got = []
+    while number := await job.receive("in", int):
+        got.append(number)
+    return got
+
+
+async def send(site, *values, topic="in"):
+    """Send values, which the job must accept."""
+    for value in values:
+        assert await site.ref.send(topic, value)
+
+
+async def begin(site, body):
+    """Start a workflow without moving the clock."""
+    site.deploy(body, max_attempts=1)
+    site.ref = await site.flow.enqueue()
+    await drain(site.app)
+
+
+async def test_messages_arrive_once_and_in_order(site, store):
+    """Committed messages arrive across waits and replays. An ended job refuses more."""
+    await site.start(until_zero)
+    await send(site, 1, 2)
+    with contextlib.suppress(KeyError):
+        async with store.transaction() as tx:
+            assert await site.ref.send("in", 99, tx=tx)
+            raise KeyError
+    await site.run(replay=True)
+    await send(site, 3, 0)
+    await site.run()
+    assert await site.result() == [1, 2, 3]
+    assert not await site.ref.send("in", 4)
+
+
+@on_memory
+async def test_a_message_needs_its_job(site):
+    """An unknown id, a malformed one and the ref of another task refuse a message."""
+    await site.start(until_zero)
+    for ref in (site.flow.ref("0" * 32), site.app.ref("../x"), site.child.ref(site.ref.id)):
+        assert not await ref.send("in", 1)
+    with pytest.raises(InvalidArgument, match="a topic is a text"):
+        await site.ref.send("", 1)
+
+
+def test_plain_workflow_in_eager_mode():
+    """The `_sync` forms carry typed values through a hand-over, and `get` does not hang."""
+    app = App("mem:")
+
+    @app.workflow
+    def account(total: Decimal) -> None:
+        job = current_job()
+        job.publish("total", total)
+        job.continue_with(account.bind(total + job.receive_sync("add", Decimal)))
+
+    with eager(app):
+        account.using(unique_key=7).enqueue_sync(Decimal(0))
+        for _ in range(2):
+            assert account.find_sync(7).send_sync("add", Decimal("0.10"))
+        assert account.find_sync("7").get_sync("total", Decimal) == Decimal("0.20")
+        with pytest.raises(TimeoutError, match="has not published 'other'"):
+            account.find_sync(7).get_sync("other", timeout=None)
+    app.close_sync()
+
+
+@on_memory
+async def test_a_timeout_consumes_nothing(site, clock):
+    """A message comes after the deadline, before any worker. The next `receive` gets it."""
+
+    async def body(job):
+        with contextlib.suppress(TimeoutError):
+            return ["first", await job.receive("in", timeout=5)]
+        return ["second", await job.receive("in", timeout=0)]
+
+    await begin(site, body)
+    await clock.advance(6)
+    await send(site, None)
+    await site.run()
+    assert await site.result() == ["second", None]
+
+
+async def test_a_closing_timeout_refuses_later_messages(site, clock):
+    """The topic closes at its deadline, even without a worker, unless a message came in time."""
+
+    async def body(job):
+        got = []
+        with contextlib.suppress(TimeoutError):
+            while True:
+                got.append(await job.receive("in", int, timeout=5, close=True))
+        with contextlib.suppress(TimeoutError):
+            await job.receive("in")
+        return [*got, await job.receive("other")]
+
+    await begin(site, body)
+    await send(site, 1)
+    await clock.advance(6)
+    await send(site, 2)
+    await drain(site.app)
+    await clock.advance(6)
+    assert not await site.ref.send("in", 3)
+    await site.run()
+    assert not await site.ref.send("in", 4)
+    await send(site, 5, topic="other")
+    await site.run()
+    assert await site.result() == [1, 2, 5]
+
+
+@on_memory
+async def test_a_dead_job_accepts_messages_for_its_redrive(site, store):
+    """An uncaught closing timeout has made the job dead. Its topic is open again."""
+
+    async def body(job):
+        return [await job.receive("in", timeout=5, close=True), await job.receive("in")]
+
+    assert (await site.start(body)).state == "failed"
+    await send(site, 1)
+    await redrive(store, site.ref)
+    await send(site, 2)
+    await site.run()
+    assert await site.result() == [1, 2]
+
+
+@on_memory
+@pytest.mark.parametrize("remedy", ["discard", "deploy"])
+async def test_a_mistyped_message_holds_the_job(site, store, remedy):
+    """The job goes on once the message is discarded, or a deploy accepts it."""
+
+    async def lenient(job):
+        return [await job.receive("in") for _ in range(4)]
+
+    await site.start(until_zero)
+    await send(site, 1, "two", 3, 0)
+    assert_held(await site.run(), "'in #2'", "wrong type")
+    if remedy == "deploy":
+        await site.redeploy(lenient)
+    else:
+        assert await discard_message(Records(store), await stored_job(store, site.ref))
+        await site.run()
+    assert await site.result() == {"discard": [1, 3], "deploy": [1, "two", 3, 0]}[remedy]
+
+
+@on_memory
+async def test_defaults_of_a_message_are_the_same_in_every_replay(site):
+    """A dict lacks a field with a default factory. It gets one value, and stays unset."""
+
+    class Payment(pydantic.BaseModel):
+        cents: int
+        id: uuid.UUID = pydantic.Field(default_factory=uuid.uuid4)
+
+    async def body(job):
+        (payment,) = await job.receive("in", list[Payment])
+        site.do((payment.id, payment.cents, *payment.model_fields_set))
+        await job.sleep("pause", 1)
+
+    await site.start(body)
+    await send(site, [{"cents": 2}])
+    await site.run()
+    assert site.effects == [(site.effects[0][0], 2, "cents")] * 2
+
+
+@on_memory
+async def test_the_loser_of_a_race_takes_no_message(site):
+    """Two topics with backlogs are raced in a loop. All messages arrive, as they were sent."""
+
+    async def body(job):
+        sides = {"a": lambda: job.receive("a"), "b": lambda: job.receive("b")}
+        return [(await job.race(f"next-{n}", **sides))[1] for n in range(4)]
+
+    await site.start(body)
+    for number, topic in enumerate("baab"):
+        await send(site, number, topic=topic)
+    await site.run(replay=True)
+    assert await site.result() == [0, 1, 2, 3]
+
+
+@on_memory
+async def test_a_branch_receives_while_another_works(site):
+    """A step keeps the job running. Its sibling still gets a message, and shows its reply."""
+    may_end = asyncio.Event()
+
+    async def work():
+        await may_end.wait()
+
+    async def body(job):
+        async def echo():
+            job.publish("ready", value=True)
+            job.publish("reply", await job.receive("in"))
+
+        await job.parallel("both", lambda: job.step("work", work), echo)
+
+    site.deploy(body)
+    async with running(site.app):
+        site.ref = await site.flow.enqueue()
+        assert await site.ref.get("ready", timeout=None)
+        await send(site, "hello")
+        assert await site.ref.get("reply", timeout=None) == "hello"
+        may_end.set()
+
+
+@on_memory
+async def test_two_branches_cannot_receive_one_topic(site):
+    """The job is dead, with an error that names the topic."""
+
+    async def body(job):
+        await job.map("each", lambda _: job.receive("in"), [1, 2])
+
+    assert "two branches receive 'in'" in (await site.start(body)).last_error
+
+
+@on_memory
+async def test_a_replayed_send_holds_its_workflow(site):
+    """A plain workflow sends outside a step, which every replay would repeat."""
+    status = await site.start(lambda job: site.flow.ref(job.id).send_sync("in", 1))
+    assert_held(status, "every replay", "job.step")
+
+
+@on_memory
+@pytest.mark.parametrize("ending", ["success", "cancel", "plain task"])
+async def test_unread_messages_are_reported_once(site, clock, caplog, ending):
+    """A job ends without ever receiving. One warning counts its messages."""
+    decorator = "task" if ending == "plain task" else "workflow"
+    await site.start(lambda job: job.wait_for_sync("go"), decorator)
+    await send(site, 1, 2)
+    await site.run()
+    await (site.ref.cancel() if ending == "cancel" else site.go())
+    for seconds in (10 if ending == "plain task" else 0, 100):
+        await clock.advance(seconds)
+        await site.run()
+        assert caplog.text.count("2 on topic 'in'") == 1
+
+
+@on_memory
+@pytest.mark.parametrize("limit", ["MAX_UNREAD", "MAX_UNREAD_BYTES"])
+async def test_a_full_topic_rejects_a_message(site, store, monkeypatch, limit):
+    """The sender's transaction stays usable, and receiving makes room again."""
+    monkeypatch.setattr(inboxes, limit, 2)
+    await site.start(until_zero)
+    async with store.transaction() as tx:
+        assert await site.ref.send("in", 1, tx=tx)
+        assert await site.ref.send("in", 2, tx=tx)
+        with pytest.raises(InvalidArgument, match="is at its limit"):
+            await site.ref.send("in", 3, tx=tx)
+    await site.run()
+    await send(site, 4, 0)
+    await site.run()
+    assert await site.result() == [1, 2, 4]
