@@ -7,13 +7,23 @@ from django.core.exceptions import ImproperlyConfigured
 from django.db import IntegrityError, connection, transaction
 from django.test import TestCase, TransactionTestCase
 
-from alkstore_core import DatabaseError, ManualClock
+from alkstore_core import DatabaseError, ManualClock, current_job
 from alkstore_core.django import app
 from alkstore_core.sync import SyncStore
 from alkstore_mem import MemStore
 from alkstore_mem.testing import assert_enqueued, drain
 from shop.models import Note, notes
 from shop.tasks import chain, roll_back, write
+
+
+@app.workflow
+def diary(count: int) -> None:
+    """Write one message as a note, and continue."""
+    job = current_job()
+    job.publish("count", count)
+    job.on_cancel(write.bind("closed"))
+    job.call_sync("write", write.bind(job.receive_sync("entries", str)))
+    job.continue_with(diary.bind(count + 1))
 
 
 class Cases:
@@ -44,6 +54,19 @@ class Cases:
         inner = write.ref(ref.result_sync())
         assert ("A", "written") == (inner.result_sync(), inner.status_sync().message)
         assert ["chain", "a"] == notes()
+
+    def test_conversation(self):
+        """`find` and `send` take part in `atomic`, and `drain` runs successors and clean-ups."""
+        for text in ("a", "rolled back", "b"):
+            with transaction.atomic():
+                diary.using(unique_key="k").enqueue_sync(0)
+                assert diary.find_sync("k").send_sync("entries", text)
+                transaction.set_rollback(text == "rolled back")
+        drain(app)
+        assert 2 == diary.find_sync("k").get_sync("count", int)
+        assert diary.find_sync("k").cancel_sync()
+        drain(app)
+        assert ["a", "b", "closed"] == notes()
 
     async def test_async(self):
         """`enqueue`, `assert_enqueued` and `drain` can be awaited in an async test, where
