@@ -257,6 +257,37 @@ def test_a_workflow_is_inspected_and_signalled_from_its_page(visit, served):
     assert text(browser, "#parent") == ref.id
 
 
+def test_a_mistyped_message_is_discarded_from_its_jobs_page(visit, served):
+    """A message with markup holds a workflow. Its page shows the message as text. After the
+    operator has discarded it, the page shows that the job waits for the next one.
+    """
+    app = App(served.store)
+
+    @app.workflow(name="auction")
+    async def auction() -> None:
+        await current_job().receive("bids", int, timeout=3600)
+
+    async def run():
+        await drain(app, collect_errors=True)
+
+    async def start():
+        ref = await auction.enqueue()
+        await ref.send("bids", "<b>ten</b>" + NASTY + "x" * 300)
+        await run()
+        return ref
+
+    browser = visit(f"job?ref={served.do(start()).id}")
+    assert "<b>ten</b>" in text(browser, "#message")
+    browser.find_element(By.CSS_SELECTOR, "#message summary").click()
+    press(browser, "#message button")
+    assert text(browser, "#done") == "The message was discarded."
+    served.do(run())
+    wait(browser, lambda _: "a message on topic 'bids'" in text(browser, "#reason"))
+    assert "discarded" in text(browser, "#timeline")
+    assert text(browser, "#message") == text(browser, "#signal") == ""
+    assert browser.execute_script("return window.hacked") is None
+
+
 def test_one_login_covers_all_shards(browser, served, visit):
     """An App has two shards, "eu" and "us", and a job in "us". An operator logs in to the status
     page of "eu". Without logging in again, the operator finds the job by its id, opens its page

@@ -47,10 +47,10 @@ def test_completion_prints_a_script_for_each_shell(shell):
 
 
 def test_shell_completion_offers_matching_commands():
-    """Asked by bash to complete `alkstore d`, the command offers `dead` and `doctor`."""
+    """Asked by bash to complete `alkstore d`, the command offers those that start with `d`."""
     done = run(_ALKSTORE_COMPLETE="bash_complete", COMP_WORDS="alkstore d", COMP_CWORD="1")
 
-    assert {"plain,dead", "plain,doctor"} == set(done.stdout.split())
+    assert {"plain,dead", "plain,discard-message", "plain,doctor"} == set(done.stdout.split())
 
 
 @pytest.mark.parametrize("part", PARTS, ids=lambda part: part.name)

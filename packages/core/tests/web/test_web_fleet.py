@@ -27,6 +27,7 @@ from alkstore_core.web._error_groups import error_groups
         "act-on-jobs",
         "rerun",
         "signal",
+        "discard-message",
     ],
 )
 async def test_actions_must_be_enabled_and_reject_unauthorized_requests(client, logged_in, action):

@@ -7,7 +7,9 @@ from typing import TYPE_CHECKING
 import click
 
 from alkstore_core._display.states import state_label
+from alkstore_core._store.records import ref_of
 from alkstore_core.cli._errors import Refused
+from alkstore_core.cli._open_store import selected
 from alkstore_core.cli._params import I64, JOB_IDS
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._access import stored_ref
@@ -19,6 +21,10 @@ if TYPE_CHECKING:
     from alkstore_core._state.selection import Selection
     from alkstore_core.fleet import JobDetails
 
+queue_option = click.option(
+    "--queue", metavar="NAME", help="Find JOB only in this task or named queue."
+)
+
 
 def job_id(text: str) -> int | str:
     """Parse a job ID argument, and save it in the click context.
@@ -28,6 +34,26 @@ def job_id(text: str) -> int | str:
     if (ctx := click.get_current_context(silent=True)) is not None:
         ctx.meta.setdefault(JOB_IDS, []).append(text)
     return text if is_ref(stored_ref(text)) else I64.convert(text, None, None)
+
+
+async def find_ref(store: Store, queue: str | None, given: int | str) -> str:
+    """Return the ref (the permanent id) of the task job that the JOB argument names."""
+    jobs = None if queue is None else await selected(store, queue, outbox=False)
+    if isinstance(given, str):
+        if jobs is not None:
+            await task_job(store, jobs, given)
+        return stored_ref(given)
+    if jobs is not None:
+        found = [await jobs.get_job(given)]
+    else:
+        found = [await store.queue(each).get_job(given) for each in await store.queues()]
+    refs = [ref_of(job) for job in found if job is not None and ref_of(job)]
+    if not refs:
+        where = "no task" if queue is None else f"no task in {queue!r}"
+        raise Refused(f"{where} has a job {given}; it may have finished")
+    if len(refs) > 1:
+        raise Refused(f"several tasks have a job {given}; choose one with --queue")
+    return refs[0]
 
 
 async def job_number(store: Store, jobs: Selection, given: int | str) -> int:

@@ -17,6 +17,7 @@ from alkstore_core.cli._commands.enqueue import enqueue
 from alkstore_core.cli._commands.fleet import cancel, pause, resume, run_now, workers
 from alkstore_core.cli._commands.jobs import jobs, sweep
 from alkstore_core.cli._commands.listen import listen
+from alkstore_core.cli._commands.messages import discard_message, get, send
 from alkstore_core.cli._commands.schedules import locks, schedules
 from alkstore_core.cli._commands.search import rerun, search
 from alkstore_core.cli._commands.signal import signal
@@ -110,8 +111,10 @@ PARTS: Final[tuple[click.Command, ...]] = (
     completion,
     copy,
     dead,
+    discard_message,
     doctor,
     enqueue,
+    get,
     jobs,
     listen,
     locks,
@@ -121,6 +124,7 @@ PARTS: Final[tuple[click.Command, ...]] = (
     run_now,
     schedules,
     search,
+    send,
     signal,
     status,
     stream,

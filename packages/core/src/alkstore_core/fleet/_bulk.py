@@ -14,6 +14,7 @@ from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.holds import held_among
 from alkstore_core._state.flows.notices import read_dead_ends
+from alkstore_core._state.flows.unread import unread_prefix
 from alkstore_core._state.frameworks import call_in, framework_of
 from alkstore_core._state.messages import (
     actual_job,
@@ -337,7 +338,7 @@ async def _descendants(records: Records, parents: dict[str, str | None]) -> list
 
 
 async def _erase(records: Records, targets: Sequence[_Target]) -> int:
-    """Delete kept jobs, and first their errors, results and saved values."""
+    """Delete kept jobs, and first their errors, results, saved values and unread messages."""
     session, pacer = await records.writer(), records.runtime.pacer()
     owners = {prefix: target for target in targets for prefix in _prefixes(target)}
     for prefix, first in zip(owners, await session.scan_prefixes([*owners], 1), strict=True):
@@ -361,8 +362,9 @@ async def _still_kept(session: Session, targets: Sequence[_Target]) -> list[Fini
     return [job for job in kept if (job.job_id, job.state) == ids[job.ref]]
 
 
-def _prefixes(job: _Target) -> tuple[str, str]:
+def _prefixes(job: _Target) -> tuple[str, ...]:
+    unread = unread_prefix(job.ref)
     if job.state == "cancelled" and job.parent:
         # Redriving its parent resumes it, and must not repeat the steps that it has done.
-        return keys.job(job.ref, ERROR_PART), layout.steps(job.ref) + ATTEMPT_PART
-    return keys.job(job.ref), layout.steps(job.ref)
+        return keys.job(job.ref, ERROR_PART), layout.steps(job.ref) + ATTEMPT_PART, unread
+    return keys.job(job.ref), layout.steps(job.ref), unread

@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING, Final
 
 from alkstore_core._job_records.schedule_runs import queue_schedule, save_runs
 from alkstore_core._policy.options import PLAIN
+from alkstore_core._state.flows.holds import held_among
+from alkstore_core._state.flows.unread import discard_message
 from alkstore_core._state.last_runs import LastRun, read_last_runs
 from alkstore_core._state.messages import find_message, read_parameters
 from alkstore_core._state.pauses import read_paused, set_paused
@@ -338,8 +340,9 @@ class Fleet(FleetSearch, FleetAccess):
         """Return the attempts, steps, waits and children of the job with a `TaskRef.id`, in order.
 
         It has the last 25 failed attempts of the job, the last 25 of its steps, and the first 100
-        children; `workflow` lists the rest.
-        It is empty for a job that has not started, or that `task_job` does not find.
+        children; `workflow` lists the rest. It also has unread and discarded messages: the first 25
+        in each of 20 topics. Apart from those, it is empty for a job that has not started, or that
+        `task_job` does not find.
         """
         return await read_timeline(self._records, ref) if is_ref(ref := stored_ref(ref)) else []
 
@@ -354,6 +357,24 @@ class Fleet(FleetSearch, FleetAccess):
         async with self._records.transaction() as session:
             taken = await signal.write(session)
         return await signal.has_job(self._records) if taken is None else taken
+
+    async def discard_message(self, ref: str, *, message_id: str | None = None) -> bool:
+        """Discard the message of the wrong type that holds a job, so that the job continues.
+
+        Args:
+            ref: The `TaskRef.id`.
+            message_id: Discard only the message with this `WorkflowStep.message_id`, so that a
+                repeated call cannot discard a later one.
+
+        Returns:
+            False if no such message holds the job.
+
+        """
+        job = await self._records.locate_job(ref) if is_ref(ref := stored_ref(ref)) else None
+        # Once a deploy has ended the hold, the new code may accept the message.
+        if job is None or not await held_among(self._records, (job,), await self._store.now()):
+            return False
+        return await discard_message(self._records, job, message_id)
 
     @commits_in_steps
     async def _set_schedule_paused(

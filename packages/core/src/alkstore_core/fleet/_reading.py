@@ -12,7 +12,13 @@ from alkstore_core._job_records.finished import as_job
 from alkstore_core._state.frameworks import call_in, canvas_of
 from alkstore_core._state.statistics.failures import failures_of
 from alkstore_core._state.statistics.history import Totals
-from alkstore_core._state.status import TASK_STATES, AttemptError, TaskStatus, read_status
+from alkstore_core._state.status import (
+    TASK_STATES,
+    AttemptError,
+    TaskStatus,
+    read_status,
+    read_successors,
+)
 from alkstore_core._store.records import OptionalRecords
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.fleet._summaries import kept_arguments, kept_counts
@@ -124,6 +130,7 @@ async def task_details(records: Records, ref: str, job: Job | None) -> JobDetail
         status = dataclasses.replace(status, errors=tuple(errors))
     retries, deliveries = kept_counts(kept) if kept and task_id else (None, None)
     message = as_job(kept).payload if kept and task_id else b""
+    successors = () if job or task_id else await read_successors(records, (ref,))
     return JobDetails(
         chord_body=canvas_of(message).chord_body if call_in(message) else None,
         retries=retries,
@@ -137,6 +144,7 @@ async def task_details(records: Records, ref: str, job: Job | None) -> JobDetail
         has_result=status.state == "succeeded" and "result" in outcome,
         result=outcome.get("result"),
         kept=kept and _kept_job(kept),
+        successor=next(iter(successors), None),
         waiting_for=(await explain(records.store, (job,)))[0] if job else None,
     )
 

@@ -68,6 +68,7 @@ _UNTIL: Final = {
 _CHECKPOINTS: Final = {
     "sleep": "the end of sleep",
     "wait_for": "signal",
+    "receive": "a message on topic",
     "gather": "the children of",
     "call": "the child of",
 }
@@ -265,6 +266,7 @@ class _Facts:
             hold = flow.get("held", {})
             text = "a deploy or Run now" if hold.get("ends_with_deploy") else "Run now"
             text = "a corrected signal or a deploy" if flow.get("signals") else text
+            text = "a deploy or its message to be discarded" if "message" in flow else text
             text, can_run_now = f"{text}, because it is held ({hold.get('reason')})", True
         else:
             flow = self._value(layout.wait(ref_of(job)))
@@ -298,13 +300,14 @@ class _Facts:
         return text + (f", behind {self._name(other)}" if other else ""), until
 
     def _checkpoints(self, job: Job, wait: Wait, flow: dict[str, Any]) -> tuple[str, int | None]:
-        signals, parts = iter(flow.get("signals", ())), []
+        names = {"wait_for": iter(flow.get("signals", ())), "receive": iter(flow.get("topics", ()))}
+        parts = []
         for kind, name in flow.get("for", ()):
             what = _CHECKPOINTS.get(kind, f"the next attempt of {kind}")
-            parts.append(f"{what} {next(signals, name) if kind == 'wait_for' else name!r}")
+            parts.append(f"{what} {next(names[kind], name) if kind in names else name!r}")
         if len(parts := list(dict.fromkeys(parts))) > NAMED:
-            # Signals come first, because an operator may have to send them.
-            parts.sort(key=lambda part: not part.startswith("signal"))
+            # Signals and messages come first, because an operator may have to send them.
+            parts.sort(key=lambda part: not part.startswith(("signal", "a message")))
             parts = [", ".join(parts[:NAMED]), f"{len(parts) - NAMED:,} more"]
         if wait.reason in {"signal", "children"}:
             # `run_at` may be the end of another branch's sleep, so read the signals' own deadlines.
@@ -348,6 +351,6 @@ class _Facts:
 
 
 def _deadlines(ref: str, flow: dict[str, Any]) -> list[str]:
-    """Return the keys of the records with the deadlines of the signals that a job waits for."""
-    names = [name for kind, name in flow.get("for", ()) if kind == "wait_for"]
+    """Return the keys of the deadlines of the signals and messages that a job waits for."""
+    names = [name for kind, name in flow.get("for", ()) if kind in {"wait_for", "receive"}]
     return [layout.step(ref, name, "until") for name in names[:DEADLINES]]

@@ -155,7 +155,7 @@ class FleetSearch(FleetAccess):
     async def delete_finished(
         self, where: JobFilter | None = None, /, *, all: bool = False, **filters: Unpack[Filters]
     ) -> BulkResult:
-        """Delete the matching kept jobs with their errors and results. Dead jobs stay."""
+        """Delete the matching kept jobs with their errors, results and messages. Dead jobs stay."""
         return await self._act("delete", _combined(where, filters), every=all)
 
     async def _act(self, action: Action, wanted: JobFilter, *, every: bool) -> BulkResult:

@@ -1,4 +1,4 @@
-"""Put a job's attempts, steps, waits and children in the order in which they happened."""
+"""Put a job's attempts, steps, waits, children and messages in the order in which they happened."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ from alkstore_core._state import keys
 from alkstore_core._state.flows.holds import held_among
 from alkstore_core._state.frameworks import call_in
 from alkstore_core._state.statistics.failures import KEPT_ERRORS
+from alkstore_core.fleet._messages import message_events
 from alkstore_core.fleet._values import TimelineEvent
 from alkstore_core.fleet._workflows import describe, read_run, read_starts
 from alkstore_core.jobs import EXHAUSTED
@@ -48,12 +49,13 @@ _Attempt = dict[str, Any]
 async def read_timeline(records: Records, ref: str) -> list[TimelineEvent]:
     """Return the events of a live, dead or finished job, oldest first."""
     run = await read_run(records, ref)
+    messages = await message_events(records, ref, run.located.job if run.located else None)
     outcome = {}
     if run.located is None:
         key = keys.job(ref, OUTCOME_PART)
         outcome = (await read_starts(records, [key], 2000)).get(key, {})
         if run.kept is None and not outcome:
-            return []
+            return _in_order(messages)
     saved = sorted(_saved_attempts(run.history), key=_position)
     # Unless a finished job is kept, the records of its attempts may expire before its outcome.
     lost = {"state": "crashed", "error": _LOST} if run.located or run.kept else {"state": "unknown"}
@@ -69,7 +71,11 @@ async def read_timeline(records: Records, ref: str) -> list[TimelineEvent]:
             own = [n for n, event in enumerate(events, 1) if event.name == name]
             change = _entry("change", name, state, {"error": text})
             events.insert(max(own, default=len(events)), change)
-    # An event without a time stays behind the one that it follows.
+    return _in_order(events + messages)
+
+
+def _in_order(events: list[TimelineEvent]) -> list[TimelineEvent]:
+    """Sort events by time. An event without a time stays behind the one that it follows."""
     timed, time = [], -math.inf
     for event in events:
         time = event.started_at or event.finished_at or time

@@ -112,20 +112,25 @@ class KeptJob:
 
 @frozen(kw_only=True)
 class TimelineEvent:
-    """One attempt, step, wait or child of a job. A time or worker that is not known is `None`.
+    """One attempt, step, wait, child or message of a job. An unknown time or worker is `None`.
 
     Times have millisecond precision, except the start of a running or crashed attempt. A workflow's
     attempt includes its waits, and a redrive starts again at attempt 1. Errors are cut after 500
     characters; an attempt that a middleware ended with `retry` has none.
     """
 
-    kind: Literal["attempt", "step", "wait", "child", "map", "parallel", "race", "branch", "change"]
+    kind: Literal[
+        "attempt", "step", "wait", "child", "map", "parallel", "race", "branch", "change", "message"
+    ]
     """A `change` is a mismatch with an earlier run, which its `error` describes.
 
     Its state is `excused` if `job.changed` has named the checkpoint, and otherwise `undeclared`.
+
+    A `message` is `unread` or `discarded`, and starts in the second in which it was sent. One with
+    the state `more not shown` stands for those beyond the timeline's limit.
     """
     name: str
-    """`attempt N`, the name of the checkpoint, or the child's task."""
+    """`attempt N`, the name of the checkpoint, the child's task, or the message's topic."""
     state: str
     """As in `WorkflowStep` and `ChildJob`, or `cancelled` for a wait that a cancellation ended.
 
@@ -142,6 +147,8 @@ class TimelineEvent:
     """As in `WorkflowStep`."""
     winner: str | None = None
     """The keyword of the branch that has won a `race`."""
+    preview: str | None = None
+    """A message's value as JSON, cut after 200 characters."""
 
 
 @frozen(kw_only=True)
@@ -172,6 +179,8 @@ class JobDetails:
     """How often this message of a Celery task was delivered. Requeues and crashes add to it."""
     chord_body: str | None = None
     """The task id of the body of a Celery task's chord, unless its message is pickled."""
+    successor: str | None = None
+    """The ref of the job that this one has enqueued with `continue_with`."""
 
 
 @frozen(kw_only=True)
@@ -183,21 +192,23 @@ class WorkflowStep:
 
     name: str
     kind: str
-    """`step`, `transaction`, `sleep`, `wait_for`, `call`, `gather`, `map`, `parallel` or `race`.
+    """`step`, `transaction`, `sleep`, `wait_for`, `receive`, `call` or `gather`.
 
-    It is `branch` for a branch that has no checkpoint, or that has failed while others wait.
+    A call with branches is a `map`, `parallel` or `race`. It is `branch` for a branch that has no
+    checkpoint, or that has failed while others wait.
     """
     state: str
     """`done`, `failed`, `waiting` or `unfinished`; for a signal, also `received` or `timed out`.
 
-    It is `stopped` if its branch lost a race first.
+    It is `stopped` if its branch lost a race first. A `receive` has the states of a signal, and is
+    `held` at a message of the wrong type, which `preview` then shows.
     """
     attempts: int | None
     """The finished attempts of a `step` or `transaction`."""
     error: str | None
     """The error of the last attempt that failed."""
     until: int | None
-    """The time of a sleep's end, a signal's deadline, or a waiting step's next attempt."""
+    """The time of a sleep's end, a wait's deadline, or a waiting step's next attempt."""
     preview: str | None
     """The saved value as JSON, cut after 200 characters. Finished jobs need `keep_result`."""
     signal: str | None = None
@@ -213,6 +224,8 @@ class WorkflowStep:
     """The number of branches of a `map`, `parallel` or `race`."""
     winner: str | None = None
     """The keyword of the branch that has won a `race`."""
+    message_id: str | None = None
+    """Identifies the message of a `held` checkpoint for `Fleet.discard_message`."""
 
 
 @frozen(kw_only=True)

@@ -99,6 +99,8 @@ async def describe(
         for kind, name in wait["for"]:
             signal = next(signals, name) if kind == "wait_for" else name
             found[keys.digest(name)]["wait"] = {"name": name, "kind": kind, "signal": signal}
+            if name in parked and "message" in wait:
+                found[keys.digest(name)]["wait"] |= await _mistyped(records, *wait["message"])
     for name, error in failures.items():
         failure = {"name": name, "kind": "branch", "branch": name, "error": error}
         found[keys.digest(f"{name}/")].setdefault("value", failure)
@@ -137,6 +139,15 @@ async def describe(
     )
 
 
+async def _mistyped(records: Records, key: str, version: str) -> dict[str, Any]:
+    """Describe the message that holds a job, unless it has been discarded."""
+    for stored, _ in await records.reader().get_previews((key,), READ):
+        if stored.version == version:
+            preview = preview_of(fields_of(stored.value[:READ])["value"])
+            return {"message_id": version, "preview": preview}
+    return {}
+
+
 def _restore_outcome(parts: _Parts, located: Located | None) -> None:
     """Stand in for the record of a checkpoint's outcome, if that is gone."""
     # A job that dies deletes its steps' failures for the redrive, and keeps a copy to show.
@@ -161,16 +172,18 @@ def _step(parts: _Parts, parked: set[str], now: int, due: int | None) -> Workflo
     head, tries = saved or next(iter(parts.values())), parts.get("tries", {})
     until, error = parts.get("until", {}).get("until"), saved.get("error", tries.get("error"))
     calls = head["kind"] in {"step", "transaction", "branch"}
-    count = parts.get("items", {}).get("count")
+    count, wait = parts.get("items", {}).get("count"), parts.get("wait", {})
     if "error" in saved or saved.get("failed") or saved.get("raised"):
         state = "failed"
-    elif head["kind"] == "wait_for" and saved:
+    elif head["kind"] in {"wait_for", "receive"} and saved:
         state = "received" if "value" in saved or "had_value" in saved else "timed out"
     elif saved or (head["kind"] == "sleep" and until is not None and until <= now):
         state = "done"
+    elif "message_id" in wait:
+        state = "held"
     else:
         state = "waiting" if head["name"] in parked else "unfinished"
-    signal = parts["wait"]["signal"] if state == "waiting" else None
+    signal = wait["signal"] if state == "waiting" else None
     if calls and state == "waiting":
         until = due
     start, end = _times(parts, state, calls=calls)
@@ -183,7 +196,9 @@ def _step(parts: _Parts, parked: set[str], now: int, due: int | None) -> Workflo
         attempts=retries + bool(saved) if calls else None,
         error=error[1:] + "…" if isinstance(error, TruncatedJson) else error,
         until=None if until is None or until - now > layout.FOREVER_S // 2 else until,
-        preview=_preview(saved["value"]) if "value" in saved and has_value else None,
+        preview=preview_of(saved["value"])
+        if "value" in saved and has_value
+        else wait.get("preview"),
         signal=None if signal == head["name"] else signal,
         started_at=start,
         finished_at=end,
@@ -191,6 +206,7 @@ def _step(parts: _Parts, parked: set[str], now: int, due: int | None) -> Workflo
         branch=head.get("branch"),
         branch_count=count,
         winner=saved.get("value") if head["kind"] == "race" else None,
+        message_id=wait.get("message_id"),
     )
 
 
@@ -200,8 +216,10 @@ def _times(parts: _Parts, state: str, *, calls: bool) -> tuple[float | None, flo
     if calls:
         return saved.get("from") if saved else parts.get("tries", {}).get("to"), saved.get("to")
     first = next((parts[p] for p in ("waited", "until", "children", "items") if p in parts), {})
-    if state in {"waiting", "unfinished"}:
+    if state in {"waiting", "held", "unfinished"}:
         return first.get("from"), None
+    if not first and saved.get("kind") == "receive":  # Its message was already there.
+        first = saved
     if first.get("kind") == "sleep":
         return first.get("from"), max(first["until"], first.get("from", 0))
     return first.get("from"), parts.get("waited", saved).get(
@@ -209,7 +227,8 @@ def _times(parts: _Parts, state: str, *, calls: bool) -> tuple[float | None, flo
     )
 
 
-def _preview(value: object) -> str:
+def preview_of(value: object) -> str:
+    """Return the start of a value's JSON."""
     text = value if isinstance(value, TruncatedJson) else json.dumps(value, ensure_ascii=False)
     return text[:SHOWN] + "…" if len(text) > SHOWN or isinstance(value, TruncatedJson) else text
 

@@ -144,6 +144,10 @@ class SyncFleet(SyncFleetSearch, SyncFleetAccess):
         """
         return self._store.call(self._fleet.signal, ref, name, value)
 
+    def discard_message(self, ref: str, *, message_id: str | None = None) -> bool:
+        """Discard the message of the wrong type that holds a job. Return false if there is none."""
+        return self._store.call(self._fleet.discard_message, ref, message_id=message_id)
+
 
 def _unwrap(queue: str | SyncJobSource) -> str | JobSource:
     return queue._source if isinstance(queue, SyncJobSource) else queue  # noqa: SLF001

@@ -95,6 +95,7 @@ def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> S
             post("/act-on-jobs", found.act),
             post("/rerun", found.rerun),
             post("/signal", jobs.signal),
+            post("/discard-message", controls.discard_message),
             post("/purge", doing.purge),
             post("/pause", controls.pause),
             post("/resume", controls.resume),

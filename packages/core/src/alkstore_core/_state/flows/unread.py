@@ -55,11 +55,16 @@ async def check_inboxes(records: Records, inboxes: Sequence[str], progress: Prog
     return set(jobs)
 
 
-async def discard_message(records: Records, job: Job) -> bool:
-    """Set aside the message of the wrong type that holds a job. Return false if there is none."""
+async def discard_message(records: Records, job: Job, expected: str | None = None) -> bool:
+    """Set aside the message of the wrong type that holds a job. Return false if there is none.
+
+    With `expected`, only the message with that version is set aside.
+    """
     wait = await records.get(layout.wait(ref := ref_of(job)))
     key, version = json.loads(wait.value).get("message", ("", "")) if wait else ("", "")
-    if not key or (message := await records.get(key)) is None or message.version != version:
+    if not key or expected not in {None, version}:
+        return False
+    if (message := await records.get(key)) is None or message.version != version:
         return False
     async with records.transaction() as session:
         await layout.announce(session, (layout.JOB + ref,))

@@ -190,7 +190,11 @@ async def show_one(
         name = name if outbox else source.name
         fleet, flow, events = Fleet(store), None, []
         if isinstance(number, str):
-            details: JobDetails | None = await task_job(store, source, number)
+            try:
+                details: JobDetails | None = await task_job(store, source, number)
+            except Refused:
+                await _show_left_messages(fleet, number, as_json=as_json)
+                raise
         else:
             details = await fleet.job(source.sources[0] if outbox else name, number)
         row = details and (details.job or details.kept)
@@ -221,6 +225,15 @@ async def show_one(
         say(f"for more children, use jobs --id with --after {following}")
     if job and flow and flow.dead_end:
         suggest_rerun(job, flow.dead_end)
+
+
+async def _show_left_messages(fleet: Fleet, ref: str, *, as_json: bool) -> None:
+    """Print the unread and discarded messages of a job of which nothing else is left."""
+    if await fleet.task_job(ref) is None and (events := await fleet.timeline(ref)):
+        if as_json:
+            emit({"timeline": timeline_json(events)})
+        else:
+            show(timeline_sheet(events))
 
 
 def suggest_rerun(job: Job, checkpoint: str) -> None:

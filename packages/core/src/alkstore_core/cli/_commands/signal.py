@@ -8,11 +8,10 @@ from typing import TYPE_CHECKING
 import click
 
 from alkstore_core import InvalidArgument
-from alkstore_core._store.records import ref_of
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._input import stdin_payload
-from alkstore_core.cli._job_ids import job_id, job_number
-from alkstore_core.cli._open_store import opened, run, selected
+from alkstore_core.cli._job_ids import find_ref, job_id, queue_option
+from alkstore_core.cli._open_store import opened, run
 from alkstore_core.cli._params import json_option, typed_payload, url_option
 from alkstore_core.cli._render.escaping import shown
 from alkstore_core.cli._render.output import emit
@@ -21,7 +20,6 @@ from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._branches import signal_of
 
 if TYPE_CHECKING:
-    from alkstore_core import Store
     from alkstore_core.fleet import WorkflowDetails
 
 
@@ -29,7 +27,7 @@ if TYPE_CHECKING:
 @click.argument("job", type=job_id)
 @click.argument("name")
 @click.argument("value", default="null")
-@click.option("--queue", metavar="NAME", help="Find JOB only in this task or named queue.")
+@queue_option
 @json_option
 @url_option
 def signal(
@@ -52,7 +50,7 @@ def signal(
 
 async def _send(url: str | None, queue: str | None, job: int | str, name: str, data: object) -> str:
     async with opened(url) as store:
-        fleet, ref = Fleet(store), await _find(store, queue, job)
+        fleet, ref = Fleet(store), await find_ref(store, queue, job)
         before, now = await fleet.workflow(ref, limit=0), await store.now()
         try:
             sent = await fleet.signal(ref, name, data)
@@ -84,24 +82,6 @@ def _warn_if_unused(flow: WorkflowDetails, name: str, now: int) -> None:
     elif awaited:
         needed = awaited.get(name) or next(iter(awaited.values()))
         say(f"the job keeps the signal for later; it now waits for signal {needed!r}")
-
-
-async def _find(store: Store, queue: str | None, given: int | str) -> str:
-    """Return the ref (the permanent id) of the task job that the JOB argument names."""
-    if queue is not None:
-        jobs = await selected(store, queue, outbox=False)
-        found = [await jobs.get_job(await job_number(store, jobs, given))]
-    elif isinstance(given, str):
-        return given
-    else:
-        found = [await store.queue(each).get_job(given) for each in await store.queues()]
-    refs = [ref_of(job) for job in found if job is not None and ref_of(job)]
-    if not refs:
-        where = "no task" if queue is None else f"no task in {queue!r}"
-        raise Refused(f"{where} has a job {given}; it may have finished")
-    if len(refs) > 1:
-        raise Refused(f"several tasks have a job {given}; choose one with --queue")
-    return refs[0]
 
 
 async def _reason(fleet: Fleet, ref: str, job: int | str, name: str) -> str:

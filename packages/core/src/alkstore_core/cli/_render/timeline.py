@@ -28,12 +28,15 @@ def timeline_sheet(events: Sequence[TimelineEvent]) -> Sheet:
     """Return the table of a job's events."""
     columns = [Column("event", long=True, wrap=True), Column("state"), Column("started")]
     columns += [Column("took", right=True), Column("worker", long=True), Column("error", long=True)]
+    has_values = any(each.preview for each in events)
+    columns += [Column("value", long=True)] if has_values else []
     rows = [
         (
             each.name if each.kind == "attempt" else f"{each.kind} {each.name}",
             event_label(each.kind, each.state) + (f", won by {each.winner}" if each.winner else ""),
             *(_precise(each.started_at), _took(each.started_at, each.finished_at)),
             *(each.worker or "-", each.error or "-"),
+            *([each.preview or "-"] if has_values else []),
         )
         for each in events
     ]
@@ -48,6 +51,8 @@ def finished_json(details: JobDetails) -> dict[str, Any]:
         fields |= attrs.asdict(details.kept, recurse=False)
     if details.retries is not None:
         fields.update(deliveries=details.deliveries, retries=details.retries)
+    if details.successor:
+        fields["successor"] = ref_id(details.successor)
     return fields | ({"result": details.result} if details.has_result else {})
 
 
@@ -61,6 +66,8 @@ def finished_fields(details: JobDetails, now: int) -> Iterator[tuple[str, str]]:
         yield "task id", shown(details.task_id)
     yield "task", shown(kept.task if kept else details.queue)
     yield "state", state_label(status.state)
+    if details.successor:
+        yield "successor", shown(ref_id(details.successor))
     if details.retries is None:
         yield "attempts", str(status.attempts)
     else:

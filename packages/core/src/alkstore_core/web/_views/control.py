@@ -1,4 +1,4 @@
-"""The forms that pause and resume queues, and cancel or run jobs."""
+"""The forms that pause and resume queues, cancel or run jobs, and discard messages."""
 
 from __future__ import annotations
 
@@ -70,6 +70,14 @@ class Controls:
         if not await Fleet(self._store).run_now(source.target, job_id):
             raise HTTPException(409, f"Job {job_id} is no longer delayed.")
         return self._report(source, f"ready:{job_id}")
+
+    async def discard_message(self, request: Request, visit: Visit) -> Response:
+        """Discard the message that holds a job, if it is still the one that the page has shown."""
+        await own_form(request, self._access, visit)
+        ref, message = (request.query_params.get(name, "") for name in ("ref", "message"))
+        is_done = await Fleet(self._store).discard_message(ref, message_id=message)
+        done = self._access.sign("discarded" if is_done else "not-discarded")
+        return see_other(url("job", ref=ref, done=done))
 
     async def run_periodic(self, request: Request, visit: Visit) -> Response:
         """Enqueue an extra run of a periodic task or a schedule."""

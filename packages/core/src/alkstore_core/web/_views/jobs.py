@@ -109,11 +109,21 @@ class JobPages:
         """Show a job, found by its queue and id or by its task ref."""
         try:
             return await self._job(request, visit)
-        except HTTPException:
-            if not self._pages.outcome(request):
+        except HTTPException as error:
+            if self._pages.outcome(request):
+                # The job has finished since the action that led here. Still show its result.
+                return see_other(shown.url("jobs", done=request.query_params["done"]))
+            fleet, ref = Fleet(self._store), request.query_params.get("ref", "")
+            if await fleet.task_job(ref) or not (messages := await fleet.timeline(ref)):
                 raise
-            # The job has finished since the action that led here. Still show that action's result.
-            return see_other(shown.url("jobs", done=request.query_params["done"]))
+            return self._pages.page(
+                "left_messages.html",
+                status=error.status_code,
+                heading="The job has ended",
+                detail="Only the messages that it did not receive are left.",
+                timeline=messages,
+                abridged=abridged,
+            )
 
     async def signal(self, request: Request, visit: Visit) -> Response:
         """Send a signal to a workflow. If that is refused, show the form again with the reason."""

@@ -85,6 +85,8 @@ class SearchPages:
         queues = {source.jobs.name for source in sources}
         if await Records(store).are_supported():
             by_ref = await self._fleet.task_job(kept or text)
+            if by_ref is None and await self._fleet.timeline(text):  # Messages outlast their job.
+                return see_other(url("job", ref=text))
             queues |= {queue.name for each in await self._fleet.workers() for queue in each.queues}
         name = "ref" if by_ref and not kept else "text"
         given = {name: text, "queue": query.get("outbox", "")}

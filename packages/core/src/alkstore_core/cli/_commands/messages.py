@@ -1,0 +1,148 @@
+"""The `send`, `get` and `discard-message` commands, which talk to a running workflow."""
+
+from __future__ import annotations
+
+import json
+import os
+from typing import Any
+
+import click
+
+from alkstore_core import InvalidArgument
+from alkstore_core._state.status import read_successors
+from alkstore_core._state.task_names import TaskNames
+from alkstore_core._store.records import Records
+from alkstore_core.cli._errors import Refused, say
+from alkstore_core.cli._input import stdin_payload
+from alkstore_core.cli._job_ids import find_ref, job_id, queue_option
+from alkstore_core.cli._open_store import opened, run
+from alkstore_core.cli._params import Duration, json_option, typed_payload, url_option
+from alkstore_core.cli._render.escaping import shown
+from alkstore_core.cli._render.output import emit
+from alkstore_core.cli._target import ref_id
+from alkstore_core.fleet import Fleet
+from alkstore_core.support.names import split_task_queue
+from alkstore_core.tasks._refs.messages import Message
+from alkstore_core.tasks._refs.published import Lookup
+
+
+@click.command(short_help="Send a message to a workflow.")
+@click.argument("job", type=job_id)
+@click.argument("topic")
+@click.argument("value", default="null")
+@queue_option
+@json_option
+@url_option
+def send(
+    job: int | str, topic: str, value: str, queue: str | None, url: str | None, *, as_json: bool
+) -> None:
+    """Add a message for a workflow's receive(TOPIC). It may arrive before the wait.
+
+    JOB is the job's number or its ref.id. VALUE is JSON and defaults to null; - reads it from
+    standard input.
+
+    The exit status is 1 if the topic is closed or full, or the job is gone.
+    """
+    data = stdin_payload() if value == "-" else typed_payload(os.fsencode(value))
+    ref = run(_send(url, queue, job, topic, data))
+    if as_json:
+        emit({"ref": ref_id(ref), "topic": topic})
+    else:
+        click.echo(shown(f"message on topic {topic!r} sent to job {job}"))
+
+
+@click.command(short_help="Print a value that a workflow has published.")
+@click.argument("job", type=job_id)
+@click.argument("name")
+@click.option("--timeout", type=Duration(), default="0", help="Wait this long for the first value.")
+@queue_option
+@json_option
+@url_option
+def get(
+    job: int | str, name: str, timeout: float, queue: str | None, url: str | None, *, as_json: bool
+) -> None:
+    """Print the latest value that a workflow has published under NAME, as JSON.
+
+    JOB is the job's number or its ref.id. A finished job needs its ref.id.
+
+    The exit status is 1 if there is no value within the timeout, or the job has ended without one.
+    """
+    ref, value = run(_get(url, queue, job, name, timeout))
+    if as_json:
+        emit({"ref": ref_id(ref), "name": name, "value": value})
+    else:
+        click.echo(json.dumps(value))
+
+
+@click.command(name="discard-message", short_help="Discard the message that holds a workflow.")
+@click.argument("job", type=job_id)
+@queue_option
+@json_option
+@url_option
+def discard_message(job: int | str, queue: str | None, url: str | None, *, as_json: bool) -> None:
+    """Discard the message of the wrong type that holds a job, so that the job continues.
+
+    JOB is the job's number or its ref.id. Its timeline still shows the message.
+
+    The exit status is 1 if no message holds the job.
+    """
+    ref = run(_discard(url, queue, job))
+    if as_json:
+        emit({"ref": ref_id(ref)})
+    else:
+        click.echo(shown(f"discarded the message that held job {job}"))
+
+
+async def _send(
+    url: str | None, queue: str | None, job: int | str, topic: str, data: object
+) -> str:
+    async with opened(url) as store:
+        records, ref = Records(store), await find_ref(store, queue, job)
+        try:
+            message = Message(ref, None, topic, data)
+        except InvalidArgument as error:
+            raise click.UsageError(str(error)) from None
+        async with records.transaction() as session:
+            answer = await message.write(session)
+        try:
+            is_accepted = message.is_accepted(answer)
+        except InvalidArgument as error:
+            raise Refused(str(error)) from None
+        found = await records.locate_job(ref)
+        if not is_accepted:
+            why = f"has closed topic {topic!r}" if found else "has finished or does not exist"
+            if successors := await read_successors(records, (ref,)):
+                why = f"has continued as job {ref_id(successors.pop())}"
+            raise Refused(f"the message was not sent: job {job} {why}")
+        if found and found.died_at is not None:
+            say(f"job {job} is dead, and gets the message only after a redrive")
+    return ref
+
+
+async def _get(
+    url: str | None, queue: str | None, job: int | str, name: str, seconds: float
+) -> tuple[str, object]:
+    async with opened(url) as store:
+        records, ref = Records(store), await find_ref(store, queue, job)
+        tasks = (await TaskNames.read(store)).defaults
+
+        def task_of(stored: str) -> str:
+            return stored if stored in tasks else split_task_queue(stored)[0]
+
+        try:
+            lookup = Lookup(ref, None, name, seconds, task_of)
+        except InvalidArgument as error:
+            raise click.UsageError(str(error)) from None
+        await lookup.read(records)
+        await lookup.wait(records)
+    try:
+        return ref, lookup.value(Any)
+    except TimeoutError as error:
+        raise Refused(str(error)) from None
+
+
+async def _discard(url: str | None, queue: str | None, job: int | str) -> str:
+    async with opened(url) as store:
+        if not await Fleet(store).discard_message(ref := await find_ref(store, queue, job)):
+            raise Refused(f"job {job} is not held by a message, so nothing was discarded")
+    return ref

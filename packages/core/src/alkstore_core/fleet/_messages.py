@@ -1,0 +1,54 @@
+"""Describe the messages that a job has not received."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from alkstore_core._job_records.conversations import inbox_of, messages_prefix
+from alkstore_core._job_records.history import READ, fields_of
+from alkstore_core._state.flows.unread import unread_prefix
+from alkstore_core.fleet._values import TimelineEvent
+from alkstore_core.fleet._workflows import preview_of
+
+if TYPE_CHECKING:
+    from alkstore_core._store.records import Records
+    from alkstore_core.spi import StoredRecord
+    from alkstore_core.values import Job
+
+TOPICS: Final = 20
+PER_TOPIC: Final = 25
+"""Each topic has its own limit, so that a full one does not hide the others."""
+
+
+async def message_events(records: Records, ref: str, job: Job | None) -> list[TimelineEvent]:
+    """Return the first messages that were set aside, and those in a live or dead job's inbox."""
+    events = await _read(records, unread_prefix(ref))
+    return events + (await _read(records, messages_prefix(inbox_of(job))) if job else [])
+
+
+async def _read(records: Records, prefix: str) -> list[TimelineEvent]:
+    events: list[TimelineEvent] = []
+    after, topics = "", 0
+    while page := await records.reader().scan_previews(prefix, after, PER_TOPIC + 1, READ):
+        if (topics := topics + 1) > TOPICS:
+            return [*events, _more("other topics")]
+        topic = page[0].record.key.rpartition("/")[0]
+        own = [_event(stored) for stored, _ in page if stored.key.startswith(topic)]
+        events += own[:PER_TOPIC] + [_more(each.name) for each in own[PER_TOPIC:]]
+        after = f"{topic}/~"  # This sorts after every position.
+    return events
+
+
+def _event(stored: StoredRecord) -> TimelineEvent:
+    fields = fields_of(stored.value[:READ])
+    return TimelineEvent(
+        kind="message",
+        name=fields["topic"],
+        state=fields.get("state", "unread"),
+        started_at=fields["at"],
+        preview=preview_of(fields["value"]),
+    )
+
+
+def _more(name: str) -> TimelineEvent:
+    return TimelineEvent(kind="message", name=name, state="more not shown")
