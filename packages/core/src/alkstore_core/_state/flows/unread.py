@@ -14,6 +14,7 @@ from alkstore_core._state.flows.releasing import locate
 from alkstore_core._store.records import PAGE, ref_of
 from alkstore_core.spi import RecordWrite
 from alkstore_core.support.logs import event
+from alkstore_core.support.shards import active_shard, public_id
 from alkstore_core.support.stored_names import INBOX_PREFIX, UNREAD_PREFIX
 
 if TYPE_CHECKING:
@@ -95,6 +96,7 @@ async def _report(records: Records, inbox: str, ref: str) -> None:
     async with records.transaction() as session:
         moved = await _set_aside(session, ref, page, "unread")
     if topics := Counter(fields_of(each.value[:READ])["topic"] for each in moved):
+        ref = public_id(active_shard.get(), ref)
         _log.warning(
             "job %s has ended with unread messages, which its timeline shows: %s",
             *(ref, ", ".join(f"{count} on topic {topic!r}" for topic, count in topics.items())),
