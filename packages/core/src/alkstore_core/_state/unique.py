@@ -52,6 +52,8 @@ async def take_keys(session: Session, wanted: Sequence[tuple[str, str, bool]]) -
         elif await session.add_records([*writes.values()]):
             return holders
         live, gone = await _read_holders(session, unlocked)
+        while gone and await _has_new_holder(session, gone):
+            live, gone = await _read_holders(session, unlocked)
         holders |= live
         writes = {key: write for key, write in writes.items() if key not in live}
         if gone and len(holders) == 1:
@@ -153,6 +155,12 @@ async def _read_holders(
     jobs = {ref_of(job): job for job in await session.locate_latest_many(sorted({*named.values()}))}
     live = {key: ref for key, ref in named.items() if _is_live(jobs.get(ref), stored[0].read_at)}
     return live, {key: ref for key, ref in named.items() if ref not in jobs}
+
+
+async def _has_new_holder(session: Session, gone: dict[str, str]) -> bool:
+    """Return whether a holder has just continued. Locking its key would delay the successor."""
+    stored = await session.get_records(sorted(gone))
+    return dict(sorted((each.key, each.version) for each in stored)) != gone
 
 
 def _is_live(job: Job | None, now: int) -> bool:

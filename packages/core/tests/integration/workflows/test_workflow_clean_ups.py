@@ -7,10 +7,11 @@ from flow_rig import on_memory, redrive, stored_job
 from task_rig import running
 from waiting import until
 
-from alkstore_core import Fail
+from alkstore_core import Fail, Snooze
 from alkstore_core._state.flows.cancelling import request_stop
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
+from alkstore_mem.testing import drain, eager
 
 
 @pytest.fixture
@@ -127,3 +128,34 @@ async def test_a_child_is_cleaned_up_for_good(site, store, trip, cancelled):
         await redrive(store, site.ref)
     assert (await site.run()).finished
     assert site.effects == ["car", "hotel", "undo up to hotel"]
+
+
+@on_memory
+@pytest.mark.parametrize("error", [Snooze(60), ConnectionError()])
+async def test_a_clean_up_outlasts_an_attempt_that_is_repeated(site, error):
+    """An exception passes a `finally` that clears the clean-up. The job is cancelled meanwhile."""
+
+    def body(job):
+        job.on_cancel(site.child.bind("undo"))
+        try:
+            job.step_sync("book", int)
+            raise error
+        finally:
+            job.on_cancel(None)
+
+    site.deploy(body)
+    site.ref = await site.flow.enqueue()
+    await drain(site.app, collect_errors=True, replay=False)
+    assert await site.ref.cancel()
+    await site.run()
+    assert site.effects == ["undo"]
+
+
+@on_memory
+@pytest.mark.parametrize("task", ["flow", "parent"])
+async def test_eager_mode_runs_the_clean_up_in_the_cancel(site, trip, task):
+    """The clean-up of the job, or of its child, has run when `cancel` returns."""
+    site.deploy(trip)
+    async with eager(site.app):
+        assert await (await getattr(site, task).enqueue()).cancel()
+        assert site.effects == ["car", "hotel", "undo up to hotel"]

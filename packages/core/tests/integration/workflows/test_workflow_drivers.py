@@ -1,5 +1,6 @@
 """Signals, groups and `job.transaction` on every driver and isolation level, and in autocommit."""
 
+import asyncio
 import contextlib
 import secrets
 import sqlite3
@@ -12,6 +13,8 @@ import pytest_asyncio
 from flow_rig import settle, slow
 from join_clients import DRIVERS, KINDS, connect, done
 from sqlalchemy import text
+from sqlalchemy.ext.asyncio import create_async_engine
+from task_rig import reaches, running
 
 from alkstore_core import ManualClock
 from alkstore_core.worker import App, current_job
@@ -310,6 +313,45 @@ class TestOpenTransactions:
                     raise KeyError
         await drain(app, advance=True)
         assert await ref.result() == ("bid" if commits else None)
+
+    async def test_concurrent_sends_can_share_a_transaction(self, sites):
+        """Three sends overlap on one SQLAlchemy connection. None replaces another's message."""
+        site = sites["postgres"]
+        app = App(site.store)
+
+        @app.workflow(name=secrets.token_hex(6), keep_result=600)
+        async def collect() -> set[int]:
+            return {await current_job().receive("in", int) for _ in range(3)}
+
+        ref = await collect.enqueue()
+        engine = create_async_engine(site.address.replace("://", "+asyncpg://"))
+        async with engine.begin() as tx:
+            assert all(await asyncio.gather(*(ref.send("in", n, tx=tx) for n in range(3))))
+        await engine.dispose()
+        await drain(app)
+        assert await ref.result(timeout=0) == {0, 1, 2}
+
+    async def test_a_successor_waits_for_an_uncommitted_key(self, sites):
+        """An open transaction has taken the successor's key. Other jobs finish meanwhile, and after
+        the commit the key stays with that transaction's job.
+        """
+        site = sites["postgres"]
+        app, has_continued = App(site.store), asyncio.Event()
+        other = app.task(lambda: 1, name=secrets.token_hex(6), keep_result=600)
+
+        @app.task(name=secrets.token_hex(6))
+        async def first() -> None:
+            current_job().continue_with(other.bind())
+            has_continued.set()
+
+        async with running(app):
+            async with connect("raw-asyncpg", site.address) as client, client.transaction():
+                holder = await other.using(unique_key="k", delay=60, tx=client.subject).enqueue()
+                ref = await first.using(unique_key="k").enqueue()
+                await has_continued.wait()
+                assert await (await other.enqueue()).result() == 1
+            await reaches(ref, state="failed")
+        assert await other.find("k") == holder
 
     @pytest.mark.parametrize("level", LEVELS)
     async def test_uncommitted_message_follows_the_successor(self, sites, level):

@@ -265,3 +265,37 @@ async def test_a_full_topic_rejects_a_message(site, store, monkeypatch, limit):
     await send(site, 4, 0)
     await site.run()
     assert await site.result() == [1, 2, 4]
+
+
+@on_memory
+async def test_a_parallel_that_loses_reports_its_messages(site, caplog):
+    """One of two approvals has come when the deadline wins."""
+
+    async def body(job):
+        approvals = (lambda: job.receive("in")), (lambda: job.receive("other"))
+        await job.race(
+            "first", both=lambda: job.parallel("p", *approvals), late=lambda: job.sleep("s", 5)
+        )
+
+    await begin(site, body)
+    await send(site, 1)
+    await site.run()
+    assert caplog.text.count("had received 'first/both/p/0/in #1'") == 1
+
+
+@on_memory
+async def test_a_branch_handles_the_message_that_it_has_taken(site):
+    """A rival is ready to win just after a branch has received. The branch's step still runs."""
+
+    async def body(job):
+        async def handle():
+            await job.step("handle", site.do, await job.receive("in"))
+            await job.wait_for("never")
+
+        await job.race("first", handle=handle, stop=lambda: job.receive("stop"))
+
+    await site.start(body)
+    await send(site, 1)
+    await send(site, None, topic="stop")
+    assert (await site.run()).state == "succeeded"
+    assert site.effects == [1]

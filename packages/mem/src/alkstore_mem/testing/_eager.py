@@ -49,6 +49,8 @@ def eager(app: App) -> Eager:
 class Eager(RunMode):
     """The context manager that `eager` returns."""
 
+    is_eager = True
+
     def __init__(self, app: App) -> None:
         self._app = app
         self._scope = Scope(imported_context(app))

@@ -80,20 +80,15 @@ async def add_message(session: Session, job: Job, topic: str, text: str) -> Answ
         return "refused"
     if wait in read and await _is_overdue(session, job, topic, read[wait]):
         return "refused"
-    saved = json.loads(read[head.key].value)
-    position = Position(*saved) if saved else await _position_after_last(session, prefix)
-    end = Position(position.number + 1, position.offset + len(text.encode()))
-    if _is_too_long(Position(), end):
-        first = await session.scan_previews(prefix, "", 1, 1)
-        if first and _is_too_long(_position_in(first[0].record.key), end):
-            return "full"
+    if (position := await _advance(session, read[head.key], prefix, len(text.encode()))) is None:
+        return "full"
     fields = {"topic": topic, "at": read[head.key].read_at, "wall": time.time()}
     fields["dead"] = job.state is JobState.DEAD
     key = f"{prefix}{position.number:019d}-{position.offset}"
     message = RecordWrite(key, f'{json.dumps(fields)[:-1]}, "value": {text}}}', new_id())
     # The inbox's watch also finds a successor. Release 0.6 understands only that of the job.
     watches = layout.watch(INBOX_PREFIX + inbox), signal_watch(job)
-    await session.put_records((_head(inbox, topic, end), message, *watches))
+    await session.put_records((message, *watches))
     await session.signal((layout.WATCH_CHANNEL,))
     return "accepted"
 
@@ -140,9 +135,27 @@ async def _is_overdue(session: Session, job: Job, topic: str, wait: StoredRecord
     return [each.record.key for each in found] == [deadline]
 
 
-def _head(inbox: str, topic: str, position: Position | None = None) -> RecordWrite:
+def _head(inbox: str, topic: str) -> RecordWrite:
     # With an owner, a record cannot expire while it is locked. It must outlast old snapshots.
-    return record(heads_prefix(inbox) + keys.digest(topic), position, keys.ONCE_TTL, inbox)
+    return record(heads_prefix(inbox) + keys.digest(topic), None, keys.ONCE_TTL, inbox)
+
+
+async def _advance(session: Session, head: StoredRecord, prefix: str, size: int) -> Position | None:
+    """Take the next position of a locked topic. Return `None` if the topic is full."""
+    while True:
+        saved = json.loads(head.value)
+        position = Position(*saved) if saved else await _position_after_last(session, prefix)
+        end = Position(position.number + 1, position.offset + size)
+        if _is_too_long(Position(), end):
+            first = await session.scan_previews(prefix, "", 1, 1)
+            if first and _is_too_long(_position_in(first[0].record.key), end):
+                return None
+        # The lock does not exclude a concurrent call that shares the caller's transaction.
+        if await session.swap_record(
+            record(head.key, end, keys.ONCE_TTL, head.owner), head.version
+        ):
+            return position
+        (head,) = await session.get_records((head.key,))
 
 
 async def _position_after_last(session: Session, prefix: str) -> Position:

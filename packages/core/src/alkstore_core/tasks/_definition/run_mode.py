@@ -13,6 +13,8 @@ if TYPE_CHECKING:
 class RunMode:
     """The default mode, which leaves all jobs to workers."""
 
+    is_eager: bool = False
+
     def install(self) -> None:
         """Patch what the mode must observe, before an App uses it."""
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import time
 from typing import TYPE_CHECKING, Any
@@ -68,6 +69,8 @@ class Lookup:
 
     async def read(self, records: Records) -> None:
         """Look for the value once. Raise `ResultUnavailable` if it cannot come any more."""
+        if self._found is not None:
+            return
         while is_ref(self._ref):
             # Read the job first, because its last values and its successor commit with its end.
             job = await records.locate_job(self._ref)
@@ -95,12 +98,13 @@ class Lookup:
         )
 
     async def wait(self, records: Records) -> None:
-        """Wait for the value until the timeout."""
-        while self.may_wait:
-            key = published_key(self._ref, self._name)
-            seconds = self._seconds_left()
-            if await wait_for_outcome(records, self.task, self._ref, seconds, key) is not None:
-                await self.read(records)
+        """Wait for the value until the timeout or the job's end. Call `read` afterwards."""
+        # The job may seem to have ended only because the caller has yet to commit it.
+        with contextlib.suppress(ResultUnavailable):
+            while self.may_wait:
+                key, seconds = published_key(self._ref, self._name), self._seconds_left()
+                if await wait_for_outcome(records, self.task, self._ref, seconds, key) is not None:
+                    await self.read(records)
 
     def value(self, kind: Any) -> Any:
         """Return the value that was found, as type `kind`."""

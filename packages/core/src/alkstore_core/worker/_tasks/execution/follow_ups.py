@@ -3,6 +3,8 @@
 # ruff: noqa: SLF001 - calls are internal to core.
 from __future__ import annotations
 
+import asyncio
+import contextlib
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._attempts.exceptions import Fail
@@ -10,9 +12,9 @@ from alkstore_core._job_records.conversations import NO_REF, inbox_of
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.inboxes import inherited_by
-from alkstore_core._state.unique import find_holder, held_by
+from alkstore_core._state.unique import busy_keys, find_holder, held_by
 from alkstore_core._store.records import Records, record
-from alkstore_core.errors import InvalidArgument
+from alkstore_core.errors import DatabaseError, InvalidArgument
 from alkstore_core.support.stored_names import ALERT_HEADER, KEY_HEADER, SUCCESSOR_PART
 from alkstore_core.tasks._api.calls import Call
 from alkstore_core.tasks._definition.naming import enqueued_as
@@ -28,6 +30,7 @@ if TYPE_CHECKING:
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.tasks._running.job_context import JobContext
 
+_BUSY_S: Final = 0.1
 _GROUP: Final = ("group", "group_concurrency", "group_rate_limit")
 
 
@@ -53,7 +56,7 @@ class Successor:
         if is_same_task := call.name == task.name:
             names = ("lock", "timeout", *(() if "group" in options else _GROUP))
             inherited |= {k: v for k, v in options_in_headers(job).items() if k in names}
-            inherited["priority"] = job.priority
+            inherited |= {"priority": job.priority, "max_attempts": job.max_attempts}
         merged: Any = inherited | options
         clock, inbox = stores.clock_of(context.store), inbox_of(job)
         new = NewJob(call._task, call._payload, merged, clock, hooks="skip", inbox=inbox)
@@ -71,9 +74,13 @@ class Successor:
 
     async def check_key(self, records: Records) -> None:
         """Fail the job if its successor would take a unique key from another job."""
-        if self._key is None or self._has_own_key:
+        if self._key is None:
             return
-        if holder := await find_holder(self._key, records.reader()):
+        # Wait for an open transaction here, not in the commit that other jobs' outcomes share.
+        with contextlib.suppress(DatabaseError):
+            while await busy_keys(records, (self._key,)):  # noqa: ASYNC110 - a rollback is silent.
+                await asyncio.sleep(_BUSY_S)
+        if not self._has_own_key and (holder := await find_holder(self._key, records.reader())):
             raise Fail(
                 f"continue_with: job {holder} holds the successor's unique key; redrive this job "
                 "once that one has ended"

@@ -68,6 +68,8 @@ class Checkpoint:
     """The key prefix of the messages for which a `receive` waits."""
     has_message = False
     """Whether its value is a message, which would be lost if its branch lost a race now."""
+    follows_message = False
+    """Whether its branch's previous checkpoint `has_message`, which this one is going to handle."""
     is_mistyped = False
     """Whether its failure is that a signal's value does not fit the type that it waits for."""
     outages = 0

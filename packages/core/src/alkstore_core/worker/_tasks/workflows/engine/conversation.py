@@ -15,7 +15,7 @@ import weakref
 from collections import Counter
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
-from alkstore_core._attempts.exceptions import ClaimLost
+from alkstore_core._attempts.exceptions import ClaimLost, Parked
 from alkstore_core._job_records.conversations import (
     clean_up_jobs,
     clean_up_key,
@@ -131,6 +131,9 @@ class Conversation:
     def with_writes(self, settlement: Settlement) -> Settlement:
         """Add the staged values to an attempt's outcome, and the clean-up to a cancel."""
         workflow, context = self._workflow, self._workflow.context
+        is_suspended = workflow.waits.hold or isinstance(workflow.ending, Parked)
+        if settlement.action not in {"ack", "dead"} and not is_suspended:
+            return settlement  # An error or a snooze has run `finally` blocks, but the job goes on.
         has_ended = settlement.action == "ack"
         if (has_ended and not context.cancel_seen) or workflow.waits.checkpoints:
             self.catch_up()

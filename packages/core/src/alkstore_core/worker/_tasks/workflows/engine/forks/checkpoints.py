@@ -30,6 +30,7 @@ async def pass_through(strand: Strand, point: Checkpoint, work: Callable[[], Awa
     """Do a checkpoint's work, again after each wait, and return or raise in the strand's turn."""
     point.fields["branch"] = strand.name
     point.on_begin = functools.partial(_begin, strand)
+    point.follows_message = strand.point.has_message
     strand.point, strand.failures, entered_at = point, [], strand.moment
     strand.become(State.CALLING if point.kind == "branch" else State.STORING)
     try:
@@ -113,6 +114,7 @@ async def _begin(strand: Strand, point: Checkpoint) -> None:
             point.check_claim()
             write = point.write("begun", attempt=point.token)
             await (point.put([write]) if point.has("begun") else point.add(write))
+            strand.is_new_call = not point.follows_message  # Then even a loser makes the call.
     strand.resume_at(strand.moment)
     if point.kind in CALLS:
         strand.become(State.CALLING)

@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
+import logging
 from typing import TYPE_CHECKING
 
 from alkstore_core._attempts.exceptions import Snooze
+from alkstore_core.support.logs import job_event
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from alkstore_core._store.records import Records
     from alkstore_core.worker._tasks.workflows.engine.forks.strands import Fork, Strand
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
 
 
 async def save_outcome(fork: Fork, strands: Sequence[Strand], winner: str | None = None) -> None:
@@ -21,11 +25,23 @@ async def save_outcome(fork: Fork, strands: Sequence[Strand], winner: str | None
     if winner is not None:
         # A loser that only waited for a signal has no record that says so.
         inside = (s for each in board.forks for s in each.strands.values() if fork in s.path)
-        fields["losers"] = [
-            s.name for s in inside if s.path[fork] != winner and s.has_checkpoints()
-        ]
+        losers = [s for s in inside if s.path[fork] != winner and s.has_checkpoints()]
+        fields["losers"] = [each.name for each in losers]
+        _report_messages(fork, losers)
     await point.decide(point.write("value", None, value=winner, **fields))
     fork.winner = winner
+
+
+def _report_messages(race: Fork, losers: Sequence[Strand]) -> None:
+    """Log the messages that branches have returned to a `map` or `parallel` that will not end."""
+    if names := [each.point.name for each in losers if each.point.has_message]:
+        run = race.point.workflow.run
+        _log.warning(
+            "%s: job %d: %s has stopped the branch that had received %s; the timeline shows those "
+            "messages",
+            *(run.route.executor.label, run.job.id, race.point, ", ".join(map(repr, names))),
+            extra=job_event("branch.unused_messages", run.job, count=len(names)),
+        )
 
 
 def has_acted(fork: Fork) -> bool:

@@ -30,6 +30,9 @@ def delays(board: Board) -> dict[Strand, float]:
     asking = requests(board)
     busy = board.strands(State.RUNNING, State.STORING, State.READY, *WORKING)
     sides: dict[Fork, dict[str, list[Strand]]] = {}
+    # An inner race that a message has won returns it once the steps of its losers have ended.
+    winners = (race.strands[race.winner or ""] for race in board.races if race.has_winner_ended())
+    busy += [each for each in winners if each.point.has_message]
     for strand in (*busy, *asking):
         for race, side in strand.races():
             sides.setdefault(race, {}).setdefault(side, []).append(strand)
@@ -60,7 +63,8 @@ def _delay(strand: Strand, rival: Strand, overdue: float) -> float:
 
 def _rank(strand: Strand, overdue: float) -> tuple[float, ...]:
     """Return a request's sort key. Effects go last, unless an `overdue` outcome follows them."""
-    if strand.point.has_message:
+    point = strand.point
+    if point.has_message or (point.follows_message and strand.state is State.BEGINNING):
         return -math.inf, strand.born  # It had permission to take that, and must not lose it now.
     if strand.state is not State.BEGINNING:
         return *strand.moment, strand.born
