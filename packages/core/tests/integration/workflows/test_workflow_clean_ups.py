@@ -159,3 +159,24 @@ async def test_eager_mode_runs_the_clean_up_in_the_cancel(site, trip, task):
     async with eager(site.app):
         assert await (await getattr(site, task).enqueue()).cancel()
         assert site.effects == ["car", "hotel", "undo up to hotel"]
+
+
+@on_memory
+@pytest.mark.parametrize("last_call", ["release", None, "missing"])
+async def test_a_successor_starts_with_the_clean_up_set_for_it(site, caplog, last_call):
+    """A successor is cancelled before its first run. Its predecessor's work is never undone."""
+
+    def body(job):
+        job.on_cancel(site.child.bind("refund"))
+        job.step_sync("charge", int)
+        job.continue_with(site.flow.using(delay="30d").bind())
+        if last_call != "missing":
+            job.on_cancel(last_call and site.child.bind(last_call))
+
+    site.deploy(body)
+    await site.flow.using(unique_key="k").enqueue()
+    await drain(site.app)
+    assert await (await site.flow.find("k")).cancel()
+    await drain(site.app)
+    assert site.effects == (["release"] if last_call == "release" else [])
+    assert ("its clean-up ends with it" in caplog.text) == (last_call == "missing")

@@ -153,3 +153,10 @@ async def test_enqueuing_ones_own_key_warns(store, caplog, until):
     await (keyed := poll.using(unique_key="a", unique_until=until)).enqueue(1)
     assert len(await drain(app)) == (1 if until == "finished" else 2)
     assert ("continue_with" in caplog.text) == (until == "finished")
+
+
+@on_memory
+async def test_a_loop_that_does_not_return_is_told_to(site, caplog):
+    """Only the last `continue_with` counts, and the worker warns once."""
+    await site.start(lambda job: [job.continue_with(site.child.bind(each)) for each in "abc"])
+    assert (site.effects, caplog.text.count("so return after it")) == (["c"], 1)

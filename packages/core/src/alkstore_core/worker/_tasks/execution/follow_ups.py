@@ -60,6 +60,7 @@ class Successor:
         merged: Any = inherited | options
         clock, inbox = stores.clock_of(context.store), inbox_of(job)
         new = NewJob(call._task, call._payload, merged, clock, hooks="skip", inbox=inbox)
+        self.ref, self.is_workflow = new.ref, call._task.is_workflow
         self._job, self._key = new.follow_up(), new._unique
         if is_same_task and "queue" not in options:
             self._job = self._job._replace(queue=job.queue)

@@ -61,6 +61,9 @@ class Conversation:
         self._counts: Counter[str] = Counter()
         self._sizes: dict[str, int] = {}
         self._size = 0
+        self._clean_up = "null"
+        self._set_at: int | None = None
+        """How many checkpoints preceded the last `on_cancel`, if that followed `continue_with`."""
         self._has_caught_up = False
         self._storing = asyncio.Lock()
 
@@ -87,7 +90,28 @@ class Conversation:
 
     def set_clean_up(self, text: str) -> None:
         """Stage the job to enqueue after a cancel."""
-        self._stage(clean_up_key(self._workflow.context.ref), text)
+        workflow = self._workflow
+        self._clean_up = text
+        self._set_at = len(workflow.entered) if workflow.context.successor else None
+        self._stage(clean_up_key(workflow.context.ref), text)
+
+    def _pass_on_clean_up(self) -> list[RecordWrite]:
+        """Give the successor a clean-up that the job has set for it, after `continue_with`.
+
+        An earlier one may undo this job's own work, which its success has made final.
+        """
+        workflow, successor = self._workflow, self._workflow.context.successor
+        if self._clean_up == "null" or not (successor and successor.is_workflow):
+            return []
+        if self._set_at == len(workflow.entered):
+            ref, value = successor.ref, f'{{"count": 0, "value": {self._clean_up}}}'
+            return [RecordWrite(clean_up_key(ref), value, new_id(), keys.STATUS_TTL, ref)]
+        workflow.warn_once(
+            "workflow.clean_up_gap",
+            "its clean-up ends with it, so a cancel before its successor starts runs none; after "
+            "continue_with, call on_cancel with the successor's clean-up, or with None",
+        )
+        return []
 
     def catch_up(self) -> None:
         """Note that the run is about to work or wait, and that none of its branches replays."""
@@ -141,6 +165,8 @@ class Conversation:
         latest, jobs = workflow.saved | writes, []
         if has_ended and context.cancel_seen and (stored := latest.get(clean_up_key(context.ref))):
             jobs = clean_up_jobs(stored)
+        if has_ended and not context.cancel_seen:
+            writes |= {each.key: each for each in self._pass_on_clean_up()}
         if not (writes or jobs or (settlement.action in {"ack", "dead"} and self.has_begun())):
             return settlement
         workflow.run.wake = keys.result_channel(workflow.task.name)
