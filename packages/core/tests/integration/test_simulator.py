@@ -10,10 +10,10 @@ from pathlib import Path
 import pytest
 
 
-def simulate(*arguments, **environment):
+def simulate(*arguments, module="simulator", **environment):
     """Run the simulator, and return what it printed."""
     done = subprocess.run(
-        [sys.executable, "-m", "simulator", *map(str, arguments)],
+        [sys.executable, "-m", module, *map(str, arguments)],
         cwd=Path(__file__).parent,
         env=os.environ | {"PYTHONHASHSEED": "0", **environment},
         capture_output=True,
@@ -37,6 +37,13 @@ def simulate(*arguments, **environment):
         pytest.param("mem", 24, 17, "--holds", marks=[pytest.mark.slow, pytest.mark.repeat]),
         pytest.param("sqlite", 50, 3, "--holds", marks=pytest.mark.slow),
         pytest.param("postgres", 60, 3, "--holds", marks=pytest.mark.slow),
+        pytest.param("mem", 0, 20, "--conversations", marks=pytest.mark.slow),
+        pytest.param("sqlite", 100, 2, "--conversations", marks=pytest.mark.slow),
+        pytest.param("postgres", 110, 2, "--conversations", marks=pytest.mark.slow),
+        *(
+            pytest.param(*seeds, "--conversations", marks=[pytest.mark.slow, pytest.mark.repeat])
+            for seeds in [("mem", 20, 60), ("sqlite", 102, 6), ("postgres", 112, 6)]
+        ),
         pytest.param("mem", 240, 15, "", marks=pytest.mark.slow),
         pytest.param("mem", 255, 15, "", marks=[pytest.mark.slow, pytest.mark.repeat]),
         pytest.param("mem", 34, 3, "--bursts", marks=pytest.mark.slow),
@@ -66,6 +73,15 @@ def test_generated_scenarios_keep_the_documented_guarantees(engine, seed, count,
         *flags.split(),
     )
     assert f"{count} of {count}" in simulate(*arguments, ALKSTORE_TEST_POSTGRES=server)
+
+
+@pytest.mark.slow
+@pytest.mark.timeout(600)
+def test_planted_bugs_in_conversations_are_caught():
+    """Bugs are planted that lose, repeat or reorder messages, show an older value, miss a job in a
+    hand-over, or get a clean-up wrong. For each, a seed fails with the bug and not without it.
+    """
+    assert simulate(module="simulator.conversations.planted").count("catches the bug") == 8
 
 
 @pytest.mark.parametrize("takes", [2.5, 7])

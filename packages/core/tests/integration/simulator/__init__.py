@@ -15,6 +15,7 @@
 | `replacing` | Generates, runs and checks the scenarios for `replace=True` |
 | `strictness` | Rewrites a scenario's workflows for `App.workflow` |
 | `holds` | Generates, runs and checks deploys that change such a workflow or break its rules |
+| `conversations` | The same for messages, published values, clean-ups and successors |
 | `shrinking` | Reduces a failing scenario |
 | `mutants` | Measures how many planted bugs the simulator catches |
 """

@@ -33,7 +33,7 @@ _PLACEHOLDERS = {
     "TOKEN": "[^/]+",
     "KEY": ".+",
     "PART": "|".join(get_args(stored_names.CheckpointPart)),
-    "SUBJECT": f"(job|group)/{_HEX}",
+    "SUBJECT": f"(job|group|inbox)/{_HEX}",
     "SCHEDULE": f"periodic/{_NAME}|schedule/[0-9a-f]+|queue/{_HEX}",
     "JOB": rf"{_HEX}|queue/\d+",
 }

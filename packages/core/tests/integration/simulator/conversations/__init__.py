@@ -1,0 +1,13 @@
+"""Scenarios in which an application talks to running workflows.
+
+They share the workers, the faults and the history with the other scenarios. A *chain* is a job with
+its successors, which all have the same key.
+
+| Module | Role |
+|---|---|
+| `generating` | Generates one workflow, and the events |
+| `program` | Interprets that workflow, and records what its runs do |
+| `running` | Applies the events while it reads values and finds jobs, then finishes all jobs |
+| `checks` | Accounts for every message, clean-up and successor |
+| `planted` | Runs the simulator with a bug that it must catch |
+"""

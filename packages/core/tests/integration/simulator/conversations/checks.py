@@ -1,0 +1,177 @@
+"""Account for every message, clean-up and successor, once all jobs have ended."""
+
+import itertools
+import json
+import math
+from collections import defaultdict
+from typing import NamedTuple
+
+from alkstore_core.support.stored_names import INBOX_PREFIX, STEP_PREFIX, UNREAD_PREFIX
+from simulator.check_logs import _BUGS
+
+from .program import CLEAN_UP, Talk, successors
+
+
+class Message(NamedTuple):
+    """A send that has committed between two times."""
+
+    to: Talk
+    topic: str
+    value: int | str
+    is_accepted: bool
+    earliest: float
+    latest: float
+
+    def __str__(self):
+        return f"message {self.value!r} on {self.topic} to {self.to}"
+
+    @property
+    def is_due(self):
+        """Whether it was accepted and has the right type."""
+        return self.is_accepted and isinstance(self.value, int)
+
+    def precedes(self, other):
+        """Return whether it is certainly ahead of another message in the same topic."""
+        is_ahead = self.latest == other.latest and self.value < other.value  # One transaction.
+        is_rival = (self.to.key, self.topic) == (other.to.key, other.topic)
+        return is_rival and (is_ahead or self.latest < other.earliest)
+
+
+def is_in_inbox(row):
+    """Return whether a record is a message that nothing has taken yet."""
+    return row["key"].startswith(INBOX_PREFIX) and not row["owner"]
+
+
+def note_settled_values(talk):
+    """Record that the values of the runs that have led to a wait or to success must be stored."""
+    for run in talk.runs:
+        claim = run.claim
+        waits = run.ending == "suspended" and claim.action == "release" and claim.settlement.wait
+        succeeds = claim.action == "ack" and talk.state == "succeeded"
+        if claim.is_saved and not claim.is_held and (waits or succeeds):
+            talk.must_show(run.value)
+
+
+def check_conversations(history, sent, records):
+    """Run this module's checks."""
+    yield from _fates(history, sent, records)
+    yield from _set_aside(history, records)
+    yield from _order(history, sent)
+    for talk in history.jobs.values():
+        yield from _closing(talk, sent)
+        yield from _ending(history, talk)
+    for claim in history.all_claims:
+        if claim.is_held and "message has the wrong type" not in claim.settlement.error:
+            yield "held", f"{history.jobs.get(claim.ref)} is {claim.settlement.error}"
+    for worker in history.workers:
+        for record in worker.records:
+            if record.exc_info and isinstance(record.exc_info[1], _BUGS):
+                yield f"log {record.event}", f"{worker} logged {record.exc_info[1]!r}"
+
+
+def _stored(history, records, prefix):
+    """Yield the owner and the fields of the records with a prefix."""
+    for row in records:
+        talk = history.jobs.get(row["owner"])
+        if (
+            talk
+            and row["key"].startswith(prefix)
+            and isinstance(v := json.loads(row["value"]), dict)
+        ):
+            yield talk, v
+
+
+def _set_aside(history, records):
+    """Check that each message that was set aside could not have been received."""
+    for talk, fields in _stored(history, records, UNREAD_PREFIX):
+        value = fields["value"]
+        if fields["state"] == "discarded":
+            if isinstance(value, int):
+                yield "lost message", f"{value} has the right type, but was discarded"
+        elif _successors_of(history, talk) or _closed_at(talk, fields["topic"]) < math.inf:
+            yield "lost message", f"{talk} has continued or closed, but left {value} unread"
+
+
+def _fates(history, sent, records):
+    """Check that each accepted message is received or set aside once, and no other is."""
+    fates = defaultdict(list)
+    for talk in history.jobs.values():
+        for at, each in talk.receives.items():
+            if each.message:
+                fates[talk.key, each.node["target"], each.message].append(f"{talk} at {at}")
+                if not each.is_handled and talk.state == "succeeded":
+                    yield "lost in a race", f"{talk} took {each.message} at {at}, and dropped it"
+    for talk, fields in _stored(history, records, UNREAD_PREFIX):
+        fates[talk.key, fields["topic"], fields["value"]].append(fields["state"])
+    # A cancel can come between a checkpoint's commit and its return.
+    interrupted = [
+        fields.get("value")
+        for talk, fields in _stored(history, records, STEP_PREFIX)
+        if talk.state == "cancelled" and fields.get("kind") == "receive"
+    ]
+    for message in (each for each in sent if each.is_accepted):
+        found = fates.pop((message.to.key, message.topic, message.value), [])
+        if len(found) > 1:
+            yield "repeated message", f"{message} went to {found}"
+        elif not found and message.value not in interrupted:
+            yield "lost message", f"{message} was neither received nor reported"
+    for message, found in fates.items():
+        yield "unsent message", f"{message} was refused or rolled back, but went to {found}"
+
+
+def _order(history, sent):
+    """Check that neither a later message nor a timeout overtakes a message."""
+    receives = [(t, each) for t in history.jobs.values() for each in t.receives.values()]
+    taken = defaultdict(lambda: math.inf, {each.message: each.ended for _, each in receives})
+    due = [message for message in sent if message.is_due]
+    for first, second in itertools.permutations(due, 2):
+        if taken[second.value] < taken[first.value] and first.precedes(second):
+            yield "reordered message", f"{second} has overtaken {first.value}"
+    for (talk, each), message in itertools.product(receives, due):
+        is_own = (talk.key, each.node["target"]) == (message.to.key, message.topic)
+        timed_out = is_own and each.ended and each.message is None
+        if timed_out and message.latest < each.entered and each.ended < taken[message.value]:
+            yield "timeout", f"{talk} timed out although {message} was there"
+
+
+def _closers(talk, topic):
+    """Return a job's receives with `close=True` for one topic."""
+    receives = talk.receives.values()
+    return [r for r in receives if r.node["target"] == topic and {"close", "timeout"} <= {*r.node}]
+
+
+def _closed_at(talk, topic):
+    times = (each.ended for each in _closers(talk, topic) if each.ended and not each.message)
+    return min(times, default=math.inf)
+
+
+def _closing(talk, sent):
+    """Check that a job that has not ended refuses messages if and only if the topic is closed."""
+    for message in (each for each in sent if each.to is talk):
+        may_be_closed = any(
+            each.entered < message.latest and (not each.message or each.has_timed_out)
+            for each in _closers(talk, message.topic)
+        )
+        if not (message.is_accepted or may_be_closed):
+            yield "refused", f"{message} was refused, but the topic is open"
+        if message.is_accepted and _closed_at(talk, message.topic) < message.earliest:
+            yield "closed", f"{message} was accepted, but the topic is closed"
+
+
+def _successors_of(history, talk):
+    return [t for t in history.jobs.values() if (t.key, t.number) == (talk.key, talk.number + 1)]
+
+
+def _ending(history, talk):
+    """Check that only success starts the successor, and only a cancel the latest clean-up."""
+    continues = talk.state == "succeeded" and talk.number < successors(history, talk)
+    if (count := len(_successors_of(history, talk))) != continues:
+        yield "successor", f"{talk} is {talk.state}, and has {count} successors"
+    allowed = [[]]
+    if talk.state == "cancelled":
+        floor = 0 if CLEAN_UP in talk.undone else talk.floors.get(CLEAN_UP, 0)
+        allowed = [each for at, each in talk.named.items() if at >= floor]
+    elif talk.state != "succeeded":
+        yield "ending", f"{talk} is {talk.state}"
+    if (ran := list(talk.clean_ups.values())) not in allowed:
+        yield "clean-up", f"{talk} is {talk.state}, with clean-ups {ran} and not one of {allowed}"

@@ -1,0 +1,121 @@
+"""Generate a workflow that receives and publishes, and what its clients and workers do.
+
+A node's name is a number that rises in program order. A `target` is a topic.
+"""
+
+import itertools
+import random
+
+from simulator.engine import OUTAGES
+from simulator.model import walk
+
+TALK = "talk"
+_FAULTS = ["kill", "crash", "stop", "freeze", "outage", "deploy", "jump", "copy", *["trap"] * 6]
+
+
+def generate_conversations(seed, without=(), _always=()):
+    """Return the scenario of a seed."""
+    return {"seed": seed, **_Generator(random.Random(seed), without).scenario()}
+
+
+class _Generator:
+    def __init__(self, rng, without):
+        self._rng = rng
+        self._numbers = itertools.count(1)
+        self._faults = [kind for kind in _FAULTS if kind not in without] * (rng.random() < 0.75)
+        self._is_plain = rng.random() < 0.25
+        self._mistypes = rng.random() < 0.3
+
+    def scenario(self):
+        rng = self._rng
+        topics = list("abcd"[: rng.randint(1, 4)])
+        body = [self._node("on_cancel", 0, topics)] * (rng.random() < 0.6)
+        body += [*self._block(0, topics, rng.randint(2, 6)), self._node("receive", 0, topics)]
+        topics = [node["target"] for node, _ in walk(body) if "target" in node]
+        sturdy = {"options": {"max_attempts": 50, "max_backoff": 1, "visibility_timeout": 6}}
+        talk = {"body": body, "plain": self._is_plain, "times": rng.randint(1, 3)}
+        talk["successors"] = rng.choice([0, 1, 2, 3])
+        keys = [f"j{n}" for n in range(rng.randint(1, 3))]
+        events = [{"do": "begin", "job": key} | self._some(child=0.2) for key in keys]
+        events += [self._event(keys, topics) for _ in range(rng.randint(10, 35))]
+        return {
+            "tasks": {TALK: talk | sturdy, "parent": sturdy, "clean_up": sturdy},
+            "workers": [{}] * rng.randint(1, 2),
+            "latency": rng.choice([0, 0.002, 0.02]),
+            "client_latency": rng.choice([0.001, 0.01, 0.05]),
+            **self._some(keeps=0.3),
+            "events": events,
+        }
+
+    def _some(self, **chances):
+        return {flag: True for flag, chance in chances.items() if self._rng.random() < chance}
+
+    def _block(self, depth, topics, count):
+        kinds = ["step", "step", "sleep", "publish", "publish", "on_cancel"]
+        kinds += ["receive"] * 4 * bool(topics)
+        if depth < 2:
+            kinds += ["try", *["race", "race", "race", "parallel"] * (not self._is_plain)]
+        return [self._node(self._rng.choice(kinds), depth, topics) for _ in range(count)]
+
+    def _node(self, kind, depth, topics):
+        rng, node = self._rng, {"do": kind}
+        if kind == "receive":
+            node |= {"target": rng.choice(topics), **self._some(counts=0.4)}
+            if rng.random() < 0.5:
+                node["timeout"] = rng.choice([0, 1, 2, 5])
+                node |= self._some(close=0.35, raises=0.15 * (not depth))
+        elif kind == "step":
+            node |= {"takes": rng.choice([0, 0.1, 1, 2]), **self._some(retries=0.15, fails=0.08)}
+        elif kind == "sleep":
+            node["seconds"] = rng.choice([1, 2, 4])
+        elif kind in {"publish", "on_cancel"}:
+            node |= {"repeats_in": rng.randrange(3)} | self._some(clears=0.2 * (kind != "publish"))
+        elif kind == "try":
+            node["body"] = self._block(depth + 1, topics, rng.randint(1, 3))
+        else:  # One branch at a time may receive a topic.
+            count, topics = rng.randint(2, 3), rng.sample(topics, len(topics))
+            node["branches"] = [self._branch(depth + 1, topics[n::count]) for n in range(count)]
+        return node | {"name": next(self._numbers)}
+
+    def _branch(self, depth, topics):
+        kinds = ["step", "sleep", *["receive"] * 5 * bool(topics), *["race"] * 2 * (depth < 2)]
+        first = self._block(depth, topics, self._rng.choice([0, 0, 1, 2]))
+        return [*first, self._node(self._rng.choice(kinds), depth, topics)]
+
+    def _event(self, keys, topics):
+        rng = self._rng
+        kinds = [*["send"] * 12, "cancel", "redrive", *["discard"] * 2 * self._mistypes]
+        kind = rng.choice(kinds + ["fault"] * 5 * bool(self._faults))
+        event = {"do": kind, "after": rng.choice([0, 0, 0.05, 0.3, 1, 2])}
+        if kind == "fault":
+            return event | self._fault()
+        if kind in {"send", "cancel"}:
+            event["job"] = rng.choice(keys)
+            if rng.random() < 0.35:
+                event["tx"] = rng.choice(["commit", "commit", "rollback"])
+                event["hold"] = rng.choice([0, 0.3, 2, 4])
+        if kind == "send":
+            event |= {"target": rng.choice(topics), "count": rng.choice([1, 1, 2, 4])}
+            event |= self._some(mistyped=0.15 * self._mistypes, stale=0.05)
+            event["moment"] = rng.choice([*[None] * 6, "end", "receive"])
+        elif kind == "cancel":
+            event["how"] = rng.choice(["ref", "ref", "ref", "parent", "parent", "bulk", "pending"])
+            event["moment"] = rng.choice([None, None, "step", "receive", "end", "end"])
+            event["loses"] = rng.choice([None, None, *["kill", "freeze"] * bool(self._faults)])
+        return event
+
+    def _fault(self):
+        rng = self._rng
+        event = {"do": rng.choice(self._faults), "worker": rng.randrange(2)}
+        if event["do"] == "deploy":
+            return event | {"version": rng.choice([1, 2, 2]), "overlap": rng.choice([0, 3])}
+        event |= {"seconds": rng.choice([2, 9]), "kind": rng.choice(list(OUTAGES))}
+        if event["do"] != "trap":
+            return event
+        tag = rng.choice(["write", "write", "write", "release", "ack"])
+        return event | {
+            "tag": tag,
+            "writes": rng.randrange(8) * (tag == "write"),
+            "when": rng.choice(["before", "after"]),
+            "effect": rng.choice(["error", "error", "kill", "freeze", "outage"]),
+        }
