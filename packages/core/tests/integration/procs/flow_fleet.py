@@ -81,6 +81,26 @@ def _plain_order(number: int) -> None:
     job.transaction_sync("close", _engine().begin, _book_sync, number, entry)
 
 
+@workflow(name="collect")
+async def _collect(number: int) -> None:
+    job = current_job()
+    for n in range(50):
+        if (entry := await job.receive("entries", str)) == "end":
+            return
+        await job.transaction(f"book {n}", job.store.transaction, _book, number, entry)
+    job.continue_with(_collect.bind(number))
+
+
+@workflow(name="plain_collect")
+def _plain_collect(number: int) -> None:
+    job = current_job()
+    for n in range(50):
+        if (entry := job.receive_sync("entries", str)) == "end":
+            return
+        job.transaction_sync(f"book {n}", _engine().begin, _book_sync, number, entry)
+    job.continue_with(_plain_collect.bind(number))
+
+
 @task(name="send")
 async def _send(ref: str) -> None:
     async with current_job().store.transaction() as tx:

@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import signal
 import statistics
+from collections import defaultdict
 from random import Random
 
 import pytest
@@ -60,6 +61,69 @@ async def test_workflows_finish_when_workers_are_killed_or_frozen(fleet, monkeyp
         for n in range(orders)
         for entry in (f"close {charges[n]} {-n} {[n, n + 1, n + 2]}", f"open {charges[n]}")
     ]
+
+
+async def _kill_busy_workers(fleet, messages, random):  # noqa: F811
+    """Kill and replace a worker once in every 250 messages."""
+    for handled in range(125, messages, 250):
+        await fleet.progress(handled + random.randrange(50))
+        # The worker that handled the latest message is probably handling another.
+        pid = int(fleet.notes()[-1][1])
+        fleet.workers.sort(key=lambda worker: worker.pid == pid)
+        fleet.workers.pop().kill()
+        await fleet.grow(1)
+
+
+class _RollbackError(Exception):
+    pass
+
+
+@pytest.mark.parametrize("url", ["postgres"], indirect=True)
+@pytest.mark.timeout(600)
+@pytest.mark.parametrize("messages", [500, pytest.param(5000, marks=pytest.mark.repeat)])
+async def test_messages_are_handled_once_and_in_order_under_kills(fleet, monkeypatch, messages):  # noqa: F811
+    """Ten senders send messages in their own transactions, and roll some back, to workflows that
+    continue in a new job after every 50. While worker processes are killed, every accepted message
+    is handled exactly once, in its sender's order.
+    """
+    random, accepted = Random(50), defaultdict(list)
+    monkeypatch.setenv("FLOW_LEASE", "2")
+    async with fleet.store.transaction() as tx:
+        await tx.connection.execute(text("CREATE TABLE ledger (number INT, entry TEXT, id SERIAL)"))
+    tasks = [fleet.task(name, lambda number: number) for name in ("collect", "plain_collect")] * 2
+    refs = [await task.using(unique_key=n).enqueue(n) for n, task in enumerate(tasks)]
+    await fleet.grow(2)
+
+    async def send(number, entry, *, commits=True):
+        with contextlib.suppress(_RollbackError):
+            async with fleet.store.transaction() as tx:
+                while not await refs[number].send("entries", entry, tx=tx):
+                    refs[number] = await tasks[number].using(tx=tx).find(number)
+                    assert refs[number] is not None
+                if not commits:
+                    raise _RollbackError
+
+    async def send_all(sender):
+        for n in range(messages // 10):
+            number, entry = random.randrange(len(tasks)), f"{sender} {n}"
+            if n % 10 == sender:
+                await send(number, f"{entry} rolled back", commits=False)
+            await send(number, entry)
+            accepted[number, sender].append(entry)
+
+    async def is_idle():
+        return not await fleet.store.queues()
+
+    await asyncio.gather(_kill_busy_workers(fleet, messages, random), *map(send_all, range(10)))
+    for number in range(len(tasks)):
+        await send(number, "end")
+    await fleet.wait(is_idle)
+    handled = defaultdict(list)
+    async with fleet.store.transaction() as tx:
+        rows = await tx.connection.execute(text("SELECT number, entry FROM ledger ORDER BY id"))
+        for number, entry in rows:
+            handled[number, int(entry.split()[0])].append(entry)
+    assert handled == accepted
 
 
 @pooled_at_full_size
