@@ -93,6 +93,8 @@ class AsyncAppStore:
 
         async def attach() -> AppEventReceiver:
             store = await source.open()
+            if isinstance(store, JoinedStore) and not source.is_replaced:
+                store = store.original  # Django's App always joins Django's connection.
             if isinstance(store, JoinedStore):
                 raise NotSupported(
                     f"cannot subscribe to {stream!r} on a joined connection, whose uncommitted "

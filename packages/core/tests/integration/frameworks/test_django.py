@@ -61,7 +61,7 @@ def test_app_works_under_the_test_runner_and_leaves_no_file(run, tmp_path):
     under `django test --parallel`. No database file is left behind, because the App uses only
     Django's test database.
     """
-    assert "Ran 23 tests" in run("django", "test", "shop.app_cases", "--parallel=2")
+    assert "Ran 24 tests" in run("django", "test", "shop.app_cases", "--parallel=2")
     assert [] == list(tmp_path.iterdir())
 
 

@@ -136,9 +136,10 @@ async def test_a_clean_up_outlasts_an_attempt_that_is_repeated(site, error):
     """An exception passes a `finally` that clears the clean-up. The job is cancelled meanwhile."""
 
     def body(job):
-        job.on_cancel(site.child.bind("undo"))
+        job.on_cancel(site.child.bind("outdated"))
         try:
             job.step_sync("book", int)
+            job.on_cancel(site.child.bind("undo"))
             raise error
         finally:
             job.on_cancel(None)

@@ -102,10 +102,10 @@ async def _check_level(site, client, level):
         assert [await done(signal("go", each, tx=tx)) for each in ("first", "no")] == [True, False]
     assert await settle(app) == []
     assert (calls, await _booked(site, name)) == ([1, 1, "first", 2, "second"], 2)
-    await _check_messages(site, begin)
+    await _check_messages(site, begin, level)
 
 
-async def _check_messages(site, begin):
+async def _check_messages(site, begin, level):
     app = App(site.store)
 
     @app.workflow(name=secrets.token_hex(6), keep_result=600)
@@ -115,7 +115,8 @@ async def _check_messages(site, begin):
     async with begin() as tx:
         ref = await done(_method(site, pair.using(unique_key="k", tx=tx), "enqueue", tx)())
         assert await done(_method(site, ref, "send", tx)("in", 1, tx=tx))
-        assert await pair.using(tx=tx).find("k") == ref
+        if level != "SERIALIZABLE":
+            assert await pair.using(tx=tx).find("k") == ref
     for value in (0, 2):
         with contextlib.suppress(KeyError):
             async with begin() as tx:

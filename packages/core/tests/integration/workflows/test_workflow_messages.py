@@ -299,3 +299,19 @@ async def test_a_branch_handles_the_message_that_it_has_taken(site):
     await send(site, None, topic="stop")
     assert (await site.run()).state == "succeeded"
     assert site.effects == [1]
+
+
+@on_memory
+async def test_a_default_that_cannot_be_saved_is_reported(site, caplog):
+    """A secret keeps the model from being stored. The message arrives, with a warning."""
+
+    class Login(pydantic.BaseModel):
+        token: pydantic.SecretStr
+        id: uuid.UUID = pydantic.Field(default_factory=uuid.uuid4)
+
+    await site.start(lambda job: job.receive_sync("in", Login).token.get_secret_value())
+    await send(site, {"token": "hidden"})
+    await site.run()
+    assert await site.result() == "hidden"
+    assert "another value in every replay" in caplog.text
+    assert "hidden" not in caplog.text

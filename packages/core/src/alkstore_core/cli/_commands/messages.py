@@ -135,6 +135,7 @@ async def _get(
             raise click.UsageError(str(error)) from None
         await lookup.read(records)
         await lookup.wait(records)
+        await lookup.read(records)
     try:
         return ref, lookup.value(Any)
     except TimeoutError as error:

@@ -56,7 +56,6 @@ class Successor:
         if is_same_task := call.name == task.name:
             names = ("lock", "timeout", *(() if "group" in options else _GROUP))
             inherited |= {k: v for k, v in options_in_headers(job).items() if k in names}
-            inherited |= {"priority": job.priority, "max_attempts": job.max_attempts}
         merged: Any = inherited | options
         clock, inbox = stores.clock_of(context.store), inbox_of(job)
         new = NewJob(call._task, call._payload, merged, clock, hooks="skip", inbox=inbox)

@@ -169,3 +169,13 @@ class RolledBack(Cases, TestCase):
 
 class Committed(Cases, TransactionTestCase):
     """The tables are flushed after each test."""
+
+    async def test_subscribe(self):
+        """Django's App can subscribe to a stream, unless its database is in memory."""
+        if connection.vendor == "sqlite":
+            with pytest.raises(DatabaseError, match="memory"):
+                await app.async_store.subscribe("s")
+        else:
+            await app.async_store.publish("s", 7)
+            async with app.async_store.subscribe("s") as events:
+                assert 7 == (await events.recv()).payload_as(int)

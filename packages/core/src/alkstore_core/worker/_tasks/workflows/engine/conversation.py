@@ -11,6 +11,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
+import sys
 import weakref
 from collections import Counter
 from typing import TYPE_CHECKING, Any, Final, TypeVar
@@ -61,9 +62,12 @@ class Conversation:
         self._counts: Counter[str] = Counter()
         self._sizes: dict[str, int] = {}
         self._size = 0
-        self._clean_up = "null"
+        self._clean_up: str | None = None
         self._set_at: int | None = None
         """How many checkpoints preceded the last `on_cancel`, if that followed `continue_with`."""
+        self._error: BaseException | None = None
+        self._before_error: dict[str, tuple[str | None, int]] = {}
+        """The values and counts that the function has replaced while `_error` was being raised."""
         self._has_caught_up = False
         self._storing = asyncio.Lock()
 
@@ -101,7 +105,10 @@ class Conversation:
         An earlier one may undo this job's own work, which its success has made final.
         """
         workflow, successor = self._workflow, self._workflow.context.successor
-        if self._clean_up == "null" or not (successor and successor.is_workflow):
+        has_none = (
+            self._clean_up is None and clean_up_key(workflow.context.ref) not in workflow.saved
+        )
+        if has_none or self._clean_up == "null" or not (successor and successor.is_workflow):
             return []
         if self._set_at == len(workflow.entered):
             ref, value = successor.ref, f'{{"count": 0, "value": {self._clean_up}}}'
@@ -116,6 +123,12 @@ class Conversation:
     def catch_up(self) -> None:
         """Note that the run is about to work or wait, and that none of its branches replays."""
         self._has_caught_up = self._has_caught_up or not self._workflow.has_saved_ahead()
+
+    def finish(self, error: BaseException | None) -> None:
+        """Note that the function has returned or raised `error`."""
+        if error is not self._error:
+            self._before_error = {}
+        self._error = None  # Its traceback refers to this object.
 
     async def flush(self, point: Checkpoint) -> None:
         """Store the staged values, because the job is about to work."""
@@ -157,7 +170,14 @@ class Conversation:
         workflow, context = self._workflow, self._workflow.context
         is_suspended = workflow.waits.hold or isinstance(workflow.ending, Parked)
         if settlement.action not in {"ack", "dead"} and not is_suspended:
-            return settlement  # An error or a snooze has run `finally` blocks, but the job goes on.
+            # An error or a snooze has run `finally` blocks, but the job goes on.
+            self._has_caught_up &= (
+                not self._before_error
+            )  # A step in `finally` may have stored more.
+            for key, (value, count) in self._before_error.items():
+                self._staged.pop(key, None)
+                if value is not None:
+                    self._staged[key], self._counts[key] = value, count
         has_ended = settlement.action == "ack"
         if (has_ended and not context.cancel_seen) or workflow.waits.checkpoints:
             self.catch_up()
@@ -182,6 +202,10 @@ class Conversation:
         workflow = self._workflow
         # A wait or a cancel unwinds the function through `finally` blocks that it has not reached.
         if workflow.ending is None and not (workflow.context.cancel_seen or workflow.run.cause):
+            if (error := sys.exception()) is not self._error:
+                self._error, self._before_error = error, {}
+            if error is not None:
+                self._before_error.setdefault(key, (self._staged.get(key), self._counts[key]))
             self._counts[key] += 1
             head = {"count": self._counts[key], "ttl": workflow.task.published_ttl, **fields}
             self._staged[key] = f'{json.dumps(head)[:-1]}, "value": {text}}}'

@@ -124,7 +124,7 @@ def _is_closed(point: Checkpoint, topic: str) -> bool:
 async def _take(point: Checkpoint, message: StoredRecord, kind: Any) -> None:
     workflow, sent = point.workflow, json.loads(message.value)
     try:
-        data, unset = _with_defaults(sent, kind)
+        data, unset = _with_defaults(point, sent, kind)
     except CodecError as error:
         workflow.waits.mistyped = point.name, message
         workflow.hold(
@@ -162,7 +162,7 @@ async def _close(point: Checkpoint, topic: str) -> None:
         point.park(SENDER_S, signal=topic)
 
 
-def _with_defaults(sent: dict[str, Any], kind: Any) -> tuple[Any, Any]:
+def _with_defaults(point: Checkpoint, sent: dict[str, Any], kind: Any) -> tuple[Any, Any]:
     """Return a message's data with the fields that its sender has left out, and its unset fields.
 
     Otherwise a default factory, such as one for an id, would run again in every replay.
@@ -171,5 +171,11 @@ def _with_defaults(sent: dict[str, Any], kind: Any) -> tuple[Any, Any]:
     value = restore_unset(codec.decode(sent["value"]), sent.get("unset"))
     try:
         return codec.to_json(value), unset_fields(value)
-    except CodecError:  # The type cannot read its own output, as when a validator converts units.
+    except CodecError as error:  # The type cannot read its own output, as with a `SecretStr`.
+        if codec.decode(sent["value"]) != codec.decode(sent["value"]):
+            point.workflow.warn_once(
+                "workflow.unstable_message",
+                f"{point} gives another value in every replay; send all the fields that have a "
+                f"default factory, because they cannot be saved: {error}",
+            )
         return sent["value"], sent.get("unset")

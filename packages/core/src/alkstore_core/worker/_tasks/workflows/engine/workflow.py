@@ -111,6 +111,7 @@ class Workflow(RunState):
         """
         may_fail = self.ending is None or (isinstance(self.ending, Parked) and not keeps_wait)
         self.is_over, self._owner = True, None
+        self.conversation.finish(error)
         failures, self.failures = self.failures, Failures()
         unhandled = [point for point in failures.raised if _contains(error, point.error)]
         self.uncaught = unhandled
