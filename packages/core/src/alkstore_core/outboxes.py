@@ -12,8 +12,6 @@ from alkstore_core.support.failed_writes import commits_in_steps
 from alkstore_core.support.names import backing_queue
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable
-
     from alkstore_core._runtime.lifecycle import Runtime
     from alkstore_core.jobs import JobHandle
     from alkstore_core.values import EnqueueOpts
@@ -22,7 +20,7 @@ if TYPE_CHECKING:
 class Delivery(Protocol):
     """A function that delivers one message. It must be idempotent: delivery is at least once."""
 
-    def __call__(self, job: JobHandle, /) -> Awaitable[object]:
+    def __call__(self, job: JobHandle, /) -> Any:
         """Deliver the message. If this raises, the message is retried later."""
 
 
@@ -75,11 +73,11 @@ class Outbox:
         The message is acknowledged if `delivery` returns and retried with backoff if it raises,
         unless `delivery` settled the handle itself. If it is cancelled, the message stays claimed.
         There is no automatic heartbeat: a delivery that takes longer than 60 s must call
-        `heartbeat`, or the message may be delivered twice.
+        `heartbeat`, or the message may be delivered twice. A plain function runs on the event loop.
 
         Raises:
             InvalidName: the worker id is invalid.
-            DatabaseError: the database operation failed, or `delivery` is not an async function.
+            DatabaseError: the database operation failed, or `delivery` is a generator function.
             Closed: the store is not open.
 
         """
@@ -90,18 +88,19 @@ class Outbox:
             delivered = delivery(handle)
             if inspect.isawaitable(delivered):
                 await delivered
+                delivered = None
         except Exception as error:  # noqa: BLE001 - any failure is retried.
             if not handle.settled:
                 await handle.retry(error)
-        else:
+            return True
+        if inspect.isgenerator(delivered) or inspect.isasyncgen(delivered):
+            refusal = DatabaseError(
+                f"delivery {delivery!r} returned a generator, whose code has not run; remove its "
+                "`yield`; the message will be retried"
+            )
             if not handle.settled:
-                await handle.ack()
-            if not inspect.isawaitable(delivered):
-                # Raise instead of retrying: the function has run, and each retry would deliver the
-                # message again.
-                raise DatabaseError(
-                    f"delivery must be an async function: {delivery!r} returned "
-                    f"{type(delivered).__name__}, which cannot be awaited; its message counts as "
-                    "delivered"
-                )
+                await handle.retry(refusal)
+            raise refusal
+        if not handle.settled:
+            await handle.ack()
         return True

@@ -86,19 +86,29 @@ async def test_failed_delivery_is_retried_with_backoff(outbox):
     assert 1_002 <= job.run_at <= 1_005
 
 
-async def test_a_synchronous_delivery_function_is_rejected_without_redelivery(outbox):
-    """`Outbox.run_once` needs an async delivery function, but is given a synchronous one. It
-    notices this only after the call has sent the message, and raises an error that asks for an
-    async function. The message is deleted, so that it is not sent twice.
-    """
+async def test_a_synchronous_delivery_function_delivers(outbox):
+    """`Outbox.run_once` is given a plain function. The message is delivered once and deleted."""
     sent = []
     await outbox.enqueue("hello")
 
-    with pytest.raises(DatabaseError, match="async function"):
-        await outbox.run_once("w", lambda handle: sent.append(handle.job.payload))
+    assert await outbox.run_once("w", lambda handle: sent.append(handle.job.payload))
 
     assert [b'"hello"'] == sent
     assert [] == await outbox.backing.jobs()
+
+
+async def test_a_generator_does_not_count_as_a_delivery(outbox):
+    """The delivery function has a `yield`, so calling it runs nothing. The message is kept."""
+
+    async def deliver(_):
+        yield
+
+    await outbox.enqueue("hello")
+
+    with pytest.raises(DatabaseError, match="returned a generator"):
+        await outbox.run_once("w", deliver)
+
+    assert [JobState.PENDING] == [job.state for job in await outbox.backing.jobs()]
 
 
 async def test_a_message_is_dead_after_five_failed_deliveries(clock, outbox):

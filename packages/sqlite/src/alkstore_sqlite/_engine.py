@@ -11,6 +11,7 @@ from sqlalchemy.dialects import sqlite
 from alkstore_core import DatabaseError
 from alkstore_core.sql.drivers.compile import Compiler
 from alkstore_core.sql.drivers.group_commit import Runner
+from alkstore_core.sql.drivers.sqlite_mounts import log_mount_problem
 from alkstore_core.sql.drivers.sqlite_wal import Checkpointer, check_version
 from alkstore_core.sql.engine import SqlEngine
 from alkstore_core.sql.joining.owners import is_autocommit
@@ -230,6 +231,7 @@ class SqliteEngine(SqlEngine, WritesDirectly):
         )
 
     def _connect_first(self) -> sqlite3.Connection:
+        log_mount_problem(self.path)
         self._revision = ensure_schema(
             self.path,
             self._connect,

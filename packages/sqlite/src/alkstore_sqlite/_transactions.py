@@ -5,9 +5,10 @@ from __future__ import annotations
 import asyncio
 import sqlite3
 import time
+import weakref
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from sqlalchemy import URL, AsyncAdaptedQueuePool, CursorResult, event, exc
+from sqlalchemy import URL, AsyncAdaptedQueuePool, Connection, CursorResult, event, exc
 from sqlalchemy.ext.asyncio import AsyncConnection, create_async_engine
 
 from alkstore_core.completion import to_the_end
@@ -27,7 +28,6 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
     import aiosqlite
-    from sqlalchemy import Connection
     from sqlalchemy.pool import ConnectionPoolEntry
 
     from alkstore_core.spi import Topic
@@ -107,13 +107,15 @@ class Transactions:
                     raise not_written(locked(self._path, self._busy_timeout, error)) from error
                 raise not_written(refused(self._path, error)) from error
             raise
+        early = _EarlyCommit(connection)
         session = SqlTxSession(
             AiosqliteDriver(own, self._compiler, self._now, self._path),
             self._fire,
             connection,
-            lambda: self._commit(connection, own),
+            lambda: self._commit(connection, own, early),
             lambda: self._roll_back(connection, own),
         )
+        early.session = weakref.ref(session)
         raw.info[_LOSE] = session.lose
         return session
 
@@ -169,12 +171,16 @@ class Transactions:
             await own.rollback()
             await self._engine.dispose()
 
-    async def _commit(self, connection: AsyncConnection, own: aiosqlite.Connection) -> None:
+    async def _commit(
+        self, connection: AsyncConnection, own: aiosqlite.Connection, early: _EarlyCommit
+    ) -> None:
         try:
             await self._discard_if_returned(connection, own)
             if not in_transaction(own):
+                if early.has_committed:
+                    return
                 raise no_transaction()  # noqa: TRY301 - it needs the clean-up below
-            await connection.commit()
+            await connection.run_sync(Connection.commit)
         except (exc.SQLAlchemyError, sqlite3.Error) as error:
             await connection.invalidate()
             raise commit_error(self._path, error) from error
@@ -205,6 +211,27 @@ class Transactions:
         finally:
             self._fairness.released(time.monotonic())
             await connection.close()
+
+
+class _EarlyCommit:
+    """Replaces `commit` on the connection that the application gets.
+
+    In a block that commits when it ends, the call does nothing, as on Postgres. Under `begin_tx`,
+    it may be the application's only commit, so it takes effect at once.
+    """
+
+    session: weakref.ref[SqlTxSession]
+    has_committed = False
+
+    def __init__(self, connection: AsyncConnection) -> None:
+        sync: Any = connection.sync_connection
+        self._connection, sync.commit = weakref.proxy(sync), self
+
+    def __call__(self) -> None:
+        session, transaction = self.session(), self._connection.get_transaction()
+        if transaction is not None and not (session and session.commits_on_exit):
+            transaction.commit()
+            self.has_committed = True
 
 
 def _note_stream(conn: Connection, result: Any, **_: object) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import logging
 import os
 import re
@@ -36,6 +37,19 @@ def parse(url: str) -> tuple[str, SqliteOpts]:
         InvalidArgument: the URL names no file, or asks for something the store cannot do.
 
     """
+    # A secret or an environment file can add a space or a line end. Releases up to 0.6 made that
+    # part of the file's name, so keep opening such a file.
+    if (trimmed := url.rstrip()) != url:
+        with contextlib.suppress(InvalidArgument):
+            path, opts = _parse(url)
+            if path != path.rstrip() and os.path.lexists(path):
+                text = "using the file %r, whose name ends in white space; check the URL"
+                _log.warning(text, path)
+                return path, opts
+    return _parse(trimmed)
+
+
+def _parse(url: str) -> tuple[str, SqliteOpts]:
     match = _URL.fullmatch(url)
     if match is None:
         raise InvalidArgument(

@@ -7,6 +7,7 @@ import warnings
 import weakref
 from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar
 
+from alkstore_core._blocking.async_advice import warn_if_on_loop
 from alkstore_core._blocking.calls import Call
 from alkstore_core._blocking.direct import direct_writer
 from alkstore_core._blocking.portal import Portal, attach, detach, exclusively
@@ -57,6 +58,7 @@ class Bridge:
         Otherwise run the call on the background event loop.
         """
         self._reach()
+        warn_if_on_loop(self._store)
         runtime = self._store._runtime  # noqa: SLF001 # pyright: ignore[reportPrivateUsage]
         if (writer := direct_writer(runtime)) is not None:
             job_id = writer.insert_job(queue.name, *encode_job(payload, queue.spec(opts, runtime)))

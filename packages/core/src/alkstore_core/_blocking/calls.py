@@ -9,6 +9,7 @@ import threading
 from threading import Lock
 from typing import TYPE_CHECKING, Generic, Protocol, TypeVar
 
+from alkstore_core._blocking.async_advice import explain_lock
 from alkstore_core.errors import Closed
 from alkstore_core.slot import Thread, act_for
 from alkstore_core.support.native_threads import Latch, is_patched
@@ -113,6 +114,7 @@ class Call(Generic[T]):
         try:
             if error is None:
                 raise Closed("this call was cancelled because the store was closed")
+            explain_lock(error)
             raise error
         finally:
             del error

@@ -189,6 +189,15 @@ class Records:
             return False
         return await self.replace(stored, record(key, 0, interval))
 
+    async def share_check(self, key: str, interval: int) -> bool:
+        """Like `claim_chore`, for a check that is safe to repeat and usually writes nothing.
+
+        On SQLite every process does it, because a claim is a commit, and any commit fails those of
+        the application's transactions that have read and are about to write.
+        """
+        engine = self.runtime.engine
+        return bool(engine.path and engine.stores_waits) or await self.claim_chore(key, interval)
+
     async def prune(self) -> None:
         """Delete expired records, in batches."""
         while await (await self.writer()).prune_records(PAGE) == PAGE:

@@ -70,6 +70,13 @@ async def run_schedules(runtime: Runtime, stop: StopToken, once_at: int | None =
         ended.set_result(None)
 
 
+def renew_early(runtime: Runtime) -> None:
+    """Make this store's scheduler, if any, renew its lease now and restart its interval."""
+    for each in list(runtime.receivers):
+        if isinstance(each, _Wakeup):
+            each.ring()
+
+
 class _Wakeup:
     """Wakes the scheduler when a schedule changes, on stop, and when the store closes."""
 
@@ -94,11 +101,11 @@ class _Wakeup:
         """Wait until woken, or until `seconds` have passed since `mark`, a `Runtime.mark` time."""
         sleeping = self._runtime.sleep_since(mark, seconds)
         sleeper = start_task(sleeping)
-        sleeper.add_done_callback(self._ring)
+        sleeper.add_done_callback(self.ring)
         try:
             await self._rung.wait()
         finally:
-            sleeper.remove_done_callback(self._ring)
+            sleeper.remove_done_callback(self.ring)
             sleeper.cancel()
         self._rung.clear()
 
@@ -111,7 +118,7 @@ class _Wakeup:
             alarm.cancel()
         self._rung.clear()
 
-    def _ring(self, _: object) -> None:
+    def ring(self, _: object = None) -> None:
         self._rung.set()
 
     async def _forward(self) -> None:

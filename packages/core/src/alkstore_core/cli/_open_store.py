@@ -85,10 +85,6 @@ def checked_url(url: str | None) -> str:
         if url.store.is_open:
             raise click.UsageError(f"{url} is opened on import; give the App a URL, or pass --url")
         return url
-    if url.endswith("\r"):
-        raise click.UsageError(
-            "the URL ends with a carriage return: save the file that sets it with LF line endings"
-        )
     if ":" not in url or re.match(r"[A-Za-z]:(\\|/(?!/))", url):
         url = shown_url(url)
         raise click.UsageError(f"{url!r} is not a URL; for a SQLite file, use sqlite:///{url}")

@@ -74,15 +74,14 @@ def test_alternative_url_schemes_open_the_same_file(enqueue, path, form):
     assert "marker" in CliRunner().invoke(root, arguments).stdout
 
 
-def test_a_url_with_a_carriage_return_is_rejected(path):
+def test_a_url_with_a_carriage_return_opens_the_intended_file(path):
     """`ALKSTORE_URL` ends in a carriage return, as happens with a settings file that has Windows
-    line endings. `alkstore enqueue --create` prints an error about the carriage return, and creates
-    no database.
+    line endings. `alkstore enqueue --create` creates the file without it.
     """
     environment = {"ALKSTORE_URL": f"sqlite:///{path}\r"}
     result = CliRunner().invoke(root, ["enqueue", "q", "1", "--create"], env=environment)
-    assert "carriage return" in result.stderr
-    assert list(path.parent.iterdir()) == []
+    assert result.exit_code == 0
+    assert list(path.parent.iterdir()) == [path]
 
 
 @pytest.mark.parametrize("command", [["status"], ["worker", "json:loads"]], ids=" ".join)

@@ -9,6 +9,7 @@ import sqlite3
 import uuid
 from typing import TYPE_CHECKING
 
+from alkstore_core.sql.drivers.sqlite_mounts import log_mount_problem
 from alkstore_core.sql.drivers.sqlite_wal import Checkpointer, check_version
 from alkstore_localstores._storage import guard, registry
 from alkstore_localstores._storage.driver_lookup import find
@@ -88,6 +89,7 @@ class Opener:
                 check_version()
             if self._key is None:
                 self._path = real_name(self._given)
+                log_mount_problem(self._path)
                 make_directory(os.path.dirname(self._path))  # noqa: PTH120
             with opening_lock(os.path.dirname(self._path), BUSY_SECONDS):  # noqa: PTH120
                 release = self._acquire()

@@ -51,8 +51,8 @@ class Audit:
         count = PAGE if quick else min(self.count, PAGE)
         page = await records.reader().scan_records(ACTIVE_PREFIX, after, count)
         after, quick = (page[-1].key, quick) if len(page) == count else ("", False)
-        await (await records.writer()).put_records(
-            (record(AUDIT_CURSOR_KEY, (after, quick), _CURSOR_TTL),)
-        )
+        write = record(AUDIT_CURSOR_KEY, (after, quick), _CURSOR_TTL)
+        if cursor is None or cursor.value != write.value:
+            await (await records.writer()).put_records((write,))
         self.count, self._due = WHEN_IDLE, mark + (CHECK_S if quick else AUDIT_S)
         return [layout.subject_in(each.key) for each in page]

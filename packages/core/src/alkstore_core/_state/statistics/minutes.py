@@ -57,7 +57,9 @@ class Minutes:
     ) -> None:
         """Replace finished minutes with the writes of `merge`, unless another process does so."""
         deadline = time.monotonic() + COMPACT_S / 2
-        if not await records.claim_chore(self._chore_key, COMPACT_S):
+        # An idle worker should not commit a claim for nothing.
+        first = await records.reader().scan_previews(self._prefix, "", 1, 1)
+        if not first or not await records.claim_chore(self._chore_key, COMPACT_S):
             return
         finished = [s for s in await self.read(records) if minute_of(s) + OPEN_S <= s.read_at]
         if not finished:

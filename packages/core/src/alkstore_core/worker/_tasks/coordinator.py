@@ -185,7 +185,7 @@ class Coordinator(Runner):
         records, served = self._records, sorted(self._worker.tasks())
         # Among workers with the same queues, only one cleans up in each interval. Workers with
         # other queues clean up separately, so that no queue is left out.
-        if await records.claim_chore(CLEAN_CHORE_PREFIX + keys.digest(repr(served)), CLEAN_S):
+        if await records.share_check(CLEAN_CHORE_PREFIX + keys.digest(repr(served)), CLEAN_S):
             queues = sorted(await records.reader().queues_to_sweep(served))
             for queue in queues:
                 await expire_jobs(records, queue)

@@ -254,7 +254,7 @@ class Loop(Runner):
                     is_due = not self._records.can_skip_check(seconds)
                 else:
                     chore = DEAD_CHORE_PREFIX + digest(repr(sorted(routes)))
-                    is_due = await self._records.claim_chore(chore, seconds)
+                    is_due = await self._records.share_check(chore, seconds)
                 if is_due or is_first:
                     await self.report_deaths()
                     outage.recovered()

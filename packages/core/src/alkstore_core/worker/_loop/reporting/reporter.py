@@ -26,6 +26,7 @@ from alkstore_core._state.statistics.run_times import RunTimes
 from alkstore_core._state.task_names import LEFT_CHANNEL
 from alkstore_core._store.records import PAGE, Records, new_id, record
 from alkstore_core._store.requests import SCHEDULES
+from alkstore_core._store.scheduler import renew_early
 from alkstore_core.errors import Closed, NotSupported
 from alkstore_core.spi import Fired
 from alkstore_core.support.logs import event
@@ -224,6 +225,7 @@ class Reporter:
         pending = list(self._unwritten.values())
         writes = pending.copy()
         if renew and self.workers:
+            self._renew_lease_too(presence)
             value = {**presence, "started_at": self._started_at, "seen_at": now}
             writes.append(record(WORKER_PREFIX + self._id, value, ALIVE_S))
             self._reported_mark = -math.inf  # A write that fails may still have committed.
@@ -238,6 +240,11 @@ class Reporter:
             await (await self._records.writer()).signal((LEFT_CHANNEL,))
         if renew:
             self._presence, self._reported_mark = presence, mark
+
+    def _renew_lease_too(self, presence: dict[str, Any]) -> None:
+        """Keep an idle worker's commits together. On SQLite, each can fail another transaction."""
+        if presence == self._presence and self._records.runtime.engine.path:
+            renew_early(self._records.runtime)
 
     async def _now(self) -> int:
         """Return the store's time, querying a server once a minute or after a clock jump."""
