@@ -217,12 +217,26 @@ class DecoratedSignature(Signature):
             fragile = any(layer.forwarding.needs_positional for layer in self._layers)
             same = all(replayed.get(p, t).name == t.name for p, t in targets.items())
             by_name = same and not (fragile and count and self._by_keyword)
+        if any(layer.forwarding.is_method for layer in self._layers):
+            # An object may call its method only at times, or replace it, so accept any call.
+            by_name = error is not None or (by_name and self._fits_unbound(args, kwargs))
+            targets = {at: _Target(name, (*codecs, None)) for at, (name, codecs) in targets.items()}
         # A function without `functools.wraps` may not be a wrapper at all: the call that we found
         # in its source may never happen. So trust the function's own signature.
         by_name |= self._is_bare and inspect.isroutine(self._function)
         return _Plan(by_name, targets, error)
 
-    def _follow(self, args: tuple[Any, ...], kwargs: dict[str, Any]) -> dict[int | str, _Target]:
+    def _fits_unbound(self, args: tuple[Any, ...], kwargs: dict[str, Any]) -> bool:
+        """Return whether release 0.6 accepted a call, which must keep its payload and values."""
+        try:
+            self._follow(args, kwargs, binds_self=False)
+        except TypeError:
+            return False
+        return True
+
+    def _follow(
+        self, args: tuple[Any, ...], kwargs: dict[str, Any], *, binds_self: bool = True
+    ) -> dict[int | str, _Target]:
         """Trace each argument through the decorators to the parameter that receives it.
 
         Raise the `TypeError` that the real call would raise, if any.
@@ -242,6 +256,8 @@ class DecoratedSignature(Signature):
                     found.setdefault(place, self._uncertain(guess))
                 break
             args, kwargs = _forward(layer.forwarding.call, bound)
+            if binds_self and layer.forwarding.is_method:
+                args = (None, *args)
         else:
             for place, name in _receivers(self._inner.bind(*args, **kwargs)):
                 found.setdefault(place, _Target(name, (name,)))

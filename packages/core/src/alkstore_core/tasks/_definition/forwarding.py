@@ -12,6 +12,7 @@ import contextlib
 import functools
 import inspect
 import linecache
+from types import MethodType
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 if TYPE_CHECKING:
@@ -52,6 +53,8 @@ class Forwarding(NamedTuple):
     """Whether the wrapper inserts its own argument before the caller's positional arguments."""
     annotations: tuple[tuple[str, str], ...] = ()
     """The source text of the wrapper's own annotations, which `functools.wraps` overwrites."""
+    is_method: bool = False
+    """Whether Python passes `self` to `inner`, before the arguments of `call`."""
 
 
 def read(wrapper: FunctionType, inner: Any, instance: Any = None) -> Forwarding:
@@ -95,13 +98,27 @@ def read(wrapper: FunctionType, inner: Any, instance: Any = None) -> Forwarding:
         for each in parents
         if star in changed
     )
+    is_method = any(_is_bound(call.func, scope, inner) for call in calls)
+    # The `*args` of a decorator on `__call__` begin with the instance.
+    is_method |= instance is not None and not (own.posonlyargs or own.args)
     return Forwarding(
         inner,
         shapes.pop() if understood else None,
         _returns(node, calls, uses),
         (prepends and not understood) or _indexes(node, star_uses, parents),
-        prepends,
+        prepends or is_method,
         tuple((each.arg, ast.unparse(each.annotation)) for each in named if each.annotation),
+        is_method,
+    )
+
+
+def _is_bound(node: ast.AST, scope: dict[str, Any], inner: Any) -> bool:
+    """Return whether `node` gives `inner` as a bound method, which `_value` leaves unbound."""
+    return (
+        isinstance(node, ast.Attribute)
+        and inspect.getattr_static(type(_value(node.value, scope)), node.attr, None) is inner
+        and hasattr(type(inner), "__get__")
+        and not isinstance(inner, staticmethod | MethodType | functools.partial)
     )
 
 
