@@ -85,6 +85,7 @@ if TYPE_CHECKING:
         WorkflowHeld,
         current_job,
         ending,
+        validate_cron,
     )
 else:
 
@@ -177,4 +178,5 @@ __all__ = [
     "encode_payload",
     "ending",
     "open_store",
+    "validate_cron",
 ]

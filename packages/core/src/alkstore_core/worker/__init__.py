@@ -23,7 +23,7 @@ from alkstore_core._attempts.outcomes import Ending, Outcome, ending
 from alkstore_core._state.status import AttemptError, TaskStatus
 from alkstore_core.tasks._api.calls import Call
 from alkstore_core.tasks._api.task import Task
-from alkstore_core.tasks._definition.definition import TaskOptions
+from alkstore_core.tasks._definition.definition import TaskOptions, validate_cron
 from alkstore_core.tasks._definition.hooks import DeadJob
 from alkstore_core.tasks._enqueuing.producer import CallOptions
 from alkstore_core.tasks._refs.refs import TaskRef
@@ -95,4 +95,5 @@ __all__ = [
     "current_job",
     "ending",
     "run",
+    "validate_cron",
 ]

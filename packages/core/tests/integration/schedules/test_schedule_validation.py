@@ -3,7 +3,7 @@
 import pytest
 from task_probes import LONG
 
-from alkstore_core import App, InvalidArgument, InvalidName
+from alkstore_core import App, InvalidArgument, InvalidName, validate_cron
 from alkstore_core._state.timetable import Timetable
 
 
@@ -98,3 +98,18 @@ async def test_schedule_rejects_invalid_names_times_and_options(name, using, tim
     call = App().task(name="t")(lambda: None).using(**using).bind()
     with pytest.raises(error, match=text):
         await call.schedule(name, **times)
+
+
+@pytest.mark.parametrize(
+    ("cron", "zone"),
+    [
+        *((cron, "UTC") for cron in ("", None, "61 * * * *", "0 0 30 2 *", "* * * * * *")),
+        pytest.param("0," * 500 + "0 * * * *", "UTC", id="long"),
+        ("@daily", "Europe"),
+    ],
+)
+def test_validate_cron_follows_the_rules_of_schedules(cron, zone):
+    """`validate_cron` accepts a schedule's spellings, and raises ValueError for anything else."""
+    validate_cron("0 9 ? * monday", "europe/berlin")
+    with pytest.raises(ValueError, match=r"cron|time zone"):
+        validate_cron(cron, zone)

@@ -271,3 +271,17 @@ def timetable_of(options: TaskOptions) -> Timetable | None:
     if catch_up is not None and catch_up > MAX_CATCH_UP:
         raise ValueError(f"catch_up must be at most {MAX_CATCH_UP:,}, not {catch_up:,}")
     return Timetable(when, str(options.get("timezone", "UTC")), 1 if catch_up is None else catch_up)
+
+
+def validate_cron(cron: str, timezone: str | ZoneInfo = "UTC") -> None:
+    """Check a cron expression and its time zone as a schedule would, without a database.
+
+    Args:
+        cron: Five fields, or an alias such as `@daily`.
+        timezone: An IANA name, such as `Europe/Berlin`.
+
+    Raises:
+        ValueError: One of them is invalid, or the expression never matches. The message says why.
+
+    """
+    timetable_of({"cron": str(cron), "timezone": timezone})
