@@ -120,7 +120,9 @@ class Search:
         if timeout is not None and not (type(timeout) in {int, float} and timeout >= 0):
             raise InvalidArgument(f"timeout must be seconds or None, not {quoted(timeout)}")
         self._records, self._wanted, self._timeout = records, wanted, timeout
-        self._stepped_at = self._began_at = time.monotonic()
+        self._stepped_at = time.monotonic()
+        self._began_at: float | None = None
+        """When the first step ended. In a new process, that step connects and compiles its SQL."""
         self._rows = 0
         """How many jobs the current step has loaded."""
 
@@ -305,6 +307,8 @@ class Search:
         # If the jobs are large, few fit in a step, and asking for more would only waste time.
         limit = min(max(2 * self._rows, MIN_LIMIT), MAX_LIMIT)
         self._scan, self._stepped_at, self._rows = scan._replace(span=span, limit=limit), now, 0
+        if self._began_at is None:
+            self._began_at = now
         is_late = self._timeout is not None and now - self._began_at >= self._timeout
         if is_late and (at.id or at.position > _END):
             error = SearchTimeout(

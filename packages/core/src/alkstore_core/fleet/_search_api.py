@@ -58,7 +58,8 @@ class FleetSearch(FleetAccess):
             where: The filters as one value.
             limit: The most jobs to return, up to 10,000. A shorter page is the last.
             after: The last result of the previous page, or its `cursor`.
-            timeout: The seconds after which to give up, or `None` for no limit.
+            timeout: The seconds after which to give up, or `None` for no limit. They count from
+                the end of the first batch of rows.
             filters: The fields of `JobFilter`, such as `task`, `state` and `arguments`.
 
         Raises:

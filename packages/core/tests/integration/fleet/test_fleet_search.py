@@ -633,3 +633,19 @@ async def test_search_and_timeline_agree_on_a_dead_jobs_times():
             await Fleet(store).timeline(ref.id),
         )
         assert (job.started_at, job.finished_at) == (attempt.started_at, attempt.finished_at)
+
+
+@in_memory
+@pytest.mark.parametrize("part", ["_prepare", "_unfinished"])
+async def test_a_slow_start_does_not_end_a_search(fleet, invoice, monkeypatch, part):
+    """Connecting, or the first query, takes a minute. A small store's search still completes."""
+    delays, original = [], getattr(_search.Search, part)
+
+    async def slowly(*args):
+        delays.append(60)
+        return await original(*args)
+
+    monkeypatch.setattr(_search, "time", SimpleNamespace(monotonic=lambda: sum(delays)))
+    monkeypatch.setattr(_search.Search, part, slowly)
+    ref = await invoice.enqueue(1)
+    assert await refs(fleet) == [ref.id]
