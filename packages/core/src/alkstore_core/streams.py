@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, Final, final
 from alkstore_core._runtime.checkpoint import Checkpoint
 from alkstore_core._runtime.receiver import Receiver
 from alkstore_core._store import requests
+from alkstore_core._store.trims import TrimCheck, record_trim
 from alkstore_core.completion import Attaching
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.integers import check_i64
@@ -123,9 +124,11 @@ class StreamHandle:
         """Delete the events with an offset of `horizon` or less and return how many were deleted.
 
         Events are never deleted automatically. They are removed in atomic batches of 1,000, oldest
-        first. Saved offsets remain valid and no receiver is woken.
+        first. Saved offsets remain valid and no receiver is woken. A consumer that misses events
+        because of this logs a warning.
         """
         until = check_i64("horizon", horizon)
+        await record_trim(self._runtime, self._name, until)
         trimmed = 0
         while True:
             if self._runtime.slot.taken:
@@ -182,6 +185,7 @@ class EventReceiver(Receiver):
         "_reading",
         "_start",
         "_stream",
+        "_trims",
         "_unread",
     )
 
@@ -201,6 +205,7 @@ class EventReceiver(Receiver):
         self._event: StreamEvent | None = None
         saved = 0 if consumer == NO_CONSUMER else position
         self._checkpoint = Checkpoint(runtime, stream.name, consumer, saved)
+        self._trims = TrimCheck(runtime, stream.name, consumer)
         self._buffer: deque[StreamEvent] = deque()
         self._unread = True
         self._reading = asyncio.Lock()
@@ -265,6 +270,8 @@ class EventReceiver(Receiver):
             if not await self._checkpoint.verify(self._event):
                 await self._rewind()
                 return
+            if self._consumer != NO_CONSUMER:
+                await self._trims.check(self._position, page)
         except AlkstoreError:
             if await self._has_closed():
                 self.end()

@@ -60,7 +60,7 @@ async def test_a_busy_consumer_saves_its_offset_every_100_events(engine, store, 
     await until(lambda: len(seen.payloads) == 250)
 
     assert 200 == offset(engine)
-    assert 2 == engine.calls.count("save_offset")
+    assert 3 == engine.calls.count("save_offset")  # The first registers the consumer.
 
 
 async def test_a_failed_offset_save_is_retried(engine, store, consume, seen, clock, caplog):
@@ -68,6 +68,7 @@ async def test_a_failed_offset_save_is_retried(engine, store, consume, seen, clo
     The consumer logs the error, and saves the offset a second later.
     """
     await store.stream("s").publish(1)
+    await store.stream("s").save_offset("c", 0)
     engine.faults["save_offset"].append(DatabaseError("away"))
 
     consume(seen)

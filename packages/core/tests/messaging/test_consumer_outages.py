@@ -98,6 +98,7 @@ async def test_handler_database_errors_do_not_count_while_writes_fail(engine, st
     """
     await store.stream("s").publish(1)
     handler = Failing(DatabaseError("away"), payload=1, times=4)
+    await store.stream("s").save_offset("c", 0)
     engine.faults["save_offset"] += [DatabaseError("away")] * 4
 
     consume(handler, max_attempts=1)

@@ -89,7 +89,7 @@ async def test_trim_to_works_in_batches_of_1000(engine, stream):
     engine.calls.clear()
     assert 2_001 == await stream.trim_to(2_001)
 
-    assert ["trim"] * 3 == engine.calls
+    assert ["list_consumers", *["trim"] * 3] == engine.calls
     assert StreamBounds(first=2_002, last=2_500, count=499) == await stream.bounds()
 
 

@@ -14,6 +14,7 @@ from alkstore_core._state.flows.holds import COUNTED, list_held
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._state.waits import locate_waits, read_waits
 from alkstore_core._store.records import PAGE, OptionalRecords, Records, ref_of
+from alkstore_core._store.trims import consumer_key
 from alkstore_core.fleet._blocked import longest_blocked
 from alkstore_core.fleet._causes import Cause, Causes
 from alkstore_core.fleet._fleet import Fleet, OptionalFleet
@@ -24,7 +25,9 @@ from alkstore_core.support.stored_names import (
     FAILED_BRANCH_PREFIX,
     GROUP_HEADER,
     KEY_HEADER,
+    MISSED_PREFIX,
     PARENT_HEADER,
+    TRIMMED_PREFIX,
 )
 from alkstore_core.tasks._schedules.control import deleted_tasks
 
@@ -75,6 +78,7 @@ async def needs_attention(store: Store, seen: Overview) -> list[Attention]:
     """Return the findings that are not minor, warnings first."""
     found = await check_queues(store, seen, MAX_AGE_S)
     found += [*check_streams(seen, MAX_LAG), *await check_schedules(store, seen)]
+    found += await check_trims(store, seen)
     return sorted((each for each in found if not each.is_minor), key=lambda e: e.severity == "info")
 
 
@@ -218,6 +222,33 @@ def check_streams(seen: Overview, max_lag: int) -> list[Attention]:
         for consumer in stream.consumers
         if consumer.lag > max_lag
     ]
+
+
+async def check_trims(store: Store, seen: Overview) -> list[Attention]:
+    """Report the consumers that are behind trimmed events, or have recently skipped some."""
+    places = {
+        consumer_key(prefix, stream.name, consumer.name): (stream, consumer)
+        for stream in seen.streams
+        for consumer in stream.consumers
+        for prefix in (MISSED_PREFIX, TRIMMED_PREFIX)
+    }
+    found: dict[tuple[str, str], Attention] = {}
+    async for stored in OptionalRecords(store).get_many(list(places)):
+        (stream, consumer), last = places[stored.key], json.loads(stored.value)
+        # A trim writes its record first, and may have failed before it deleted the event.
+        is_deleted = not stream.bounds.count or stream.bounds.first > last
+        text = f"consumer {consumer.name!r} of stream {stream.name!r} "
+        if stored.key.startswith(MISSED_PREFIX):
+            text += f"has skipped events up to offset {last}, which were trimmed"
+        elif is_deleted and consumer.offset < last:
+            text += f"has saved offset {consumer.offset}, but events up to {last} were trimmed"
+        else:
+            continue
+        advice = "trim only as far as the slowest consumer"
+        found[stream.name, consumer.name] = Attention(
+            "stream", stream.name, "stream.trimmed", "warning", text, advice
+        )
+    return [found[names] for names in sorted(found)]
 
 
 async def check_schedules(store: Store, seen: Overview) -> list[Attention]:

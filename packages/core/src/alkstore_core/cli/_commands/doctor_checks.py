@@ -80,6 +80,7 @@ async def _check_work(store: Store, bounds: Bounds) -> list[Result]:
     queues = await attention.check_queues(store, seen, bounds.max_age)
     queues = [q for q in queues if q.code != "queue.lapsed" or (q.kind, q.name) in lapsed]
     streams = attention.check_streams(seen, bounds.max_lag)
+    streams += await attention.check_trims(store, seen)
     schedules = await attention.check_schedules(store, seen)
     results = []
     for code, found, all_is_well in (

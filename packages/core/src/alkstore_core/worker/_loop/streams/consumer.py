@@ -148,6 +148,7 @@ class Consumer(Runner):
         try:
             while not self._stopping:
                 async with retrier:
+                    await self._offsets.register()
                     # Do not take the lease while the thread of a cancelled handler is still
                     # processing an event.
                     if not self._threads.busy and await self._lease.take():
@@ -252,6 +253,7 @@ class Consumer(Runner):
         self._offsets.reset()
         retrier = self._retrier(self._event("stream.refused"), "cannot read events")
         async with self._stream.subscribe(self._name, ended) as events:
+            events._trims.records_loss = True  # noqa: SLF001 - both are part of core
             while (event := await retrier.call(events.recv)) is not None:
                 checkpoint = events._checkpoint  # noqa: SLF001 - both are part of core
                 # Check the lease before each event. If the process was suspended, the lease may

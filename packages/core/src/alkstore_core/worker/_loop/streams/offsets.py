@@ -36,6 +36,16 @@ class Offsets:
         self._pending: tuple[Checkpoint, StreamEvent] | None = None
         self._unsaved = 0
         self._dirty = Alarm(store)
+        self._is_registered = False
+
+    async def register(self) -> None:
+        """Save the offset 0 for a new consumer, so that code which trims the stream can see it."""
+        if self._is_registered:
+            return
+        # Read first, because the write would wait for the transaction of the active consumer.
+        if all(each.consumer != self._name for each in await self._stream.consumers()):
+            await self._stream.save_offset(self._name, 0)
+        self._is_registered = True
 
     def reset(self) -> None:
         """Forget the unsaved offset. Call this when a later one was committed, or on a restart."""
