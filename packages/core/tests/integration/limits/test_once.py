@@ -103,3 +103,34 @@ async def test_once_needs_a_transaction(tmp_path):
     async with running(app):
         assert await (await credit.enqueue()).result() is True
     await app.close()
+
+
+@pytest.mark.parametrize("blocks", [False, True])
+async def test_a_repeated_name_is_logged(sqlite_store, path, caplog, blocks):
+    """A name that an attempt repeats warns once. One after a rollback or in a retry does not."""
+    app = App(sqlite_store)
+    uses = [("undone", "rollback"), ("undone", "commit"), *[("twice", "commit")] * 3]
+
+    def remaining():
+        yield from uses if current_job().attempt == 1 else uses[1:3]
+        if current_job().attempt == 1:
+            raise KeyError
+
+    def plain():
+        with contextlib.closing(sqlite3.connect(path)) as tx:
+            for name, end in remaining():
+                tx.execute("BEGIN IMMEDIATE")
+                current_job().once_sync(tx, name)
+                tx.execute(end)
+
+    async def coroutine():
+        for name, end in remaining():
+            async with sqlite_store.transaction() as tx:
+                await current_job().once(tx, name)
+                await getattr(tx, end)()
+
+    ref = await app.task(plain if blocks else coroutine, backoff=0, keep_result=60).enqueue()
+    async with running(app):
+        await ref.result()
+    (found,) = (r for r in caplog.records if vars(r).get("event_name") == "alkstore.once.repeated")
+    assert "name 'twice'" in found.getMessage()

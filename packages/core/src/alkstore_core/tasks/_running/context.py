@@ -175,13 +175,13 @@ class CurrentJob(Branching, Conversing):
         """
         if self._context is None:
             return True
-        return await once.mark(self.store, tx, self._ref, str(name))
+        return await once.mark(self._context, tx, str(name))
 
     def once_sync(self, tx: object, name: str = "") -> bool:
         """Call `once` from a plain function."""
         if self._context is None:
             return True
-        return once.mark_sync(self.store, tx, self._ref, str(name))
+        return once.mark_sync(self._context, tx, str(name))
 
     def _stored(self) -> JobContext:
         if self._context is None:

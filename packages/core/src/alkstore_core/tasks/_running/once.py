@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import logging
 import time
 from functools import partial
 from typing import TYPE_CHECKING, Final
@@ -20,12 +21,17 @@ from alkstore_core._store.handles import is_joined
 from alkstore_core._store.joined import JoinedStore
 from alkstore_core._store.records import record
 from alkstore_core.errors import AlkstoreError, InvalidArgument
+from alkstore_core.support.logs import job_event
+from alkstore_core.support.quoting import quoted
 from alkstore_core.tasks._stores import stores
 
 if TYPE_CHECKING:
     from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite, Session
     from alkstore_core.store import Store
+    from alkstore_core.tasks._running.job_context import JobContext
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
 
 OUTSIDE_TIMEOUT_S: Final = 1.0
 """Seconds to wait for a second connection on which to check that a job exists.
@@ -41,14 +47,18 @@ Meanwhile, jobs are looked up in the caller's transaction.
 _paused_until: WeakKeyDictionary[Store, float] = WeakKeyDictionary()
 
 
-async def mark(store: Store, tx: object, ref: str, name: str) -> bool:
+async def mark(context: JobContext, tx: object, name: str) -> bool:
     """Insert the record that marks `once(name)` as done, in `tx`. Return false if it exists."""
-    return await add(store, stores.join(store, tx), _marker(ref, name))
+    is_new = await add(context.store, stores.join(context.store, tx), _marker(context.ref, name))
+    _check_repeat(context, name, is_new=is_new)
+    return is_new
 
 
-def mark_sync(store: Store, tx: object, ref: str, name: str) -> bool:
+def mark_sync(context: JobContext, tx: object, name: str) -> bool:
     """Call `mark` with a blocking transaction."""
-    return add_sync(store, stores.join(store, tx), _marker(ref, name))
+    is_new = add_sync(context.store, stores.join(context.store, tx), _marker(context.ref, name))
+    _check_repeat(context, name, is_new=is_new)
+    return is_new
 
 
 async def add(store: Store, handle: object, marker: RecordWrite) -> bool:
@@ -74,6 +84,21 @@ def add_sync(store: Store, handle: object, marker: RecordWrite) -> bool:
         if _reads_outside(store) and stores.call_sync(store, partial(_exists, store, ref)):
             return True
     return stores.in_tx_sync(handle, partial(_require_job, ref))
+
+
+def _check_repeat(context: JobContext, name: str, *, is_new: bool) -> None:
+    """Warn if an attempt uses a name again, unless the earlier use was rolled back."""
+    names, job = context.once_names, context.job
+    if name not in names:
+        names[name] = False
+    elif not (is_new or names[name]):
+        names[name] = True
+        _log.warning(
+            "job %d of %r has used the once() name %s twice in one attempt, so the second call "
+            "returned false; if it guards another change, give each change its own name",
+            *(job.id, job.queue, quoted(name)),
+            extra=job_event("once.repeated", job),
+        )
 
 
 def _marker(ref: str, name: str) -> RecordWrite:
