@@ -21,6 +21,8 @@ EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
         ("0.0001ms", 0.0),
         ("1h  30M", 5400),
         ("0:00:01.5", 1.5),
+        ("7.00:00:00", 7 * 86_400),
+        ("1.02:03:04.5000000", 93_784.5),
         ("P0Y1W1DT1H1M1S", 8 * 86_400 + 3661),
     ],
 )
@@ -58,6 +60,9 @@ def test_conversions_round_up_and_pass_on_what_they_cannot_convert(value, second
         ("2037-03-04 09:08 -01:02:03", "2037-03-04T09:08:00-01:02:03"),
         ("2037-03-04 11:59 PM", "2037-03-04T23:59:00+00:00"),
         ("2037-12-31 24:00:00", "2038-01-01T00:00:00+00:00"),
+        ("2037-03-04-09-00", "2037-03-04T09:00:00+00:00"),
+        ("2037-03-04T09-05", "2037-03-04T09:00:00-05:00"),
+        ("2037-03-04 09:08-05", "2037-03-04T09:08:00-05:00"),
         ("1-jan-2037", "2037-01-01T00:00:00+00:00"),
         ("Dec  31 2037", "2037-12-31T00:00:00+00:00"),
     ],
@@ -120,3 +125,19 @@ def test_an_error_names_the_argument_and_its_value(check, value, message):
     """Invalid text raises InvalidArgument with the argument's name, the text and the cause."""
     with pytest.raises(InvalidArgument, match=message):
         check("at", value)
+
+
+@pytest.mark.parametrize(
+    ("parse", "text"),
+    [
+        (durations.parse_duration, "7.0:00:00"),
+        (durations.parse_duration, "1.50:00:00"),
+        (times.parse_time, "2027-03-04-09-05"),
+        (times.parse_time, "4 Mar 2027 9-15"),
+        (times.parse_time, "20270304_0905-07"),
+    ],
+)
+def test_a_separator_with_two_meanings_is_rejected(parse, text):
+    """A dot that may follow days, or a hyphen that may precede minutes, raises ValueError."""
+    with pytest.raises(ValueError, match="could"):
+        parse(text)

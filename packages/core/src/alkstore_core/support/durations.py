@@ -79,6 +79,10 @@ def _parts(text: str) -> list[tuple[str, str]]:
     if iso := re.fullmatch(_ISO, text, re.IGNORECASE | re.ASCII):
         given = zip(iso.groups(), _ISO_UNITS, strict=True)
         return [(number.replace(",", "."), unit) for number, unit in given if number]
+    # A TimeSpan of .NET prints as `7.02:30:00`, with the days before the dot.
+    text = re.sub(r"^([0-9]+)\.(?=(?:[01][0-9]|2[0-3]):[0-9]{2}:)", r"\1d", text)
+    if re.search(r"\.[0-9]+:", text):
+        raise ValueError("the dot could mark days or a fraction of an hour; write 7d or 1h30m")
     # A timedelta prints as `1 day, 2:30:00`.
     text = re.sub(r"(?<=[0-9]):([0-5][0-9]):([0-5][0-9](?:\.[0-9]+)?)$", r"h\1m\2s", text)
     # `M` cannot mean months after hours or before seconds.

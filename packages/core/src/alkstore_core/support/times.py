@@ -33,7 +33,7 @@ _TIME: Final = r"""(?ax)
     (?: (?P<year>\d{4}) [-/.] (?P<month>\d\d?) [-/.] (?P<day>\d\d?)
       | (?P<iso> \d{8} | \d{4}-W\d\d(?:-\d)? | \d{4}W\d\d\d? )
     )
-    (?: (?: ,?\ | [^\d+] ) (?P<clock> \d\d?(?::\d\d){,2} | \d{4} | \d{6} )
+    (?: (?P<separator> ,?\ | [^\d+] ) (?P<clock> \d\d?(?::\d\d){,2} | \d{4} | \d{6} )
         (?: (?: (?<=:\d\d:\d\d) | (?<=\d{6}) ) [.,] (?P<fraction>\d+) )?
         (?: \ ? (?P<half>[AP]M) )?
         (?: \ ? (?P<sign>[+-]) (?P<offset> \d\d?(?::[0-5]\d){,2} | \d\d(?:[0-5]\d){1,2} ) )?
@@ -69,10 +69,25 @@ def parse_time(text: str) -> float | datetime:
         raise ValueError(_EXAMPLE)
     if found["zone"]:
         raise ValueError("a zone's name can have several meanings; use an offset such as +01:00")
+    if _has_ambiguous_hyphen(found):
+        raise ValueError(
+            "the last number could be part of the time or an offset; write 09:05 or 09:00-05:00"
+        )
     try:
         return _moment(found)
     except (ValueError, OverflowError):
         raise ValueError(f"that day or time does not exist; {_EXAMPLE}") from None
+
+
+def _has_ambiguous_hyphen(found: re.Match[str]) -> bool:
+    """Return whether the offset may be minutes or seconds, as in a file named `…_09-05`.
+
+    After a `T`, ISO 8601 defines it as an offset. Both readings of `09-00` give the same time.
+    """
+    if not found["offset"] or found["separator"] == "T":
+        return False
+    written = found.string[found.start("clock") : found.end("offset")]
+    return bool(re.fullmatch(r"\d{1,4}-\d\d?", written) and int(found["offset"]))
 
 
 def _unix_seconds(text: str) -> float:
