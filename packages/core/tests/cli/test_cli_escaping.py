@@ -8,6 +8,7 @@ import pytest
 from click.testing import CliRunner
 
 from alkstore_core.cli._render.escaping import (
+    EscapingFormatter,
     payload_fields,
     payload_line,
     payload_text,
@@ -166,7 +167,7 @@ def test_the_log_escapes_control_characters(start, monkeypatch, capsys):
         logging.getLogger("shop").error("no customer %s", "Zoë\x9b2J", exc_info=error)
     first, *rest = capsys.readouterr().err.split("\n")
     assert first.endswith(r"no customer Zoë\x9b2J")
-    assert r"    | ValueError: Zoë\x1b[2J\r" in rest
+    assert r"      | ValueError: Zoë\x1b[2J\r" in rest
 
 
 def test_the_log_of_an_application_is_not_escaped(monkeypatch, capsys):
@@ -179,3 +180,12 @@ def test_the_log_of_an_application_is_not_escaped(monkeypatch, capsys):
         configure_logging("warning", supervised=False)
         logging.getLogger("shop").error("\x1b[31mred")
     assert "\x1b[31mred\n" == capsys.readouterr().err
+
+
+@pytest.mark.parametrize("end", ["\n", "\r\n", "\u2028"])
+def test_only_the_first_line_of_a_record_starts_at_the_margin(end):
+    """A line end in a message or an exception cannot start what looks like another record."""
+    text = f"no customer{end}2027-03-04 09:05:00,000 INFO all is well"
+    record = logging.makeLogRecord({"msg": text, "exc_info": (ValueError, ValueError(text), None)})
+    _, *rest = EscapingFormatter().format(record).splitlines()
+    assert {"  "} == {line[:2] for line in rest}

@@ -48,11 +48,14 @@ def lines(text: str) -> str:
 
 
 class EscapingFormatter(logging.Formatter):
-    """Escapes a log record's message and traceback like `lines`."""
+    """Escapes a log record's message and traceback like `lines`.
+
+    It indents every line after the first, so that none can pass for a new record.
+    """
 
     def format(self, record: logging.LogRecord) -> str:
         """Return the escaped text. Other handlers still get the record as it was."""
-        return lines(super().format(record))
+        return lines(super().format(record)).replace("\n", "\n  ")
 
 
 def payload_line(data: bytes, most: int = 200) -> str:
