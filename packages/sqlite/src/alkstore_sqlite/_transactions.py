@@ -5,11 +5,11 @@ from __future__ import annotations
 import asyncio
 import sqlite3
 import time
-import weakref
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from sqlalchemy import URL, AsyncAdaptedQueuePool, Connection, CursorResult, event, exc
+from sqlalchemy import URL, AsyncAdaptedQueuePool, CursorResult, event, exc
 from sqlalchemy.ext.asyncio import AsyncConnection, create_async_engine
+from sqlalchemy.util import await_only
 
 from alkstore_core.completion import to_the_end
 from alkstore_core.errors import AlkstoreError
@@ -25,9 +25,10 @@ from alkstore_sqlite._connections import BusyRetry, classify
 from alkstore_sqlite._prepare import BEGIN, in_transaction, no_transaction, watch_connections
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Awaitable, Callable
 
     import aiosqlite
+    from sqlalchemy import Connection
     from sqlalchemy.pool import ConnectionPoolEntry
 
     from alkstore_core.spi import Topic
@@ -37,6 +38,8 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
+_COMMITTED = "alkstore_sqlite_committed"
+"""Marks a connection whose transaction has committed, and that has run no statement since."""
 _LOSE = "alkstore_sqlite_lose"
 _STREAMS = "alkstore_sqlite_streams"
 
@@ -76,11 +79,16 @@ class Transactions:
             pool_reset_on_return=None,
             connect_args={"timeout": 0},
         )
+        # This must precede the listener that rejects a statement outside a transaction.
+        event.listen(self._engine.sync_engine, "before_cursor_execute", self._go_on)
         watch_connections(self._engine.sync_engine, opts.synchronous)
         event.listen(self._engine.sync_engine, "invalidate", self._on_invalidate)
         event.listen(self._engine.sync_engine, "after_execute", _note_stream, named=True)
         for name in ("commit", "rollback"):
             event.listen(self._engine.sync_engine, name, _close_streams)
+        # Wrap the dialect's method, because the event fires before the commit can fail.
+        dialect: Any = self._engine.dialect
+        dialect.do_commit = _marking(dialect.do_commit)
 
     async def begin(self) -> SqlTxSession:
         """Begin a transaction, retrying until the write lock is free.
@@ -95,6 +103,7 @@ class Transactions:
             await connection.begin()
             raw = await connection.get_raw_connection()
             own: aiosqlite.Connection = raw.driver_connection  # type: ignore[assignment]
+            (info := raw.info).pop(_COMMITTED, None)
             await self._begin_immediate(own)
         except BaseException as error:
             if connection is not None:
@@ -107,15 +116,19 @@ class Transactions:
                     raise not_written(locked(self._path, self._busy_timeout, error)) from error
                 raise not_written(refused(self._path, error)) from error
             raise
-        early = _EarlyCommit(connection)
+
+        async def go_on() -> None:
+            if _COMMITTED not in info or connection.closed:
+                raise no_transaction()
+            await connection.run_sync(self._go_on)
+
         session = SqlTxSession(
-            AiosqliteDriver(own, self._compiler, self._now, self._path),
+            AiosqliteDriver(own, self._compiler, self._now, self._path, go_on),
             self._fire,
             connection,
-            lambda: self._commit(connection, own, early),
+            lambda: self._commit(connection, own, is_done=_COMMITTED in info),
             lambda: self._roll_back(connection, own),
         )
-        early.session = weakref.ref(session)
         raw.info[_LOSE] = session.lose
         return session
 
@@ -145,6 +158,20 @@ class Transactions:
             await asyncio.sleep(pause)
             waited = time.monotonic() - began
 
+    def _go_on(self, connection: Connection, *_: object) -> None:
+        """Begin another transaction if the application has committed on the connection."""
+        if _COMMITTED not in connection.info:
+            return
+        own: Any = connection.connection.driver_connection
+        self._fairness.released(time.monotonic())
+        try:
+            await_only(self._begin_immediate(own))
+        except sqlite3.Error as error:
+            raise refused(self._path, error) from error
+        del connection.info[_COMMITTED]
+        if not connection.in_transaction():
+            connection.begin()
+
     def _on_invalidate(self, dbapi: object, record: ConnectionPoolEntry, error: object) -> None:  # noqa: ARG002
         """Mark the transaction as lost when SQLAlchemy invalidates its connection.
 
@@ -172,15 +199,15 @@ class Transactions:
             await self._engine.dispose()
 
     async def _commit(
-        self, connection: AsyncConnection, own: aiosqlite.Connection, early: _EarlyCommit
+        self, connection: AsyncConnection, own: aiosqlite.Connection, *, is_done: bool
     ) -> None:
         try:
             await self._discard_if_returned(connection, own)
             if not in_transaction(own):
-                if early.has_committed:
+                if is_done:
                     return
                 raise no_transaction()  # noqa: TRY301 - it needs the clean-up below
-            await connection.run_sync(Connection.commit)
+            await connection.commit()
         except (exc.SQLAlchemyError, sqlite3.Error) as error:
             await connection.invalidate()
             raise commit_error(self._path, error) from error
@@ -213,25 +240,12 @@ class Transactions:
             await connection.close()
 
 
-class _EarlyCommit:
-    """Replaces `commit` on the connection that the application gets.
+def _marking(commit: Callable[[Any], None]) -> Callable[[Any], None]:
+    def commit_and_mark(pooled: Any) -> None:
+        commit(pooled)
+        pooled.info[_COMMITTED] = True
 
-    In a block that commits when it ends, the call does nothing, as on Postgres. Under `begin_tx`,
-    it may be the application's only commit, so it takes effect at once.
-    """
-
-    session: weakref.ref[SqlTxSession]
-    has_committed = False
-
-    def __init__(self, connection: AsyncConnection) -> None:
-        sync: Any = connection.sync_connection
-        self._connection, sync.commit = weakref.proxy(sync), self
-
-    def __call__(self) -> None:
-        session, transaction = self.session(), self._connection.get_transaction()
-        if transaction is not None and not (session and session.commits_on_exit):
-            transaction.commit()
-            self.has_committed = True
+    return commit_and_mark
 
 
 def _note_stream(conn: Connection, result: Any, **_: object) -> None:
@@ -265,8 +279,11 @@ class AiosqliteDriver(Driver):
         compiler: Compiler,
         now: Callable[[], int],
         path: str,
+        go_on: Callable[[], Awaitable[None]],
     ) -> None:
+        """`go_on` is called if the transaction has ended. It begins another, or raises."""
         self._connection = connection
+        self._go_on = go_on
         self._compiler = compiler
         self._now = now
         self._path = path
@@ -277,7 +294,7 @@ class AiosqliteDriver(Driver):
 
     async def _run(self, op: Callable[..., Op[T]], *args: Any) -> T:
         if not in_transaction(self._connection):
-            raise no_transaction()
+            await self._go_on()
         steps = self._compiler.requests(op, args, self._now)
         try:
             return await drive_async(steps, self._execute)

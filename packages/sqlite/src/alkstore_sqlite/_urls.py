@@ -43,9 +43,12 @@ def parse(url: str) -> tuple[str, SqliteOpts]:
         with contextlib.suppress(InvalidArgument):
             path, opts = _parse(url)
             if path != path.rstrip() and os.path.lexists(path):
-                text = "using the file %r, whose name ends in white space; check the URL"
-                _log.warning(text, path)
+                text = (
+                    "using the file %r, whose name ends in white space; any jobs in %r stay there"
+                )
+                _log.warning(text, path, path.rstrip())
                 return path, opts
+        _log.warning("ignoring white space after the URL; remove it, because SQLAlchemy does not")
     return _parse(trimmed)
 
 

@@ -29,7 +29,7 @@ _warned: weakref.WeakSet[Store] = weakref.WeakSet()
 
 
 def warn_if_on_loop(store: Store) -> None:
-    """Warn about the first synchronous write to a SQLite store that blocks an event loop."""
+    """Warn about the first synchronous call to a SQLite store that blocks an event loop."""
     if (loop := asyncio._get_running_loop()) is None:
         return
     runtime = store._runtime
@@ -39,7 +39,7 @@ def warn_if_on_loop(store: Store) -> None:
         _warned.add(store)
         _log.warning(
             "a synchronous call is blocking an event loop; if a transaction on that loop holds "
-            "SQLite's write lock, the loop freezes and the call fails; %s",
+            "SQLite's write lock, a write freezes the loop and fails; %s",
             async_form(),
             extra=event("sqlite.loop_blocked"),
         )
@@ -55,7 +55,7 @@ def explain_lock(error: BaseException) -> None:
 
 def async_form() -> str:
     """Find the `_sync` method that the application called, and name its async form."""
-    advice = "use `app.async_store` instead of `app.store`, and await it"
+    advice = "await an async store, such as `app.async_store`, or use `asyncio.to_thread`"
     for frame, _ in traceback.walk_stack(inspect.currentframe()):
         if not frame.f_globals.get("__name__", "").startswith("alkstore_core."):
             break

@@ -50,6 +50,7 @@ class Bridge:
             DatabaseError: called on that loop, or in a forked child.
 
         """
+        warn_if_on_loop(self._store)
         return self._reach().make(Call(functools.partial(function, *args, **kwargs)))
 
     def enqueue(self, queue: Queue, payload: Any, opts: EnqueueOpts | None) -> int:
@@ -109,7 +110,7 @@ class Bridge:
         """Open the store unless it is already open."""
         self._leave_parent()
         if self._portal is not None:
-            self.call(self._store.open)
+            self._reach().make(Call(self._store.open))
             return
         portal = attach(self._store)
         try:

@@ -238,16 +238,23 @@ async def check_trims(store: Store, seen: Overview) -> list[Attention]:
         # A trim writes its record first, and may have failed before it deleted the event.
         is_deleted = not stream.bounds.count or stream.bounds.first > last
         text = f"consumer {consumer.name!r} of stream {stream.name!r} "
-        if stored.key.startswith(MISSED_PREFIX):
+        if has_skipped := stored.key.startswith(MISSED_PREFIX):
             text += f"has skipped events up to offset {last}, which were trimmed"
         elif is_deleted and consumer.offset < last:
             text += f"has saved offset {consumer.offset}, but events up to {last} were trimmed"
         else:
             continue
         advice = "trim only as far as the slowest consumer"
-        found[stream.name, consumer.name] = Attention(
-            "stream", stream.name, "stream.trimmed", "warning", text, advice
-        )
+        # A consumer that is only behind may be retired, or have read the events without saving.
+        if has_skipped or (stream.name, consumer.name) not in found:
+            found[stream.name, consumer.name] = Attention(
+                "stream",
+                stream.name,
+                "stream.trimmed",
+                "warning" if has_skipped else "info",
+                text,
+                advice,
+            )
     return [found[names] for names in sorted(found)]
 
 

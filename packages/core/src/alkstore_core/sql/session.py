@@ -551,8 +551,6 @@ class SqlTxSession(SqlSession, TxSession):
         self._rollback = rollback
         self._woken: dict[Topic, None] = {}
         self._spent = False
-        self.commits_on_exit = False
-        """Whether a block is going to commit, so that a commit on `connection` can wait for it."""
         self._on_loss: Callable[[], None] | None = None
 
     def _woke(self, topic: Topic, mark: int | None) -> None:  # noqa: ARG002

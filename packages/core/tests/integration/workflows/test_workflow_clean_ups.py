@@ -131,7 +131,7 @@ async def test_a_child_is_cleaned_up_for_good(site, store, trip, cancelled):
 
 
 @on_memory
-@pytest.mark.parametrize("error", [Snooze(60), ConnectionError()])
+@pytest.mark.parametrize("error", [Snooze(60), ConnectionError(), TimeoutError()])
 async def test_a_clean_up_outlasts_an_attempt_that_is_repeated(site, error):
     """An exception passes a `finally` that clears the clean-up. The job is cancelled meanwhile."""
 
@@ -144,7 +144,13 @@ async def test_a_clean_up_outlasts_an_attempt_that_is_repeated(site, error):
         finally:
             job.on_cancel(None)
 
-    site.deploy(body)
+    def translating(job):
+        try:
+            body(job)
+        except TimeoutError as cause:
+            raise Snooze(60) from cause
+
+    site.deploy(translating)
     site.ref = await site.flow.enqueue()
     await drain(site.app, collect_errors=True, replay=False)
     assert await site.ref.cancel()

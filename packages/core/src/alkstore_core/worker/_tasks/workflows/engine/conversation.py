@@ -35,6 +35,7 @@ from alkstore_core.spi import RecordWrite
 from alkstore_core.support.stored_names import INBOX_PREFIX
 from alkstore_core.tasks._refs.published import check_value_name
 from alkstore_core.tasks._refs.signals import encode_value
+from alkstore_core.worker._tasks.workflows.engine.error_chains import wraps
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -126,7 +127,7 @@ class Conversation:
 
     def finish(self, error: BaseException | None) -> None:
         """Note that the function has returned or raised `error`."""
-        if error is not self._error:
+        if not wraps(error, self._error):
             self._before_error = {}
         self._error = None  # Its traceback refers to this object.
 
@@ -202,7 +203,7 @@ class Conversation:
         workflow = self._workflow
         # A wait or a cancel unwinds the function through `finally` blocks that it has not reached.
         if workflow.ending is None and not (workflow.context.cancel_seen or workflow.run.cause):
-            if (error := sys.exception()) is not self._error:
+            if not wraps(error := sys.exception(), self._error):
                 self._error, self._before_error = error, {}
             if error is not None:
                 self._before_error.setdefault(key, (self._staged.get(key), self._counts[key]))

@@ -13,6 +13,7 @@ from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.notices import with_death
 from alkstore_core.worker._tasks.workflows.engine.current import inside
 from alkstore_core.worker._tasks.workflows.engine.entry import check_entry
+from alkstore_core.worker._tasks.workflows.engine.error_chains import contains, wraps
 from alkstore_core.worker._tasks.workflows.engine.final_records import with_records
 from alkstore_core.worker._tasks.workflows.engine.forks.checkpoints import pass_through
 from alkstore_core.worker._tasks.workflows.engine.forks.strands import Strand
@@ -113,7 +114,7 @@ class Workflow(RunState):
         self.is_over, self._owner = True, None
         self.conversation.finish(error)
         failures, self.failures = self.failures, Failures()
-        unhandled = [point for point in failures.raised if _contains(error, point.error)]
+        unhandled = [point for point in failures.raised if contains(error, point.error)]
         self.uncaught = unhandled
         # A run that ended before it caught up with the earlier ones does not know what they did.
         if (resets := failures.to_reset(unhandled)) and (unhandled or self.has_reached(PARTS)):
@@ -126,7 +127,7 @@ class Workflow(RunState):
             self.ending = Unhandled(unhandled[0].error)
             self.ending.__cause__ = unhandled[0].error
         # If a clean-up step has failed too, a redrive retries that, so it is not in vain.
-        causes = unhandled or [each for each in failures.raised if _wraps(error, each.error)]
+        causes = unhandled or [each for each in failures.raised if wraps(error, each.error)]
         self._dead_end = next((p.name for p in causes if may_fail and p not in self._resets), None)
         for point in failures.raised:
             if point.error is not None and point.original is not None:
@@ -188,20 +189,3 @@ class Workflow(RunState):
         if context.cancel_requested or context.overdue or self.run.cause:
             self.stop(Parked(0))
         check_entry(self, kind, name, strand, blocks=blocks)
-
-
-def _wraps(outer: BaseException | None, error: BaseException | None) -> bool:
-    """Return whether `outer` was raised from `error`, or while that was being handled."""
-    seen = set()
-    while outer is not None and id(outer) not in seen:
-        if _contains(outer, error):
-            return True
-        seen.add(id(outer))
-        outer = outer.__cause__ or outer.__context__
-    return False
-
-
-def _contains(outer: BaseException | None, error: BaseException | None) -> bool:
-    if isinstance(outer, BaseExceptionGroup):
-        return any(_contains(inner, error) for inner in outer.exceptions)
-    return outer is error
