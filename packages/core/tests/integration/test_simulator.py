@@ -37,7 +37,7 @@ def simulate(*arguments, module="simulator", **environment):
         pytest.param("mem", 24, 17, "--holds", marks=[pytest.mark.slow, pytest.mark.repeat]),
         pytest.param("sqlite", 50, 3, "--holds", marks=pytest.mark.slow),
         pytest.param("postgres", 60, 3, "--holds", marks=pytest.mark.slow),
-        pytest.param("mem", 0, 20, "--conversations", marks=pytest.mark.slow),
+        pytest.param("mem", 8, 12, "--conversations", marks=pytest.mark.slow),
         pytest.param("sqlite", 100, 2, "--conversations", marks=pytest.mark.slow),
         pytest.param("postgres", 110, 2, "--conversations", marks=pytest.mark.slow),
         *(

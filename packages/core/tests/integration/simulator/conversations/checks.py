@@ -9,7 +9,7 @@ from typing import NamedTuple
 from alkstore_core.support.stored_names import INBOX_PREFIX, STEP_PREFIX, UNREAD_PREFIX
 from simulator.check_logs import _BUGS
 
-from .program import CLEAN_UP, Talk, successors
+from .program import CLEAN_UP, HAND_OVER, Talk, successors
 
 
 class Message(NamedTuple):
@@ -54,6 +54,7 @@ def note_settled_values(talk):
 
 def check_conversations(history, sent, records):
     """Run this module's checks."""
+    _pass_on_clean_ups(history)
     yield from _fates(history, sent, records)
     yield from _set_aside(history, records)
     yield from _order(history, sent)
@@ -160,6 +161,16 @@ def _closing(talk, sent):
 
 def _successors_of(history, talk):
     return [t for t in history.jobs.values() if (t.key, t.number) == (talk.key, talk.number + 1)]
+
+
+def _pass_on_clean_ups(history):
+    """Count a clean-up that was set after `continue_with` as the successor's first."""
+    for talk in sorted(history.jobs.values(), key=lambda each: -each.number):
+        for successor in _successors_of(history, talk) if HAND_OVER in talk.named else ():
+            successor.named[0] = [0]
+            for ref in [ref for ref, at in talk.clean_ups.items() if at == HAND_OVER]:
+                del talk.clean_ups[ref]
+                successor.clean_ups[ref] = 0
 
 
 def _ending(history, talk):

@@ -38,6 +38,7 @@ class _Generator:
         keys = [f"j{n}" for n in range(rng.randint(1, 3))]
         events = [{"do": "begin", "job": key} | self._some(child=0.2) for key in keys]
         events += [self._event(keys, topics) for _ in range(rng.randint(10, 35))]
+        talk |= self._some(passes_clean_up=0.5)
         return {
             "tasks": {TALK: talk | sturdy, "parent": sturdy, "clean_up": sturdy},
             "workers": [{}] * rng.randint(1, 2),

@@ -22,6 +22,8 @@ from .generating import TALK
 
 CLEAN_UP = "clean-up"
 """Stands for `on_cancel` among the names of published values."""
+HAND_OVER = 9999
+"""The position of the clean-up that a job passes to its successor."""
 
 _UNSAVED = {"publish", "on_cancel", "try"}
 _SOURCE = """
@@ -111,6 +113,8 @@ class Interpreter:
         )
         talk.runs.append(self._run)
         self._offset = self._count = 0
+        self._unwound = set()
+        """The lanes in which an error or a lost race has run a `finally` block."""
         self._timeouts = []
         """The branch, lane and `Receive` of each timeout that no checkpoint has followed."""
         self._paths = {
@@ -131,12 +135,15 @@ class Interpreter:
                 _handle(await self._block(self._task.get("body", []), "main"))
             if talk.number < successors(self._history, talk):
                 self._job.continue_with(self._worker.tasks[TALK].bind(talk.key, talk.number + 1))
+                if self._task.get("passes_clean_up"):
+                    await self._on_cancel({}, HAND_OVER, "main")
             run.ending = "returned"
             self._world.reach("end", run)
         except Suspended:
             run.ending = "suspended"
             raise
-        except TaskFailed:
+        except (TaskFailed, TimeoutError):
+            talk.undone |= self._unwound
             for _, lane, entry in () if talk.redrives else self._timeouts:
                 entry.ended = None  # A redrive repeats the wait, although its error was caught.
                 talk.undone |= {lane, CLEAN_UP} if lane == "main" else {lane}
@@ -236,8 +243,8 @@ class Interpreter:
         try:
             left = await self._block(node.get("body", []), lane)
             self._run.value[lane] = at
-        except Exception:
-            self._talk.undone.add(lane)
+        except BaseException:
+            self._unwound.add(lane)
             raise
         finally:
             self._job.publish(lane, (self._talk.number, at))
