@@ -84,6 +84,7 @@ jobs:
           - --seconds 300 --replacing
           - --seconds 300 --branches
           - --seconds 300 --holds
+          - --seconds 300 --conversations
     steps:
       - uses: actions/checkout@v7
         with:
