@@ -167,16 +167,17 @@ ENDINGS = {
 }
 
 
-@pytest.mark.parametrize("ending", [*ENDINGS, "COMMIT"])
+@pytest.mark.parametrize("ending", [*ENDINGS, "commit", "COMMIT"])
 async def test_enqueue_tx_raises_after_the_application_ends_the_underlying_transaction(
     store, sql, ending
 ):
     """An application starts a transaction `tx` with `begin_tx`. It then ends the transaction
-    directly on the underlying `tx.connection`, by a raw COMMIT, rollback or close. A later
+    directly on the underlying `tx.connection`, by a commit, rollback or close. A later
     `tx.enqueue_tx` raises and stores nothing.
     """
     endings = {
         **ENDINGS,
+        "commit": lambda connection: connection.commit(),
         "COMMIT": lambda connection: connection.exec_driver_sql("COMMIT"),
     }
     async with store.begin_tx() as tx:

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import sqlite3
 import time
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from sqlalchemy import URL, AsyncAdaptedQueuePool, CursorResult, event, exc
 from sqlalchemy.ext.asyncio import AsyncConnection, create_async_engine
-from sqlalchemy.util import await_only
 
 from alkstore_core.completion import to_the_end
 from alkstore_core.errors import AlkstoreError
@@ -25,7 +25,7 @@ from alkstore_sqlite._connections import BusyRetry, classify
 from alkstore_sqlite._prepare import BEGIN, in_transaction, no_transaction, watch_connections
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
+    from collections.abc import Callable
 
     import aiosqlite
     from sqlalchemy import Connection
@@ -39,7 +39,7 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 _COMMITTED = "alkstore_sqlite_committed"
-"""Marks a connection whose transaction has committed, and that has run no statement since."""
+"""SQLite's count of changed rows at the commit, once the application has committed by itself."""
 _LOSE = "alkstore_sqlite_lose"
 _STREAMS = "alkstore_sqlite_streams"
 
@@ -79,8 +79,6 @@ class Transactions:
             pool_reset_on_return=None,
             connect_args={"timeout": 0},
         )
-        # This must precede the listener that rejects a statement outside a transaction.
-        event.listen(self._engine.sync_engine, "before_cursor_execute", self._go_on)
         watch_connections(self._engine.sync_engine, opts.synchronous)
         event.listen(self._engine.sync_engine, "invalidate", self._on_invalidate)
         event.listen(self._engine.sync_engine, "after_execute", _note_stream, named=True)
@@ -116,17 +114,11 @@ class Transactions:
                     raise not_written(locked(self._path, self._busy_timeout, error)) from error
                 raise not_written(refused(self._path, error)) from error
             raise
-
-        async def go_on() -> None:
-            if _COMMITTED not in info or connection.closed:
-                raise no_transaction()
-            await connection.run_sync(self._go_on)
-
         session = SqlTxSession(
-            AiosqliteDriver(own, self._compiler, self._now, self._path, go_on),
+            AiosqliteDriver(own, self._compiler, self._now, self._path),
             self._fire,
             connection,
-            lambda: self._commit(connection, own, is_done=_COMMITTED in info),
+            lambda: self._commit(connection, own, info.get(_COMMITTED)),
             lambda: self._roll_back(connection, own),
         )
         raw.info[_LOSE] = session.lose
@@ -158,20 +150,6 @@ class Transactions:
             await asyncio.sleep(pause)
             waited = time.monotonic() - began
 
-    def _go_on(self, connection: Connection, *_: object) -> None:
-        """Begin another transaction if the application has committed on the connection."""
-        if _COMMITTED not in connection.info:
-            return
-        own: Any = connection.connection.driver_connection
-        self._fairness.released(time.monotonic())
-        try:
-            await_only(self._begin_immediate(own))
-        except sqlite3.Error as error:
-            raise refused(self._path, error) from error
-        del connection.info[_COMMITTED]
-        if not connection.in_transaction():
-            connection.begin()
-
     def _on_invalidate(self, dbapi: object, record: ConnectionPoolEntry, error: object) -> None:  # noqa: ARG002
         """Mark the transaction as lost when SQLAlchemy invalidates its connection.
 
@@ -199,14 +177,16 @@ class Transactions:
             await self._engine.dispose()
 
     async def _commit(
-        self, connection: AsyncConnection, own: aiosqlite.Connection, *, is_done: bool
+        self, connection: AsyncConnection, own: aiosqlite.Connection, committed: int | None
     ) -> None:
         try:
             await self._discard_if_returned(connection, own)
             if not in_transaction(own):
-                if is_done:
-                    return
+                with contextlib.suppress(ValueError):  # The driver's connection may be closed.
+                    if committed is not None and committed == own.total_changes:
+                        return
                 raise no_transaction()  # noqa: TRY301 - it needs the clean-up below
+            await _adopt(connection)
             await connection.commit()
         except (exc.SQLAlchemyError, sqlite3.Error) as error:
             await connection.invalidate()
@@ -228,6 +208,7 @@ class Transactions:
             return
         try:
             await self._discard_if_returned(connection, own)
+            await _adopt(connection)
             await connection.rollback()
         except (exc.SQLAlchemyError, sqlite3.Error) as error:
             await connection.invalidate()
@@ -240,10 +221,16 @@ class Transactions:
             await connection.close()
 
 
+async def _adopt(connection: AsyncConnection) -> None:
+    """Make SQLAlchemy end a transaction that the application may have begun on the driver."""
+    if not connection.closed and not connection.in_transaction():
+        await connection.begin()
+
+
 def _marking(commit: Callable[[Any], None]) -> Callable[[Any], None]:
     def commit_and_mark(pooled: Any) -> None:
         commit(pooled)
-        pooled.info[_COMMITTED] = True
+        pooled.info[_COMMITTED] = pooled.driver_connection.total_changes
 
     return commit_and_mark
 
@@ -279,11 +266,8 @@ class AiosqliteDriver(Driver):
         compiler: Compiler,
         now: Callable[[], int],
         path: str,
-        go_on: Callable[[], Awaitable[None]],
     ) -> None:
-        """`go_on` is called if the transaction has ended. It begins another, or raises."""
         self._connection = connection
-        self._go_on = go_on
         self._compiler = compiler
         self._now = now
         self._path = path
@@ -294,7 +278,7 @@ class AiosqliteDriver(Driver):
 
     async def _run(self, op: Callable[..., Op[T]], *args: Any) -> T:
         if not in_transaction(self._connection):
-            await self._go_on()
+            raise no_transaction()
         steps = self._compiler.requests(op, args, self._now)
         try:
             return await drive_async(steps, self._execute)

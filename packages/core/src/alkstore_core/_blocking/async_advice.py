@@ -32,7 +32,8 @@ def warn_if_on_loop(store: Store) -> None:
     """Warn about the first synchronous call to a SQLite store that blocks an event loop."""
     if (loop := asyncio._get_running_loop()) is None:
         return
-    runtime = store._runtime
+    if (runtime := getattr(store, "_runtime", None)) is None:  # A test may have mocked the store.
+        return
     # On the store's own loop the call raises. A joined store does not wait for another connection.
     is_exempt = runtime.is_joined or runtime._home is loop or store in _warned
     if runtime.engine.path and not is_exempt:

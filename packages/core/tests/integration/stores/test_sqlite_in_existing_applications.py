@@ -69,21 +69,38 @@ async def test_a_synchronous_enqueue_on_an_event_loop_warns_once(path, caplog, t
     await app.close()
 
 
-@pytest.mark.parametrize("url", ["sqlite"], indirect=True)
 @pytest.mark.parametrize("fails", [False, True])
-async def test_a_block_goes_on_after_a_commit_on_its_connection(store, fails):
-    """What `tx.connection.commit()` has committed stays. The block decides only about the rest."""
+async def test_a_block_accepts_a_commit_on_its_connection(sqlite_store, fails):
+    """What `tx.connection.commit()` has committed stays, and the block adds no error of its own."""
     with contextlib.suppress(KeyError):
-        async with store.transaction() as tx:
+        async with sqlite_store.transaction() as tx:
             await tx.enqueue_tx("mail", 1)
             await tx.connection.commit()
-            assert await tx.connection.scalar(text("SELECT 1"))
-            await tx.enqueue_tx("mail", 2)
-            await tx.connection.commit()
-            await tx.enqueue_tx("mail", 3)
             if fails:
                 raise KeyError
-    assert len(await store.queue("mail").jobs()) == (2 if fails else 3)
+    assert len(await sqlite_store.queue("mail").jobs()) == 1
+
+
+async def test_a_block_commits_a_transaction_begun_on_the_driver(sqlite_store):
+    """After a commit, the application begins again without SQLAlchemy. Its job is stored."""
+    async with sqlite_store.transaction() as tx:
+        await tx.connection.commit()
+        await (await tx.connection.get_raw_connection()).driver_connection.execute("BEGIN")
+        await tx.enqueue_tx("mail", 1)
+    assert len(await sqlite_store.queue("mail").jobs()) == 1
+
+
+async def test_an_earlier_commit_does_not_excuse_a_rollback(sqlite_store):
+    """The application commits, begins again by itself, and rolls a job back. The block raises."""
+
+    async def work(tx):
+        await tx.connection.commit()
+        await tx.connection.execute(text("BEGIN IMMEDIATE"))
+        await tx.enqueue_tx("mail", 1)
+        await tx.connection.rollback()
+
+    with pytest.raises(DatabaseError, match="no longer active"):
+        await sqlite_store.with_tx(work)
 
 
 @pytest.mark.parametrize("commits_twice", [False, True])
