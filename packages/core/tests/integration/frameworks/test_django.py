@@ -73,7 +73,7 @@ def test_runner_can_drop_a_database_that_a_store_has_used(run):
     those tests open an alkstore store. The store's connections do not prevent Django from dropping
     its test database at the end.
     """
-    assert "Ran 11 tests" in run("django", "test", "shop.app_cases.RolledBack")
+    assert "Ran 12 tests" in run("django", "test", "shop.app_cases.RolledBack")
 
 
 @pytest.mark.repeat_on("sqlite")

@@ -101,7 +101,7 @@ class TestCallers(WithProbes):
         waiting = asyncio.ensure_future(old.result())
         await until(lambda: len(reads) == 2)
         waiter = waiters._Waiter
-        monkeypatch.setattr(waiters, "_Waiter", lambda ref, since: waiter(ref, since + 3600))
+        monkeypatch.setattr(waiters, "_Waiter", lambda ref, since, _: waiter(ref, since + 3600))
         result = asyncio.ensure_future(new.result())
         await until(lambda: new.id in reads)
         await new.cancel()

@@ -43,19 +43,20 @@ class TestMaintenance(WithProbes):
             await counts(store.queue("t"), dead=0)
 
     async def test_finished_jobs_do_not_trigger_extra_clean_up_checks(
-        self, app, probe, session, monkeypatch
+        self, app, probe, monkeypatch
     ):
-        """At regular intervals, a worker asks the database whether it is time to delete old data.
+        """At regular intervals, a worker asks whether it is its turn to delete old data.
         The test's clock stands still while the worker runs five jobs, so the worker asks only once.
         """
-        get, asked = session.get_records, []
+        share, asked = Records.share_check, []
 
-        async def counting(keys):
-            asked.extend(key for key in keys if key.startswith("chore/clean/"))
+        async def counting(records, key, interval):
+            if key.startswith("chore/clean/"):
+                asked.append(key)
             await asyncio.sleep(0)
-            return await get(keys)
+            return await share(records, key, interval)
 
-        monkeypatch.setattr(session, "get_records", counting)
+        monkeypatch.setattr(Records, "share_check", counting)
         async with running(app):
             await until(lambda: asked)
             for _ in range(5):
