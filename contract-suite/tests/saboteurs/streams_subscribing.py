@@ -194,7 +194,8 @@ SABOTEURS = {
         core("streams:EventReceiver._read_page", _follows_the_saved_offset), stateful=True
     ),
     "streams.subscribe.reading": Saboteur(
-        core("streams:EventReceiver._read_page", _deaf_while_reading)
+        core("streams:EventReceiver._read_page", _deaf_while_reading),
+        also={"streams.no_skip.subscribers": "its last event is published during a read"},
     ),
     "streams.subscribe.replay": Saboteur(core("streams:EventReceiver._read_page", _one_page)),
     "streams.subscribe.resume": Saboteur(
