@@ -122,6 +122,20 @@ for _engine, _peers in (("postgres", ("dbos", "dbos_tuned")), ("sqlite", ())):
             ("sleeping", "idle worker, 100,000 sleeping workflows", (), "x usual CPU"),
         )
     ]
+_ordered_row = partial(Row, unit="x plain rate", synchronous=None, groups=["ordered"])
+_hosted_order = partial(_ordered_row, "postgres", groups=["ordered", "hosted"])
+_message_row = partial(_ordered_row, "postgres", peers=["dbos"], unit="ms")
+ROWS += [
+    _hosted_order("groups-10", "Hosted Postgres, a backlog in 10 groups"),
+    _hosted_order("groups-100", "Hosted Postgres, a backlog in 100 groups"),
+    _ordered_row("sqlite", "group-enqueue", "SQLite enqueue into a group, sync"),
+    _message_row("message", "Postgres, from a message to its step"),
+    _message_row("message-400", "Postgres, from the 400th message to its step"),
+    _hosted_order(
+        "hosted-message", "Hosted Postgres, from a message to its step", ["dbos"], unit="ms"
+    ),
+    _ordered_row("postgres", "replay", "CPU to replay a saved step", unit="µs"),
+]
 WEB_PEERS = ("celery", "procrastinate")
 ROWS += [
     Row("postgres", f"web-{_measure}", _title, WEB_PEERS, _unit, groups=["web"], part_of="web")
@@ -133,4 +147,4 @@ ROWS += [
         ("later-enqueue", "Django, a later enqueue in atomic", "ms"),
     )
 ]
-LOWER_IS_BETTER = {"ms", "MB", "connections", "% of a core", "x time of 1,000", "x usual CPU"}
+LOWER_IS_BETTER = {"ms", "µs", "MB", "connections", "% of a core", "x time of 1,000", "x usual CPU"}

@@ -1,10 +1,12 @@
-"""Measure workflows, from the first enqueue to the end of the last one, in one process."""
+"""Measure workflows, with the producer and the worker in one process."""
 
 import asyncio
+import statistics
 import time
 from collections.abc import Callable
 from importlib import import_module
 from multiprocessing.connection import Connection
+from queue import SimpleQueue
 from threading import Semaphore
 
 from benchmarks.peers.task_measurements import in_process
@@ -12,6 +14,8 @@ from benchmarks.peers.trial import WARM_UP, Trial
 
 WORKFLOWS = 250
 CHILDREN = 1000
+PAUSE_S = 0.02
+SAMPLE = 40
 
 
 def _timer(trial: Trial) -> Callable[[str, int, int], float]:
@@ -47,6 +51,26 @@ def _growth(trial: Trial, children: int, result: Connection) -> None:
     seconds("fan_out", WARM_UP, 1)
     before, large, after = (seconds("fan_out", children * factor, 1) for factor in (1, 10, 1))
     result.send(large / ((before + after) / 2))
+
+
+def _messages(trial: Trial, messages: int, result: Connection) -> None:
+    handled, delays = SimpleQueue[float](), []
+
+    def handle(number: int) -> None:  # noqa: ARG001 - the message
+        handled.put(time.perf_counter())
+
+    send = import_module(trial.adapter).conversation(trial.url, handle)
+    for number in range(messages):
+        time.sleep(PAUSE_S)
+        start = time.perf_counter()
+        send(number)
+        delays.append(handled.get() - start)
+    result.send(1000 * statistics.median(delays[-SAMPLE:]))
+
+
+async def message(trial: Trial, *, count: int) -> float:
+    """Return the median ms from a send to its step, over the last of `count` messages."""
+    return await asyncio.to_thread(in_process, _messages, trial, min(trial.count(count), count))
 
 
 async def steps(trial: Trial) -> float:

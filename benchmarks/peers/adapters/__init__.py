@@ -2,7 +2,8 @@
 
 For the queue rows it has an async context manager `connect(url, create, **options)`, for the
 task rows a function `tasks(url, names, function, create)`, and for the workflow rows a function
-`workflows(url, done)`.
+`workflows(url, done)`. For the message rows, `conversation(url, handle)` starts a workflow that
+calls `handle` in a step for each message, and returns a function that sends it one.
 """
 
 import asyncio

@@ -1,16 +1,16 @@
 """alkstore. `connect` uses only the API of 0.1 and `tasks` that of 0.2, for the baselines."""
 
 import asyncio
+import itertools
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from functools import partial
-from itertools import cycle
 from threading import Thread
 from typing import Any
 from uuid import uuid4
 
 from alkstore_core.sync import SyncStore
-from alkstore_core.worker import App, current_job
+from alkstore_core.worker import App, TaskRef, current_job
 from alkstore_postgres import PostgresStore
 from alkstore_sqlite import SqliteOpts, SqliteStore
 from benchmarks.databases import sqlite_path
@@ -57,7 +57,7 @@ def tasks(
     """
     settings: dict[str, Any] = {"keep_finished": "7d"} if option_every else {}
     app = App(url, concurrency=TASK_SLOTS, **settings)
-    options = cycle([*JOB_OPTIONS, *LIMITS])
+    options = itertools.cycle([*JOB_OPTIONS, *LIMITS])
     calls: list[Callable[..., object]] = []
     for number, name in enumerate(names):
         option = next(options) if option_every and number % option_every == 0 else ""
@@ -93,3 +93,21 @@ def workflows(url: str, done: Callable[[], None]) -> Workflows:
 
     Thread(target=lambda: asyncio.run(app.run(signals=False)), daemon=True).start()
     return Workflows(steps.enqueue_sync, fan_out.enqueue_sync)
+
+
+def conversation(url: str, handle: Callable[[int], None]) -> Callable[[int], object]:
+    """Start a workflow in a worker with 100 tasks. Release 0.6 needs a signal for each message."""
+    app, has_messages = App(url, concurrency=TASK_SLOTS), hasattr(TaskRef, "send_sync")
+    for number in range(99):
+        app.task(handle, name=f"task{number}")
+
+    @app.workflow(name="chat")
+    def chat() -> None:
+        job = current_job()
+        for n in itertools.count():
+            value = job.receive_sync("in", int) if has_messages else job.wait_for_sync(f"{n}", int)
+            job.step_sync(f"handle {n}", handle, value)
+
+    Thread(target=lambda: asyncio.run(app.run(signals=False)), daemon=True).start()
+    ref = chat.enqueue_sync()
+    return lambda n: ref.send_sync("in", n) if has_messages else ref.signal_sync(f"{n}", n)

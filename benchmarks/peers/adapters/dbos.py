@@ -34,3 +34,18 @@ def workflows(url: str, done: Callable[[], None], **polling: float) -> Workflows
     DBOS.launch()
     queue = DBOS.register_queue("bench", **polling)
     return Workflows(lambda n: queue.enqueue(steps, n), lambda n: queue.enqueue(fan_out, n))
+
+
+def conversation(url: str, handle: Callable[[int], None]) -> Callable[[int], object]:
+    """Start a workflow, which waits for its messages in a thread of this process."""
+    DBOS(config={"name": "bench", "system_database_url": url, "log_level": "WARNING"})
+    step = DBOS.step()(handle)
+
+    @DBOS.workflow()
+    def chat() -> None:
+        while True:
+            step(DBOS.recv("in"))
+
+    DBOS.launch()
+    workflow_id = DBOS.start_workflow(chat).workflow_id
+    return lambda number: DBOS.send(workflow_id, number, "in")
