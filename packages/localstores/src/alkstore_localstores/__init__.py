@@ -1,6 +1,8 @@
 """Local stores: a key-value store and a queue in SQLite-compatible files."""
 
+import sys as _sys
 from importlib.metadata import version as _version
+from importlib.util import find_spec as _find_spec
 from typing import TYPE_CHECKING as _CHECKED
 
 from alkstore_localstores._kv.store import KvEntry, KvPage, LocalKv
@@ -25,6 +27,9 @@ __all__ = [
     "QueueStats",
     "SendOutcome",
 ]
+# `import *` loads each of these names. `find_spec` would raise for a mock in `sys.modules`.
+if not (_sys.modules.get("aiohttp") or _find_spec("aiohttp")):
+    __all__.remove("LocalHttpQueue")  # noqa: PYI056 - type checkers should keep the name
 __version__ = _version("alkstore-localstores")
 
 
