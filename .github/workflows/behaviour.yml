@@ -23,5 +23,5 @@ jobs:
       - uses: actions/setup-python@v7
         with:
           python-version: "3.11"
-      - run: sudo apt-get install -y pgbouncer
+      - run: sudo apt-get update && sudo apt-get install -y pgbouncer
       - run: make test LEGS=${{ matrix.environment }}

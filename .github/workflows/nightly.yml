@@ -25,6 +25,38 @@ jobs:
   behaviour:
     uses: ./.github/workflows/behaviour.yml
 
+  tests:
+    uses: ./.github/workflows/tests.yml
+    with:
+      retry: "on"
+
+  # Not a supported version yet, so no release waits for this job.
+  postgres:
+    name: tests on Postgres ${{ matrix.postgres }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        postgres: ["19"]
+    env:
+      ALKSTORE_TEST_POSTGRES_BIN: /usr/lib/postgresql/${{ matrix.postgres }}/bin
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@v7
+        with:
+          python-version: "3.13"
+      # Tests restart and replicate their own servers, so a service container is not enough.
+      - name: Install Postgres from the PostgreSQL project's repository
+        run: |
+          sudo apt-get update && sudo apt-get install -y postgresql-common
+          sudo /usr/share/postgresql-common/pgdg/apt.postgresql.org.sh -y -v ${{ matrix.postgres }}
+          sudo apt-get update && sudo apt-get install -y postgresql-${{ matrix.postgres }} pgbouncer
+          "$ALKSTORE_TEST_POSTGRES_BIN/postgres" --version
+      - run: make test LEGS=integration-slow,conformance-postgres,postgres-slow,integration,postgres,celery
+
   mutation:
     runs-on: ubuntu-latest
     timeout-minutes: 90
@@ -35,7 +67,7 @@ jobs:
       - uses: actions/setup-python@v7
         with:
           python-version: "3.11"
-      - run: sudo apt-get install -y pgbouncer
+      - run: sudo apt-get update && sudo apt-get install -y pgbouncer
       - name: Plant 200 fresh one-line bugs, and list those that the tests miss
         # `make test` would hide the output of a run that passes.
         run: |
@@ -52,7 +84,7 @@ jobs:
       - uses: actions/setup-python@v7
         with:
           python-version: "3.11"
-      - run: sudo apt-get install -y pgbouncer
+      - run: sudo apt-get update && sudo apt-get install -y pgbouncer
       - name: Test the guarantees of tasks at full size
         run: make test LEGS=full-size TMPDIR=/tmp
 
@@ -66,7 +98,7 @@ jobs:
       - uses: actions/setup-python@v7
         with:
           python-version: "3.11"
-      - run: sudo apt-get install -y redis-server
+      - run: sudo apt-get update && sudo apt-get install -y redis-server
       - name: Run Celery's own integration tests on alkstore-celery
         run: make test LEGS=celery-upstream
 
@@ -105,7 +137,7 @@ jobs:
       - uses: actions/setup-python@v7
         with:
           python-version: "3.15"
-      - run: sudo apt-get install -y pgbouncer
+      - run: sudo apt-get update && sudo apt-get install -y pgbouncer
       - name: Test on prereleases of the libraries whose private names we use
         run: make test LEGS=prereleases
 

@@ -1,6 +1,6 @@
 name: release
 
-# A tag vX.Y.Z publishes all distributions of that version. Each is trusted by the index through
+# A tag vX.Y.Z publishes the packages with a new version. Each is trusted by the index through
 # OpenID Connect (publisher: this repository, this workflow, environment `pypi-NAME`), so no
 # token exists that could leak. docs/internals/ci-and-releases.md has the steps.
 on:
@@ -22,14 +22,34 @@ jobs:
   wheels:
     uses: ./.github/workflows/wheels.yml
 
+  select:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    outputs:
+      projects: ${{ steps.check.outputs.projects }}
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          fetch-depth: 0 # with the earlier tags
+          persist-credentials: false
+      - uses: actions/setup-python@v7
+        with:
+          python-version: "3.11"
+      - run: make dev
+      - id: check
+        name: Check the versions, and the names that patch releases share
+        run: |
+          projects=$(.venv/bin/python .ci/release.py "$GITHUB_REF_NAME")
+          echo "projects=$projects" >> "$GITHUB_OUTPUT"
+
   publish:
-    needs: [tests, behaviour, wheels]
+    needs: [tests, behaviour, wheels, select]
     # PyPI allows one pending publisher for each workflow and environment, so each project has an
     # environment of its own.
     strategy:
       fail-fast: false
       matrix:
-        project: [core, sqlite, postgres, mem, celery, contract, localstores]
+        project: ${{ fromJSON(needs.select.outputs.projects) }}
     runs-on: ubuntu-latest
     timeout-minutes: 15
     environment: pypi-${{ matrix.project }}
@@ -41,16 +61,6 @@ jobs:
         with:
           name: distributions
           path: dist/
-      - name: The tag is the version of everything that is published
-        run: |
-          version="${GITHUB_REF_NAME#v}"
-          for file in dist/*; do
-            case "$file" in
-              dist/alkstore_localstores-*) ;; # versioned separately
-              *-"$version"-py3-none-any.whl | *-"$version".tar.gz) ;;
-              *) echo "$file is not of version $version" >&2; exit 1 ;;
-            esac
-          done
       - name: Select this project's files
         run: mkdir upload && mv dist/alkstore_${{ matrix.project }}-* upload/
       - uses: pypa/gh-action-pypi-publish@release/v1
@@ -60,7 +70,7 @@ jobs:
           attestations: true
 
   announce:
-    needs: publish
+    needs: [publish, select]
     runs-on: ubuntu-latest
     timeout-minutes: 5
     permissions:
@@ -71,8 +81,11 @@ jobs:
           name: distributions
           path: dist/
       - run: |
+          mkdir upload
+          for project in $PROJECTS; do mv dist/alkstore_"$project"-* upload/; done
           gh release view "$GITHUB_REF_NAME" >/dev/null 2>&1 ||
-            gh release create "$GITHUB_REF_NAME" dist/* --generate-notes --verify-tag
+            gh release create "$GITHUB_REF_NAME" upload/* --generate-notes --verify-tag
         env:
           GH_REPO: ${{ github.repository }}
           GH_TOKEN: ${{ github.token }}
+          PROJECTS: ${{ join(fromJSON(needs.select.outputs.projects), ' ') }}

@@ -40,7 +40,7 @@ jobs:
             3.12
             3.11
       - uses: mamba-org/setup-micromamba@v3
-      - run: sudo apt-get install -y pgbouncer
+      - run: sudo apt-get update && sudo apt-get install -y pgbouncer
       - run: .ci/tools require
       - run: .ci/oldest install
       # Runners have a Chrome and its driver.
@@ -54,10 +54,11 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        python: ["3.12", "3.13", "3.14", "3.15"]
+        # The job `all` has the oldest. Only the nightly run and a release pass inputs.
+        python: ${{ fromJSON(inputs.retry && '["3.12", "3.13", "3.14", "3.15"]' || '["3.15"]') }}
         os: [ubuntu-latest]
         include:
-          - { python: "3.13", os: macos-latest }
+          - { python: "3.15", os: macos-latest }
     steps:
       - uses: actions/checkout@v7
         with:
@@ -68,39 +69,12 @@ jobs:
       - run: make pythons
       - name: Install PgBouncer
         run: |
-          if [ "$RUNNER_OS" = macOS ]; then brew install pgbouncer; else sudo apt-get install -y pgbouncer; fi
+          if [ "$RUNNER_OS" = macOS ]; then brew install pgbouncer; else sudo apt-get update && sudo apt-get install -y pgbouncer; fi
       - name: Test the built wheels
         run: make test LEGS="core,integration,mem,sqlite,postgres,celery,contract-suite,conformance,conformance-sqlite,conformance-postgres"
       - name: Test the local stores, earlier releases and the slow and timing cases on Linux
         if: runner.os == 'Linux'
         run: make test LEGS=localstores,compat,integration-slow,alone
-
-  postgres:
-    name: tests on Postgres ${{ matrix.postgres }}
-    runs-on: ubuntu-latest
-    timeout-minutes: 60
-    strategy:
-      fail-fast: false
-      matrix:
-        # The job `all` uses Postgres 15 and 18.
-        postgres: ["19"]
-    env:
-      ALKSTORE_TEST_POSTGRES_BIN: /usr/lib/postgresql/${{ matrix.postgres }}/bin
-    steps:
-      - uses: actions/checkout@v7
-        with:
-          persist-credentials: false
-      - uses: actions/setup-python@v7
-        with:
-          python-version: "3.13"
-      # Tests restart and replicate their own servers, so a service container is not enough.
-      - name: Install Postgres from the PostgreSQL project's repository
-        run: |
-          sudo apt-get install -y postgresql-common
-          sudo /usr/share/postgresql-common/pgdg/apt.postgresql.org.sh -y -v ${{ matrix.postgres }}
-          sudo apt-get install -y postgresql-${{ matrix.postgres }} pgbouncer
-          "$ALKSTORE_TEST_POSTGRES_BIN/postgres" --version
-      - run: make test LEGS=integration-slow,conformance-postgres,postgres-slow,integration,postgres,celery
 
   windows:
     runs-on: windows-latest
@@ -145,7 +119,7 @@ jobs:
       - uses: actions/setup-python@v7
         with:
           python-version: "3.11"
-      - run: sudo apt-get install -y pgbouncer
+      - run: sudo apt-get update && sudo apt-get install -y pgbouncer
       - run: make test LEGS=lowest-others,alone-lowest
 
   repeats:
@@ -158,7 +132,7 @@ jobs:
       - uses: actions/setup-python@v7
         with:
           python-version: "3.12"
-      - run: sudo apt-get install -y pgbouncer
+      - run: sudo apt-get update && sudo apt-get install -y pgbouncer
       - run: make test LEGS=repeats,django6-repeats,alone-extended
 
   demo:

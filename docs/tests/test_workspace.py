@@ -14,6 +14,7 @@ from packaging.specifiers import SpecifierSet
 from packaging.utils import canonicalize_name
 from packaging.version import Version
 
+import release
 import total
 from wheelhouse import LOCK, ROOT, members, pins
 
@@ -55,26 +56,25 @@ def locked(python):
     return found
 
 
-def test_distributions_share_one_version():
-    """All distributions except alkstore-localstores have the same version."""
+def test_distributions_share_one_minor_version():
+    """All distributions except alkstore-localstores differ at most in their patch version."""
     versions = {p["name"]: p["version"] for p in PROJECTS.values() if p["name"] not in OWN_TRAIN}
-    assert len(set(versions.values())) == 1, versions
+    assert len({Version(v).release[:2] for v in versions.values()}) == 1, versions
 
 
 @each_member
-def test_packages_pin_each_other_to_the_current_version(member):
-    """An alkstore package that uses the internal `sql` extra of alkstore-core requires exactly the
-    current version of alkstore-core. Every other requirement between alkstore packages allows any
-    patch release of the current minor version.
+def test_packages_allow_each_others_patch_releases(member):
+    """Each requirement between alkstore packages, also in an extra, allows the current version and
+    its later patch releases, and no other minor version.
     """
-    core = Version(PROJECTS[ROOT / "packages/core"]["version"])
-    minor = SpecifierSet(f">={core.major}.{core.minor}.0,<{core.major}.{core.minor + 1}")
+    versions = {p["name"]: Version(p["version"]) for p in PROJECTS.values()}
     project = PROJECTS[member]
     extras = project.get("optional-dependencies", {}).values()
-    needed = map(Requirement, itertools.chain(project.get("dependencies", []), *extras))
-    ours = [r for r in needed if r.name in NAMES - OWN_TRAIN]
-    exact = SpecifierSet(f"=={core}")
-    assert [exact if "sql" in r.extras else minor for r in ours] == [r.specifier for r in ours]
+    for needed in map(Requirement, itertools.chain(project["dependencies"], *extras)):
+        if needed.name in NAMES:
+            major, minor, patch = versions[needed.name].release
+            ranges = [f">={major}.{minor}.{n},<{major}.{minor + 1}" for n in range(patch + 1)]
+            assert needed.specifier in map(SpecifierSet, ranges)
 
 
 @each_member
@@ -139,10 +139,8 @@ def test_each_package_is_known_to_the_development_tools(member):
 
 
 def test_every_distribution_is_published():
-    """GitHub's release workflow has an upload job for each distribution in the repository."""
-    workflow = (ROOT / ".github/workflows/release.yml").read_text()
-    projects = re.search(r"project: \[(.*)\]", workflow)[1].split(", ")
-    assert NAMES == {f"alkstore-{project}" for project in projects}
+    """The script that selects a release's uploads knows each distribution in the repository."""
+    assert NAMES == {project["name"] for project in release.projects(ROOT).values()}
 
 
 @each_python
