@@ -1,4 +1,4 @@
-"""The interface between `join` and a database driver."""
+"""The interface between the shared SQL and an application's driver."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import asyncio
 import concurrent.futures
 import threading
 import weakref
-from abc import ABC, abstractmethod
+from abc import abstractmethod
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from sqlalchemy.util import await_only
@@ -14,6 +14,7 @@ from sqlalchemy.util import await_only
 from alkstore_core.errors import DatabaseError, InvalidArgument
 from alkstore_core.sql.drivers.compile import Request
 from alkstore_core.sql.drivers.connections import execute_on
+from alkstore_core.sql.joining.connection import JoinedConnection
 from alkstore_core.support.background import wait_for_future
 
 if TYPE_CHECKING:
@@ -71,13 +72,12 @@ def state_of(
     return state
 
 
-class Adapter(ABC):
+class Adapter(JoinedConnection):
     """Executes compiled statements on an application's connection.
 
-    The coroutines of an adapter for a blocking driver never suspend.
+    It has no `session`, because `SqlEngine.joined_session` provides one for all drivers.
     """
 
-    is_async = False
     is_bound_to_loop = False
     """Whether the connection works only on the event loop that has made it."""
     dialect: Dialect
@@ -87,15 +87,6 @@ class Adapter(ABC):
     def cache(self) -> dict[str, Any]:
         """A dict for values that stay valid for the life of the physical connection."""
         return self.state.cache
-
-    @property
-    @abstractmethod
-    def in_transaction(self) -> bool:
-        """Whether a write made now would take effect only when the application commits."""
-
-    @abstractmethod
-    async def verify(self) -> None:
-        """Raise `DatabaseError` unless the connection leads to the store's database."""
 
     @abstractmethod
     async def prepare(self, mode: Mode, op: Callable[..., Op[Any]]) -> str | None:

@@ -13,20 +13,26 @@ from sqlalchemy.ext.asyncio import AsyncConnection, AsyncSession, async_scoped_s
 from sqlalchemy.orm import Session, scoped_session
 
 from alkstore_core.errors import DatabaseError, InvalidArgument
-from alkstore_core.sql.joining.adapters import Adapter, SqlAlchemyAdapter
+from alkstore_core.sql.joining.adapters import Adapter, SqlAlchemyAdapter, state_of
 from alkstore_core.support.urls import hiding_locals
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
     from alkstore_core.sql.engine import SqlEngine
+    from alkstore_core.sql.joining.connection import JoinedConnection
 
 T = TypeVar("T")
+
+_ON_ANY_LOOP = ("aiosqlite", "psycopg")
+"""The asynchronous drivers whose connections are known to work on any event loop."""
 
 
 class Owner(ABC):
     """Provides the application's connection for each `*_tx` call on a result of `store.join`."""
 
+    target: Any
+    """The argument of `join`."""
     is_async = False
     is_per_thread = False
     """Whether each thread gets its own connection, so that calls can overlap."""
@@ -48,13 +54,13 @@ class Owner(ABC):
         """Whether writes would commit with the application's transaction. This begins none."""
 
     @abstractmethod
-    async def acquire(self) -> Adapter:
+    async def acquire(self) -> JoinedConnection:
         """Reserve the connection for one `*_tx` call, and return its adapter."""
 
     def release(self) -> None:  # noqa: B027 - optional
         """End the `*_tx` call for which `acquire` reserved the connection."""
 
-    async def borrow(self) -> Adapter | None:
+    async def borrow(self) -> JoinedConnection | None:
         """If the transaction has no connection yet, take one from its pool without assigning it."""
         return None
 
@@ -84,7 +90,7 @@ def owner_of(target: Any, engine: SqlEngine) -> Owner:
     if isinstance(target, (Connection, Session, AsyncConnection, AsyncSession)):
         return SqlAlchemyOwner(target, engine)
     if (adapter := engine.adapt_connection(target, None)) is not None:
-        return DriverOwner(adapter)
+        return DriverOwner(target, adapter)
     # Check an attribute instead of the type, because `django.db.connection` is a proxy.
     if "django.db" in sys.modules and hasattr(target, "in_atomic_block"):
         return DjangoOwner(target, engine)
@@ -104,20 +110,25 @@ class DriverOwner(Owner):
     committed.
     """
 
-    def __init__(self, adapter: Adapter) -> None:
+    def __init__(self, raw: object, adapter: JoinedConnection) -> None:
+        self.target = raw
         self._adapter = adapter
-        self._state = adapter.state
+        # Only an `Adapter` caches in the state. The locks need not outlive the connection's owners.
+        self._state = (
+            adapter.state if isinstance(adapter, Adapter) else state_of(raw, lambda _: None)
+        )
         self.is_async: bool = adapter.is_async
 
     @property
     def is_bound_to_loop(self) -> bool:
-        return self._adapter.is_bound_to_loop
+        adapter = self._adapter
+        return adapter.is_bound_to_loop if isinstance(adapter, Adapter) else adapter.is_async
 
     @property
     def in_transaction(self) -> bool:
         return self._adapter.in_transaction and not self._state.in_own_transaction
 
-    async def acquire(self) -> Adapter:
+    async def acquire(self) -> JoinedConnection:
         if self.is_async:
             await self._state.task_lock.acquire()
         else:
@@ -139,19 +150,19 @@ class SqlAlchemyOwner(Owner):
         self, target: Connection | Session | AsyncConnection | AsyncSession, engine: SqlEngine
     ) -> None:
         self.is_async: bool = not isinstance(target, (Connection, Session))
-        self._target = target
+        self.target: Connection | Session | AsyncConnection | AsyncSession = target
         self.sqlalchemy: object = target
         self._engine = engine
         self.transaction: object = None
-        self._adapter: Adapter | None = None
+        self._adapter: JoinedConnection | None = None
         self._connection: Connection
         self._in_own_transaction = False
 
     @property
     def is_bound_to_loop(self) -> bool:
-        target: Any = self._target
+        target: Any = self.target
         bind = target.sync_session.bind if isinstance(target, AsyncSession) else target
-        return self.is_async and bind is not None and bind.dialect.driver == "asyncpg"
+        return self.is_async and bind is not None and bind.dialect.driver not in _ON_ANY_LOOP
 
     @property
     def in_transaction(self) -> bool:
@@ -164,7 +175,7 @@ class SqlAlchemyOwner(Owner):
         with hiding_locals():  # An invalidated connection reconnects.
             return self._adapt(bind).in_transaction
 
-    async def acquire(self) -> Adapter:
+    async def acquire(self) -> JoinedConnection:
         target = self._sync_target()
         self.check(target)
         if isinstance(target, Connection) and target.in_transaction():
@@ -181,7 +192,7 @@ class SqlAlchemyOwner(Owner):
             self.transaction = target.get_transaction()
         return self._adapter
 
-    async def borrow(self) -> Adapter | None:
+    async def borrow(self) -> JoinedConnection | None:
         target = self._sync_target()
         if self._adapter is not None or not isinstance(target, Session):
             return None
@@ -234,12 +245,12 @@ class SqlAlchemyOwner(Owner):
         return wrapped
 
     async def _run_sync(self, function: Callable[[Any], T], argument: object) -> T:
-        if isinstance(self._target, (Connection, Session)):
+        if isinstance(self.target, (Connection, Session)):
             return function(argument)
-        return await self._target.run_sync(lambda _: function(argument))
+        return await self.target.run_sync(lambda _: function(argument))
 
     def _sync_target(self) -> Connection | Session:
-        target = self._target
+        target = self.target
         if isinstance(target, (Connection, Session)):
             return target
         if isinstance(target, AsyncSession):
@@ -248,7 +259,7 @@ class SqlAlchemyOwner(Owner):
             raise InvalidArgument("the joined AsyncConnection is not started; await it first")
         return target.sync_connection
 
-    def _adapt(self, connection: Connection) -> Adapter:
+    def _adapt(self, connection: Connection) -> JoinedConnection:
         adapter = self._engine.adapt_connection(connection.connection.driver_connection, connection)
         return adapter or SqlAlchemyAdapter(connection, self._engine.check_joinable)
 
@@ -275,7 +286,7 @@ class DjangoOwner(Owner):
     is_per_thread = True
 
     def __init__(self, connection: Any, engine: SqlEngine) -> None:
-        self.django = connection
+        self.target = self.django = connection
         self._engine = engine
         self._in_own_transaction: set[int] = set()
 
@@ -291,7 +302,7 @@ class DjangoOwner(Owner):
     def release(self) -> None:
         self._in_own_transaction.discard(threading.get_ident())
 
-    async def acquire(self) -> Adapter:
+    async def acquire(self) -> JoinedConnection:
         # Opening a cursor connects and runs Django's health, thread and async-safety checks.
         with hiding_locals(), self.django.cursor() as cursor:
             django = cursor.db
