@@ -109,6 +109,12 @@ class DatabaseError(AlkstoreError):
     If false, the call may have taken effect, in whole or in part.
     """
 
+    is_outage: bool | None = None
+    """Set by an engine: true if the database is down or busy, false if waiting cannot help.
+
+    If it is `None`, as on the bundled engines, core classifies the error by its `__cause__`.
+    """
+
 
 class InvalidArgument(DatabaseError):  # noqa: N818
     """An argument has the wrong type or value. Nothing was written, and a retry cannot succeed.

@@ -6,6 +6,8 @@ import ssl
 import sys
 from typing import Final
 
+from alkstore_core.errors import DatabaseError
+
 _UNAVAILABLE: Final = ("08", "53300", "57P01", "57P02", "57P03")
 """SQLSTATEs: connection failures, too many connections, and a server that stops or starts."""
 
@@ -13,13 +15,15 @@ _UNAVAILABLE: Final = ("08", "53300", "57P01", "57P02", "57P03")
 def unavailability(error: BaseException) -> bool | None:
     """Return whether an error means that the database is down or busy, and not misconfigured.
 
-    Return `None` if neither the database nor the operating system has given a reason.
+    Return `None` if neither the engine, the database nor the operating system has given a reason.
     """
     causes = [error]
     while (cause := causes[-1].__cause__) is not None and cause not in causes:
         causes.append(cause)
     sqlite3 = sys.modules.get("sqlite3")  # An engine without SQL must not load it.
     for cause in causes:
+        if isinstance(cause, DatabaseError) and cause.is_outage is not None:
+            return cause.is_outage
         if isinstance(cause, (ssl.SSLCertVerificationError, PermissionError)):
             return False
         if sqlite3 and isinstance(cause, sqlite3.Error):
