@@ -19,6 +19,7 @@ from alkstore_core.django._aliases import backend_of, own_aliases
 from alkstore_core.django._app import import_urls, project_app
 from alkstore_core.django._settings import IN_MEMORY, database_url, imported, read_shards, setting
 from alkstore_core.django._testing import mirrored_by
+from alkstore_core.django._vendors import BUNDLED
 from alkstore_core.tasks._api.alerts import Alert
 
 if TYPE_CHECKING:
@@ -49,11 +50,12 @@ def _check_databases() -> Iterator[Any]:
     seen: dict[object, str] = {}
     for shard in None, *read_shards():
         url, alias = database_url(shard), shard or setting("DATABASE")
-        yield from _check_transaction_mode(url, alias)
-        yield from _check_options(url, shard)
+        if is_bundled := connections[alias].vendor in BUNDLED:
+            yield from _check_transaction_mode(url, alias)
+            yield from _check_options(url, shard)
         if url == IN_MEMORY or mirrored_by(alias):
             continue
-        if (first := seen.setdefault(_address(url), alias)) != alias:
+        if (first := seen.setdefault(_address(url) if is_bundled else url, alias)) != alias:
             yield checks.Error(
                 f"ALKSTORE['SHARDS']: {first!r} and {alias!r} are the same database.",
                 hint="Give each shard a database of its own; another schema is not enough.",

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any, Final
 from django.db import connections
 
 from alkstore_core.django._settings import is_testing, job_aliases
+from alkstore_core.django._vendors import registered_vendor
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -126,6 +127,9 @@ def _has_table(connection: Any, cursor: Any, name: str) -> bool:
 
 
 def _empty_tables(connection: Any) -> None:
+    if (vendor := registered_vendor(connection.vendor)) is not None:
+        vendor.empty_tables(connection)
+        return
     with connection.cursor() as cursor:
         for name in _DATA_TABLES:
             rows = f"__alkstore_{name}"
