@@ -12,8 +12,8 @@ if TYPE_CHECKING:
 MOST_ALSO = 5
 MOST_TOLD = 10
 
-CROSS_CUTTING = ("sizes.", "spi.", "widths.")
-"""Families that call every engine method, with values that the model does not generate.
+CROSS_CUTTING = ("joins.operations.", "sizes.", "spi.", "tasks.", "widths.")
+"""Families that run a worker, or call every engine method with values that the model lacks.
 
 They overlap with all other properties by design, so each runs against its own mutant only.
 """

@@ -19,6 +19,7 @@ from alkstore_contract._report.schema import ReportError
 from alkstore_contract._runner.certify import conduct, selected
 from alkstore_contract._runner.progress import Progress
 from alkstore_contract._runner.supervisor import UnknownHarnessError
+from alkstore_contract._time_limits import TimeScaleError
 from alkstore_contract.harness import UnfitHarnessError
 from alkstore_contract.properties import manifest
 
@@ -45,7 +46,14 @@ exit status (2 is always a usage error):
   verify  0 verified, 1 refused
   diff    0 equal, 1 different
   bench   0 measured, 1 a workload failed"""
-_REFUSALS = (LookupError, ReportError, UnfitHarnessError, UnknownHarnessError, UsageError)
+_REFUSALS = (
+    LookupError,
+    ReportError,
+    TimeScaleError,
+    UnfitHarnessError,
+    UnknownHarnessError,
+    UsageError,
+)
 
 
 def main(arguments: Sequence[str] | None = None) -> int:

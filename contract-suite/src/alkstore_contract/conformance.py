@@ -15,7 +15,7 @@ from attrs import asdict
 from alkstore_contract._report.digests import contract_of
 from alkstore_contract._runner.execute import run
 from alkstore_contract._runner.pytest_results import RECORD
-from alkstore_contract.properties import manifest, required_by
+from alkstore_contract.properties import manifest, quickest_first, required_by
 from alkstore_contract.pytest_plugin import PROPERTY, WATCH
 
 if TYPE_CHECKING:
@@ -49,7 +49,7 @@ def _test(prop: Property) -> Callable[..., None]:
 
 def _tests() -> dict[str, Any]:
     tests: dict[str, Any] = {}
-    for prop in manifest().values():
+    for prop in quickest_first(manifest().values()):
         test = _test(prop)
         if test.__name__ in tests:
             raise RuntimeError(f"two properties would be the test {test.__name__}")

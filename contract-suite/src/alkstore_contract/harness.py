@@ -112,6 +112,13 @@ class Caller(ABC):
     async def rollback(self) -> None:
         """Roll back the transaction."""
 
+    async def use_snapshot(self) -> None:  # noqa: B027 - optional
+        """Make the next transaction read from one snapshot, as `REPEATABLE READ` does.
+
+        The suite calls this between transactions. Override it if the database has concurrent
+        writers and offers such a level, but not by default.
+        """
+
 
 class Harness(ABC):
     """The suite's access to an engine. One instance runs many properties in sequence."""

@@ -9,6 +9,7 @@ import os
 import sys
 from typing import TYPE_CHECKING, Any, TextIO
 
+from alkstore_contract._time_limits import scaled
 from alkstore_contract.expect import UnmetError
 
 if TYPE_CHECKING:
@@ -96,7 +97,7 @@ class Process:
 
         """
         try:
-            code = await asyncio.wait_for(self._process.wait(), GRACE_SECONDS)
+            code = await asyncio.wait_for(self._process.wait(), scaled(GRACE_SECONDS))
         except TimeoutError:
             await self.kill()
             raise UnmetError("the other process did not end") from None

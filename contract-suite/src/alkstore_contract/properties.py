@@ -8,17 +8,19 @@ import importlib
 import inspect
 import pkgutil
 import re
+from importlib.metadata import version
 from typing import TYPE_CHECKING, Any, Literal
 
 from attrs import frozen
 from packaging.version import Version
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Sequence
+    from collections.abc import Awaitable, Callable, Iterable, Sequence
 
 Group = Literal["quick", "model", "process"]
 
 _ID = re.compile(r"[a-z]+(\.[a-z0-9_]+)+")
+_RELEASE = Version(version("alkstore-contract")).release[:2]
 _registered: dict[str, Property] = {}
 
 
@@ -124,6 +126,18 @@ def manifest() -> dict[str, Property]:
     return dict(sorted(_registered.items()))
 
 
+def quickest_first(properties: Iterable[Property]) -> list[Property]:
+    """Sort properties into the order in which they run, so that most failures show early."""
+    groups = ("quick", "process", "model")
+    return sorted(properties, key=lambda p: (groups.index(p.group), p.seconds, p.id))
+
+
 def required_by(contract: str) -> dict[str, Property]:
-    """Return the properties that an engine must pass for this contract version, by id."""
+    """Return the properties that an engine must pass for this contract version, by id.
+
+    Between releases, the suite has properties that are newer than its own version number. They
+    apply to the engines that are developed with it, until the release raises that number.
+    """
+    if Version(contract).release == _RELEASE:
+        return manifest()
     return {id_: p for id_, p in manifest().items() if Version(p.since) <= Version(contract)}

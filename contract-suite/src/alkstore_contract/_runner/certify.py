@@ -21,6 +21,7 @@ from alkstore_contract._report.digests import (
 from alkstore_contract._report.schema import Code, Report, make
 from alkstore_contract._report.verdict import INTERRUPTED, UNSELECTED, expectations, judge
 from alkstore_contract._runner.supervisor import Gathered, gather
+from alkstore_contract._time_limits import scaled
 from alkstore_contract.properties import manifest, required_by
 
 if TYPE_CHECKING:
@@ -66,7 +67,7 @@ def conduct(
         UnknownHarnessError: there is no such harness.
 
     """
-    properties = selected(parts)
+    properties, scale = selected(parts), scaled(1)
     began, start = dt.datetime.now(dt.UTC), time.monotonic()
     gathered = Gathered()
     lost = dict.fromkeys(manifest().keys() - {p.id for p in properties}, UNSELECTED)
@@ -100,6 +101,7 @@ def conduct(
             "began": began.isoformat(timespec="seconds"),
             "seconds": round(time.monotonic() - start, 3),
             "jobs": jobs,
+            "time_scale": scale,
             "python": platform.python_version(),
             "platform": f"{platform.system()} {platform.machine()}",
             "implementation": sys.implementation.name,

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from attrs import frozen
 
+from alkstore_contract._time_limits import scaled
 from alkstore_contract.case import Case
 from alkstore_contract.expect import UnmetError
 
@@ -58,8 +59,8 @@ def run(harness: Harness, prop: Property, began: Callable[[int], None] = lambda 
             began(held)
             _run_case(harness, prop, arguments)
             held += 1
-    except (Exception, asyncio.CancelledError, SystemExit):  # noqa: BLE001 - reported
-        error = shorten_error(f"{where}{traceback.format_exc()}")
+    except (Exception, asyncio.CancelledError, SystemExit) as failure:  # noqa: BLE001 - reported
+        error = shorten_error(f"{where}{traceback.format_exc()}{_summary(prop, failure)}")
     return Outcome(
         id=prop.id,
         digest=digest,
@@ -67,6 +68,19 @@ def run(harness: Harness, prop: Property, began: Callable[[int], None] = lambda 
         seconds=time.perf_counter() - started,
         error=error,
     )
+
+
+def _summary(prop: Property, failure: BaseException) -> str:
+    """Return a last line that says what was expected, unless the traceback ends with one."""
+    if isinstance(failure, UnmetError):
+        earlier, _, got = str(failure).strip().rpartition("\n")
+        if not earlier:
+            return ""
+    else:
+        while isinstance(failure, BaseExceptionGroup):
+            failure = failure.exceptions[0]
+        got = traceback.format_exception_only(failure)[0].partition("\n")[0]
+    return f"{got.strip()[:500]}; expected: {prop.sentence}\n"
 
 
 def shorten_error(text: str) -> str:
@@ -81,10 +95,10 @@ def _run_case(harness: Harness, prop: Property, arguments: tuple[Any, ...]) -> N
         prop.function(harness, *arguments)
         return
 
-    late = f"it did not end within {prop.seconds:g} s"
+    late = f"it did not end within {scaled(prop.seconds):g} s; expected: {prop.sentence}"
 
     async def show() -> None:
-        limit = asyncio.timeout(prop.seconds)
+        limit = asyncio.timeout(scaled(prop.seconds))
         try:
             async with limit, Case(harness) as case:
                 await prop.function(case, *arguments)  # type: ignore[misc]

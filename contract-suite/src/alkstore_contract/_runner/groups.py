@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from typing import TYPE_CHECKING, Final, Literal, TypedDict
 
+from alkstore_contract._time_limits import scaled
 from alkstore_contract.case import Case
 from alkstore_core.spi import OPTIONAL_GROUPS, Engine, Session
 
@@ -26,7 +27,7 @@ class Group(TypedDict):
 async def find_groups(harness: Harness) -> dict[str, Group]:
     """Inspect the engine of a new store. Return no groups if the store does not open."""
     try:
-        async with asyncio.timeout(OPEN_SECONDS), Case(harness) as case:
+        async with asyncio.timeout(scaled(OPEN_SECONDS)), Case(harness) as case:
             engine = (await case.store())._runtime.engine  # noqa: SLF001 - not part of the user's API
             groups = {name: _group(engine, name) for name in OPTIONAL_GROUPS}
             return groups | {"named fields": _named_fields(engine)}

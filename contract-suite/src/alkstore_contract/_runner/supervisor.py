@@ -16,7 +16,8 @@ from attrs import Factory, define
 
 from alkstore_contract._report.digests import contract_of
 from alkstore_contract._runner.execute import Outcome
-from alkstore_contract.properties import required_by
+from alkstore_contract._time_limits import scaled
+from alkstore_contract.properties import quickest_first, required_by
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Callable, Sequence
@@ -29,7 +30,6 @@ GRACE_SECONDS = 30.0
 # Multiplies the time limit of the randomized properties (group `model`). These run their own event
 # loops, so the child process cannot time them out and only this process's timeout applies.
 MODEL_FACTOR = 10
-_LONGEST_FIRST = {"model": 0, "process": 1, "quick": 2}
 
 
 class UnknownHarnessError(Exception):
@@ -79,7 +79,7 @@ async def gather(
     they arrive, so they survive cancellation. Raises `UnknownHarnessError` if there is no such
     harness.
     """
-    waiting = deque(sorted(properties, key=lambda p: (_LONGEST_FIRST[p.group], p.id)))
+    waiting = deque(quickest_first(properties))
     unknown = None
     try:
         async with asyncio.TaskGroup() as workers:
@@ -139,7 +139,7 @@ async def _greet(child: _Child, gathered: Gathered) -> bool:
     Return false if the child did not answer or could not use the harness.
     """
     try:
-        hello = await child.hear(START_SECONDS)
+        hello = await child.hear(scaled(START_SECONDS))
     except _SilentError as silent:
         gathered.reasons[f"before the first property, {silent}"] = None
         return False
@@ -160,7 +160,7 @@ async def _try(child: _Child, prop: Property) -> Outcome | str:
     try:
         await child.say(prop.id)
         while True:
-            message = await child.hear(bound)
+            message = await child.hear(scaled(bound))
             if "outcome" in message:
                 return Outcome(**message["outcome"])
     except _SilentError as silent:
@@ -171,8 +171,8 @@ async def _part(child: _Child, counted: int, gathered: Gathered) -> None:
     """Shut down an idle child process, and check that it sent exactly `counted` outcomes."""
     try:
         await child.say(None)
-        final = await child.hear(GRACE_SECONDS)
-        await child.end(GRACE_SECONDS)
+        final = await child.hear(scaled(GRACE_SECONDS))
+        await child.end(scaled(GRACE_SECONDS))
     except _SilentError as silent:
         gathered.reasons[f"after its last property, {silent}"] = None
         return

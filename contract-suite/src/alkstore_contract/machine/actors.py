@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from attrs import frozen
 
+from alkstore_contract._time_limits import scaled
 from alkstore_contract.expect import UnmetError
 
 if TYPE_CHECKING:
@@ -83,7 +84,7 @@ def _bare(error: BaseException) -> BaseException:
 
 async def settled(answer: asyncio.Future[Answer], what: str) -> Answer:
     """Wait for a call's result, and fail after `TIMEOUT_SECONDS`."""
-    await asyncio.wait((answer,), timeout=TIMEOUT_SECONDS)
+    await asyncio.wait((answer,), timeout=scaled(TIMEOUT_SECONDS))
     if not answer.done():
-        raise UnmetError(f"{what} did not return within {TIMEOUT_SECONDS:g} seconds")
+        raise UnmetError(f"{what} did not return within {scaled(TIMEOUT_SECONDS):g} seconds")
     return answer.result()

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 from attrs import evolve
 from hypothesis import strategies as st
 
+from alkstore_contract._time_limits import scaled
 from alkstore_contract.expect import UnmetError
 from alkstore_contract.machine import actors, sources
 from alkstore_contract.machine.actors import Answer, attempt, settled
@@ -240,7 +241,7 @@ class Scheduling(Enqueuing):
 
         # Nothing signals when a scheduler has fired all due schedules, so poll.
         try:
-            async with asyncio.timeout(actors.TIMEOUT_SECONDS):
+            async with asyncio.timeout(scaled(actors.TIMEOUT_SECONDS)):
                 while not await quiet():
                     for task in tasks:
                         if task.done():

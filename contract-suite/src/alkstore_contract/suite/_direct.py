@@ -9,7 +9,9 @@ from typing import TYPE_CHECKING, Any, Final, Literal, cast
 
 from attrs import asdict, evolve
 
+from alkstore_contract._time_limits import scaled
 from alkstore_contract.expect import UnmetError, expect_equal
+from alkstore_contract.suite._joined_session import JoinedPerCall
 from alkstore_core.jobspec import JobSpec
 from alkstore_core.spi import Claim, Entry, Fired, Record, ScheduleEntry
 
@@ -27,6 +29,7 @@ WIDE: Final = 2**54 + 2**32 + 1
 
 EXTREME: Final = ("extreme values", "extreme values in transactions")
 MODES: Final = ("ordinary values", *EXTREME)
+JOINED: Final = "extreme values in joined transactions"
 KINDS: Final[tuple[RecordKind, ...]] = ("jobs", "dead_jobs", "events", "consumers", "schedules")
 
 Action = Literal["ack", "retry", "dead", "release", "refund"]
@@ -176,6 +179,11 @@ class Direct:
 
 async def direct(case: Case, mode: str = MODES[0]) -> Direct:
     """Open a store and return direct access to its engine."""
+    if mode == JOINED:
+        on, caller = await direct(case, EXTREME[0]), await case.caller("AsyncConnection")
+        await caller.rollback()
+        on.session = cast("Session", JoinedPerCall(on.store, caller, on.session))
+        return on
     if mode in EXTREME:
         await case.advance(WIDE)
     return Direct(await case.store(), mode)
@@ -242,7 +250,7 @@ async def expect_wakes(engine: Engine, topics: Sequence[Topic], what: str) -> As
         yield
         for number, (topic, subscription) in enumerate(zip(topics, subscriptions, strict=True), 1):
             try:
-                async with asyncio.timeout(10):
+                async with asyncio.timeout(scaled(10)):
                     fired = await subscription.wait()
             except TimeoutError:
                 missed = f"topic {number} of {len(topics)}, the {topic.kind} {topic.name!r}"

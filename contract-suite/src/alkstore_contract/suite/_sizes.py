@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 from typing import TYPE_CHECKING, Any, Final
 
+from alkstore_contract._time_limits import scaled
 from alkstore_contract.expect import expect_equal
 from alkstore_contract.properties import prop
 from alkstore_contract.suite._direct import (
@@ -192,7 +193,7 @@ async def many_topics(case: Case) -> None:
     woken = 0
     with contextlib.suppress(TimeoutError):
         for subscription in subscriptions:
-            woken += await asyncio.wait_for(subscription.wait(), 10) is Fired.SIGNALLED
+            woken += await asyncio.wait_for(subscription.wait(), scaled(10)) is Fired.SIGNALLED
     expect_equal(woken, _CALLS, "woken subscriptions")
 
 

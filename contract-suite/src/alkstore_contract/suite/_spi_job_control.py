@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 from attrs import evolve
 
+from alkstore_contract._time_limits import scaled
 from alkstore_contract.expect import UnmetError, expect, expect_equal
 from alkstore_contract.model.numbers import LAST
 from alkstore_contract.properties import prop
@@ -120,7 +121,7 @@ async def reschedule_wakes(case: Case, mode: str) -> None:
         with contextlib.closing(await client.engine.signals.subscribe(topic)) as subscription:
             await getattr(on.session, method)(on.name, *arguments, wake=[topic])
             try:
-                await asyncio.wait_for(subscription.wait(), 10)
+                await asyncio.wait_for(subscription.wait(), scaled(10))
             except TimeoutError:
                 raise UnmetError(f"{method} did not signal its topic") from None
 

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from attrs import evolve
 
+from alkstore_contract._time_limits import scaled
 from alkstore_contract.expect import UnmetError, expect, expect_equal
 from alkstore_contract.properties import prop
 from alkstore_contract.suite._direct import (
@@ -53,7 +54,7 @@ async def _transaction(on: Direct) -> AsyncIterator[TxSession]:
 
 async def _at_once(call: Awaitable[T], what: str) -> T:
     try:
-        return await asyncio.wait_for(call, 10)
+        return await asyncio.wait_for(call, scaled(10))
     except TimeoutError:
         raise UnmetError(f"{what} waited for another transaction") from None
 
@@ -233,7 +234,7 @@ async def locate_latest(case: Case, mode: str) -> None:
         several = await session.locate_latest_many([ref(9), ref(number)])
         expect_summaries(several, stored, f"locate_latest_many of {what}")
         answer = await session.has_job(ref(number))
-        unknown = answer is None and mode == EXTREME[1] and not case.facts.single_writer
+        unknown = answer is None and mode != EXTREME[0] and not case.facts.single_writer
         expect(unknown or answer is bool(stored), f"has_job of {what} returned {answer!r}")
 
     await check(7, [job], "a running job")

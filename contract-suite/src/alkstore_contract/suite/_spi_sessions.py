@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 from typing import TYPE_CHECKING, Any
 
+from alkstore_contract._time_limits import scaled
 from alkstore_contract.expect import UnmetError, expect, expect_equal, expect_raises
 from alkstore_contract.properties import prop
 from alkstore_contract.suite._direct import (
@@ -129,7 +130,7 @@ async def wake(case: Case, mode: str) -> None:
         with contextlib.closing(await signals.subscribe(topic)) as subscription:
             await getattr(session, method)(*arguments, wake=[topic])
             try:
-                await asyncio.wait_for(subscription.wait(), 10)
+                await asyncio.wait_for(subscription.wait(), scaled(10))
             except TimeoutError:
                 raise UnmetError(f"{method} did not signal its topic") from None
 

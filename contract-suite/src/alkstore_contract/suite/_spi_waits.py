@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import asyncio
 import functools
 from typing import TYPE_CHECKING
 
 from attrs import evolve
 
+from alkstore_contract._time_limits import within
 from alkstore_contract.expect import expect_equal
 from alkstore_contract.properties import prop
 from alkstore_contract.suite._direct import (
@@ -141,7 +141,7 @@ async def busy(case: Case) -> None:
     tx = await on.engine.begin()
     try:
         await tx.delete_unclaimed(on.name, locked)
-        async with asyncio.timeout(10):
+        async with within(10, "`reserve_jobs` and `end_waits` to skip a busy job"):
             expect_equal(await on.session.reserve_jobs([locked, free]), {locked}, "busy jobs")
             expect_equal(await on.session.end_waits(ends), 1, "ended waits")
     finally:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from typing import TYPE_CHECKING, Any
 
+from alkstore_contract._time_limits import within
 from alkstore_contract._tx_effects import EVERYTHING, NOTHING, traces, write_everything
 from alkstore_contract.expect import expect, expect_equal
 from alkstore_contract.properties import prop
@@ -70,7 +71,7 @@ async def transaction(case: Case, started: int) -> None:
     left = await traces(other)
     legal = [EVERYTHING, NOTHING] if cancelled else [EVERYTHING]
     expect(left in legal, f"{left} is left of the transaction, cancelled: {cancelled}")
-    async with asyncio.timeout(2):
+    async with within(2, "writes after the cancelled transaction"):
         await other.queue("after").enqueue("a write")
         await store.queue("after").enqueue("a write")
 
@@ -148,7 +149,7 @@ async def leaks(case: Case, started: int) -> None:
     for _ in range(3):
         for call in CALLS.values():
             await _cancelled(_run(call(store)), started)
-    async with asyncio.timeout(5):
+    async with within(5, "the store to work after the cancelled calls"):
         for name, call in CALLS.items():
             if name not in {"run_schedules", "transaction", "begin_tx"}:
                 await call(store)

@@ -6,6 +6,7 @@ import asyncio
 from typing import TYPE_CHECKING, Any
 
 from alkstore_contract._pending import let_tasks_run
+from alkstore_contract._time_limits import within
 from alkstore_contract._tx_effects import expect_nothing, write_everything
 from alkstore_contract.expect import expect, expect_equal, expect_raises
 from alkstore_contract.properties import prop
@@ -228,7 +229,7 @@ async def close_transactions(case: Case) -> None:
     await store.close()
     with expect_raises(Closed, "the open handle"):
         await tx.commit()
-    async with asyncio.timeout(2):
+    async with within(2, "a write after the other store has closed"):
         await other.queue("after").enqueue("a write")
     await expect_nothing(other, "after the close")
 

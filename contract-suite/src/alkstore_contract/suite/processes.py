@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from typing import TYPE_CHECKING, Any
 
+from alkstore_contract._time_limits import within
 from alkstore_contract._tx_effects import expect_nothing, write_everything
 from alkstore_contract.expect import expect, expect_equal
 from alkstore_contract.properties import prop
@@ -104,7 +105,7 @@ async def killed_transaction(case: Case) -> None:
     await other.hear()
     await expect_nothing(store, "while the transaction is open")
     await other.kill()
-    async with asyncio.timeout(5):
+    async with within(5, "a write after the other process was killed"):
         await store.queue("after").enqueue("a write")
     await expect_nothing(store, "after the process was killed")
 

@@ -7,6 +7,7 @@ import gc
 from typing import TYPE_CHECKING, Any
 
 from alkstore_contract._pending import end, expect_no_wake, let_tasks_run
+from alkstore_contract._time_limits import within
 from alkstore_contract._tx_effects import (
     CHANNEL,
     expect_everything,
@@ -272,7 +273,7 @@ async def rollback_cancelled(case: Case) -> None:
     await asyncio.sleep(0)
     await end(undoing)
     # On a single-writer engine, this write would time out if the transaction were still open.
-    async with asyncio.timeout(2):
+    async with within(2, "a write after the cancelled rollback"):
         await other.queue("after").enqueue("a write")
     with expect_raises(DatabaseError, "the handle"):
         await tx.commit()
@@ -288,7 +289,7 @@ async def begin_cancelled(case: Case, started: int) -> None:
         for _ in range(started):
             await asyncio.sleep(0)
         await end(beginning)
-    async with asyncio.timeout(2):
+    async with within(2, "writes after the cancelled begin"):
         async with store.transaction() as tx:
             await tx.enqueue_tx("work", 1)
         await other.queue("work").enqueue(2)
@@ -319,7 +320,7 @@ async def call_cancelled(case: Case, started: int) -> None:
         legal = (1, 4) if calling.cancelled() else (4,)
     count = len(await other.queue("work").jobs())
     expect(count in legal, f"{count} jobs are committed, allowed: {legal}")
-    async with asyncio.timeout(2):
+    async with within(2, "a write after the transaction has ended"):
         await other.queue("after").enqueue("the writer is free")
 
 

@@ -6,6 +6,7 @@ import asyncio
 from typing import TYPE_CHECKING, Any
 
 from alkstore_contract._pending import expect_waiting, let_tasks_run
+from alkstore_contract._time_limits import within
 from alkstore_contract._tx_effects import NOTHING, expect_nothing, traces
 from alkstore_contract.expect import expect, expect_equal, expect_raises
 from alkstore_contract.properties import prop
@@ -82,7 +83,7 @@ async def own_write(case: Case, instead: str) -> None:
     store, other = await case.store(), await case.store()
     tx = await store.begin_tx()
     await tx.enqueue_tx("mine", 1)
-    async with asyncio.timeout(AT_ONCE):
+    async with within(AT_ONCE, "the write to end or be rejected"):
         if case.facts.single_writer:
             with expect_raises(DatabaseError, f"the auto-commit form of {instead}") as raised:
                 await WRITES[instead](store)
@@ -136,7 +137,7 @@ async def own_other(case: Case, call: str) -> None:
     store = await case.store()
     async with store.begin_tx() as tx:
         await tx.enqueue_tx("mine", 1)
-        async with asyncio.timeout(AT_ONCE):
+        async with within(AT_ONCE, "the call to end or be rejected"):
             if case.facts.single_writer:
                 with expect_raises(DatabaseError, call):
                     await OTHERS[call](store)
@@ -174,7 +175,7 @@ async def second_begin(case: Case, how: str) -> None:
     store = await case.store()
     first = await store.begin_tx()
     await first.enqueue_tx("first", 1)
-    async with asyncio.timeout(AT_ONCE):
+    async with within(AT_ONCE, "a second transaction to begin or be rejected"):
         if case.facts.single_writer:
             with expect_raises(DatabaseError, f"a second {how}"):
                 await BEGINS[how](store)
@@ -248,7 +249,7 @@ async def given_up(case: Case) -> None:
         task.cancel()
     await asyncio.gather(*waiting, return_exceptions=True)
     await first.commit()
-    async with asyncio.timeout(AT_ONCE):
+    async with within(AT_ONCE, "a transaction after the waiting ones gave up"):
         await _enqueue_in_tx(store, 4)
     cancelled = sum(task.cancelled() for task in waiting)
     count = len(await store.queue("work").jobs())
@@ -277,13 +278,13 @@ async def writers_bounded(case: Case) -> None:
     holder = asyncio.create_task(hold(), name="the slow one")
     await begun.wait()
     if case.facts.single_writer:
-        async with asyncio.timeout(30):
+        async with within(30, "the blocked write to raise DatabaseError"):
             with expect_raises(DatabaseError, "an endless wait") as raised:
                 await store.queue("work").enqueue(2)
         text = str(raised.error)
         expect("the slow one" in text, f"the error does not name the holder's task: {text}")
     else:
-        async with asyncio.timeout(AT_ONCE):
+        async with within(AT_ONCE, "a write beside the open transaction"):
             await store.queue("work").enqueue(2)
     over.set()
     await holder

@@ -46,6 +46,8 @@ _CLAIM: Final = "SELECT pg_try_advisory_lock(hashtext('alkstore contract'))"
 _IS_THERE: Final = "SELECT EXISTS (SELECT FROM pg_database WHERE datname = %s)"
 _MAKE: Final = "CREATE DATABASE {} ENCODING 'UTF8' TEMPLATE template0"
 
+_SNAPSHOT: Final = text("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ")
+
 _SEVER: Final = (
     "SELECT pg_terminate_backend(pid) FROM pg_stat_activity "
     "WHERE datname = current_database() AND application_name LIKE 'alkstore%' "
@@ -204,6 +206,9 @@ class _AsyncCaller(Caller):
     async def rollback(self) -> None:
         await self.subject.rollback()
 
+    async def use_snapshot(self) -> None:
+        await self.subject.execute(_SNAPSHOT)
+
 
 class _SyncCaller(Caller):
     def __init__(self, subject: Any, insert: Any) -> None:
@@ -218,3 +223,6 @@ class _SyncCaller(Caller):
 
     async def rollback(self) -> None:
         self.subject.rollback()
+
+    async def use_snapshot(self) -> None:
+        self.subject.execute(_SNAPSHOT)
