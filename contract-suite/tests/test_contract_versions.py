@@ -3,6 +3,8 @@
 import pytest
 from fake_kit import IDS, SUITE, Place, install_kit
 
+from alkstore_contract import properties
+
 NEWER = '''
 @prop("fake.newer", decided="Names", since="0.2")
 async def newer(case):
@@ -51,3 +53,15 @@ def test_an_engine_on_the_current_core_must_pass_newer_properties(place):
     """
     _, _, report = place.run(check=1)
     assert "failed" == report["canonical"]["outcomes"]["fake.newer"]["state"]
+
+
+@pytest.mark.parametrize(
+    ("suite", "contract", "is_required"),
+    [((0, 6), "0.6", True), ((0, 6), "0.5", False), ((0, 7), "0.6", False), ((0, 7), "0.7", True)],
+)
+def test_a_release_exempts_older_engines(suite, contract, is_required, monkeypatch):
+    """A property of contract 0.7 applies to the current engines while it is unreleased. Once the
+    suite's version is 0.7, it no longer applies to an engine of contract 0.6.
+    """
+    monkeypatch.setattr(properties, "_RELEASE", suite)
+    assert is_required == ("tasks.worker" in properties.required_by(contract))

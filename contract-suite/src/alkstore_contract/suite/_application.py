@@ -1,7 +1,8 @@
-"""An application that uses tasks in its own transactions, for the `joins.operations` properties."""
+"""Run a worker, and an application that uses tasks in its own transactions."""
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import functools
 from typing import TYPE_CHECKING, Any, TypeVar
@@ -10,7 +11,7 @@ from alkstore_contract._tx_effects import done, traces
 from alkstore_contract.expect import expect_equal
 from alkstore_contract.properties import prop
 from alkstore_contract.suite._direct import MODES, Direct
-from alkstore_core import App, DatabaseError
+from alkstore_core import App, DatabaseError, StopToken
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -25,6 +26,19 @@ _OLD = "old snapshot"
 operation = functools.partial(
     prop, decided="Transactions/The caller's", since="0.7", cases=("up to date", _OLD)
 )
+
+
+async def work(case: Case, app: App, stop: StopToken | None = None) -> None:
+    """Run a worker until `stop`, or without one until no job is ready."""
+    worker = asyncio.create_task(app.run(burst=stop is None, stop=stop, signals=False))
+    try:
+        await asyncio.shield(worker)
+    finally:
+        worker.cancel()
+        # On a broken engine, the shutdown lasts until a deadline on the manual clock.
+        while not worker.done():
+            await case.advance(10)
+            await asyncio.wait([worker], timeout=0.05)
 
 
 class Application:
@@ -43,7 +57,7 @@ class Application:
 
     async def work(self) -> None:
         """Run a worker until no job is ready."""
-        await self.app.run(burst=True, signals=False)
+        await work(self._case, self.app)
 
     async def take_snapshot(self) -> None:
         """With an old snapshot, hide from the next `commit` what others commit from now on."""

@@ -32,12 +32,13 @@ def _expect_prefix(found: list[Any], rows: list[Any], max_bytes: int, what: str)
 async def read_page(case: Case, mode: str) -> None:
     """`read_page` returns a prefix of `read` and stops early only once it has `max_bytes`."""
     on = await direct(case, mode)
-    first, *_ = await on.session.append(on.name, [on.entry] * 5)
+    first, *_, last = await on.session.append(on.name, [on.entry] * 5)
     rows = await on.session.read(on.name, first, 3)
     for max_bytes in (1, len(on.payload), len(on.payload) + 1, WIDE):
         found = await on.session.read_page(on.name, first, 3, max_bytes)
         _expect_prefix(found, rows, max_bytes, "read_page")
-    expect_equal(await on.session.read_page(on.name, WIDE, 3, 1), [], "after a 64-bit offset")
+    found = await on.session.read_page(on.name, max(WIDE, last), 3, 1)
+    expect_equal(found, [], "after a 64-bit offset")
 
 
 @prop("spi.claim_bytes", decided=SECTION)
@@ -70,9 +71,10 @@ async def progress(case: Case, mode: str) -> None:
         saved = event.offset
         expect_equal(await session.save_progress(known, saved), True, "save_progress")
         expect_equal(await session.get_offset(on.name, on.worker), saved, "get_offset")
-    await session.save_progress(Progress(on.name, on.worker, saved, None), WIDE)
+    beyond = max(WIDE, saved + 1)
+    await session.save_progress(Progress(on.name, on.worker, saved, None), beyond)
     in_transaction = Direct(on.store, EXTREME[1]).session
-    expect_equal(await in_transaction.lock_offset(on.name, on.worker), WIDE, "lock_offset")
+    expect_equal(await in_transaction.lock_offset(on.name, on.worker), beyond, "lock_offset")
 
 
 @prop("spi.lease_owner", decided=SECTION, cases=EXTREME)

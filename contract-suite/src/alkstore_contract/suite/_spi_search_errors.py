@@ -64,7 +64,7 @@ async def dead_errors(case: Case, mode: str) -> None:
             what = f"dead_errors after {after_id} with limit {limit}"
             expect(0 < len(page) <= limit, f"{what} returned {len(page)} jobs")
             expect_equal([tuple(row) for row in page], wanted[start : start + len(page)], what)
-    for after_id in (ids[-1], WIDE):
+    for after_id in (ids[-1], max(WIDE, ids[-1])):
         expect_equal(await on.session.dead_errors(on.name, 9, after_id), [], "after the last job")
 
 

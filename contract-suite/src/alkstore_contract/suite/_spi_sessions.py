@@ -67,7 +67,7 @@ async def rollback(case: Case) -> None:
             "redrive": await tx.redrive(name, dead[0]),
             "purge_retired": await tx.purge_retired(name, 1),
             "purge_dead": await tx.purge_dead(name, None, 1),
-            "trim": await tx.trim(name, WIDE, 1),
+            "trim": await tx.trim(name, 2**63 - 2**32, 1),
             "append": await tx.append(name, [on.entry]),
             "acquire": await tx.acquire("new", on.worker, 5),
             "renew": await tx.renew(name, tokens[0], 5),

@@ -187,5 +187,6 @@ async def list_deaths(case: Case, mode: str) -> None:
     expect_summaries(await session.list_deaths(name, since, 2, 0), wanted[:2], "the first page")
     page = await session.list_deaths(name, since, 2, jobs[4].id)
     expect_summaries(page, wanted[2:], "the second page")
-    expect_equal(await session.list_deaths(name, since, 9, 2**32), [], "after a 64-bit id")
+    page = await session.list_deaths(name, since, 9, max(2**32, jobs[7].id))
+    expect_equal(page, [], "after a 64-bit id")
     expect_equal(await session.list_deaths(name, since + 2, 9, 0), [], "after the last death")

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from alkstore_contract.expect import expect_equal
 from alkstore_contract.properties import prop
+from alkstore_contract.suite._application import work
 from alkstore_core import App, Retry, StopToken, current_job
 
 if TYPE_CHECKING:
@@ -37,17 +38,13 @@ async def _noting(case: Case) -> tuple[App, Task[[int], int, Any], list[int]]:
     return app, double, ran
 
 
-async def _work(app: App) -> None:
-    await app.run(burst=True, signals=False)
-
-
 @_prop("tasks.worker")
 async def worker(case: Case) -> None:
     """A running worker takes another client's jobs, delivers their results and stops on request."""
     (app, _, ran), (_, double, _) = await _noting(case), await _noting(case)
     stop = StopToken()
     async with asyncio.TaskGroup() as group:
-        group.create_task(app.run(stop=stop, signals=False))
+        group.create_task(work(case, app, stop))
         results = [await (await double.enqueue(number)).result() for number in (1, 2)]
         stop.stop()
     expect_equal((ran, results), ([1, 2], [2, 4]), "arguments and results")
@@ -66,7 +63,7 @@ async def typed(case: Case) -> None:
         return given
 
     ref = await echo.enqueue(order)
-    await _work(app)
+    await work(case, app)
     expect_equal(seen, [order, order], "the argument of each attempt")
     expect_equal(await ref.result(), order, "the result")
 
@@ -78,7 +75,7 @@ async def unique(case: Case) -> None:
     for number in (1, 2):
         calls = (task.using(unique_key="key").enqueue(number) for task in (double, rival) * 2)
         expect_equal(len({ref.id for ref in await asyncio.gather(*calls)}), 1, "distinct jobs")
-        await _work(app)
+        await work(case, app)
     expect_equal(ran, [1, 2], "jobs that ran")
 
 
@@ -89,11 +86,11 @@ async def schedule(case: Case) -> None:
     await double.bind(1).schedule("minutely", every=60)
     for seconds, runs in ((0, 0), (60, 1), (0, 1), (60, 2)):
         await case.advance(seconds)
-        await _work(app)
+        await work(case, app)
         expect_equal(len(ran), runs, "runs so far")
     await app.unschedule("minutely")
     await case.advance(60)
-    await _work(app)
+    await work(case, app)
     expect_equal(len(ran), 2, "runs after `unschedule`")
 
 
@@ -114,11 +111,12 @@ async def workflow(case: Case) -> None:
         return await job.call("child", double.bind(number)) + await job.wait_for("more", int)
 
     ref = await flow.enqueue()
-    await _work(app)
+    await work(case, app)
     expect_equal(ran, [0], "steps before the sleep has ended")
     await case.advance(62)
-    await _work(app)
+    await work(case, app)
     await ref.signal("more", 5)
-    await _work(app)
+    await work(case, app)
     expect_equal(ran, [0, 1], "steps and child jobs")
+    expect_equal((await ref.status()).state, "succeeded", "the state after the signal")
     expect_equal(await ref.result(), 7, "the result")

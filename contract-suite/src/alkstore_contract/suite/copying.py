@@ -244,8 +244,8 @@ async def resumed(case: Case) -> None:
     """A copy interrupted after any batch resumes without duplicating or losing anything."""
     store = await case.store()
     await store.queue("work").enqueue_many(range(4))
-    await store.stream("orders").publish_many(range(4))
-    await store.stream("orders").save_offset("consumer", 2)
+    offsets = await store.stream("orders").publish_many(range(4))
+    await store.stream("orders").save_offset("consumer", offsets[1])
     async with _elsewhere(case) as target:
         for batches in (1, 2, 1, 3, 1):
             with expect_raises(_HereError):
