@@ -13,7 +13,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from wheelhouse import LOCK, ROOT, build, share_bytecode, uv, wheel
+from wheelhouse import LOCK, ROOT, build, later_core, share_bytecode, uv, wheel
 
 ENGINES = ("mem", "sqlite", "postgres")
 POSTGRES_SERVER = ROOT / "packages/postgres/tests/server.py"
@@ -46,8 +46,14 @@ def certify(engine: str, house: Path, source: Path, venv: Path) -> None:
     subprocess.run([*server, suite, "run", engine, "--report", report], check=True, cwd=venv)
 
     uv("build", "--quiet", "--build-constraints", LOCK.name, "--out-dir", house, source)
-    uv(*install, "--reinstall", "--no-deps", wheel(house, name))
-    subprocess.run([suite, "verify", name], check=True, cwd=venv)
+    # Uninstalling core could follow these links, and delete other environments' bytecode.
+    for link in list(venv.glob("lib/*/site-packages/alkstore_core/**/__pycache__")):
+        if link.is_symlink():
+            link.unlink()
+    # The report must stay valid when core alone gets a patch release.
+    for update in (wheel(house, name), later_core(venv)):
+        uv(*install, "--reinstall", "--no-deps", update)
+        subprocess.run([suite, "verify", name], check=True, cwd=venv)
 
 
 def main() -> int:

@@ -85,6 +85,19 @@ def wheel(house: Path, distribution: str) -> Path:
     return found
 
 
+def later_core(scratch: Path) -> Path:
+    """Build core as patch release 99, with one more module, and return the wheel."""
+    source = scratch / "later-core"
+    shutil.copytree(
+        ROOT / "packages/core", source, ignore=shutil.ignore_patterns("tests", *IGNORED)
+    )
+    project = source / "pyproject.toml"
+    project.write_text(re.sub(r'(\nversion = "\d+\.\d+)[^"]*', r"\1.99", project.read_text()))
+    (source / "src/alkstore_core/_patched.py").touch()
+    uv("build", "--quiet", "--wheel", "--build-constraints", LOCK.name, "--out-dir", source, source)
+    return wheel(source, "alkstore-core")
+
+
 def pins(text: str) -> Iterator[tuple[str, str]]:
     """Yield the name and the whole entry (hashes included) of each pin of a requirements file."""
     for entry in re.findall(r"^[^\s#].*(?:\n[ \t]+.*)*", text, flags=re.MULTILINE):

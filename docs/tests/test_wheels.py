@@ -10,9 +10,11 @@ from email.parser import HeaderParser
 import pytest
 from test_workspace import PROJECTS
 
-from wheelhouse import LOCK, ROOT, build, uv, wheel
+from certify import ENGINES
+from wheelhouse import LOCK, ROOT, build, later_core, share_bytecode, uv, wheel
 
 MEMBERS = {project["name"]: project for project in PROJECTS.values()}
+MINOR = MEMBERS["alkstore-core"]["version"].rpartition(".")[0]
 each_distribution = pytest.mark.parametrize("name", MEMBERS)
 
 # What an installation brings, so that nothing of another database slips in.
@@ -85,6 +87,18 @@ def import_all(package):  # walk_packages would import alkstore_core.sql to look
                 import_all(module)
 import_all(alkstore_core)
 print(any(m.partition(".")[0] in {"sqlalchemy", "greenlet"} for m in sys.modules))
+"""
+
+USE_ALL = """
+import asyncio, alkstore_celery, alkstore_core, alkstore_postgres.contract
+from alkstore_localstores import *
+async def main():
+    for url in ("mem:", "sqlite:///app.db"):
+        async with alkstore_core.open_store(url) as store:
+            await store.queue("work").enqueue(1)
+            print(len(await store.queue("work").jobs()))
+asyncio.run(main())
+print(alkstore_core.__version__, LocalHttpQueue.__name__)
 """
 
 LOAD_ENGINES = """
@@ -178,14 +192,14 @@ def test_sdist_has_sources_tests_and_licence(house, name):
 @each_distribution
 def test_wheel_installs_alone(alone, name):
     """Each alkstore wheel is installed into its own empty environment. It brings in exactly the
-    expected dependencies, and its package can then be imported.
+    expected dependencies, and `import *` works without any extra.
     """
     python = alone(name)
     uv("pip", "check", "--quiet", "--python", python)
     listing = "from importlib.metadata import distributions as d\nfor x in d(): print(x.name)"
     brought = {n.lower().replace("_", "-") for n in run(python, listing)}
     assert BRINGS[name] == brought
-    run(python, f"import {name.replace('-', '_')}")
+    run(python, f"from {name.replace('-', '_')} import *")
 
 
 @each_distribution
@@ -210,3 +224,42 @@ def test_the_command_asks_for_the_missing_cli_extra(alone):
     done = subprocess.run([script, "status"], check=False, capture_output=True, text=True)
     assert done.returncode == 2
     assert done.stderr == "alkstore needs the extra `cli`: pip install 'alkstore-core[cli]'\n"
+
+
+@pytest.fixture(scope="module")
+def mixed(house, tmp_path_factory):
+    """Return the Python of an environment with all wheels, and a later patch release of core."""
+    home = tmp_path_factory.mktemp("mixed")
+    python = home / "venv/bin/python"
+    extras = {"alkstore-localstores": "[http]"} | {f"alkstore-{e}": "[contract]" for e in ENGINES}
+    others = [n for n in MEMBERS if n != "alkstore-core"]
+    uv("venv", "--quiet", "--python", sys.executable, home / "venv")
+    uv(
+        *("pip", "install", "--quiet", "--python", python, "--constraints", LOCK.name),
+        later_core(home),
+        *(f"{n}{extras.get(n, '')} @ {wheel(house, n).as_uri()}" for n in others),
+    )
+    share_bytecode(next(home.glob("venv/lib/*/site-packages")))
+    return python
+
+
+def test_wheels_work_with_another_patch_of_core(mixed, tmp_path, monkeypatch):
+    """Every wheel installs beside a later patch release of core, and the embedded engines store a
+    job. With the `http` extra, `import *` includes the local stores' HTTP client.
+    """
+    monkeypatch.chdir(tmp_path)
+    assert ["1", "1", f"{MINOR}.99", "LocalHttpQueue"] == run(mixed, USE_ALL)
+
+
+@pytest.mark.parametrize("engine", ENGINES)
+def test_an_engine_without_a_report_states_its_suite(mixed, engine):
+    """An engine's installed metadata names its version of the conformance suite. Without a report,
+    `verify` prints that version and the command that tests the engine.
+    """
+    name = f"alkstore-{engine}"
+    needs = run(mixed, f"from importlib.metadata import requires; print(*requires('{name}'))")
+    assert any(n.startswith("alkstore-contract") and f">={MINOR}." in n for n in needs)
+    command = [mixed.with_name("alkstore-contract"), "verify", name]
+    done = subprocess.run(command, check=False, capture_output=True, text=True)
+    assert done.returncode == 2
+    assert f"{MINOR} of the suite; test it with `alkstore-contract run {engine}`" in done.stderr

@@ -39,7 +39,7 @@ def find(subject: str) -> Report:
     except UncertifiableError as error:
         raise ReportError(f"{error}, and there is no file of that name") from error
     if found is None:
-        raise ReportError(f"{subject} is installed without a {REPORT}")
+        raise ReportError(f"{subject} is installed without a {REPORT}{_how_to_test(subject)}")
     return read(found)
 
 
@@ -61,6 +61,17 @@ def changes(old: Report, new: Report) -> list[Change]:
         for where in sorted(before.keys() | after.keys())
         if before.get(where) != after.get(where)
     ]
+
+
+def _how_to_test(name: str) -> str:
+    engine = installed(name)
+    harnesses = engine.entry_points.select(group="alkstore.harnesses").names
+    if not harnesses or unpinned(engine):
+        return ""
+    return (
+        f". It is held to version {contract_of(name)} of the suite; "
+        f"test it with `alkstore-contract run {min(harnesses)}`"
+    )
 
 
 def _contract(report: Report) -> str:
