@@ -47,13 +47,15 @@ endif
 endif
 
 WINDOWS = $(if $(wildcard .tox/.python-windows),windows,$(warning Left out: the Windows tests, which need `.ci/windows install`))
-# The tox environments that `make test-all` adds, longest first.
-EXTENDED = integration-slow conformance-postgres $(WINDOWS) postgres-slow postgres-lowest celery-slow \
-    conformance-sqlite docs-examples contract-suite-slow lowest sqlalchemy20 localstores-slow \
-    sqlite-slow compat-slow django6 browser newest celery-lowest wheels mem-py313 tasks-py314 \
+# The tox environments that `make test-all` adds. The long ones come first, ordered so that one
+# which waits a lot or has a single process runs beside one which computes.
+EXTENDED = integration-slow conformance-postgres docs-examples contract-suite-slow $(WINDOWS) lowest \
+    celery-slow compat-slow postgres-slow newest browser conformance-sqlite localstores-slow \
+    sqlalchemy20 postgres-lowest django6 sqlite-slow celery-lowest wheels mem-py313 tasks-py314 \
     mem-slow runner
 # One tox run for everything, so that the cores stay busy until the `alone` environments begin.
-ALL = $(shell echo $(EXTENDED) $$($(BIN)/tox list -d --no-desc) | tr " " ,),types-public,docs,alone,alone-mutants
+# `lowest` already runs core's tests, as does `newest`, and the conformance suite in memory.
+ALL = $(shell echo $(EXTENDED) $$($(BIN)/tox list -d --no-desc | grep -vx -e core -e conformance) | tr " " ,),types-public,docs,alone,alone-mutants
 QUICK := PYTHONDONTWRITEBYTECODE= $(BIN)/pytest -q -c pyproject.toml -m "not (alone or slow)"
 # Build the wheels first, or the environments that start together would each build them.
 tox = mkdir -p .tox/results && $(BIN)/python .ci/wheelhouse.py build >/dev/null && \

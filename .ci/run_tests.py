@@ -107,7 +107,7 @@ def main() -> int:
         command = [
             *(sys.executable, "-m", "pytest", "-q", "-m", marks),
             *(() if options.alone else ("-n2", "--dist=worksteal")),
-            *("-o", f"pythonpath={ROOT / '.ci'}", "-p", "frozen_heap"),
+            *("-o", f"pythonpath={ROOT / '.ci'}", "-p", "frozen_heap", "-p", "repeat_cases"),
             f"--config-file={ROOT / 'pyproject.toml'}",
             f"--rootdir={ROOT}",
             *tests,

@@ -120,7 +120,9 @@ jobs:
         with:
           python-version: "3.11"
       - run: sudo apt-get update && sudo apt-get install -y pgbouncer
-      - run: make test LEGS=lowest-others,alone-lowest
+      - uses: mamba-org/setup-micromamba@v3
+      - run: .ci/oldest install
+      - run: make test LEGS=lowest-others,core,conformance,alone-lowest
 
   repeats:
     runs-on: ubuntu-latest

@@ -147,6 +147,7 @@ async def waiting(database):
         return jobs.ready, webhooks.ready
 
 
+@pytest.mark.repeat_on("sqlite")
 async def test_a_worker_confirms_an_order(running, webhook):
     """An order is posted to the FastAPI example application, and has the state "placed" while
     no worker runs. Once a worker starts, the order becomes "confirmed" and is sent to a webhook
@@ -179,6 +180,7 @@ async def test_a_worker_confirms_an_order(running, webhook):
     assert events[2:] == newer
 
 
+@pytest.mark.repeat_on("postgres")
 async def test_refused_order_leaves_nothing(running, webhook):
     """Two orders with the same reference are posted to the FastAPI example application. The
     second gets status 409, and causes no job, event or webhook call.

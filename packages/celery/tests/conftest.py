@@ -14,6 +14,12 @@ from celery_rig import Rig
 from postgres_fixtures import *  # noqa: F403
 
 
+@pytest.fixture
+def has_tables(request):
+    """Copy the tables for `rig`. Tests that call `rigs` start with an empty database."""
+    return "rig" in request.fixturenames
+
+
 @pytest.fixture(params=["sqlite", "postgres"])
 def url(request, tmp_path):
     """The URL of an empty database, on each engine in turn."""

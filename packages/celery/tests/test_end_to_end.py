@@ -25,6 +25,7 @@ slow = pytest.mark.slow
         pytest.param("sqlite", "solo", marks=slow),
     ],
 )
+@pytest.mark.repeat_on("postgres_url-threads")
 def test_an_application_runs_unchanged(request, tmp_path, rigs, database, pool):
     """An ordinary Celery application runs on a real worker, with alkstore as broker and result
     backend. Its tasks, chains, groups and chords give the expected results, and no job is left in

@@ -207,6 +207,7 @@ def test_concurrent_actions_leave_one_message(rig):
 
 
 @pytest.mark.slow
+@pytest.mark.repeat_on("postgres")
 def test_an_operator_controls_the_tasks_of_a_real_worker(url, rigs, command):
     """While a real Celery worker runs, an operator acts on its tasks through alkstore's `Fleet`
     API. Tasks that the operator cancels do not run. The worker does run the tasks that the operator

@@ -15,6 +15,7 @@ each_pool = pytest.mark.parametrize("pool", ["prefork", "threads"])
 
 @each_pool
 @pytest.mark.realtime
+@pytest.mark.repeat_on("threads")
 def test_long_tasks_and_countdowns_run_once(postgres_url, rigs, pool):
     """A Celery task runs for longer than the visibility timeout, and is still running when its
     worker is asked to shut down. A second task has a countdown that is longer than that timeout.
@@ -40,6 +41,7 @@ def test_long_tasks_and_countdowns_run_once(postgres_url, rigs, pool):
 
 
 @each_pool
+@pytest.mark.repeat_on("threads")
 def test_tasks_of_a_killed_worker_are_completed_by_another(postgres_url, rigs, pool):
     """A Celery worker is killed while it runs two `acks_late` tasks and has prefetched others. A
     second worker starts, and completes every one of those tasks.
@@ -61,6 +63,7 @@ def test_tasks_of_a_killed_worker_are_completed_by_another(postgres_url, rigs, p
 
 
 @each_pool
+@pytest.mark.repeat_on("prefork")
 def test_a_worker_survives_a_database_restart(own_server, rigs, pool):
     """Postgres is stopped while a Celery worker runs two tasks, and stays down until the worker's
     claims on them have expired. After Postgres restarts, the same worker delivers both results and

@@ -89,6 +89,7 @@ def test_stats_reports_a_queue_that_cannot_be_opened(tmp_path, capsys):
 
 
 @pytest.mark.slow
+@pytest.mark.repeat_on("turso")
 def test_serve_keeps_messages_after_sigterm(tmp_path, capsys, driver):
     """A message is sent over HTTP to a running `serve` command, which then gets SIGTERM. The server
     exits with 0, and `stats` still counts the message.

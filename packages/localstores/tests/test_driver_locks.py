@@ -36,6 +36,7 @@ def opened(spawn, *arguments):
 
 @pytest.mark.parametrize("ends", ["stop", "kill"])
 @pytest.mark.parametrize("other", ["ours", "raw"])
+@pytest.mark.repeat_on("ours-stop|raw-kill")
 def test_sqlite_cannot_open_a_file_that_turso_has_open(tmp_path, path, spawn, other, ends):
     """While another process has a store's file open with Turso, opening it with the sqlite3 driver
     fails. Once the Turso process exits or is killed, the sqlite3 driver opens the file and reads
@@ -62,6 +63,7 @@ def test_sqlite_cannot_open_a_file_that_turso_has_open(tmp_path, path, spawn, ot
 
 @pytest.mark.parametrize("ends", ["stop", "kill"])
 @pytest.mark.parametrize("other", ["ours", "raw"])
+@pytest.mark.repeat_on("ours-stop|raw-kill")
 def test_turso_cannot_open_a_file_that_sqlite_has_open(tmp_path, path, spawn, other, ends):
     """While another process has a store's file open with the sqlite3 driver, opening it with Turso
     fails. Once the sqlite3 process exits or is killed, Turso opens the file and reads that

@@ -92,6 +92,7 @@ async def test_a_sqlite_queue_cannot_open_a_file_that_turso_has_open(tmp_path, s
     assert [[MESSAGES]] == found
 
 
+@pytest.mark.repeat_on("sqlite3")
 async def test_processes_share_messages_over_http(tmp_path, driver, spawn):
     """Six processes receive from the same queue at once, through one HTTP queue server. Each
     message is delivered exactly once.

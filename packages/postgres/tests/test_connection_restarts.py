@@ -7,7 +7,7 @@ import pytest
 from alkstore_core import DatabaseError
 from alkstore_postgres import PostgresStore
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.oldest]
 
 
 async def test_calls_raise_database_error_during_a_restart_and_then_recover(own_server):

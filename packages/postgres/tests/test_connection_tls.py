@@ -9,7 +9,7 @@ from pgbouncer import PgBouncer, program
 from alkstore_core import DatabaseError
 from alkstore_postgres import PostgresOpts, PostgresStore
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.oldest]
 
 
 def self_signed(home):

@@ -20,7 +20,7 @@ from alkstore_mem.testing import assert_enqueued, assert_published, drain
 from alkstore_postgres import PostgresStore
 from alkstore_sqlite import SqliteOpts, SqliteStore
 
-pytestmark = pytest.mark.asyncio(loop_scope="module")
+pytestmark = [pytest.mark.asyncio(loop_scope="module"), pytest.mark.oldest]
 
 TEXT = "100% 'ü' \\ %(x)s $1 ? \U0001f375"
 NOTHING = (0, 0, 0, 0, 0)

@@ -20,7 +20,7 @@ from alkstore_postgres._ops import (
 )
 from alkstore_postgres._ops import offsets as _offsets
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.oldest]
 
 
 JOBS = "alkstore.__alkstore_jobs"

@@ -27,7 +27,7 @@ from alkstore_postgres._ops import (
     skipped_jobs,
 )
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.oldest]
 
 TABLES = [
     f"alkstore.__alkstore_{name}" for name in ("jobs", "dead_jobs", "records", "finished_jobs")

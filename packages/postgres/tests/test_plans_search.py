@@ -10,7 +10,7 @@ from test_plans_records import ANALYZE, ROWS, TABLES, compiler, fill, most_rows
 
 from alkstore_core.sql.ops import dead_letters, inspection, search
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.oldest]
 
 STATEMENTS = {
     f"{module.__name__}.{name}": value

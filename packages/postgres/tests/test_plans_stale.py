@@ -109,6 +109,7 @@ async def test_stale_plans_are_replaced_in_the_stores_transactions(postgres_url,
 
 
 @pytest.mark.parametrize("kind", [kind for kind in KINDS if "sqlite" not in kind])
+@pytest.mark.repeat_on("scoped")
 async def test_stale_plans_are_replaced_in_joined_transactions(
     postgres_url, scenario, kind, monkeypatch
 ):

@@ -45,7 +45,7 @@ from alkstore_postgres.migrations import (
     scripts,
 )
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.oldest]
 
 
 HEAD = "0004"

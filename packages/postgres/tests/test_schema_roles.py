@@ -24,7 +24,7 @@ from alkstore_postgres.migrations import REVISION_TABLE, head, scripts
 STATEMENTS = Path(__file__).with_name("roles.sql").read_text()
 UNMIGRATED = PostgresOpts(migrate=False)
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.oldest]
 
 
 class Roles(NamedTuple):

@@ -67,6 +67,7 @@ def query(path, sql):
 
 
 @pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.repeat_on("scoped")
 async def test_calls_that_need_the_records_table_work_only_after_the_upgrade(
     kind, request, tmp_path, monkeypatch
 ):

@@ -10,7 +10,7 @@ from sqlalchemy.ext.asyncio import create_async_engine
 from alkstore_core import ManualClock, StopToken
 from alkstore_postgres import PostgresStore
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.oldest]
 
 
 @pytest.fixture

@@ -21,7 +21,7 @@ from alkstore_postgres import PostgresOpts, PostgresStore, _vacuum
 from alkstore_postgres._connection import driver
 from alkstore_postgres.migrations import qualified
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.oldest]
 
 JOBS = "alkstore.__alkstore_jobs"
 RECORDS = "alkstore.__alkstore_records"

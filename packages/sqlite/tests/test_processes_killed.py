@@ -60,6 +60,7 @@ async def kill_in_full_flight(spawn, path, first, instant, *, after=None):
 @pytest.mark.parametrize("seed", [1, 2])
 @pytest.mark.slow
 @pytest.mark.realtime
+@pytest.mark.repeat_on("2")
 async def test_a_kill_loses_no_acknowledged_write(path, sql, spawn, integrity, scaled, seed):
     """A process that writes continuously is killed at a random moment, several times over. After
     each kill, every write that had returned successfully is in the database, and no transaction is

@@ -56,6 +56,7 @@ async def test_an_old_held_job_keeps_its_unique_key(store, recorded):
 
 @pytest.mark.slow
 @pytest.mark.one_engine_if_older
+@pytest.mark.repeat_on("postgres")
 async def test_old_held_jobs_stay_held_after_an_unrelated_deploy(store, recorded, clock):
     """The current code is deployed with a workflow that still breaks the rules. It tries the jobs
     whose hold a deploy may end, and holds them again for the same reason, without running a step.
@@ -75,6 +76,7 @@ async def test_old_held_jobs_stay_held_after_an_unrelated_deploy(store, recorded
 
 @pytest.mark.slow
 @pytest.mark.one_engine_if_older
+@pytest.mark.repeat_on("sqlite")
 async def test_old_held_jobs_finish_after_a_rollback_or_run_now(store, recorded, clock):
     """The current code is deployed with the workflow as it was before the bad change. The held jobs
     go on by themselves, except those that need Run now. Then they, their parent and the rest of

@@ -111,6 +111,7 @@ def test_a_lock_is_shared_between_versions(pair, calls, name):
         assert 1 == one.status(f"{name} 2", ref)[1]
 
 
+@pytest.mark.repeat_on("sqlite")
 def test_a_job_that_waits_for_a_lock_is_run_by_the_other_version(pair, calls, name):
     """A worker of an earlier release runs a job that holds a lock, while a second job waits for
     that lock. The worker stops, and the lock is released. A current worker then runs the second

@@ -76,6 +76,7 @@ def _take_turns(pair, calls, flow, child):
 
 
 @with_holds
+@pytest.mark.repeat_on("old.first-sqlite|current.first-postgres")
 def test_a_hold_is_ended_by_the_other_version(pair, calls, name):
     """One version holds two jobs after a bad deploy, and both versions show the same reasons. The
     other version runs the rollback, which ends one hold. The second lasts until that version's Run

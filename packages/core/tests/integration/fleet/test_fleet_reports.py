@@ -243,6 +243,7 @@ class TestReporting(WithQuickReports):
 class TestReportContents(OnEveryEngine):
     """What the list of workers, the history and the tracebacks contain."""
 
+    @pytest.mark.repeat_on("sqlite|postgres")
     async def test_a_workers_entry_lists_at_most_a_hundred_jobs(self, app, store, fleet):
         """A worker is running 101 jobs. Its entry in `Fleet.workers` gives their number as 101, but
         lists the details of only 100.

@@ -146,6 +146,7 @@ async def test_rollback_undoes_once_and_frees_a_unique_key(sites, kind):
 
 
 @pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.repeat_on("scoped")
 async def test_batch_reports_only_held_keys_as_duplicates(sites, kind):
     """In an application's transaction, `enqueue_many` is given six unique keys. Two belong to
     pending jobs, two to cancelled jobs, and two are unused. With each driver and isolation level,

@@ -26,6 +26,7 @@ class TestPeriodicTasks(WithProbes):
             ({"every": 7 * 86_400}, "2023-11-16 00:00"),
         ],
     )
+    @pytest.mark.repeat_on("postgres-options[1-9]")
     async def test_first_run_follows_the_time_zone_or_the_epoch(
         self, app, store, clock, options, first
     ):

@@ -70,6 +70,7 @@ def best(waiting, shares, max_bytes):
 
 @pytest.mark.repeat_on("pgbouncer-1")
 @pytest.mark.parametrize("seed", range(2))
+@pytest.mark.repeat_on("-1$|start-pgbouncer")
 async def test_claims_match_a_model(cursors, store, clock, seed):
     """For random queues and limits, `claim_many` claims the same jobs in the same order as a simple
     Python model. It never reports a queue as empty while that queue has a claimable job.

@@ -100,6 +100,7 @@ async def test_cancelling_a_running_job_loads_no_payload(store, records):
 @pytest.mark.repeat_on("mem")
 @pytest.mark.slow
 @pytest.mark.parametrize("reader", ["scan", "waiters", "copy"])
+@pytest.mark.repeat_on("sqlite")
 async def test_large_results_are_read_in_batches(store, records, reader, tmp_path, clock):
     """Forty jobs each have a stored result of 1 MB. Reading all forty results takes less than 32 MB
     of memory at its peak, so they are never all loaded at once. The cases read them with

@@ -107,6 +107,7 @@ async def _concurrency_limit(fleet):
 
 @pytest.mark.repeat_on("pgbouncer")
 @pytest.mark.realtime
+@pytest.mark.repeat_on("sqlite")
 async def test_unique_keys_and_limits_hold_across_processes(fleet):
     """Four worker processes share one database. Taken together, they still obey unique keys, a rate
     limit and a `global_concurrency` limit. When one worker is killed, its job's share of the
@@ -124,6 +125,7 @@ async def test_unique_keys_and_limits_hold_across_processes(fleet):
     assert _peak(await fleet.steps("heir", 1)) == 1
 
 
+@pytest.mark.repeat_on("postgres")
 async def test_jobs_that_wait_for_a_lock_stay_idle_and_then_run_serially(fleet):
     """A running job was enqueued with `lock="a"`, and many more jobs are enqueued with the same
     lock. Worker processes mark those jobs as delayed, and do not keep retrying them. When the first
@@ -187,6 +189,7 @@ async def test_once_keeps_balances_exact_under_kills_and_freezes(fleet):
     assert fleet.notes("delivered").count(["1"]) > 1
 
 
+@pytest.mark.repeat_on("postgres")
 async def test_nightly_cron_runs_once_despite_kills_and_dst(fleet):
     """Three worker processes share a task that is scheduled for 02:30 every night, and workers are
     killed and replaced at random. The task gets exactly one job per night, including the nights on

@@ -33,6 +33,7 @@ class TestCallers(WithProbes):
             assert await results == list(range(100))
 
     @pytest.mark.slow
+    @pytest.mark.repeat_on("sqlite|postgres")
     async def test_waiting_caller_gets_task_failed_when_its_job_expires(self, app, clock):
         """A caller waits in `ref.result` for a job with `expires=5`, and no worker is running. When
         the five seconds have passed, the caller gets `TaskFailed`.

@@ -45,6 +45,7 @@ async def test_form_from_one_status_page_instance_is_accepted_by_another(store):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+@pytest.mark.repeat_on("^15$")
 def test_a_signal_stops_the_status_page_while_the_server_is_unresponsive(number):
     """`alkstore web` is connecting to a database server that never answers. One SIGINT or SIGTERM
     makes the command exit with status 0 and no output.

@@ -82,6 +82,7 @@ def command(path):
 
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
+@pytest.mark.repeat_on("^2$")
 def test_web_serves_with_a_token_until_a_signal(command, path, number):
     """`alkstore web` is started with an access token in `ALKSTORE_WEB_TOKEN`. It answers 401 to a
     request without that token, and serves requests that have it. On SIGTERM or SIGINT, it closes

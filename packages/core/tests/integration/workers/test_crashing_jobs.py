@@ -87,6 +87,7 @@ def execute(program, url):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("engine", ["sqlite", "postgres"])
+@pytest.mark.repeat_on("postgres")
 def test_only_the_crashing_job_is_dead_lettered(engine, tmp_path, postgres_url):
     """A worker process crashes twice while it runs the same eight jobs, so the next worker runs
     those jobs one at a time. One of the eight kills the process again. Only that job becomes dead,

@@ -115,6 +115,7 @@ def test_signals_within_a_second_are_one_request(monkeypatch):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("mode", MODES)
+@pytest.mark.repeat_on("command")
 async def test_two_simultaneous_signals_do_not_force_a_shutdown(site, mode):
     """A second stop signal normally forces a worker to exit at once. Here, a worker gets SIGTERM
     and SIGINT at the same moment, and treats them as one request. It finishes its running job, runs
@@ -137,6 +138,7 @@ async def test_two_simultaneous_signals_do_not_force_a_shutdown(site, mode):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("mode", MODES)
+@pytest.mark.repeat_on("command")
 async def test_sigterm_cancels_a_lifespan_that_is_starting(site, mode):
     """A worker gets SIGTERM while its App's lifespan is still starting up. The lifespan's `finally`
     block runs, no job starts, and the worker exits with status 0.
