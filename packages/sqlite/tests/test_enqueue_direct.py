@@ -82,13 +82,14 @@ def test_locked_database_is_waited_for(path, store):
     assert [job_id] == [job.id for job in store.queue("q").jobs()]
 
 
-@pytest.mark.parametrize("through_task", [False, True])
+@pytest.mark.parametrize("through_task", [False, True, "group"])
 def test_interruption_never_leaves_a_lock_held(path, store, task, through_task):
     """A synchronous enqueue is repeated many times, and KeyboardInterrupt is raised one step
     further into the call each time. After every interruption, another connection can take SQLite's
     write lock at once. No job is stored twice.
     """
     queue, before = store.queue("q"), sys.gettrace()
+    task = task.using(group="g") if through_task == "group" else task
     enqueue = task.enqueue_sync if through_task else queue.enqueue
     enqueue(-1)  # The first call of a task resolves its annotations.
 
@@ -117,13 +118,47 @@ def test_interruption_never_leaves_a_lock_held(path, store, task, through_task):
 
 
 @pytest.mark.parametrize("action", ["IGNORE", "ABORT, 'no'"])
-def test_rejected_insert_raises(store, sql, action):
+def test_rejected_insert_raises(store, task, sql, action):
     """A database trigger ignores or aborts every insert into the jobs table. A synchronous enqueue
     then raises DatabaseError instead of returning an id for a job that was not stored.
     """
     sql(f"CREATE TRIGGER t BEFORE INSERT ON __alkstore_jobs BEGIN SELECT RAISE({action}); END")
     with pytest.raises(DatabaseError):
         store.queue("q").enqueue(1)
+    with pytest.raises(DatabaseError):
+        task.using(group="g").enqueue_sync(1)
+    assert not sql("SELECT key FROM __alkstore_records WHERE key GLOB 'line/*'")
+
+
+def test_job_in_a_group_is_stored_alike_on_every_path(store, task, sql, monkeypatch):
+    """A job is enqueued into a group in a transaction, in the calling thread, and by the writer
+    thread. Each time it gets the same row, a place under its id, a watch and a notification.
+    """
+    grouped, threads, stored = task.using(group="it's 100%", expires=60), set(), []
+    connection_of(store).set_trace_callback(lambda _: threads.add(threading.get_ident()))
+
+    def note(ref):
+        ((job_id, *row),) = sql(
+            "SELECT id, payload, substr(headers, 50), state, priority, max_attempts, wait_reason, "
+            "run_at - created_at, expires_at > created_at, wait_since - created_at, "
+            "wait_until - run_at FROM __alkstore_jobs WHERE queue = 'q' ORDER BY id DESC LIMIT 1"
+        )
+        watch, place = sorted(sql("DELETE FROM __alkstore_records RETURNING *"))
+        assert place[0].endswith(f"/{job_id:019d}")
+        assert place[1:] == ("null", ref.id, None, ref.id)
+        channels = sql("DELETE FROM __alkstore_channels RETURNING channel")
+        stored.append((row, place[0][:-19], watch[0][:-32], watch[3:], channels))
+
+    with store.transaction() as tx:
+        ref = grouped.using(tx=tx).enqueue_sync(1)
+    note(ref)
+    note(grouped.enqueue_sync(1))
+    assert threads == {threading.get_ident()}
+    monkeypatch.setattr(_direct.DirectWriter, "available", lambda _: False)
+    note(grouped.enqueue_sync(1))
+
+    assert stored[0] == stored[1] == stored[2]
+    assert not sql("SELECT name FROM sqlite_master WHERE name GLOB '*in_line*'")
 
 
 def test_deleted_file_is_detected(path, store):

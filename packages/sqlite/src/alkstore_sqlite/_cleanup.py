@@ -29,12 +29,14 @@ from alkstore_core.sql.tables import (
 )
 from alkstore_core.support.pacer import Pacer
 from alkstore_core.support.sizes import BATCH_BYTES, in_batches
+from alkstore_sqlite._in_line import insert_in_line
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Mapping, Sequence
 
     from sqlalchemy import Executable
 
+    from alkstore_core.spi import FollowUp, RecordWrite, Topic
     from alkstore_core.sql.op import Op, Result
 
 WINDOW: Final = 5_000
@@ -83,6 +85,11 @@ class AutoSession(SqlSession):
     @functools.cached_property
     def _pacer(self) -> Pacer:
         return Pacer()
+
+    async def try_insert_in_line(
+        self, job: FollowUp, place: RecordWrite, other: RecordWrite, *, wake: Sequence[Topic] = ()
+    ) -> bool:
+        return self._is_upgraded and await self._change(wake, insert_in_line, job, place, other)
 
     async def purge_dead(self, queue: str, before: int | None, limit: int) -> int:
         await self._wait_for_writers()

@@ -13,7 +13,7 @@ import functools
 import sqlite3
 import threading
 import time
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, TypeVar
 
 from attrs import Factory, define
 
@@ -25,6 +25,7 @@ from alkstore_core.sql.drivers.faults import commit_error, refused
 from alkstore_core.sql.op import Result
 from alkstore_core.sql.ops import queues
 from alkstore_core.support.failed_writes import not_written
+from alkstore_sqlite import _in_line
 from alkstore_sqlite._connections import classify
 
 if TYPE_CHECKING:
@@ -32,10 +33,14 @@ if TYPE_CHECKING:
 
     from alkstore_core.hub import Hub
     from alkstore_core.jobspec import JobSpec
+    from alkstore_core.spi import FollowUp, RecordWrite
     from alkstore_core.sql.drivers.compile import Compiler, Request
     from alkstore_core.sql.drivers.group_commit import Runner
     from alkstore_core.sql.drivers.sqlite_wal import Checkpointer
+    from alkstore_core.sql.op import Op
     from alkstore_sqlite._connections import FileIdentity
+
+T = TypeVar("T")
 
 CONTENDED_SECONDS: Final = 0.05
 """Seconds for which enqueues go through the writer thread after one finds the database busy."""
@@ -45,7 +50,7 @@ _CLOSE_SECONDS: Final = 1.0
 
 @functools.cache
 def _without_returning(sql: str) -> str:
-    return sql.rpartition(" RETURNING ")[0]
+    return sql.rpartition(" RETURNING ")[0] or sql
 
 
 @define(eq=False)
@@ -64,6 +69,7 @@ class DirectWriter:
     _loop: asyncio.AbstractEventLoop = Factory(asyncio.get_running_loop)
     _lock: threading.Lock = Factory(threading.Lock)
     _connection: sqlite3.Connection | None = None
+    _has_view: sqlite3.Connection | None = None
     _contended_until: float = 0.0
     _closed: bool = False
 
@@ -86,21 +92,14 @@ class DirectWriter:
             DatabaseError: the insert or its commit failed.
 
         """
-        try:
-            with self._lock:
-                job_id = None if self._closed else self._insert(queue, payload, spec)
-        finally:
-            if self._closed:
-                with self._lock:
-                    self._disconnect()
-        if job_id is None:
-            self._contended_until = time.monotonic() + CONTENDED_SECONDS
-        elif (topic := Topic("queue", queue)) in self._signals.topics:
-            # Wake this process's workers. If a `KeyboardInterrupt` skips this step, the watcher
-            # thread still reports the commit.
-            with contextlib.suppress(RuntimeError):
-                self._loop.call_soon_threadsafe(self._signals.fire, topic)
-        return job_id
+        ids = self._commit(Topic("queue", queue), queues.insert_jobs, queue, (payload,), spec)
+        return ids[0] if ids else None
+
+    def insert_in_line(
+        self, job: FollowUp, place: RecordWrite, other: RecordWrite, wake: Topic
+    ) -> bool:
+        """Like `insert_job`, for `Session.try_insert_in_line`. The schema must store waits."""
+        return bool(self._commit(wake, _in_line.insert_by_view, job, place, other, wake))
 
     def close(self) -> None:
         """Wait for an insert in progress, then close. Called by the writer thread."""
@@ -111,22 +110,42 @@ class DirectWriter:
             self._disconnect()
             self._lock.release()
 
-    def _insert(self, queue: str, payload: bytes, spec: JobSpec) -> int | None:
+    def _commit(self, topic: Topic, op: Callable[..., Op[T]], *arguments: object) -> T | None:
+        try:
+            with self._lock:
+                result = None if self._closed else self._insert(op, arguments)
+        finally:
+            if self._closed:
+                with self._lock:
+                    self._disconnect()
+        if result is None:
+            self._contended_until = time.monotonic() + CONTENDED_SECONDS
+        elif topic in self._signals.topics:
+            # Wake this process's workers. If a `KeyboardInterrupt` skips this step, the watcher
+            # thread still reports the commit.
+            with contextlib.suppress(RuntimeError):
+                self._loop.call_soon_threadsafe(self._signals.fire, topic)
+        return result
+
+    def _insert(self, op: Callable[..., Op[T]], arguments: tuple[object, ...]) -> T | None:
         self._identity.check()
         try:
             connection = self._connection = self._connection or self._connect()
+            if op is _in_line.insert_by_view and self._has_view is not connection:
+                connection.executescript(_in_line.view()[0])
+                self._has_view = connection
         except (sqlite3.Error, DatabaseError):
+            self._disconnect()
             return None
 
         def execute(request: Request) -> Result:
             cursor = connection.execute(_without_returning(request.sql), request.arguments)
             return Result([(cursor.lastrowid,)] * cursor.rowcount, cursor.rowcount)
 
-        arguments = (queue, (payload,), spec)
-        steps = self._compiler.requests(queues.insert_jobs, arguments, lambda: int(time.time()))
+        steps = self._compiler.requests(op, arguments, lambda: int(time.time()))
         began = time.monotonic()
         try:
-            (job_id,) = drive(steps, execute)
+            result = drive(steps, execute)
         except sqlite3.Error as error:
             fault = classify(error)
             if fault is Fault.BUSY:
@@ -137,7 +156,7 @@ class DirectWriter:
             raise commit_error(self._identity.path, error) from error
         self._runner.fairness.acquired(began)
         self._runner.fairness.released(time.monotonic())
-        return job_id
+        return result
 
     def _disconnect(self) -> None:
         connection, self._connection = self._connection, None

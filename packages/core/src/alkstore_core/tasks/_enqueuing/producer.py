@@ -19,6 +19,7 @@ from alkstore_core._store.records import new_id
 from alkstore_core.errors import DatabaseError, InvalidArgument
 from alkstore_core.headers import encode_ref, with_unset
 from alkstore_core.spi import FollowUp, NewWait, Topic
+from alkstore_core.support.capabilities import WritesDirectly
 from alkstore_core.support.durations import round_up, to_seconds
 from alkstore_core.support.stored_names import (
     INBOX_HEADER,
@@ -46,8 +47,9 @@ if TYPE_CHECKING:
     from alkstore_core._store.records import Records
     from alkstore_core.clock import Clock
     from alkstore_core.jobspec import JobSpec
-    from alkstore_core.spi import Session
+    from alkstore_core.spi import RecordWrite, Session
     from alkstore_core.store import Store
+    from alkstore_core.support.capabilities import DirectWriter
     from alkstore_core.tasks._definition.definition import Definition
 
 
@@ -266,10 +268,23 @@ class NewJob:
 
     def commit_sync(self, store: Store) -> str:
         """Like `commit`, for synchronous code. Write in the calling thread if the engine can."""
-        writer = stores.direct(store) if self._unique is self._group is None else None
-        if writer is None or writer.insert_job(self._queue, self._payload, self._spec) is None:
+        writer = stores.direct(store) if self._unique is None else None
+        if writer is None or not self._commit_directly(store, writer):
             return stores.call_sync(store, self.commit)
         return self.ref
+
+    def _commit_directly(self, store: Store, writer: DirectWriter) -> bool:
+        if self._group is None:
+            return writer.insert_job(self._queue, self._payload, self._spec) is not None
+        engine = store._runtime.engine
+        # A wrapper only forwards the writer, and expects to see these writes in its sessions.
+        if not (isinstance(engine, WritesDirectly) and engine.stores_waits):
+            return False
+        return writer.insert_in_line(*self._in_line(self._group), layout.WATCH_CHANNEL)
+
+    def _in_line(self, group: str) -> tuple[FollowUp, RecordWrite, RecordWrite]:
+        place = layout.place(group, self.ref, 0)._replace(key=layout.line(group))
+        return self._row(), place, layout.watch(group)
 
     async def commit(self, records: Records) -> str:
         """Write the job in a transaction of its own."""
@@ -284,9 +299,8 @@ class NewJob:
 
     async def _commit_with_records(self, records: Records) -> str:
         # Do not wait twice for a write lock.
-        if not records.runtime.engine.single_writer and (
-            holder := await self._write_at_once(await records.writer())
-        ):
+        must_wait = records.runtime.engine.single_writer and records.runtime.slot.taken
+        if not must_wait and (holder := await self._write_at_once(await records.writer())):
             return holder
         async with records.transaction() as session:
             return await self._write_in_steps(session)
@@ -305,9 +319,8 @@ class NewJob:
             lock = self._until_started
             return await session.try_insert_unique(self._row(), key, lock=lock, wake=wake)
         if self._group and not self._unique:
-            place = layout.place(self._group, self.ref, 0)._replace(key=layout.line(self._group))
-            watch, wake = layout.watch(self._group), (layout.WATCH_CHANNEL,)
-            if await session.try_insert_in_line(self._row(), place, watch, wake=wake):
+            wake = (layout.WATCH_CHANNEL,)
+            if await session.try_insert_in_line(*self._in_line(self._group), wake=wake):
                 return self.ref
         return None
 
