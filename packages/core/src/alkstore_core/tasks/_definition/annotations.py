@@ -9,7 +9,7 @@ import logging
 import sys
 import typing
 import weakref
-from types import SimpleNamespace
+from types import FunctionType, SimpleNamespace
 from typing import TYPE_CHECKING, Any, Final, ParamSpecArgs, ParamSpecKwargs, TypeVar
 
 from alkstore_core._codec.fields import SCALARS
@@ -176,16 +176,20 @@ def codec_of(annotation: Any) -> ValueCodec:
 
 def return_codec(function: Callable[..., Any]) -> ValueCodec:
     """Return the codec of any callable's return annotation."""
-    source = _annotated(function)
-    inner = _innermost(source)
+    source = inner = function.func if type(function) is functools.partial else function
+    # Every replay calls this for each step, and most steps are functions without a decorator.
+    if type(source) is not FunctionType or source.__dict__:
+        inner = _innermost(source := _annotated(function))
     # Cache by code object, so that all closures of one definition share a codec and warn about an
     # unusable annotation only once.
     key = getattr(inner, "__code__", source)
     annotation = _annotations(source).get("return", Any)
-    with contextlib.suppress(TypeError, KeyError):  # Not every callable can be a weak key.
+    try:
         known = _returns[key]
         if known._annotation == annotation and known._namespace is _namespace(inner):  # noqa: SLF001
             return known
+    except (TypeError, KeyError):  # Not every callable can be a weak key.
+        pass
     owner = f"the result of {getattr(source, '__qualname__', type(source).__name__)}"
     codec = ValueCodec(annotation, owner, _namespace(inner), getattr(inner, "__type_params__", ()))
     with contextlib.suppress(TypeError):

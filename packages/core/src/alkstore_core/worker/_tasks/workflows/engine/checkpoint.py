@@ -114,7 +114,7 @@ class Checkpoint:
 
     def count_size(self) -> None:
         """Add the size of its saved values to `RunState.passed_size`, as its caller leaves it."""
-        for key in (self.key("value"), self.key("items")):
+        for key in (self.prefix + "value", self.prefix + "items"):
             if stored := self.workflow.saved.get(key):
                 self.workflow.passed_size += len(stored.value)
 
@@ -253,14 +253,14 @@ class Checkpoint:
 
     def key(self, part: CheckpointPart) -> str:
         """Return the key of one of the checkpoint's records."""
-        if part in {"signal", "rejected"} and self.signal:
+        if self.signal and part in {"signal", "rejected"}:
             return layout.step(self.ref, self.signal, part)
         return self.prefix + part
 
     def get(self, part: CheckpointPart) -> dict[str, Any] | None:
         """Return what is saved in one of the checkpoint's records."""
-        stored = self.workflow.saved.get(self.key(part))
-        return None if stored is None else json.loads(stored.value)
+        key = self.key(part)
+        return self.workflow.take(key) if key in self.workflow.saved else None
 
     def outcome(self, part: CheckpointPart) -> dict[str, Any]:
         """Return what is saved in the record that ends the checkpoint."""
@@ -268,8 +268,7 @@ class Checkpoint:
         self.token, self.resets = stored.version, ()
         if self.strand is None and [self.kind, self.name] in self.workflow.checked_waits:
             self.workflow.has_advanced = True  # The wait has ended since the check was queued.
-        value: dict[str, Any] = json.loads(stored.value)
-        return value
+        return self.workflow.take(stored.key)
 
     def has(self, part: CheckpointPart) -> bool:
         """Return whether one of the checkpoint's records is saved."""

@@ -41,6 +41,8 @@ class RunState(Rules):
         self.run = run
         self.host = host
         self.saved: dict[str, StoredRecord | RecordWrite] = {}
+        self._parsed: dict[str, tuple[str, dict[str, Any]]] = {}
+        """The text and the fields of the saved records that `peek` has parsed."""
         self.size = 0
         self.passed_size = 0
         """The part of `size` that this run has got past, which grows alike in every replay."""
@@ -78,6 +80,21 @@ class RunState(Rules):
         """Return the record of the job's last suspension or hold, which is empty if it had none."""
         stored = self.saved.get(layout.wait(self.context.ref))
         return json.loads(stored.value) if stored else {}
+
+    def peek(self, key: str) -> dict[str, Any]:
+        """Return the fields of a saved record, or none. The caller must not change or leak them."""
+        if (stored := self.saved.get(key)) is None:
+            return {}
+        text, fields = self._parsed.get(key) or (None, {})
+        if text is not stored.value:
+            self._parsed[key] = _, fields = stored.value, json.loads(stored.value)
+        return fields
+
+    def take(self, key: str) -> dict[str, Any]:
+        """Like `peek`, but give the fields to the caller, so that the next call parses again."""
+        fields = self.peek(key)
+        self._parsed.pop(key, None)
+        return fields
 
     def has_reached(self, parts: tuple[str, ...]) -> bool:
         """Return whether this run has entered each checkpoint that has one of these records."""

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_core._attempts.decision import Cause
@@ -73,8 +72,10 @@ class Workflow(RunState):
             elif point.error is not None:
                 self.failures.raised.append(point)
             # `reset` raises if the garbage collector closes this coroutine in another context.
-            with contextlib.suppress(ValueError):
+            try:  # noqa: SIM105 - `suppress` would slow down every replayed checkpoint.
                 inside.reset(token)
+            except ValueError:
+                pass
 
     def current_strand(self) -> Strand | None:
         """Return the strand whose own code is running, if any."""
@@ -155,7 +156,14 @@ class Workflow(RunState):
             settlement = with_death(settlement, self.run.job, self._dead_end)
         return self.conversation.with_writes(with_records(self, resets, decision, settlement))
 
-    async def _work(
+    def _work(
+        self, point: Checkpoint, work: Callable[..., Awaitable[T]], args: Sequence[Any]
+    ) -> Awaitable[T]:
+        if self.is_loaded and point.strand is None and self.context.sets is None:
+            return work(point, *args)
+        return self._prepare_and_work(point, work, args)
+
+    async def _prepare_and_work(
         self, point: Checkpoint, work: Callable[..., Awaitable[T]], args: Sequence[Any]
     ) -> T:
         async def begin() -> T:

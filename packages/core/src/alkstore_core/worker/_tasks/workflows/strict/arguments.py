@@ -76,7 +76,8 @@ class Arguments:
     def _compare(self, point: Checkpoint, given: str, outline: Callable[[], str | None]) -> None:
         point.fields["call"] = given
         # The results of a `gather` belong to the calls that started it, whichever run saved them.
-        record = point.get("children") or point.get("value") or {}
+        peek = point.workflow.peek
+        record = peek(point.prefix + "children") or peek(point.prefix + "value")
         saved = record.get("call")
         if saved == given or record.get("payloads", saved) == point.fields.get("payloads", given):
             return
@@ -123,7 +124,7 @@ def _digest(call: Callable[..., Any]) -> str:
     """Identify a function by its name and the arguments that are bound to it."""
     name, args, keywords = _parts(call)
     is_anonymous = name.endswith(" <lambda>") and not (args or keywords)
-    values = " ".join(map(text_of, (*args, keywords)))
+    values = " ".join([*map(text_of, args), text_of(keywords) if keywords else "{}"])
     return ANONYMOUS * is_anonymous + digest(f"{name} {values}")[:_LENGTH]
 
 

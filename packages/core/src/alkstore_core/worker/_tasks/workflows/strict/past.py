@@ -55,8 +55,7 @@ class Past:
         """For each branch, the saved checkpoints that this run has not entered, in their order."""
         self._positions: dict[str, int] = {}
         self._calls: dict[str, str | None] = {}
-        saved = workflow.saved.items()
-        heads = [json.loads(each.value) for key, each in saved if key.endswith(_REACHED)]
+        heads = [workflow.peek(key) for key in workflow.saved if key.endswith(_REACHED)]
         for head in sorted(heads, key=lambda each: each.get("n", 0)):
             if head["kind"] != "branch":  # `App.task` saves a branch that has no checkpoint.
                 name = head["name"]

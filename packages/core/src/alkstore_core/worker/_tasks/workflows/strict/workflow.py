@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import asyncio
 import functools
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, Final, TypeVar
 
-from alkstore_core._attempts.exceptions import Suspended
+from alkstore_core._attempts.exceptions import Parked, Suspended
 from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
 from alkstore_core.worker._tasks.workflows.engine.forks.joining import join
 from alkstore_core.worker._tasks.workflows.engine.forks.strands import Fork
@@ -30,6 +31,9 @@ if TYPE_CHECKING:
     from alkstore_core.worker._tasks.workflows.lenient.forks.whole_branches import WholeBranches
 
 T = TypeVar("T")
+
+SLICE: Final = 25
+"""How many checkpoints an async function replays before it lets the event loop run."""
 
 
 class StrictWorkflow(CheckedWorkflow):
@@ -95,9 +99,21 @@ class StrictWorkflow(CheckedWorkflow):
             whole.check_entry(point.strand)
             await whole.note_checkpoint(point)
         try:
+            if not (len(self.entered) % SLICE or point.blocks or point.strand):
+                await self._share_loop()
             return await self.run_checked(point, work)
         except (Exception, Suspended):
             self.guard.note_failure()
+            raise
+
+    async def _share_loop(self) -> None:
+        """Let other jobs run, because saved checkpoints never wait."""
+        try:
+            await asyncio.sleep(0)
+        except asyncio.CancelledError:
+            # The function must not clean up as if a step that is already saved had been cancelled.
+            if self.is_interrupted():
+                self.stop(Parked(0))
             raise
 
     def check_call(self, point: Checkpoint, call: Callable[..., Any]) -> None:
