@@ -80,6 +80,41 @@ FROM unwanted))))
  SELECT count(*) AS count_1, 0
 FROM locked;
 
+-- ACK_AND_RESUME
+WITH locked AS MATERIALIZED
+(SELECT alkstore.__alkstore_jobs.id AS id
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.id = ANY ($1::BIGINT[]) AND alkstore.__alkstore_jobs.attempts = ($2::BIGINT[])[width_bucket(alkstore.__alkstore_jobs.id, $1::BIGINT[])] AND alkstore.__alkstore_jobs.claimed_at = coalesce(($3::BIGINT[])[width_bucket(alkstore.__alkstore_jobs.id, $1::BIGINT[])], alkstore.__alkstore_jobs.claimed_at) AND (alkstore.__alkstore_jobs.queue || '') = ($4::TEXT[])[width_bucket(alkstore.__alkstore_jobs.id, $1::BIGINT[])] AND (alkstore.__alkstore_jobs.state || '') = 'processing' AND alkstore.__alkstore_jobs.claim_expires_at >= (SELECT coalesce($5::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.id FOR UPDATE OF __alkstore_jobs),
+acked AS
+(DELETE FROM alkstore.__alkstore_jobs WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT locked.id
+FROM locked)))),
+put AS
+(INSERT INTO alkstore.__alkstore_records (key, value, version, expires_at, owner) SELECT given_record.key AS key, given_record.value AS value, given_record.version AS version, CASE WHEN (given_record.ttl > 9223372036854775807 - (SELECT coalesce($5::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($5::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) + given_record.ttl END AS anon_1, given_record.owner AS owner
+FROM (SELECT unnest($6::TEXT[]) AS key, unnest($7::TEXT[]) AS value, unnest($8::TEXT[]) AS version, unnest($9::BIGINT[]) AS ttl, unnest($10::TEXT[]) AS owner, unnest($11::BIGINT[]) AS job) AS given_record
+WHERE given_record.job = ANY (array((SELECT locked.id
+FROM locked))) ON CONFLICT (key) DO UPDATE SET value = excluded.value, version = excluded.version, expires_at = excluded.expires_at, owner = excluded.owner),
+unwanted AS MATERIALIZED
+(SELECT alkstore.__alkstore_records.key AS key
+FROM alkstore.__alkstore_records
+WHERE alkstore.__alkstore_records.key = ANY ($12::TEXT[]) AND ((alkstore.__alkstore_records.key, alkstore.__alkstore_records.version) IN (SELECT given_deletion.key, given_deletion.version
+FROM (SELECT unnest($12::TEXT[]) AS key, unnest($13::TEXT[]) AS version, unnest($14::BIGINT[]) AS job) AS given_deletion
+WHERE given_deletion.job = ANY (array((SELECT locked.id
+FROM locked))))) IS true ORDER BY alkstore.__alkstore_records.key FOR UPDATE),
+deleted AS
+(DELETE FROM alkstore.__alkstore_records WHERE alkstore.__alkstore_records.key = ANY (array((SELECT unwanted.key
+FROM unwanted)))),
+resumed AS
+(UPDATE alkstore.__alkstore_jobs SET state='ready', run_at=CASE WHEN ((CAST((SELECT CAST($15::VARCHAR AS JSONB) AS anon_2) ->> CAST(alkstore.__alkstore_jobs.id AS TEXT) AS BIGINT)) < (SELECT coalesce($5::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) THEN (CAST((SELECT CAST($15::VARCHAR AS JSONB) AS anon_2) ->> CAST(alkstore.__alkstore_jobs.id AS TEXT) AS BIGINT)) ELSE (SELECT coalesce($5::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) END, wait_until=NULL WHERE alkstore.__alkstore_jobs.id = ANY (ARRAY(SELECT alkstore.__alkstore_jobs.id
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.id = ANY (ARRAY(SELECT (ends.value ->> 1)::bigint AS json_extract_1
+FROM (SELECT each.value, each.key FROM json_array_elements(CAST($16::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS ends)) AND (((alkstore.__alkstore_jobs.queue || ''), alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.run_at) IN (SELECT (ends.value ->> 0) AS json_extract_2, (ends.value ->> 1)::bigint AS json_extract_1, (ends.value ->> 2)::bigint AS json_extract_3
+FROM (SELECT each.value, each.key FROM json_array_elements(CAST($16::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS ends)) IS TRUE AND (alkstore.__alkstore_jobs.state || '') = 'delayed' AND alkstore.__alkstore_jobs.run_at > (SELECT coalesce($5::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND (alkstore.__alkstore_jobs.id IN (SELECT given_resumed.id
+FROM (SELECT unnest($17::BIGINT[]) AS id, unnest($18::BIGINT[]) AS job) AS given_resumed
+WHERE given_resumed.job = ANY (array((SELECT locked.id
+FROM locked))))) IS TRUE FOR UPDATE SKIP LOCKED)))
+ SELECT count(*) AS count_1, 0
+FROM locked;
+
 -- ACK_AND_KEEP
 WITH locked AS MATERIALIZED
 (SELECT alkstore.__alkstore_jobs.id AS id

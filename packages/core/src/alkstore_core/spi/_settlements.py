@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from alkstore_core.jobspec import JobSpec
     from alkstore_core.spi._job_control import Claim
     from alkstore_core.spi._records import RecordWrite
-    from alkstore_core.spi._waits import NewWait
+    from alkstore_core.spi._waits import NewWait, WaitEnd
 
 Action = Literal["ack", "retry", "dead", "release", "refund"]
 
@@ -88,6 +88,9 @@ class Settlement(_LaterFields, _Settlement):
     finished: FinishedJob | PlainFinish | None = None
     """The job that an `ack` keeps. Core sets it only if the engine sets `keeps_finished`."""
 
+    resumes: WaitEnd | None = None
+    """A wait that an `ack` ends, as `end_waits` would. If an engine ignores it, core calls that."""
+
     def __new__(
         cls,
         queue: str,
@@ -101,10 +104,13 @@ class Settlement(_LaterFields, _Settlement):
         *,
         wait: NewWait | None = None,
         finished: FinishedJob | PlainFinish | None = None,
+        resumes: WaitEnd | None = None,
     ) -> Self:
         self = tuple.__new__(cls, (queue, claim, action, delay, error, records, deletions, jobs))
         if wait or finished:
             self.wait, self.finished = wait, finished
+        if resumes:
+            self.resumes = resumes
         return self
 
     @property

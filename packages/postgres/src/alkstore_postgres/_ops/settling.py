@@ -38,7 +38,7 @@ from sqlalchemy.sql.expression import Grouping
 
 from alkstore_core.spi import FinishedJob
 from alkstore_core.spi.compat.spellings import named_settlements
-from alkstore_core.sql.dialect import NOW, later, unindexed, upsert
+from alkstore_core.sql.dialect import NOW, hashed, later, unindexed, upsert
 from alkstore_core.sql.expressions import ONE, ZERO, argument, as_json, unclaimed, unlapsed
 from alkstore_core.sql.ops import finished, queues
 from alkstore_core.sql.ops.dead_letters import as_dead
@@ -50,7 +50,7 @@ from alkstore_core.sql.ops.settling import (
     uses_records,
     wait_of,
 )
-from alkstore_core.sql.ops.waits import as_waiting
+from alkstore_core.sql.ops.waits import as_waiting, ending, ends_given
 from alkstore_core.sql.refs import ref_in
 from alkstore_core.sql.tables import (
     DELAYED,
@@ -95,6 +95,7 @@ _ENDING = ("action", "delay", "error")
 _WAIT = ("reason", "since")
 _RECORD = ("key", "value", "version", "ttl", "owner", "job")
 _DELETION = ("key", "version", "job")
+_RESUMED = ("id", "job")
 _FOLLOW_UP = ("queue", "payload", *SPEC_FIELDS, "job")
 
 
@@ -115,6 +116,7 @@ class Shape(NamedTuple):
     finished: bool = False
     copies: bool = False
     """Keep finished jobs by copying their rows."""
+    resumes: bool = False
 
 
 class _Builder:
@@ -216,6 +218,11 @@ class _Builder:
         chosen = materialized(keys, "unwanted")
         return delete(records).where(among(records.c.key, chosen)).cte("deleted")
 
+    def resumes(self) -> CTE:
+        given = self.rows("resumed", _RESUMED).c
+        wanted = waiting_jobs.c.id.in_(select(given.id).where(among(given.job, self.live)))
+        return ending(waiting_jobs, hashed(wanted)).values(wait_until=null()).cte("resumed")
+
     def follow_ups(self) -> CTE:
         given = self.rows("follow_up", _FOLLOW_UP).c
         new = new_job(dict(given.items()))
@@ -270,6 +277,8 @@ def statement(shape: Shape) -> Select[Any] | Delete:
         writes.append(_part(_Builder.deletions, build))
     if shape.follow_ups:
         writes.append(_part(_Builder.follow_ups, build))
+    if shape.resumes:
+        writes.append(_part(_Builder.resumes, build))
     if shape.finished:
         writes.append(_part(_Builder.finished, build))
     if shape.copies:
@@ -294,6 +303,7 @@ KEEP_ALIKE = _alike.copies(ACK_ALIKE)
 ACK = statement(Shape())
 ACK_AND_PUT = statement(Shape(records=True, notify=NOTIFY_ALL))
 ACK_AND_DELETE = statement(Shape(deletions=True))
+ACK_AND_RESUME = statement(Shape(records=True, deletions=True, resumes=True))
 ACK_AND_KEEP = statement(Shape(finished=True, copies=True))
 WAIT = statement(Shape(endings=True, records=True, notify=TRY_NOTIFY_ALL, waits=True))
 SETTLE = statement(
@@ -334,8 +344,11 @@ def settle(
     given |= _arrays("follow_up", _FOLLOW_UP, follow_ups)
     kept = finished_of(others)
     given |= _arrays("finished", FinishedJob._fields, kept)
+    ends = {each.claim.id: each.resumes for each in ordered if each.resumes and stores_waits}
+    given |= _arrays("resumed", _RESUMED, [(end.id, job) for job, end in ends.items()])
     if as_text:
         given = _as_text(given)
+    given |= ends_given(list(ends.values())) if ends else {}
     if copies:
         given["copies"] = _as_object(copies)
     notify = None
@@ -343,7 +356,7 @@ def settle(
         notify = NOTIFY_ALL if defer is None else TRY_NOTIFY_ALL
         given["channels"] = as_json(channels)
     parts = ("record_key" in given, "deletion_key" in given, bool(follow_ups))
-    shape = Shape(endings, *parts, notify, as_text, has_waits, bool(kept), bool(copies))
+    shape = Shape(endings, *parts, notify, as_text, has_waits, bool(kept), bool(copies), bool(ends))
     result = yield statement(shape), given
     if not result.rows:
         return result.count

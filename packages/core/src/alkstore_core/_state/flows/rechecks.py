@@ -41,6 +41,8 @@ class Progress:
 
     again: set[str] = Factory(set)
     """The subjects that must be checked again at once."""
+    deeper: set[str] = Factory(set)
+    """The groups among them whose lines must then be read further."""
     later: list[Recheck] = Factory(list)
     obsolete: list[tuple[str, str]] = Factory(list)
     """The keys and versions of the records to delete."""

@@ -6,6 +6,7 @@ place through retries, crashes and waits.
 
 A worker releases jobs by adding them to the list with a compare-and-swap. It then makes them ready
 and removes them from the line. If it crashes in between, any other worker completes those writes.
+`lookahead.py` has a shortcut for the usual case.
 """
 
 from __future__ import annotations
@@ -17,6 +18,7 @@ from attrs import Factory, define
 
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.group_options import concurrency_of, rate_of
+from alkstore_core._state.flows.lookahead import MAX_GROUPS
 from alkstore_core._state.limits import RECHECK_S, Limiter, Limits
 from alkstore_core._state.status import is_sent
 from alkstore_core._state.waits import end_waits, locate_waits
@@ -24,8 +26,9 @@ from alkstore_core._store.records import PAGE, record, ref_of
 from alkstore_core.support.stored_names import ACTIVE_PREFIX
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Iterable, Mapping, Sequence
+    from collections.abc import Iterable, Mapping, Sequence
 
+    from alkstore_core._state.flows.lookahead import Lookahead
     from alkstore_core._state.flows.rechecks import Progress
     from alkstore_core._store.records import Records
     from alkstore_core.spi import StoredRecord, Wait
@@ -50,12 +53,12 @@ class ReleasedIds:
     def __init__(self) -> None:
         self._ids: set[int] = set()
 
-    def add(self, jobs: Iterable[Job]) -> None:
+    def add(self, ids: Iterable[int]) -> None:
         """Remember jobs that their groups' records list as allowed to start."""
         # Most of the ids are stale, because other workers claimed those jobs.
         if len(self._ids) > REMEMBERED:
             self._ids.clear()
-        self._ids.update([job.id for job in jobs if job.expires_at is None])
+        self._ids.update(ids)
 
     def take(self, job: Job) -> bool:
         """Return whether this worker has allowed a claimed job to start, and forget the job."""
@@ -140,9 +143,9 @@ class _Limited(NamedTuple):
 
 async def release(
     records: Records,
-    subjects: Collection[str],
-    depth: int,
+    subjects: Mapping[str, int],
     released_ids: ReleasedIds,
+    lookahead: Lookahead,
     progress: Progress,
     *,
     rates: bool,
@@ -151,9 +154,9 @@ async def release(
 
     Args:
         records: The store's records.
-        subjects: The groups to check, each as `group/DIGEST`.
-        depth: How many waiting jobs of each group to read.
+        subjects: The groups to check, each as `group/DIGEST`, and how many waiting jobs to read.
         released_ids: Remembers the jobs that are made ready.
+        lookahead: Remembers the jobs that are next.
         progress: Receives the work that remains.
         rates: Whether to observe rate limits.
 
@@ -162,7 +165,9 @@ async def release(
     # to the first list before it is removed from the second, so this order cannot miss a job.
     found = await records.reader().get_records([ACTIVE_PREFIX + each for each in subjects])
     states = {layout.subject_in(state.key): state for state in found}
-    fronts = await records.reader().scan_prefixes([layout.line(each) for each in subjects], depth)
+    lines, depths = [layout.line(each) for each in subjects], subjects.values()
+    pages = await records.reader().scan_prefixes(lines, max(depths))
+    fronts = [page[:depth] for page, depth in zip(pages, depths, strict=True)]
     groups = [
         _Group(subject, states.get(subject), released_in(states.get(subject)), front)
         for subject, front in zip(subjects, fronts, strict=True)
@@ -177,14 +182,16 @@ async def release(
     now = max(each.read_at for each in read)
     for group in groups:
         group.decide(jobs, now)
+        lookahead.note(group.subject, group.front if len(groups) <= MAX_GROUPS else (), located)
     progress.again |= await _save(records, groups)
     due: list[tuple[Job, Wait]] = []
     limited: dict[Limits, _Limited] = {}
     for group in groups:
         if group.subject in progress.again:
             continue
-        if len(group.passed) == depth and group.has_room():
+        if len(group.passed) == subjects[group.subject] and group.has_room():
             progress.again.add(group.subject)
+            progress.deeper.add(group.subject)
         elif group.state and not group.after:
             progress.obsolete.append((group.state.key, group.state.version))
         progress.obsolete += [(place.key, place.version) for place in group.passed]
@@ -197,7 +204,7 @@ async def release(
         else:
             due += waiting
     due += await _within_rates(records, limited, now, progress) if limited else []
-    released_ids.add(job for job, _ in due)
+    released_ids.add(job.id for job, _ in due if job.expires_at is None)
     for ref in await end_waits(records, due):
         progress.postpone(layout.group_of(jobs[ref].headers) or "", RECHECK_S, now)
 

@@ -25,7 +25,7 @@ from alkstore_core.sql.dialect import Elements, in_rows, later, unindexed, upser
 from alkstore_core.sql.expressions import ONE, argument, as_json, unclaimed, unlapsed
 from alkstore_core.sql.ops import dead_letters, finished, queues
 from alkstore_core.sql.ops.records import put_records
-from alkstore_core.sql.ops.waits import as_waiting
+from alkstore_core.sql.ops.waits import as_waiting, end_waits
 from alkstore_core.sql.refs import ref_in
 from alkstore_core.sql.tables import DELAYED, PROCESSING, jobs, records, waiting_jobs
 
@@ -208,6 +208,8 @@ def settle(settlements: Sequence[Settlement], stores_waits: bool = False) -> Op[
     yield from _put([write for each in live for write in each.records])
     if deletions := [deletion for each in live for deletion in each.deletions]:
         yield DELETE_RECORDS, {"deletions": as_json(deletions)}
+    if ends := [each.resumes for each in live if each.resumes]:
+        yield from end_waits(ends, stores_waits)
     for each in live:
         for queue, payload, spec in each.jobs:
             yield from queues.insert_jobs(queue, (payload,), spec)

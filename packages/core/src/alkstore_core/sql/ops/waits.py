@@ -101,20 +101,22 @@ def _new_run_at(job_id: ColumnElement[int]) -> ColumnElement[int]:
     return case((found < NOW, found), else_=NOW)
 
 
-def _end(table: Table) -> Update:
+def ending(table: Table, *conditions: ColumnElement[bool]) -> Update:
+    """Build the update that ends the waits in `ends_given`, for jobs that meet `conditions`."""
     c = table.c
     chosen = select(c.id).where(
         in_rows(c.id, select(_given[1])),
         hashed(tuple_(unindexed(c.queue), c.id, c.run_at).in_(select(*_given))),
         unindexed(c.state) == DELAYED,
         c.run_at > NOW,
+        *conditions,
     )
     unlocked = in_rows(c.id, chosen.correlate(None).with_for_update(skip_locked=True))
     return update(table).where(unlocked).values(state=READY, run_at=_new_run_at(c.id))
 
 
-END_WAITS = _end(waiting_jobs).values(wait_until=null())
-END_DELAYS = _end(jobs)
+END_WAITS = ending(waiting_jobs).values(wait_until=null())
+END_DELAYS = ending(jobs)
 
 _wanted = select(jobs.c.id).where(in_rows(jobs.c.id, select(Elements("ids").integer)))
 BUSY_JOBS = _wanted.where(
@@ -136,9 +138,13 @@ def locate_delayed(queues: Sequence[str], after: int) -> Op[list[Job]]:
 
 def end_waits(ends: Sequence[WaitEnd], stores_waits: bool) -> Op[int]:
     """Make the jobs ready that are still delayed as given, except those that are locked."""
+    return (yield END_WAITS if stores_waits else END_DELAYS, ends_given(ends)).count
+
+
+def ends_given(ends: Sequence[WaitEnd]) -> dict[str, Any]:
+    """Return the parameters of an `ending`."""
     times = json.dumps({each.id: each.run_at for each in ends if each.run_at is not None})
-    row = {"ends": as_json([each[:3] for each in ends]), "times": times}
-    return (yield END_WAITS if stores_waits else END_DELAYS, row).count
+    return {"ends": as_json([each[:3] for each in ends]), "times": times}
 
 
 def reserve_jobs(ids: Sequence[int]) -> Op[set[int]]:

@@ -15,9 +15,12 @@ from alkstore_core.worker._tasks.thread_limit import ThreadLimit
 if TYPE_CHECKING:
     from collections.abc import Callable
 
+    from alkstore_core.spi import Settlement
     from alkstore_core.store import Store
+    from alkstore_core.values import Job
     from alkstore_core.worker._loop.state import Run
     from alkstore_core.worker._loop.threads import Threads
+    from alkstore_core.worker._tasks.workflows.receivers import Receivers
 
 CLOCK_S: Final = 60
 """The seconds after which a busy worker compares its clock with the engine's again."""
@@ -55,6 +58,10 @@ class Host:
         self.waits = waits
         self.is_closing: Callable[[], bool] = bool
         """Returns whether the worker is stopping, and has used half of its grace period."""
+        self.with_next: Callable[[Job, Settlement], Settlement] = lambda _, ack: ack
+        """Adds the release of a group's next job to an acknowledgement; see `Lookahead`."""
+        self.receivers: Receivers | None = None
+        """Lets a `receive` wait in the worker. Tests with `drain` or a manual clock have none."""
         self.replays: bool | None = False
         """The `replay` option of `drain`. A worker makes no extra replays."""
         self.warned: set[tuple[str, str]] = set()

@@ -36,6 +36,8 @@ async def commit(records: Records, batch: Batch) -> int:
         if has_writes(each):
             needs_transaction = True
             wake.update(Topic("queue", job.queue) for job in each.jobs)
+            if each.resumes:
+                wake.add(Topic("queue", each.resumes.queue))
     settlements, topics = list(batch.values()), sorted(wake)
     if needs_transaction and not records.reader().settles_atomically:
         async with records.transaction() as session:

@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 
     from alkstore_core._attempts.decision import Decision
     from alkstore_core._store.records import Records
-    from alkstore_core.spi import RecordWrite
+    from alkstore_core.spi import RecordWrite, WaitEnd
     from alkstore_core.support.logs import Events
     from alkstore_core.worker._loop.state import Run
 
@@ -52,6 +52,9 @@ class Committed(NamedTuple):
 
     late: int = 0
     """How many of the claims were no longer valid, so that their outcomes were not saved."""
+
+    resumed: Sequence[WaitEnd] = ()
+    """The next jobs of groups that were certainly released with the batch."""
 
 
 class Completer:
@@ -269,7 +272,8 @@ class Completer:
         acked = [run for run, each in unsettled.items() if each.action == "ack"]
         deleted = acked if live == len(unsettled) else []
         late, is_retry = len(batch) - live, next(iter(batch)) in self._unsaved
-        self._finish(Committed(list(batch), deleted, _records_of(unsettled), late))
+        resumed = [end for run in deleted if (end := batch[run].resumes)]
+        self._finish(Committed(list(batch), deleted, _records_of(unsettled), late, resumed))
         self._log_late(late, batch, is_retry=is_retry)
 
     async def _release(self, batch: Batch) -> None:

@@ -375,6 +375,10 @@ class Loop(Runner):
         if self._prefetched.returning:
             self._prefetched.returning.difference_update(batch.runs)
         self._prefetched.admission.committed(batch)
+        for each in batch.resumed:
+            # The notification takes a few turns of the event loop, and would miss the next claim.
+            if route := self._intake.routes.get(each.queue):
+                self._standby.wake(route)
 
     def _cut_all(self) -> None:
         for run in tuple(self._heartbeat.runs):

@@ -221,6 +221,7 @@ class TaskAdmission(Admission):
         """Free the locks and concurrency slots of ended jobs, and resume the jobs that wait."""
         self.watcher.audit.count += len(batch.runs)
         if batch.written:
+            self.watcher.released_ids.add(each.id for each in batch.resumed)
             self.watcher.add(each for each in batch.written if each.key.startswith(WATCH_PREFIX))
         for run in batch.runs:
             headers = run.job.headers

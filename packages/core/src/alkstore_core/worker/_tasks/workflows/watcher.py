@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Final
 from alkstore_core._process.timers import Alarm, Retrier
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.audit import Audit
+from alkstore_core._state.flows.lookahead import Lookahead
 from alkstore_core._state.flows.rechecks import CHECK_S, Progress, Rechecks, seconds_until
 from alkstore_core._state.flows.releasing import ReleasedIds, release
 from alkstore_core._state.flows.resuming import resume
@@ -79,6 +80,7 @@ class Watcher:
         self, records: Records, *, rates: bool = True, has_backlog: Callable[[], bool] = bool
     ) -> None:
         self.released_ids = ReleasedIds()
+        self.lookahead = Lookahead(records.store.mark)
         self._records = records
         self._has_backlog = has_backlog
         self._rates = rates
@@ -301,7 +303,9 @@ class Watcher:
         self._losses = 0 if won else min(self._losses + 1, len(DELAYS_S) - 1)
 
     async def _release(self, groups: list[str], progress: Progress) -> None:
-        wanted = max(self._depths.pop(group, 1) for group in groups)
-        depth = max(min(wanted, PAGE, PLACES_PER_ROUND // len(groups)), 1)
-        await release(self._records, groups, depth, self.released_ids, progress, rates=self._rates)
-        self._depths.update(dict.fromkeys(progress.again.intersection(groups), depth * 8))
+        lookahead, most = self.lookahead, max(min(PAGE, PLACES_PER_ROUND // len(groups)), 1)
+        depths = {g: min(self._depths.pop(g, 0) or lookahead.depth(g), most) for g in groups}
+        await release(
+            self._records, depths, self.released_ids, lookahead, progress, rates=self._rates
+        )
+        self._depths.update({group: 8 * depths[group] for group in progress.deeper})

@@ -13,7 +13,7 @@ import contextlib
 import json
 import sys
 import weakref
-from collections import Counter
+from collections import Counter, deque
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from alkstore_core._attempts.exceptions import ClaimLost, Parked
@@ -59,6 +59,8 @@ class Conversation:
         """How often each branch has called `receive` for each topic."""
         self.receiving: set[str] = set()
         """The topics at which a branch is now."""
+        self.received_at: deque[float] = deque([0, 0], maxlen=2)
+        """When the job took its last two messages, by the engine's clock."""
         self._staged: dict[str, str] = {}
         self._counts: Counter[str] = Counter()
         self._sizes: dict[str, int] = {}

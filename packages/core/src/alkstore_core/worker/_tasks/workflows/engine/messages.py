@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 import math
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._attempts.exceptions import Fail, Suspended
 from alkstore_core._codec.unset import restore_unset, unset_fields
@@ -19,12 +19,18 @@ from alkstore_core.payload import encode_stored
 from alkstore_core.tasks._definition.annotations import codec_of
 from alkstore_core.worker._tasks.workflows.engine.forks.checkpoints import ask_to_leave
 from alkstore_core.worker._tasks.workflows.engine.waits import SENDER_S, note_time, seconds_left
+from alkstore_core.worker._tasks.workflows.receivers import WAIT_S
 
 if TYPE_CHECKING:
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite, Session, StoredRecord
     from alkstore_core.tasks._running.job_context import When
+    from alkstore_core.worker._loop.state import Run
     from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
     from alkstore_core.worker._tasks.workflows.engine.workflow import Workflow
+
+BRISK_S: Final = 2
+"""A job that has taken two messages within this many seconds probably gets another one soon."""
 
 
 async def receive(
@@ -61,6 +67,7 @@ async def _receive(
     if "value" not in saved:
         timeout = TimeoutError(f"no message on topic {topic!r} arrived in time")
         point.raise_failure(timeout, "value", "until")
+    point.workflow.conversation.received_at.append(saved["to"])
     try:
         return restore_unset(codec_of(kind).decode_checkpoint(saved["value"]), saved.get("unset"))
     except CodecError as error:
@@ -80,6 +87,8 @@ async def _save_outcome(
     message = await _next_message(point)
     if point.has("value"):
         return
+    if message is None and left > BRISK_S and not _is_closed(point, topic):
+        message, left = await _wait_briefly(point, left)
     sent = json.loads(message.value) if message else {}
     # A late message stays for the next `receive`. After a timeout that closes, there is none.
     since = (point.get("until") or {}).get("since", math.inf)
@@ -112,6 +121,34 @@ async def _next_message(point: Checkpoint) -> StoredRecord | None:
     first, saved = await point.on_store(lambda records: records.reader().scan_prefixes(prefixes, 1))
     point.workflow.remember(saved)
     return next(iter(first), None)
+
+
+async def _wait_briefly(point: Checkpoint, left: int) -> tuple[StoredRecord | None, int]:
+    """Wait in the worker if messages are coming quickly. Return one, or the seconds now left."""
+    workflow, run, receivers = point.workflow, point.workflow.run, point.workflow.host.receivers
+    is_brisk = workflow.host.now() - workflow.conversation.received_at[0] < BRISK_S
+    if not (is_brisk and point.strand is None and receivers and receivers.can_spare(run)):
+        return None, left
+    # The sender may be waiting for a published value before it sends again.
+    workflow.conversation.catch_up()
+    await workflow.conversation.flush(point)
+
+    async def wait(records: Records) -> StoredRecord | None:
+        # After a suspension, the next message would have a new run with its own timeout.
+        _restart_timeout(run, records.store.mark() + 2 * WAIT_S)
+        message = await receivers.wait(run, point.messages, workflow.is_interrupted)
+        _restart_timeout(run, records.store.mark())
+        return message
+
+    message = await point.on_store(wait)
+    if message is None and point.due:
+        left = max(int(point.due) - await point.now(), 1)
+    return message, left
+
+
+def _restart_timeout(run: Run, mark: float) -> None:
+    if run.timeout and not (run.cause or run.finished):
+        run.ends_at = mark + run.timeout
 
 
 def _is_closed(point: Checkpoint, topic: str) -> bool:

@@ -1,0 +1,109 @@
+"""Release a group's next job in the commit that acknowledges the job before it.
+
+A released job whose `group_concurrency` is 1 is alone in its group's record, and nothing can change
+that record until the job ends. So the job's claim is a lock on the record, and its acknowledgement
+can overwrite it without a compare-and-swap.
+
+The next job comes from an earlier read of the line. That keeps the order: any job that committed
+before it was enqueued is ahead of it in that read. It may have been cancelled or locked since, and
+an engine may not make it ready. The acknowledgement's watch repairs all of these.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.group_options import concurrency_of
+from alkstore_core._state.status import is_sent
+from alkstore_core._store.records import record, ref_of
+from alkstore_core.spi import WaitEnd
+from alkstore_core.support.stored_names import ACTIVE_PREFIX, RATE_HEADER
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Mapping
+
+    from alkstore_core._state.waits import Located
+    from alkstore_core.spi import Settlement, StoredRecord
+    from alkstore_core.values import Job
+
+MAX_DEPTH: Final = 16
+"""The most waiting jobs of a group to read ahead."""
+
+MAX_GROUPS: Final = 150
+"""A check of more groups is not remembered, because releasing that many at once costs less."""
+
+FRESH_S: Final = 1
+"""How long a read is used. After that, a job that has joined the line late gets its place."""
+
+REMEMBERED: Final = 10_000
+"""The most groups, and the most ended jobs, that are remembered."""
+
+
+class _Next(NamedTuple):
+    id: int
+    ref: str
+    place: tuple[str, str]
+    end: WaitEnd | None
+    """`None` if the job needs a full check of its group."""
+
+
+class Lookahead:
+    """The first waiting jobs of the groups that a worker has checked. `mark` is `Store.mark`."""
+
+    def __init__(self, mark: Callable[[], float]) -> None:
+        self._mark = mark
+        self._lines: dict[str, tuple[float, list[_Next]]] = {}
+        self._had_turn: set[int] = set()
+        """Jobs that have run here. When another job has their group to itself, they have ended."""
+
+    def depth(self, group: str) -> int:
+        """Return how many waiting jobs of a group to read, to last until the next read."""
+        until, line = self._lines.get(group, (0, []))
+        if not line or self._mark() > until:
+            return 1
+        used = sum(each.id in self._had_turn for each in line)
+        return min(3 * used + 1 if used else len(line), MAX_DEPTH)
+
+    def note(self, group: str, front: Iterable[StoredRecord], jobs: Mapping[str, Located]) -> None:
+        """Remember the start of a group's line. `jobs` were read after it."""
+        self._lines.pop(group, None)
+        if len(self._lines) > REMEMBERED:
+            self._lines.clear()
+        if line := [
+            _next(place, found) for place in front if (found := jobs.get(place.owner or ""))
+        ]:
+            self._lines[group] = self._mark() + FRESH_S, line
+
+    def with_next(self, job: Job, ack: Settlement) -> Settlement:
+        """Add the release of the next job, if it is known, to the `ack` of a job that has run."""
+        group = layout.group_of(job.headers)
+        if group is None or group not in self._lines or not _is_simple(job):
+            return ack
+        if len(self._had_turn) > REMEMBERED:
+            self._had_turn.clear()
+        self._had_turn.add(job.id)
+        until, line = self._lines[group]
+        first = next((each for each in line if each.id not in self._had_turn), None)
+        if first is None or first.end is None or self._mark() > until:
+            return ack
+        if first.id < job.id:
+            return ack  # Another worker has probably run it, but it may also have joined late.
+        released = record(ACTIVE_PREFIX + group, {first.ref: [first.id, 1]})
+        records, deletions = (*ack.records, released), (*ack.deletions, first.place)
+        return ack._replace(records=records, deletions=deletions, resumes=first.end)
+
+
+def _next(place: StoredRecord, found: Located) -> _Next:
+    job, wait, end = found.job, found.wait(place.read_at), None
+    # A place from before a redrive or a copy has another id.
+    is_own = place.key.endswith(f"/{job.id:019d}")
+    if is_own and wait is not None and wait.reason == "group" and _is_simple(job):
+        end = WaitEnd(job.queue, job.id, job.run_at, wait.since)
+    return _Next(job.id, ref_of(job), (place.key, place.version), end)
+
+
+def _is_simple(job: Job) -> bool:
+    """Return whether a job has its group to itself, and only a write can end or start it."""
+    is_timed = job.expires_at is not None or RATE_HEADER in (job.headers or ())
+    return concurrency_of(job) == 1 and not (is_timed or is_sent(job))

@@ -1,0 +1,83 @@
+"""Let workflows wait briefly for a message in their slots, which saves a claim and a replay."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import time
+from typing import TYPE_CHECKING, Final
+
+from alkstore_core._process.timers import Retrier
+from alkstore_core._state.flows import layout
+from alkstore_core._store.records import PAGE
+from alkstore_core.errors import AlkstoreError
+from alkstore_core.spi import Fired
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from alkstore_core._store.records import Records
+    from alkstore_core.spi import StoredRecord
+    from alkstore_core.worker._loop.state import Run
+
+WAIT_S: Final = 0.25
+"""The most real seconds for which a `receive` waits before it suspends its job."""
+
+POLL_S: Final = 0.01
+"""How soon a waiting job notices that it must give up its slot."""
+
+
+class Receivers:
+    """The jobs of one worker that are waiting for a message. One read serves them all.
+
+    Args:
+        records: The worker's store.
+        can_spare: Returns whether the worker can do without a job's slot.
+
+    """
+
+    def __init__(self, records: Records, can_spare: Callable[[Run], bool]) -> None:
+        self._records = records
+        self.can_spare = can_spare
+        self._waiting: dict[asyncio.Future[StoredRecord], str] = {}
+        self._must_read = asyncio.Event()
+
+    async def wait(
+        self, run: Run, prefix: str, is_interrupted: Callable[[], bool]
+    ) -> StoredRecord | None:
+        """Return the first message with a key prefix, or `None` if the job must be suspended."""
+        end, message = time.monotonic() + WAIT_S, asyncio.Future["StoredRecord"]()
+        self._waiting[message] = prefix
+        self._must_read.set()
+        try:
+            while self.can_spare(run) and not is_interrupted():
+                if message.done():
+                    return message.result()
+                if time.monotonic() >= end:
+                    break
+                await asyncio.wait((message,), timeout=POLL_S)
+            return None
+        finally:
+            del self._waiting[message]
+
+    async def listen(self) -> None:
+        """Request a read whenever a message may have been sent, from the first wait on."""
+        await self._must_read.wait()
+        retrier, fired = Retrier(), Fired.SIGNALLED
+        while fired is not Fired.CLOSED:
+            async with retrier, self._records.listen(layout.WATCH_CHANNEL) as wakes:
+                while fired is not Fired.CLOSED:
+                    self._must_read.set()
+                    fired = await wakes.wait()
+
+    async def run(self) -> None:
+        """Read messages for the waiting jobs until cancelled. After an error they time out."""
+        while await self._must_read.wait():
+            self._must_read.clear()
+            waiting = {each: prefix for each, prefix in self._waiting.items() if not each.done()}
+            with contextlib.suppress(AlkstoreError):
+                prefixes = list(waiting.values())[:PAGE]
+                pages = await self._records.reader().scan_prefixes(prefixes, 1) if prefixes else []
+                for message, page in zip(waiting, pages, strict=False):
+                    if page:
+                        message.set_result(page[0])

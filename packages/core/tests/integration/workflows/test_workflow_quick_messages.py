@@ -1,0 +1,149 @@
+"""A `receive` waits in the worker while messages come quickly, and a replay shares the loop."""
+
+import asyncio
+import itertools
+
+import pytest
+from flow_rig import on_memory, stored_job
+from task_rig import reaches, running
+from waiting import until
+
+from alkstore_core.worker import App, Snooze, current_job
+from alkstore_core.worker._tasks.workflows import receivers
+from alkstore_core.worker._tasks.workflows.engine import messages
+
+
+@pytest.fixture
+def clock():
+    """The real clock."""
+
+
+@pytest.fixture(autouse=True)
+def _long_waits(monkeypatch):
+    """Keep a slow machine from ending a wait."""
+    monkeypatch.setattr(receivers, "WAIT_S", 100)
+    monkeypatch.setattr(messages, "WAIT_S", 100)
+    monkeypatch.setattr(messages, "BRISK_S", 100)
+
+
+async def _echo(app, *, plain=False, using=(), **options):
+    """Enqueue a workflow that publishes each message, with two messages. Return it and its runs."""
+    runs = []
+
+    def in_thread():
+        runs.append(job := current_job())
+        for n in itertools.count():
+            job.publish(f"{n}", job.receive_sync("in", timeout="1h"))
+
+    async def on_loop():
+        runs.append(job := current_job())
+        for n in itertools.count():
+            job.publish(f"{n}", await job.receive("in"))
+
+    flow = app.workflow(in_thread if plain else on_loop, name="echo", **options)
+    ref = await flow.using(**dict(using)).enqueue()
+    for n in range(2):
+        await ref.send("in", n)
+    return ref, runs
+
+
+async def _suspended(store, ref):
+    async def check():
+        return (await stored_job(store, ref)).standing(await store.now()) == "delayed"
+
+    await until(check)
+
+
+@pytest.mark.parametrize("plain", [False, True])
+async def test_requests_and_replies_need_one_run(store, plain):
+    """Each reply is visible during the wait. A shutdown suspends the job without an attempt."""
+    ref, runs = await _echo(app := App(store), plain=plain)
+    async with running(app):
+        for n in range(2, 6):
+            await ref.send("in", -n)
+            assert await ref.get(f"{n}", timeout=30) == -n
+    await _suspended(store, ref)
+    assert (len(runs), (await stored_job(store, ref)).attempts) == (1, 0)
+
+
+@on_memory
+class TestEndOfTheWait:
+    """A waiting job must hold up nothing else."""
+
+    async def test_job_is_suspended_if_no_message_comes(self, store, monkeypatch):
+        """A later message resumes it as usual."""
+        monkeypatch.setattr(receivers, "WAIT_S", 0.01)
+        ref, runs = await _echo(app := App(store))
+        async with running(app):
+            await _suspended(store, ref)
+            await ref.send("in", 7)
+            assert (await ref.get("2", timeout=30), len(runs)) == (7, 2)
+
+    async def test_job_gives_way_when_the_last_slot_is_taken(self, store):
+        """Two jobs that need each other get both slots."""
+        ref, _ = await _echo(app := App(store, concurrency=2))
+        barrier = asyncio.Barrier(3)
+
+        @app.task(name="meet")
+        async def meet():
+            await barrier.wait()
+
+        async with running(app):
+            await ref.get("1", timeout=30)
+            await app.enqueue_many([meet.bind(), meet.bind()])
+            await barrier.wait()
+            await _suspended(store, ref)
+
+    @pytest.mark.parametrize(
+        "options", [{"using": {"lock": "a"}}, {"global_concurrency": 5}, {"concurrency": 1}]
+    )
+    async def test_job_with_a_lock_or_limit_does_not_wait(self, store, options):
+        """It is suspended at once, because another job may need what it holds."""
+        ref, runs = await _echo(app := App(store), **options)
+        async with running(app):
+            await _suspended(store, ref)
+        assert len(runs) == 1
+
+    @pytest.mark.parametrize("plain", [False, True])
+    async def test_cancel_ends_the_wait(self, store, plain):
+        """The job ends as cancelled."""
+        ref, _ = await _echo(app := App(store), plain=plain)
+        async with running(app):
+            await ref.get("1", timeout=30)
+            assert await ref.cancel()
+            await reaches(ref, state="cancelled")
+
+    async def test_wait_does_not_count_against_the_timeout(self, store):
+        """A message that comes after the task's timeout is handled in the same run."""
+        ref, runs = await _echo(app := App(store), timeout=1)
+        async with running(app):
+            await ref.get("1", timeout=30)
+            await asyncio.sleep(1.2)
+            await ref.send("in", 7)
+            assert (await ref.get("2", timeout=30), len(runs)) == (7, 1)
+
+
+@on_memory
+async def test_cancel_during_a_replay_does_not_cancel_a_saved_step(store):
+    """The event loop runs during a long replay. A cancel that it delivers ends the job, but the
+    function does not clean up after a step that has succeeded.
+    """
+    app, runs, undone = App(store), [], []
+
+    @app.workflow(name="long")
+    async def long():
+        runs.append(job := current_job())
+        if len(runs) == 2:
+            asyncio.get_running_loop().call_soon(job._context.cancel)
+        for n in range(30):
+            try:
+                await job.step(f"{n}", int)
+            except asyncio.CancelledError:
+                undone.append(n)
+                raise
+        raise Snooze(0)
+
+    ref = await long.enqueue()
+    async with running(app):
+        await reaches(ref, state="cancelled")
+    assert (len(runs), undone) == (2, [])
