@@ -253,7 +253,7 @@ class Checkpoint:
 
     def key(self, part: CheckpointPart) -> str:
         """Return the key of one of the checkpoint's records."""
-        if self.signal and part in {"signal", "rejected"}:
+        if self.signal and self.signal != self.name and part in {"signal", "rejected"}:
             return layout.step(self.ref, self.signal, part)
         return self.prefix + part
 

@@ -60,7 +60,7 @@ async def wait_for(point: Checkpoint, kind: Any, limit: When | None, signal: Any
             await _close(point, point.write("signal")._replace(value=rejected.value))
         else:
             await _await_signal(point, limit, closes=not signal)
-    sent, deadline = point.get("signal") or {}, point.get("until") or {}
+    sent, deadline = point.workflow.peek(point.key("signal")), point.get("until") or {}
     until = deadline.get("until", math.inf)
     # A sender stores a late signal if the name stays open, or if it cannot see the deadline yet.
     is_late = limit is not None and sent.get("at", 0) >= until and not sent["dead"]
