@@ -604,7 +604,7 @@ def test_the_markdown_report_shows_the_results(place):
     assert page.startswith("# fake-engine 1.0, contract 0.6\n\n**does not conform.**\n")
     assert "| fake | 2 | 1 | 0 |" in page
     assert "| durability | volatile |" in page
-    told = "failed: ValueError: a \\| b"
+    told = "failed: ValueError: a \\| b; expected: The second holds three times."
     assert f"| `fake.second` | The second holds three times. | {told} |" in page
 
 

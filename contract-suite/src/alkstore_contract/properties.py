@@ -20,6 +20,7 @@ if TYPE_CHECKING:
 Group = Literal["quick", "model", "process"]
 
 _ID = re.compile(r"[a-z]+(\.[a-z0-9_]+)+")
+_SECONDS = 30.0
 _RELEASE = Version(version("alkstore-contract")).release[:2]
 _registered: dict[str, Property] = {}
 
@@ -83,7 +84,7 @@ def prop(
     since: str = "0.1",
     group: Group = "quick",
     cases: Sequence[Any] | None = None,
-    seconds: float = 30.0,
+    seconds: float = _SECONDS,
 ) -> Callable[[Callable[..., Any]], Callable[..., Any]]:
     """Return a decorator that registers a test function as a property.
 
@@ -129,7 +130,7 @@ def manifest() -> dict[str, Property]:
 def quickest_first(properties: Iterable[Property]) -> list[Property]:
     """Sort properties into the order in which they run, so that most failures show early."""
     groups = ("quick", "process", "model")
-    return sorted(properties, key=lambda p: (groups.index(p.group), p.seconds, p.id))
+    return sorted(properties, key=lambda p: (groups.index(p.group), p.seconds > _SECONDS, p.id))
 
 
 def required_by(contract: str) -> dict[str, Property]:
