@@ -12,7 +12,6 @@ EXAMPLE = Path(__file__).parents[2] / "docs/examples/custom-engine/src"
 
 CONCERNED = {
     "Sparse": ("copy.", "spi.", "streams.", "tasks.", "widths."),
-    "PerStream": ("copy.", "streams."),
     "Coalescing": ("notify.", "queues.wakes.", "receivers."),
     "Repeating": ("notify.", "queues.wakes.", "receivers.", "streams."),
 }

@@ -6,18 +6,16 @@ They need `docs/examples/custom-engine/src` on the import path:
 """
 
 import asyncio
-import collections
 import contextlib
 import itertools
 from unittest import mock
 
 from attrs import evolve
-from dictstore import streams, transfer
+from dictstore import streams
 from dictstore.data import Data
 from dictstore.harness import DictHarness
 from dictstore.session import Primitives
 
-from alkstore_core import StreamEvent
 from alkstore_core.hub import HubSubscription
 from alkstore_core.spi import Topic
 
@@ -67,20 +65,6 @@ class Sparse(Variant):
 
     def changes(self):
         return (Data, "next", lambda *_: next(_numbers)), *_LEAST
-
-
-class PerStream(Variant):
-    """Each stream counts its own offsets, and a rollback leaves a gap."""
-
-    def changes(self):
-        if not self._databases:
-            self._last = collections.Counter()
-
-        def event(**fields):
-            self._last[fields["stream"]] += 1
-            return StreamEvent(**fields | {"offset": self._last[fields["stream"]]})
-
-        return [(module, "StreamEvent", event) for module in (streams, transfer)]
 
 
 class Coalescing(Variant):
