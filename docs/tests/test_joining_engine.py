@@ -175,9 +175,15 @@ async def test_foreign_connections_are_rejected(store, path, monkeypatch):
         store.join(connection).enqueue_tx("work", 1)
 
 
-async def test_a_transaction_finds_its_shard(store, path):
+@pytest.mark.parametrize("scheme", ["row", "sqlite"])
+async def test_a_transaction_finds_its_shard(scheme, path):
     """A connection, or another store's handle on it, selects the shard that it is on."""
-    async with open_store(f"row:///{path}2") as main, open_store(f"row:///{path}") as east:
+    url = f"{scheme}:///{path}"
+    async with (
+        open_store(f"row:///{path}2") as main,
+        open_store(url) as east,
+        open_store(url) as store,
+    ):
         echo = echoing(App(main, shards={"east": east}))
         with connect(path) as raw:
             for tx in raw, store.join(raw):

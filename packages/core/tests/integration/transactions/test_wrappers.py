@@ -39,18 +39,23 @@ def with_forwarding_engine(path):
     return SqlStore(Forwarding(SqliteStore(path)._runtime.engine))
 
 
-class ForwardingWithoutIdentify(Forwarding):
-    """A wrapper of an engine that leaves out the optional method `identify`."""
+class PartlyForwarding(Forwarding):
+    """A wrapper of an engine that leaves out optional methods, and also wraps its adapters."""
+
+    def adapt_connection(self, raw, managed):
+        """Wrap the engine's adapter, if it has one."""
+        adapter = self._target.adapt_connection(raw, managed)
+        return adapter and Forwarding(adapter)
 
     def __getattr__(self, name):
-        if name == "identify":
+        if name in {"identify", "connection_of"}:
             raise AttributeError(name)
         return super().__getattr__(name)
 
 
 def with_partly_forwarding_engine(path):
     """Return a third-party store whose engine has only some methods of the SQLite engine."""
-    return SqlStore(ForwardingWithoutIdentify(SqliteStore(path)._runtime.engine))
+    return SqlStore(PartlyForwarding(SqliteStore(path)._runtime.engine))
 
 
 def charge():
@@ -152,6 +157,12 @@ def test_shard_that_wraps_a_sql_store_or_engine_joins(path, connection, build):
             task.using(tx=connection).enqueue_sync()
             connection.execute(end)
             assert len(store.queue("charge").jobs()) == expected
+
+
+async def test_a_wrapped_engine_keeps_the_connection(path):
+    """`tx.connection` works through a wrapper that does not forward `connection_of`."""
+    async with with_partly_forwarding_engine(path) as store, store.transaction() as tx:
+        assert (await tx.connection.exec_driver_sql("SELECT 1")).scalar() == 1
 
 
 def test_a_wrapped_engine_keeps_direct_writes(path):

@@ -7,7 +7,7 @@ import concurrent.futures
 import threading
 import weakref
 from abc import abstractmethod
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeGuard, TypeVar
 
 from sqlalchemy.util import await_only
 
@@ -115,6 +115,13 @@ class Adapter(JoinedConnection):
         else:
             concurrent.futures.wait([work], seconds)
         return work.done()
+
+
+def is_adapter(connection: object) -> TypeGuard[Adapter]:
+    """Return whether a joined connection is an `Adapter`, or forwards attributes to one."""
+    return isinstance(connection, Adapter) or (
+        not isinstance(connection, JoinedConnection) and hasattr(connection, "dialect")
+    )
 
 
 class SqlAlchemyAdapter(Adapter):

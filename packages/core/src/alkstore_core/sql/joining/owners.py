@@ -13,7 +13,7 @@ from sqlalchemy.ext.asyncio import AsyncConnection, AsyncSession, async_scoped_s
 from sqlalchemy.orm import Session, scoped_session
 
 from alkstore_core.errors import DatabaseError, InvalidArgument
-from alkstore_core.sql.joining.adapters import Adapter, SqlAlchemyAdapter, state_of
+from alkstore_core.sql.joining.adapters import SqlAlchemyAdapter, is_adapter, state_of
 from alkstore_core.support.urls import hiding_locals
 
 if TYPE_CHECKING:
@@ -114,15 +114,13 @@ class DriverOwner(Owner):
         self.target = raw
         self._adapter = adapter
         # Only an `Adapter` caches in the state. The locks need not outlive the connection's owners.
-        self._state = (
-            adapter.state if isinstance(adapter, Adapter) else state_of(raw, lambda _: None)
-        )
+        self._state = adapter.state if is_adapter(adapter) else state_of(raw, lambda _: None)
         self.is_async: bool = adapter.is_async
 
     @property
     def is_bound_to_loop(self) -> bool:
         adapter = self._adapter
-        return adapter.is_bound_to_loop if isinstance(adapter, Adapter) else adapter.is_async
+        return adapter.is_bound_to_loop if is_adapter(adapter) else adapter.is_async
 
     @property
     def in_transaction(self) -> bool:
