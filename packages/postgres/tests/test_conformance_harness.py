@@ -1,8 +1,10 @@
 """The conformance harness isolates processes that run the suite at the same time."""
 
 import asyncio
+from urllib.parse import urlencode
 
 import pytest
+from psycopg.conninfo import conninfo_to_dict
 
 from alkstore_core.support.names import RECONNECTED
 from alkstore_postgres.contract import SERVER, PostgresHarness
@@ -52,3 +54,16 @@ async def test_one_harness_keeps_the_tables_of_all_tests_in_one_database(harness
     async with harnesses[0].home() as one, harnesses[0].home() as two:
         assert one != two
         assert one.partition("/")[0] == two.partition("/")[0]
+
+
+async def test_a_url_of_libpq_parameters_leads_to_the_reserved_database(postgres_url, monkeypatch):
+    """With `dbname`, `host` and `sslmode` as parameters, callers write to the suite's database."""
+    parameters = {**conninfo_to_dict(postgres_url), "sslmode": "prefer", "connect_timeout": 30}
+    monkeypatch.setenv(SERVER, f"postgresql://?{urlencode(parameters)}")
+    harness, kinds = PostgresHarness(), ["AsyncConnection", "Connection"]
+    async with harness.home() as address:
+        for kind in kinds:
+            async with harness.caller(address, kind) as caller:
+                await caller.write(kind)
+                await caller.commit()
+        assert await harness.written(address) == kinds

@@ -19,14 +19,14 @@ from urllib.parse import urlsplit
 import asyncpg
 import psycopg
 from psycopg import errors
-from sqlalchemy import create_engine, make_url, text
+from sqlalchemy import create_engine, text
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
 from sqlalchemy.orm import Session
 
 from alkstore_contract import BENCH_PAGE, BENCH_PAYLOAD, Caller, Facts, Harness
 from alkstore_core import encode_payload
 from alkstore_postgres._baseline import raw_run
-from alkstore_postgres._connection.urls import dsn
+from alkstore_postgres._connection.urls import dsn, for_asyncpg
 from alkstore_postgres.opts import PostgresOpts
 from alkstore_postgres.store import PostgresStore
 
@@ -117,9 +117,10 @@ class PostgresHarness(Harness):
             address, f'CREATE TABLE IF NOT EXISTS "{schema}_caller".written (value text NOT NULL)'
         )
         insert = text(f'INSERT INTO "{schema}_caller".written VALUES (:value)')  # noqa: S608
-        url = make_url(where)
         if kind.startswith("Async"):
-            engine = create_async_engine(url.set(drivername="postgresql+asyncpg"))
+            engine = create_async_engine(
+                "postgresql+asyncpg://", async_creator=lambda: _connect(where)
+            )
             try:
                 connection: Any = (
                     AsyncSession(engine) if kind == "AsyncSession" else engine.connect()
@@ -130,7 +131,9 @@ class PostgresHarness(Harness):
             finally:
                 await engine.dispose()
         else:
-            sync_engine = create_engine(url.set(drivername="postgresql+psycopg"))
+            sync_engine = create_engine(
+                "postgresql+psycopg://", creator=lambda: psycopg.connect(where)
+            )
             try:
                 sync: Any = Session(sync_engine) if kind == "Session" else sync_engine.connect()
                 with sync as subject:
@@ -142,7 +145,7 @@ class PostgresHarness(Harness):
     async def written(self, address: str) -> list[str]:
         """Return the values in the application's table."""
         url, schema = self._at(address)
-        connection = await asyncpg.connect(url)
+        connection = await _connect(url)
         try:
             rows = await connection.fetch(
                 f'SELECT value FROM "{schema}_caller".written ORDER BY value'  # noqa: S608
@@ -181,15 +184,24 @@ class PostgresHarness(Harness):
     def _at(self, address: str) -> tuple[str, str]:
         """Split an address into its database URL and its schema."""
         database, _, schema = address.partition("/")
-        return urlsplit(dsn(self.url))._replace(path=f"/{database}").geturl(), schema
+        parts = urlsplit(dsn(self.url))
+        # libpq prefers `dbname` to the path, and would connect to the application's database.
+        query = "&".join(each for each in parts.query.split("&") if not each.startswith("dbname="))
+        return f"postgresql://{parts.netloc}/{database}?{query}".removesuffix("?"), schema
 
     async def _execute(self, address: str, *statements: str) -> None:
-        connection = await asyncpg.connect(self._at(address)[0])
+        connection = await _connect(self._at(address)[0])
         try:
             for statement in statements:
                 await connection.execute(statement)
         finally:
             await connection.close()
+
+
+async def _connect(url: str) -> asyncpg.Connection:
+    """Connect with asyncpg, which rejects some of libpq's parameters unless they are translated."""
+    translated, parameters = for_asyncpg(url)
+    return await asyncpg.connect(translated, **parameters.arguments)
 
 
 class _AsyncCaller(Caller):
