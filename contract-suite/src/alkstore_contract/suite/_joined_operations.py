@@ -144,6 +144,7 @@ _INTERFACE = (
     *("keys.add_or_lock", "keys.lock_record", "keys.peek_records", "keys.discard_records"),
     *("keys.locate_latest", "find_jobs", "locate_jobs", "insert_many", "delete_unclaimed"),
     *("finished.stored", "shortcuts.unique", "shortcuts.replace", "shortcuts.in_line"),
+    "waits.busy",
 )
 
 

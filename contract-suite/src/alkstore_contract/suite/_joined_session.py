@@ -13,7 +13,7 @@ METHODS: Final = (
     *("put_records", "add_records", "swap_record", "delete_record", "add_or_lock_records"),
     *("lock_record", "peek_records", "discard_records"),
     *("find_jobs", "locate_jobs", "locate_latest", "locate_latest_many", "has_job"),
-    *("insert_many", "delete_unclaimed", "keep_finished"),
+    *("insert_many", "delete_unclaimed", "reserve_jobs", "keep_finished"),
     *("try_insert_unique", "try_replace_unique", "try_insert_in_line"),
 )
 """The methods that task features call in a joined transaction, with their own `spi` property."""

@@ -12,6 +12,7 @@ from alkstore_contract.expect import expect_equal
 from alkstore_contract.properties import prop
 from alkstore_contract.suite._direct import (
     EXTREME,
+    MODES,
     WIDE,
     claim_of,
     direct,
@@ -130,9 +131,9 @@ async def end(case: Case, mode: str) -> None:
 
 
 @_prop("spi.waits.busy")
-async def busy(case: Case) -> None:
+async def busy(case: Case, mode: str = MODES[0]) -> None:
     """`end_waits` skips a job that an open transaction has deleted; `reserve_jobs` reports it."""
-    on = await direct(case)
+    on = await direct(case, mode)
     locked, free = await on.insert(2, delay=100)
     expect_equal(await on.session.reserve_jobs([locked, free]), set(), "busy jobs at first")
     if on.engine.single_writer:
