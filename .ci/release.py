@@ -50,6 +50,10 @@ def check_names(tree: Path, shared: str, other_tree: Path) -> None:
     if not users or packages[shared]["version"] == other["version"]:
         return
     mypy = [sys.executable, "-m", "mypy", "--cache-dir=/dev/null", "--no-warn-unused-ignores"]
+    # mypy would find a module that the other version lacks in this tree, so make it look empty.
+    for module in (tree / shared / "src").rglob("*.py"):
+        if not (other_tree / module.relative_to(tree)).exists():
+            mypy += ["--shadow-file", str(module), "/dev/null"]
     if subprocess.call([*mypy, other_tree / shared / "src", *users], cwd=tree, stdout=sys.stderr):
         sys.exit(
             f"The packages above allow {other['name']} {other['version']}, but do not fit it. "

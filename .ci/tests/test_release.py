@@ -70,6 +70,16 @@ def test_an_engine_that_uses_a_new_name_must_require_it():
     release.main("v0.7.1")
 
 
+def test_an_engine_that_uses_a_new_module_must_require_it(monkeypatch):
+    """A module that the older core lacks stops the release, although it is on mypy's path."""
+    monkeypatch.setenv("MYPYPATH", "packages/core/src")
+    write("packages/core", "0.7.1", CORE)
+    Path("packages/core/src/added.py").write_text("name = 1")
+    write("packages/mem", "0.7.1", "from added import name")
+    with pytest.raises(SystemExit, match=r"allow alkstore-core 0\.7\.0"):
+        release.main("v0.7.1")
+
+
 @pytest.mark.parametrize(
     ("version", "code", "error"),
     [("0.7.0", "", "has changed"), ("0.7.2", "", "unreleased"), ("0.7.0", ENGINE, "No package")],
