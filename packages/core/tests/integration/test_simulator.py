@@ -47,6 +47,7 @@ def simulate(*arguments, module="simulator", **environment):
         pytest.param("mem", 240, 15, "", marks=pytest.mark.slow),
         pytest.param("mem", 255, 15, "", marks=[pytest.mark.slow, pytest.mark.repeat]),
         pytest.param("mem", 34, 3, "--bursts", marks=pytest.mark.slow),
+        pytest.param("mem", 17, 6, "--bursts --always groups", marks=pytest.mark.slow),
         pytest.param("mem", 15, 70, "--branches", marks=pytest.mark.slow),
         pytest.param("mem", 0, 6, "--replacing", marks=pytest.mark.slow),
         pytest.param("postgres", 0, 2, "--replacing", marks=pytest.mark.slow),
@@ -77,11 +78,12 @@ def test_generated_scenarios_keep_the_documented_guarantees(engine, seed, count,
 
 @pytest.mark.slow
 @pytest.mark.timeout(600)
-def test_planted_bugs_in_conversations_are_caught():
+def test_planted_bugs_are_caught():
     """Bugs are planted that lose, repeat or reorder messages, show an older value, miss a job in a
-    hand-over, or get a clean-up wrong. For each, a seed fails with the bug and not without it.
+    hand-over, get a clean-up wrong, or reorder a group. For each, a seed fails with the bug and not
+    without it.
     """
-    assert simulate(module="simulator.conversations.planted").count("catches the bug") == 8
+    assert simulate(module="simulator.conversations.planted").count("catches the bug") == 10
 
 
 @pytest.mark.parametrize("takes", [2.5, 7])

@@ -69,7 +69,9 @@ def generate_burst(seed, without=(), always=()):
     features = {"outage", *rng.sample(optional, 2), *always} - set(without)
     generator = Generator(rng, features, set(always))
     slots, workers = rng.choice([1, 2, 4, 4, 8]), rng.choice([1, 1, 2])
-    if seed % 5 == 2:
+    if "groups" in always or (seed % 5 == 3 and "groups" not in without):
+        events = generator.busy_groups()
+    elif seed % 5 == 2:
         workers, events = 4, generator.crowd()
     else:
         events = generator.burst(["other"], slots, workers)
@@ -175,6 +177,23 @@ class Generator(Bursts):
         fault = getattr(self, f"_{rng.choice(['kill', 'stop', 'freeze', 'traps'])}_event")()
         backlog = {"do": "burst", "parts": [{"task": "other"} | each for each in parts]}
         return [backlog, fault | {"after": rng.uniform(0, 0.5)}]
+
+    def busy_groups(self):
+        """Return a backlog in two groups, quick enough for each job's end to release the next."""
+        rng, parts = self.rng, []
+        self._add_tasks()
+        unusual = [{}, {"lock": "l1"}, {"max_attempts": 1}, {"expires": 3}, {"priority": 3}]
+        for group in rng.choices(list(self.groups.values()), k=6):
+            parts.append({"task": "quick", "options": group, "count": rng.randint(2, 7)})
+            task = rng.choice(["other", "other", "near", "slow"])
+            parts.append({"task": task, "options": group | rng.choice(unusual)})
+        kinds = ["kill", "stop", "pause", "outage", "freeze", "traps", "traps"]
+        events = [getattr(self, f"_{kind}_event")() for kind in rng.sample(kinds, 2)]
+        events += [{"do": do, "job": f"b{rng.randrange(18)}"} for do in ("cancel", "run_now")]
+        events += [{"do": "redrive"}, {"do": "burst", "parts": parts[8:]}]
+        rng.shuffle(events)
+        backlog = {"do": "burst", "parts": parts[:8]}
+        return [backlog, *(each | {"after": rng.uniform(0, 0.15)} for each in events)]
 
     def _pause(self):
         return {"after": self.rng.choice([0, 0, 0.01, 0.1, 0.3, 0.5, 1, 1, 2, 3])}

@@ -8,10 +8,13 @@ import textwrap
 
 from alkstore_core._job_records.conversations import end_conversations
 from alkstore_core._state.flows.inboxes import add_message
+from alkstore_core._state.flows.lookahead import Lookahead
 from alkstore_core._state.unique import find_holder
 from alkstore_core.worker._tasks.workflows.engine.conversation import Conversation
 from alkstore_core.worker._tasks.workflows.engine.messages import _take
+from alkstore_core.worker._tasks.workflows.receivers import Receivers
 from simulator.databases import Memory
+from simulator.scenarios import generate_burst
 from simulator.simulation import simulate
 
 from .generating import generate_conversations
@@ -26,8 +29,12 @@ BUGS = [
     ("find", 2, find_holder, "while (stored", "if (stored"),
     # It runs twice for a waiting job, never for a running one, or with its first arguments.
     ("clean-up", 13, end_conversations, "clean_ups +=", "clean_ups += clean_up_jobs(stored) +"),
-    ("clean-up", 11, Conversation.with_writes, "clean_up_jobs(stored)", "[]"),
+    ("clean-up", 35, Conversation.with_writes, "clean_up_jobs(stored)", "[]"),
     ("clean-up", 15, Conversation._writes, "stored.value == value", "'name' not in value"),
+    # A wait in the worker takes a message of another topic.
+    ("lost message", 16, Receivers.wait, "] = prefix", "] = prefix.rsplit('/', 2)[0]"),
+    # An acknowledgement releases the last job that the worker has read ahead.
+    ("group order", 12, Lookahead.with_next, "in line if", "in line[::-1] if"),
 ]
 """The promise that each breaks, the seed to try first, a function, and a change to its source."""
 
@@ -45,7 +52,8 @@ def _changed(function, old, new):
 
 
 def _breaks(promise, seed):
-    violations, _ = simulate(generate_conversations(seed), Memory(None), cleans_up=False)
+    draw = generate_burst if promise == "group order" else generate_conversations
+    violations, _ = simulate(draw(seed, (), ["groups"]), Memory(None), cleans_up=False)
     return promise in dict(violations)
 
 
