@@ -112,12 +112,14 @@ class Caller(ABC):
     async def rollback(self) -> None:
         """Roll back the transaction."""
 
-    async def use_snapshot(self) -> None:  # noqa: B027 - optional
-        """Make the next transaction read from one snapshot, as `REPEATABLE READ` does.
+    async def use_snapshot(self) -> bool:
+        """Begin a transaction as `REPEATABLE READ` does, read without locks, and return true.
 
-        The suite calls this between transactions. Override it if the database has concurrent
-        writers and offers such a level, but not by default.
+        Override it if a transaction can still write after others have committed since its first
+        read. Otherwise the suite reads through the engine at the default isolation level, and
+        with a single writer tests no old snapshot.
         """
+        return False
 
 
 class Harness(ABC):

@@ -61,11 +61,10 @@ class Application:
 
     async def take_snapshot(self) -> None:
         """With an old snapshot, hide from the next `commit` what others commit from now on."""
-        if self._age == _OLD:
-            await self._caller.use_snapshot()
+        if self._age == _OLD and not await self._caller.use_snapshot():
             await done((await self._join()).get_job_tx("snapshot", 1))
             if self._case.facts.single_writer:
-                # Nobody else can commit while this transaction is open.
+                # Nobody else can commit while this transaction has written.
                 await self._caller.rollback()
 
     async def commit(self, call: Callable[[Any], Awaitable[T]]) -> T:
@@ -88,18 +87,14 @@ class Application:
     ) -> T:
         try:
             result = await call(await self._join())
-            try:
-                await end()
-            except Exception as error:
-                # A database with optimistic locking reports conflicts now, as its driver's errors.
-                raise DatabaseError(f"the caller's transaction failed: {error}") from error
+            await _as_caller(end())
         except Exception:
             await self._caller.rollback()
             raise
         return result
 
     async def _join(self) -> Any:
-        await self._caller.write("row")
+        await _as_caller(self._caller.write("row"))
         return self.store.join(self._caller.subject)
 
     async def _stored(self) -> list[object]:
@@ -107,6 +102,14 @@ class Application:
         records = await session.scan_records("", "", 999)
         jobs = await session.dump("jobs", None, 99)
         return [*records, *jobs, await traces(self.store)]
+
+
+async def _as_caller(call: Awaitable[None]) -> None:
+    """Await the caller's own write or commit, which reports a conflict as its driver's error."""
+    try:
+        await call
+    except Exception as error:
+        raise DatabaseError(f"the caller's transaction failed: {error}") from error
 
 
 async def application(case: Case, age: str) -> Application | None:

@@ -46,7 +46,7 @@ _CLAIM: Final = "SELECT pg_try_advisory_lock(hashtext('alkstore contract'))"
 _IS_THERE: Final = "SELECT EXISTS (SELECT FROM pg_database WHERE datname = %s)"
 _MAKE: Final = "CREATE DATABASE {} ENCODING 'UTF8' TEMPLATE template0"
 
-_SNAPSHOT: Final = text("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ")
+_SNAPSHOT: Final = (text("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ"), text("SELECT 1"))
 
 _SEVER: Final = (
     "SELECT pg_terminate_backend(pid) FROM pg_stat_activity "
@@ -218,8 +218,10 @@ class _AsyncCaller(Caller):
     async def rollback(self) -> None:
         await self.subject.rollback()
 
-    async def use_snapshot(self) -> None:
-        await self.subject.execute(_SNAPSHOT)
+    async def use_snapshot(self) -> bool:
+        for statement in _SNAPSHOT:
+            await self.subject.execute(statement)
+        return True
 
 
 class _SyncCaller(Caller):
@@ -236,5 +238,7 @@ class _SyncCaller(Caller):
     async def rollback(self) -> None:
         self.subject.rollback()
 
-    async def use_snapshot(self) -> None:
-        self.subject.execute(_SNAPSHOT)
+    async def use_snapshot(self) -> bool:
+        for statement in _SNAPSHOT:
+            self.subject.execute(statement)
+        return True

@@ -39,6 +39,11 @@ class _Caller(Caller):
     async def rollback(self) -> None:
         await _done(self.subject.rollback())
 
+    async def use_snapshot(self) -> bool:
+        for statement in ("BEGIN", "SELECT count(*) FROM own"):
+            await _done(self.subject.execute(text(statement)))
+        return True
+
 
 class RowHarness(Harness):
     """An address is the path of a file."""

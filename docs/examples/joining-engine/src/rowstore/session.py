@@ -56,6 +56,7 @@ class _Operation(Primitives):
         self._wakes: dict[Topic, int] = {}
 
     async def view(self) -> Data:
+        # SQLite fails a write after a stale read. MySQL does not, and needs FOR UPDATE here.
         return self._changed or await load_row(self._execute, "data", Data())
 
     async def change(self, *, urgent: bool = False) -> Data:  # noqa: ARG002

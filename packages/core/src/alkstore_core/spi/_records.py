@@ -3,8 +3,10 @@
 # ruff: noqa: ARG002 - the defaults ignore some arguments.
 from __future__ import annotations
 
+from collections import Counter
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from alkstore_core.errors import DatabaseError
 from alkstore_core.spi._job_control import JobControlSession
 
 if TYPE_CHECKING:
@@ -12,6 +14,9 @@ if TYPE_CHECKING:
 
 PINNED: Final = 2**63 - 2
 """The `expires_at` of a record whose TTL has ended, and that `prune_records` keeps for its job."""
+
+_STALE_READS: Final = 50
+"""A read that contradicts a write this often is stale, and has not merely lost a race."""
 
 
 class RecordWrite(NamedTuple):
@@ -151,8 +156,16 @@ class RecordSession(JobControlSession):
             await self.delete_record("probe", "probe")
         created = {write.key for write in writes}
         for write in sorted(writes):
+            reads: Counter[str | None] = Counter()
             while write.key in created and not await self.add_records((write,)):
-                for old in await self.get_records((write.key,)):
+                found = await self.get_records((write.key,))
+                reads[version := found[0].version if found else None] += 1
+                if reads[version] > _STALE_READS:
+                    raise DatabaseError(
+                        f"get_records keeps returning an old snapshot of {write.key!r}; retry the "
+                        "transaction, and make the engine use a locking read"
+                    )
+                for old in found:
                     if await self.lock_record(RecordWrite(*old[:3], write.ttl, old.owner)):
                         created.discard(write.key)
         return created

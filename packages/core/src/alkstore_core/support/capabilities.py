@@ -13,7 +13,6 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
 
     from alkstore_core.jobspec import JobSpec
-    from alkstore_core.spi import FollowUp, RecordWrite, Topic
     from alkstore_core.values import Finding
 
 
@@ -26,9 +25,7 @@ class DirectWriter(Protocol):
     def insert_job(self, queue: str, payload: bytes, spec: JobSpec) -> int | None:
         """Commit a job and return its id, or write nothing and return `None`."""
 
-    def insert_in_line(
-        self, job: FollowUp, place: RecordWrite, other: RecordWrite, wake: Topic
-    ) -> bool:
+    def insert_in_line(self, job: Any, place: Any, other: Any, wake: Any) -> bool:
         """Do as `Session.try_insert_in_line` does. The schema must store waits."""
 
 
