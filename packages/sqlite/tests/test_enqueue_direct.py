@@ -161,6 +161,17 @@ def test_job_in_a_group_is_stored_alike_on_every_path(store, task, sql, monkeypa
     assert not sql("SELECT name FROM sqlite_master WHERE name GLOB '*in_line*'")
 
 
+@pytest.mark.parametrize("direct", [False, True])
+def test_group_enqueue_survives_a_schema_change(store, task, sql, monkeypatch, direct):
+    """Another connection's DDL makes SQLite prepare the statements again."""
+    monkeypatch.setattr(_direct.DirectWriter, "available", lambda _: direct)
+    for number in range(3):
+        task.using(group="g").enqueue_sync(number)
+        sql(f"CREATE TABLE own{number} (a)")
+    places = sql("SELECT key FROM __alkstore_records WHERE key GLOB 'line/*' ORDER BY key")
+    assert [int(key[-19:]) for (key,) in places] == [job.id for job in store.queue("q").jobs()]
+
+
 def test_deleted_file_is_detected(path, store):
     """After the database file has been deleted, a synchronous enqueue raises DatabaseError."""
     Path(path).unlink()

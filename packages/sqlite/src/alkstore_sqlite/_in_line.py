@@ -36,8 +36,7 @@ _place, _other = (
 _position = func.substr(
     literal_column(f"'{0:019d}'", Text).concat(func.last_insert_rowid()), literal_column("-19")
 )
-# If an application's trigger has ignored the job, the missing key fails the whole write.
-_key = case((func.changes() == ONE, _place["key"].concat(_position)))
+_key = _place["key"].concat(_position)
 
 INSERT_JOB = insert(waiting_jobs).values(new_job | _wait).inline()
 INSERT_PLACE = insert(records).values({**_place, "key": _key}).inline()
@@ -47,14 +46,19 @@ NOTIFY = (
     .prefix_with("OR REPLACE")
     .values(channel=bindparam("channel", type_=Text), notified_at=NOW)
 )
-_WRITES: Final = (INSERT_JOB, INSERT_PLACE, INSERT_OTHER)
+# If an application's trigger has ignored the job, the missing key fails the whole write. This works
+# only inside a trigger: between statements, older SQLite resets `changes()` after a schema change.
+_CHECKED_PLACE = INSERT_PLACE.values(key=case((func.changes() == ONE, _key)))
+_TRIGGER: Final = (INSERT_JOB, _CHECKED_PLACE, INSERT_OTHER, NOTIFY)
 
 
 def insert_in_line(job: FollowUp, place: RecordWrite, other: RecordWrite) -> Op[bool]:
     """Implement `Session.try_insert_in_line`."""
     given = _given(job, place, other)
-    for statement in _WRITES:
-        yield statement, given
+    if not (yield INSERT_JOB, given).count:
+        return False
+    yield INSERT_PLACE, given
+    yield INSERT_OTHER, given
     return True
 
 
@@ -68,7 +72,7 @@ def insert_by_view(job: FollowUp, place: RecordWrite, other: RecordWrite, wake: 
 def view() -> tuple[str, Insert]:
     """Return the script that creates the view, and the statement that inserts into it."""
     dialect = sqlite.dialect(paramstyle="pyformat")
-    writes = [each.compile(dialect=dialect) for each in (*_WRITES, NOTIFY)]
+    writes = [each.compile(dialect=dialect) for each in _TRIGGER]
     names = sorted({name for each in writes for name in each.bind_names.values()})
     body = "; ".join(each.string % {name: f"new.{name}" for name in names} for each in writes)
     script = (

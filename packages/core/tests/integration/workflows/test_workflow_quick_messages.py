@@ -1,7 +1,9 @@
 """A `receive` waits in the worker while messages come quickly, and a replay shares the loop."""
 
 import asyncio
+import contextlib
 import itertools
+import time
 
 import pytest
 from flow_rig import on_memory, stored_job
@@ -9,7 +11,7 @@ from task_rig import reaches, running
 from waiting import until
 
 from alkstore_core.worker import App, Snooze, current_job
-from alkstore_core.worker._tasks.workflows import receivers
+from alkstore_core.worker._tasks import receivers
 from alkstore_core.worker._tasks.workflows.engine import messages
 
 
@@ -113,6 +115,25 @@ class TestEndOfTheWait:
             assert await ref.cancel()
             await reaches(ref, state="cancelled")
 
+    async def test_expiry_ends_the_wait(self, store):
+        """The job gives up its claim, although messages could keep it running."""
+        ref, runs = await _echo(app := App(store), using={"expires": 3})
+
+        async def has_expired():
+            return (await stored_job(store, ref)).standing(await store.now()) in {"expired", "dead"}
+
+        async with running(app):
+            await until(has_expired)
+        assert len(runs) == 1
+
+    async def test_old_run_inside_a_hook_does_not_wait(self, store, monkeypatch):
+        """The hook may have a timeout that is meant for one message."""
+        monkeypatch.setattr(messages, "WRAPPED_S", -1)
+        ref, runs = await _echo(app := App(store, around=[contextlib.nullcontext]))
+        async with running(app):
+            await _suspended(store, ref)
+        assert len(runs) == 1
+
     async def test_wait_does_not_count_against_the_timeout(self, store):
         """A message that comes after the task's timeout is handled in the same run."""
         ref, runs = await _echo(app := App(store), timeout=1)
@@ -147,3 +168,30 @@ async def test_cancel_during_a_replay_does_not_cancel_a_saved_step(store):
     async with running(app):
         await reaches(ref, state="cancelled")
     assert (len(runs), undone) == (2, [])
+
+
+@on_memory
+@pytest.mark.parametrize(("around", "expected"), [([], 1), ([contextlib.nullcontext], 0)])
+async def test_replay_gives_a_busy_loop_little_time(store, around, expected):
+    """It pauses once beside slow callbacks, and never inside a hook, which may have a timeout."""
+    app, runs, turns = App(store, around=around), [], []
+
+    def block():
+        if len(runs) == 1:
+            turns.append(time.sleep(0.06))
+            asyncio.get_running_loop().call_soon(block)
+
+    @app.workflow(name="long")
+    async def long():
+        if runs:
+            asyncio.get_running_loop().call_soon(block)
+        for n in range(60):
+            await current_job().step(f"{n}", int)
+        runs.append(len(turns))
+        if len(runs) == 1:
+            raise Snooze(0)
+
+    await long.enqueue()
+    async with running(app):
+        await until(lambda: len(runs) == 2)
+    assert runs == [0, expected]

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from alkstore_core.values import Job
     from alkstore_core.worker._loop.state import Run
     from alkstore_core.worker._loop.threads import Threads
-    from alkstore_core.worker._tasks.workflows.receivers import Receivers
+    from alkstore_core.worker._tasks.receivers import Receivers
 
 CLOCK_S: Final = 60
 """The seconds after which a busy worker compares its clock with the engine's again."""

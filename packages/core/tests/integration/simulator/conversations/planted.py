@@ -10,9 +10,9 @@ from alkstore_core._job_records.conversations import end_conversations
 from alkstore_core._state.flows.inboxes import add_message
 from alkstore_core._state.flows.lookahead import Lookahead
 from alkstore_core._state.unique import find_holder
+from alkstore_core.worker._tasks.receivers import Receivers
 from alkstore_core.worker._tasks.workflows.engine.conversation import Conversation
 from alkstore_core.worker._tasks.workflows.engine.messages import _take
-from alkstore_core.worker._tasks.workflows.receivers import Receivers
 from simulator.databases import Memory
 from simulator.scenarios import generate_burst
 from simulator.simulation import simulate

@@ -17,9 +17,9 @@ from alkstore_core._state.flows import inboxes, layout
 from alkstore_core.errors import CodecError
 from alkstore_core.payload import encode_stored
 from alkstore_core.tasks._definition.annotations import codec_of
+from alkstore_core.worker._tasks.receivers import WAIT_S
 from alkstore_core.worker._tasks.workflows.engine.forks.checkpoints import ask_to_leave
 from alkstore_core.worker._tasks.workflows.engine.waits import SENDER_S, note_time, seconds_left
-from alkstore_core.worker._tasks.workflows.receivers import WAIT_S
 
 if TYPE_CHECKING:
     from alkstore_core._store.records import Records
@@ -31,6 +31,8 @@ if TYPE_CHECKING:
 
 BRISK_S: Final = 2
 """A job that has taken two messages within this many seconds probably gets another one soon."""
+WRAPPED_S: Final = 0.5
+"""How long a run inside hooks goes on waiting. A hook's own timeout cannot be restarted."""
 
 
 async def receive(
@@ -128,6 +130,8 @@ async def _wait_briefly(point: Checkpoint, left: int) -> tuple[StoredRecord | No
     workflow, run, receivers = point.workflow, point.workflow.run, point.workflow.host.receivers
     is_brisk = workflow.host.now() - workflow.conversation.received_at[0] < BRISK_S
     if not (is_brisk and point.strand is None and receivers and receivers.can_spare(run)):
+        return None, left
+    if workflow.is_wrapped and point.store.mark() - run.began_at > WRAPPED_S:
         return None, left
     # The sender may be waiting for a published value before it sends again.
     workflow.conversation.catch_up()

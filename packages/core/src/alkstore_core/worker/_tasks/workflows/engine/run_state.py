@@ -76,6 +76,12 @@ class RunState(Rules):
         """Whether the job was resumed only because its code has changed."""
         return check_in(self.saved.get(layout.wait(self.context.ref)), self.run.job) is not None
 
+    @property
+    def is_wrapped(self) -> bool:
+        """Whether middlewares or `around` hooks enclose the run. They may limit its time."""
+        task = self.task
+        return bool(self.run.route.executor.has_middlewares or task.hooks.around or task.around)
+
     def last_wait(self) -> dict[str, Any]:
         """Return the record of the job's last suspension or hold, which is empty if it had none."""
         stored = self.saved.get(layout.wait(self.context.ref))

@@ -34,6 +34,8 @@ T = TypeVar("T")
 
 SLICE: Final = 25
 """How many checkpoints an async function replays before it lets the event loop run."""
+SHARED_S: Final = 0.05
+"""After giving other jobs this many seconds, a replay goes on without further pauses."""
 
 
 class StrictWorkflow(CheckedWorkflow):
@@ -44,6 +46,7 @@ class StrictWorkflow(CheckedWorkflow):
     def __init__(self, context: JobContext, task: Definition, run: Run, host: Host) -> None:
         super().__init__(context, task, run, host)
         self.guard = Guard(self)
+        self._shared_s = 0.0
         self._whole: dict[str, WholeBranches] = {}
         """By name, the forks with branches that were saved like steps under `App.task`."""
 
@@ -100,14 +103,17 @@ class StrictWorkflow(CheckedWorkflow):
             await whole.note_checkpoint(point)
         try:
             if not (len(self.entered) % SLICE or point.blocks or point.strand):
-                await self._share_loop()
+                await self._share_loop(point)
             return await self.run_checked(point, work)
         except (Exception, Suspended):
             self.guard.note_failure()
             raise
 
-    async def _share_loop(self) -> None:
+    async def _share_loop(self, point: Checkpoint) -> None:
         """Let other jobs run, because saved checkpoints never wait."""
+        if self._shared_s > SHARED_S or self.is_wrapped or point.name not in self.past.kinds:
+            return
+        began = point.store.mark()
         try:
             await asyncio.sleep(0)
         except asyncio.CancelledError:
@@ -115,6 +121,9 @@ class StrictWorkflow(CheckedWorkflow):
             if self.is_interrupted():
                 self.stop(Parked(0))
             raise
+        # The time that other jobs take must not count against this one's timeout.
+        self._shared_s += (seconds := point.store.mark() - began)
+        self.run.ends_at += seconds
 
     def check_call(self, point: Checkpoint, call: Callable[..., Any]) -> None:
         self.arguments.check_call(point, call)
