@@ -11,7 +11,7 @@ an engine may not make it ready. The acknowledgement's watch repairs all of thes
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Final
 
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.group_options import concurrency_of
@@ -36,16 +36,8 @@ MAX_GROUPS: Final = 150
 FRESH_S: Final = 1
 """How long a read is used. After that, a job that has joined the line late gets its place."""
 
-REMEMBERED: Final = 10_000
-"""The most groups, and the most ended jobs, that are remembered."""
-
-
-class _Next(NamedTuple):
-    id: int
-    ref: str
-    place: tuple[str, str]
-    end: WaitEnd | None
-    """`None` if the job needs a full check of its group."""
+REMEMBERED: Final = 500
+"""The most groups that are remembered."""
 
 
 class Lookahead:
@@ -53,7 +45,7 @@ class Lookahead:
 
     def __init__(self, mark: Callable[[], float]) -> None:
         self._mark = mark
-        self._lines: dict[str, tuple[float, list[_Next]]] = {}
+        self._lines: dict[str, tuple[float, list[tuple[StoredRecord, Located]]]] = {}
         self._had_turn: set[int] = set()
         """Jobs that have run here. When another job has their group to itself, they have ended."""
 
@@ -62,7 +54,7 @@ class Lookahead:
         until, line = self._lines.get(group, (0, []))
         if not line or self._mark() > until:
             return 1
-        used = sum(each.id in self._had_turn for each in line)
+        used = sum(found.job.id in self._had_turn for _, found in line)
         return min(3 * used + 1 if used else len(line), MAX_DEPTH)
 
     def note(self, group: str, front: Iterable[StoredRecord], jobs: Mapping[str, Located]) -> None:
@@ -70,37 +62,39 @@ class Lookahead:
         self._lines.pop(group, None)
         if len(self._lines) > REMEMBERED:
             self._lines.clear()
-        if line := [
-            _next(place, found) for place in front if (found := jobs.get(place.owner or ""))
-        ]:
+        if line := [(place, found) for place in front if (found := jobs.get(place.owner or ""))]:
             self._lines[group] = self._mark() + FRESH_S, line
 
     def with_next(self, job: Job, ack: Settlement) -> Settlement:
         """Add the release of the next job, if it is known, to the `ack` of a job that has run."""
-        group = layout.group_of(job.headers)
+        group = layout.group_of(job.headers) if self._lines else None
         if group is None or group not in self._lines or not _is_simple(job):
             return ack
-        if len(self._had_turn) > REMEMBERED:
+        if len(self._had_turn) > REMEMBERED * MAX_DEPTH:
             self._had_turn.clear()
         self._had_turn.add(job.id)
         until, line = self._lines[group]
-        first = next((each for each in line if each.id not in self._had_turn), None)
-        if first is None or first.end is None or self._mark() > until:
+        left = [(place, found) for place, found in line if found.job.id not in self._had_turn]
+        if not left or self._mark() > until:
             return ack
-        if first.id < job.id:
+        place, first = left[0]
+        if first.job.id < job.id:
             return ack  # Another worker has probably run it, but it may also have joined late.
-        released = record(ACTIVE_PREFIX + group, {first.ref: [first.id, 1]})
-        records, deletions = (*ack.records, released), (*ack.deletions, first.place)
-        return ack._replace(records=records, deletions=deletions, resumes=first.end)
+        if (end := _end_of_wait(place, first)) is None:
+            return ack
+        released = record(ACTIVE_PREFIX + group, {ref_of(first.job): [end.id, 1]})
+        deletions = (*ack.deletions, (place.key, place.version))
+        return ack._replace(records=(*ack.records, released), deletions=deletions, resumes=end)
 
 
-def _next(place: StoredRecord, found: Located) -> _Next:
-    job, wait, end = found.job, found.wait(place.read_at), None
+def _end_of_wait(place: StoredRecord, found: Located) -> WaitEnd | None:
+    """Return what makes a waiting job ready, or `None` if its group needs a full check."""
+    job, wait = found.job, found.wait(place.read_at)
     # A place from before a redrive or a copy has another id.
     is_own = place.key.endswith(f"/{job.id:019d}")
     if is_own and wait is not None and wait.reason == "group" and _is_simple(job):
-        end = WaitEnd(job.queue, job.id, job.run_at, wait.since)
-    return _Next(job.id, ref_of(job), (place.key, place.version), end)
+        return WaitEnd(job.queue, job.id, job.run_at, wait.since)
+    return None
 
 
 def _is_simple(job: Job) -> bool:

@@ -6,6 +6,7 @@ import contextlib
 import functools
 import inspect
 import logging
+import operator
 import sys
 import typing
 import weakref
@@ -29,7 +30,7 @@ if sys.version_info >= (3, 14):
     _annotations_of = functools.partial(get_annotations, format=Format.FORWARDREF)
     signature_of = functools.partial(inspect.signature, annotation_format=Format.FORWARDREF)
 else:
-    _annotations_of = inspect.get_annotations
+    _annotations_of = operator.attrgetter("__annotations__")
     signature_of = inspect.signature
 
 _UNRESOLVED: Final = object()

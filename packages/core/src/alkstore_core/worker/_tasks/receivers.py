@@ -60,6 +60,10 @@ class Receivers:
         finally:
             del self._waiting[message]
 
+    def head_start(self) -> float:
+        """Return how long to put off a message's watches, whose queries would slow its job down."""
+        return POLL_S if self._waiting else 0
+
     async def listen(self) -> None:
         """Request a read whenever a message may have been sent, from the first wait on."""
         await self._must_read.wait()

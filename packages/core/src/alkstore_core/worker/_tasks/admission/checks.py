@@ -40,7 +40,6 @@ from alkstore_core.support.stored_names import (
     SENT_HEADER,
     SQL_HEADER,
     UNIQUE_HEADER,
-    WATCH_PREFIX,
 )
 from alkstore_core.tasks._definition.naming import enqueued_as
 from alkstore_core.tasks._enqueuing.on_enqueue import late_headers
@@ -222,11 +221,10 @@ class TaskAdmission(Admission):
         self.watcher.audit.count += len(batch.runs)
         if batch.written:
             self.watcher.released_ids.add(each.id for each in batch.resumed)
-            self.watcher.add(each for each in batch.written if each.key.startswith(WATCH_PREFIX))
+            self.watcher.committed(batch.written)
+        self._note_series(batch)
         for run in batch.runs:
             headers = run.job.headers
-            if headers and len(headers) > 1 and run.finished and (name := _series_of(run)):
-                self._series.append(name)
             if headers and LOCK_HEADER in headers and (lock := lock_of(run.job)):
                 # Check whether the lock is free even if this job never held it and was only delayed
                 # to wait for it. The holder may have finished just before that delay was committed,
@@ -246,6 +244,15 @@ class TaskAdmission(Admission):
                 own = [run for run in batch.deleted if run.route.executor is executor]
                 # A sent job is replaced before it starts, and its copy may be running by now.
                 self.limiters[executor].ended(run.ref for run in own if run.finished)
+
+    def _note_series(self, batch: Committed) -> None:
+        if len(batch.resumed) > SERIES:
+            self._series.clear()
+            return
+        for run in batch.runs:
+            headers = run.job.headers
+            if headers and len(headers) > 1 and run.finished and (name := _series_of(run)):
+                self._series.append(name)
 
     async def open_gates(self) -> None:
         """Make waiting jobs ready as their locks and unique keys become free, until cancelled.

@@ -35,7 +35,7 @@ from alkstore_core.support.stored_names import (
 )
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Iterable
+    from collections.abc import Awaitable, Callable, Iterable, Sequence
 
     from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite, StoredRecord
@@ -81,12 +81,16 @@ class Watcher:
     ) -> None:
         self.released_ids = ReleasedIds()
         self.lookahead = Lookahead(records.store.mark)
+        self.head_start: Callable[[], float] = float
+        """Returns the seconds for which to leave a notification to the worker's `Receivers`."""
         self._records = records
         self._has_backlog = has_backlog
         self._rates = rates
         self._alarm = Alarm(records.store)
         self._pending: dict[str, set[tuple[str, str]]] = {}
         """The jobs and groups to check, each with the watch records to delete afterwards."""
+        self._moving: set[str] = set()
+        """The pending groups whose last job has released the next one itself."""
         self._depths: dict[str, int] = {}
         """For each group that must be checked again, how many of its waiting jobs to read then."""
         self._rechecks = Rechecks(records)
@@ -113,8 +117,15 @@ class Watcher:
         for each in watches:
             subject = layout.subject_in(each.key)
             self._pending.setdefault(subject, set()).add((each.key, each.version))
+            self._moving.discard(subject)
             self._added_at = time.monotonic()
             self._alarm.ring()
+
+    def committed(self, written: Sequence[RecordWrite]) -> None:
+        """Schedule the checks for the records that this worker has written with job outcomes."""
+        self.add(each for each in written if each.key.startswith(WATCH_PREFIX))
+        released = (e.key for e in written if e.key.startswith(ACTIVE_PREFIX + layout.GROUP))
+        self._moving.update(map(layout.subject_in, released))
 
     def check(self, subjects: Iterable[str]) -> None:
         """Schedule a check of these jobs and groups, given as `job/REF` or `group/DIGEST`."""
@@ -176,7 +187,7 @@ class Watcher:
                 await self._handle()
 
     async def _back_off(self) -> None:
-        if delay := DELAYS_S[self._losses]:
+        if delay := max(DELAYS_S[self._losses], self.head_start()):
             await asyncio.sleep(delay)
         self._is_racing = True
 
@@ -208,6 +219,9 @@ class Watcher:
         end = time.monotonic() + LINGER_S
         while self._has_backlog() and not self._after and len(self._pending) < PAGE:
             if time.monotonic() >= min(end, self._added_at + LINGER_GAP_S):
+                return
+            # Moving groups look like a backlog, and would keep everything else waiting.
+            if self._moving and (self._notified or len(self._pending) > len(self._moving)):
                 return
             await asyncio.sleep(LINGER_POLL_S)
 
@@ -264,6 +278,7 @@ class Watcher:
     async def _handle(self) -> None:
         """Check a batch of jobs and groups, then delete the records that asked for the check."""
         batch = {subject: self._pending.pop(subject) for subject in list(self._pending)[:PAGE]}
+        self._moving.difference_update(batch)
         groups = [subject for subject in batch if subject.startswith(layout.GROUP)]
         refs = {
             each.removeprefix(layout.JOB): [key for key, _ in watches]
