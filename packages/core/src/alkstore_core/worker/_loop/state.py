@@ -282,6 +282,7 @@ class Run:
 
     __slots__ = (
         *("_heard_at", "beat_at", "began_at", "begun", "cause", "context", "ends_at", "finished"),
+        "postponed",
         *(
             "error",
             "excused",
@@ -337,6 +338,8 @@ class Run:
         self.finished: bool = False
         self.began_at: float = mark
         self.ends_at: float = math.inf
+        self.postponed: float = 0
+        """The seconds after `began_at` at which the timeout has started again."""
         self._heard_at: float = mark
         seconds = job.visibility_timeout_s
         self._keep(mark + seconds, seconds)

@@ -185,7 +185,7 @@ class Loop(Runner):
             and (timeout := run.timeout) is not None
             and (
                 (run.overdue and not run.route.executor.interrupts)
-                or now > run.began_at + timeout + CLEANUP_S
+                or now > run.began_at + run.postponed + timeout + CLEANUP_S
             )
         ]
         return Snapshot(

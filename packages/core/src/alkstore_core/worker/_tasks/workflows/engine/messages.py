@@ -152,7 +152,7 @@ async def _wait_briefly(point: Checkpoint, left: int) -> tuple[StoredRecord | No
 
 def _restart_timeout(run: Run, mark: float) -> None:
     if run.timeout and not (run.cause or run.finished):
-        run.ends_at = mark + run.timeout
+        run.ends_at, run.postponed = mark + run.timeout, mark - run.began_at
 
 
 def _is_closed(point: Checkpoint, topic: str) -> bool:

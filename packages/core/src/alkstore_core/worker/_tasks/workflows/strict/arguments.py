@@ -113,8 +113,7 @@ class Arguments:
 
 def _parts(call: Callable[..., Any]) -> tuple[str, tuple[Any, ...], dict[str, Any]]:
     """Return a function's name, and the arguments and keywords that are bound to it."""
-    is_flat = type(call) is functools.partial and not call.__dict__
-    bound: Any = call if is_flat else functools.partial(call)
+    bound = functools.partial(call)
     name = getattr(bound.func, "__name__", type(bound.func).__name__)
     owner = bound.func.__self__ if inspect.ismethod(bound.func) else None
     kind = owner if isinstance(owner, type) else type(owner)
