@@ -284,7 +284,8 @@ class DjangoOwner(Owner):
     is_per_thread = True
 
     def __init__(self, connection: Any, engine: SqlEngine) -> None:
-        self.target = self.django = connection
+        self.target = connection
+        self.django = connection
         self._engine = engine
         self._in_own_transaction: set[int] = set()
 

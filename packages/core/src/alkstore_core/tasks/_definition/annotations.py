@@ -30,7 +30,7 @@ if sys.version_info >= (3, 14):
     _annotations_of = functools.partial(get_annotations, format=Format.FORWARDREF)
     signature_of = functools.partial(inspect.signature, annotation_format=Format.FORWARDREF)
 else:
-    _annotations_of = operator.attrgetter("__annotations__")
+    _annotations_of: Callable[[Any], Mapping[str, Any]] = operator.attrgetter("__annotations__")
     signature_of = inspect.signature
 
 _UNRESOLVED: Final = object()
