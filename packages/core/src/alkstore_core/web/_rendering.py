@@ -44,7 +44,10 @@ HEADERS: Final = {
 
 ASSETS: Final = {
     "style.css": "text/css",
+    "lists.css": "text/css",
+    "job.css": "text/css",
     "live.js": "text/javascript",
+    "selection.js": "text/javascript",
     "icon.svg": "image/svg+xml",
 }
 
