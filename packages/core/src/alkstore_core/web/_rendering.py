@@ -48,6 +48,7 @@ ASSETS: Final = {
     "job.css": "text/css",
     "live.js": "text/javascript",
     "selection.js": "text/javascript",
+    "times.js": "text/javascript",
     "icon.svg": "image/svg+xml",
 }
 
