@@ -1,10 +1,10 @@
-"""Describe the messages that a job has not received."""
+"""Describe the messages that a job has not received, and the values that it has published."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._job_records.conversations import inbox_of, messages_prefix
+from alkstore_core._job_records.conversations import inbox_of, messages_prefix, published_prefix
 from alkstore_core._job_records.history import READ, fields_of
 from alkstore_core._state.flows.unread import unread_prefix
 from alkstore_core.fleet._values import TimelineEvent
@@ -18,12 +18,24 @@ if TYPE_CHECKING:
 TOPICS: Final = 20
 PER_TOPIC: Final = 25
 """Each topic has its own limit, so that a full one does not hide the others."""
+PUBLISHED: Final = 100
 
 
 async def message_events(records: Records, ref: str, job: Job | None) -> list[TimelineEvent]:
     """Return the first messages that were set aside, and those in a live or dead job's inbox."""
     events = await _read(records, unread_prefix(ref))
     return events + (await _read(records, messages_prefix(inbox_of(job))) if job else [])
+
+
+async def read_published(
+    records: Records, ref: str, job: Job | None
+) -> tuple[dict[str, str], bool]:
+    """Return previews of up to `PUBLISHED` values by name, and whether the job has more."""
+    page = await records.reader().scan_previews(published_prefix(ref), "", PUBLISHED + 1, READ)
+    # As for `TaskRef.get`, a value can expire only once its job has finished.
+    current = [each for each, _ in page if job or (each.expires_at or 0) > each.read_at]
+    found = [fields_of(each.value[:READ]) for each in current[:PUBLISHED]]
+    return {each["name"]: preview_of(each.get("value")) for each in found}, len(current) > PUBLISHED
 
 
 async def _read(records: Records, prefix: str) -> list[TimelineEvent]:

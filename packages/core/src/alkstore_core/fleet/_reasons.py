@@ -136,6 +136,8 @@ class _Facts:
         self.others: dict[str, Job] = {}
         self.held: set[str] = set()
         """The refs of the `others` that are held."""
+        self.messages: set[str] = set()
+        """The versions of the messages that have caused holds, unless they were discarded."""
 
     async def read(self, records: Records, jobs: Sequence[Job]) -> None:
         async def load(wanted: Iterable[str]) -> None:
@@ -151,6 +153,9 @@ class _Facts:
         await load(key for job in jobs for key in self._keys(job))
         flows = {ref: self._value(layout.wait(ref)) for ref in self.waits}
         await load(key for ref, flow in flows.items() for key in _deadlines(ref, flow))
+        if mistyped := [flow["message"][0] for flow in flows.values() if "message" in flow]:
+            previews = await records.reader().get_previews(mistyped, 1)
+            self.messages = {each.record.version for each in previews}
         groups = sorted({g for job in delayed.values() if (g := layout.group_of(job.headers))})
         lines = [layout.line(group) for group in groups]
         pages = await records.reader().scan_prefixes(lines, 1) if lines else []
@@ -268,6 +273,8 @@ class _Facts:
             text = "a corrected signal or a deploy" if flow.get("signals") else text
             text = "a deploy or its message to be discarded" if "message" in flow else text
             text, can_run_now = f"{text}, because it is held ({hold.get('reason')})", True
+            if "message" in flow and flow["message"][1] not in self.messages:
+                kind, text = "signal", "a worker to resume it, now that its message is discarded"
         else:
             flow = self._value(layout.wait(ref_of(job)))
             text, until = self._checkpoints(job, wait, flow)

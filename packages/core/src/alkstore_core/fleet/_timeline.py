@@ -33,12 +33,13 @@ if TYPE_CHECKING:
 
     from alkstore_core._job_records.history import History
     from alkstore_core._store.records import Records
-    from alkstore_core.fleet._values import WorkflowDetails
+    from alkstore_core.fleet._values import ChildJob, WorkflowDetails, WorkflowStep
     from alkstore_core.fleet._workflows import JobRun
     from alkstore_core.spi import FinishedJob
 
 CHILDREN: Final = 100
 """The most children in a timeline."""
+FORKS: Final = frozenset({"map", "parallel", "race"})
 
 _LOST: Final = "no outcome was saved: the worker died or lost its claim"
 _OF_STEP: Final = re.compile(r"(step|transaction) ['\"]")
@@ -50,31 +51,46 @@ async def read_timeline(records: Records, ref: str) -> list[TimelineEvent]:
     """Return the events of a live, dead or finished job, oldest first."""
     run = await read_run(records, ref)
     messages = await message_events(records, ref, run.located.job if run.located else None)
+    if (found := await read_attempts(records, ref, run)) is None:
+        return in_order(messages)
+    events, is_cancelled = found
+    if flow := await describe(records, ref, run, 0, CHILDREN, has_states=False):
+        events += _checkpoints(run, flow, is_cancelled=is_cancelled)
+    return in_order(with_changes(run, events) + messages)
+
+
+async def read_attempts(
+    records: Records, ref: str, run: JobRun
+) -> tuple[list[TimelineEvent], bool] | None:
+    """Return a job's attempts and whether it was cancelled, or `None` if it is gone."""
     outcome = {}
     if run.located is None:
         key = keys.job(ref, OUTCOME_PART)
         outcome = (await read_starts(records, [key], 2000)).get(key, {})
         if run.kept is None and not outcome:
-            return _in_order(messages)
+            return None
     saved = sorted(_saved_attempts(run.history), key=_position)
     # Unless a finished job is kept, the records of its attempts may expire before its outcome.
     lost = {"state": "crashed", "error": _LOST} if run.located or run.kept else {"state": "unknown"}
     events = list(_attempts([*_retried(run.kept), *saved, *_latest(run, outcome, saved)], lost))
     if run.located and await held_among(records, (run.located.job,), run.now):
         events = [evolve(e, state="held") if e.state == "waiting" else e for e in events]
-    if flow := await describe(records, ref, run, 0, CHILDREN, has_states=False):
-        is_cancelled = (run.kept.state if run.kept else outcome.get("state")) == "cancelled"
-        events += _checkpoints(run, flow, is_cancelled=is_cancelled)
+    return events, (run.kept.state if run.kept else outcome.get("state")) == "cancelled"
+
+
+def with_changes(run: JobRun, events: list[TimelineEvent]) -> list[TimelineEvent]:
+    """Add an event after each checkpoint that did not match the workflow's code."""
+    events = events.copy()
     for part, state in CHANGE_STATES.items():
         for name, text in run.history.get(part, {}).get(state, {}).items():
             # A checkpoint that the code no longer reaches may have no event of its own.
             own = [n for n, event in enumerate(events, 1) if event.name == name]
             change = _entry("change", name, state, {"error": text})
             events.insert(max(own, default=len(events)), change)
-    return _in_order(events + messages)
+    return events
 
 
-def _in_order(events: list[TimelineEvent]) -> list[TimelineEvent]:
+def in_order(events: list[TimelineEvent]) -> list[TimelineEvent]:
     """Sort events by time. An event without a time stays behind the one that it follows."""
     timed, time = [], -math.inf
     for event in events:
@@ -208,37 +224,55 @@ def _entry(kind: Any, name: str, state: str, fields: dict[str, Any]) -> Timeline
 def _checkpoints(
     run: JobRun, flow: WorkflowDetails, *, is_cancelled: bool
 ) -> Iterator[TimelineEvent]:
-    tries = [each for part, each in run.history.items() if part.startswith(STEP_ATTEMPT_PART)]
+    tries = failed_tries(run)
     for step in flow.steps:
-        own = sorted((each for each in tries if each["name"] == step.name), key=lambda e: e["n"])
-        yield from (_entry("step", step.name, "failed", each) for each in own)
+        yield from (own := tries.get(step.name, []))
         if own and step.state in {"failed", "unfinished"}:
             continue
-        kind: Any = "wait" if step.attempts is None else "step"
-        if step.kind in {"map", "parallel", "race", "branch"}:
-            kind = step.kind
-        event = TimelineEvent(
-            kind=kind,
-            name=step.name,
-            state=step.state,
-            started_at=step.started_at,
-            finished_at=step.finished_at,
-            worker=step.worker,
-            error=None if own or step.state == "done" else short_error(step.error),
-            branch=step.branch,
-            winner=step.winner,
-        )
-        if is_cancelled and step.state == "unfinished":
-            event = evolve(event, state="cancelled", finished_at=run.kept and run.kept.finished_at)
-        yield event
-        for child in (child for child in flow.children if child.step == step.name):
-            yield TimelineEvent(
-                kind="child",
-                name=child.task or child.step,
-                state=child.state,
-                started_at=child.started_at,
-                finished_at=child.finished_at,
-                worker=child.worker,
-                error=short_error(child.error),
-                ref=child.ref if child.stored else None,
-            )
+        event = step_event(run, step, is_cancelled=is_cancelled)
+        yield evolve(event, error=None) if own or step.state == "done" else event
+        yield from (child_event(child) for child in flow.children if child.step == step.name)
+
+
+def failed_tries(run: JobRun) -> dict[str, list[TimelineEvent]]:
+    """Return the failed attempts of each step that has any, oldest first."""
+    tries = [each for part, each in run.history.items() if part.startswith(STEP_ATTEMPT_PART)]
+    found: dict[str, list[TimelineEvent]] = {}
+    for each in sorted(tries, key=lambda each: each["n"]):
+        found.setdefault(each["name"], []).append(_entry("step", each["name"], "failed", each))
+    return found
+
+
+def step_event(run: JobRun, step: WorkflowStep, *, is_cancelled: bool) -> TimelineEvent:
+    """Describe a checkpoint as an event."""
+    kind: Any = "wait" if step.attempts is None else "step"
+    if step.kind in {*FORKS, "branch"}:
+        kind = step.kind
+    event = TimelineEvent(
+        kind=kind,
+        name=step.name,
+        state=step.state,
+        started_at=step.started_at,
+        finished_at=step.finished_at,
+        worker=step.worker,
+        error=short_error(step.error),
+        branch=step.branch,
+        winner=step.winner,
+    )
+    if is_cancelled and step.state == "unfinished":
+        return evolve(event, state="cancelled", finished_at=run.kept and run.kept.finished_at)
+    return event
+
+
+def child_event(child: ChildJob) -> TimelineEvent:
+    """Describe a child as an event."""
+    return TimelineEvent(
+        kind="child",
+        name=child.task or child.step,
+        state=child.state,
+        started_at=child.started_at,
+        finished_at=child.finished_at,
+        worker=child.worker,
+        error=short_error(child.error),
+        ref=child.ref if child.stored else None,
+    )

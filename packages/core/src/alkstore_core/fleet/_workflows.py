@@ -233,6 +233,13 @@ def preview_of(value: object) -> str:
     return text[:SHOWN] + "…" if len(text) > SHOWN or isinstance(value, TruncatedJson) else text
 
 
+def shown_value(step: WorkflowStep) -> str | None:
+    """Return a preview of what the workflow got. A `call` is stored as a `gather` of one child."""
+    if step.kind != "call" or step.preview is None:
+        return step.preview
+    return None if step.state == "failed" else step.preview.removeprefix("[").removesuffix("]")
+
+
 async def _read_children(
     records: Records, fan_outs: Sequence[_FanOut], numbers: Iterable[int], now: int
 ) -> dict[int, ChildJob]:

@@ -18,6 +18,7 @@ from alkstore_core.web._login import LoginPages
 from alkstore_core.web._rendering import ASSETS, HEADERS, Pages
 from alkstore_core.web._views.actions import Actions, PartlyDone
 from alkstore_core.web._views.control import Controls
+from alkstore_core.web._views.conversations import Conversations
 from alkstore_core.web._views.failures import FailurePages
 from alkstore_core.web._views.jobs import JobPages
 from alkstore_core.web._views.schedules import SchedulePages
@@ -58,7 +59,7 @@ def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> S
 
     single_flight = SingleFlight()
     seen = StorePages(store, pages, single_flight)
-    jobs = JobPages(store, pages, access, single_flight)
+    jobs = JobPages(store, pages, single_flight)
     failures = FailurePages(store, pages, single_flight)
     schedules = SchedulePages(store, pages, access)
     found = SearchPages(store, pages, access)
@@ -89,12 +90,14 @@ def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> S
     if actions:
         doing = Actions(store, access)
         controls = Controls(store, access)
+        conversations = Conversations(store, access, jobs)
         routes += [
             post("/redrive", doing.redrive),
             post("/redrive-group", doing.redrive_group),
             post("/act-on-jobs", found.act),
             post("/rerun", found.rerun),
-            post("/signal", jobs.signal),
+            post("/signal", conversations.signal),
+            post("/send-message", conversations.message),
             post("/discard-message", controls.discard_message),
             post("/purge", doing.purge),
             post("/pause", controls.pause),

@@ -9,7 +9,6 @@ from typing import Any
 import click
 
 from alkstore_core import InvalidArgument
-from alkstore_core._state.status import read_successors
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import Records
 from alkstore_core.cli._errors import Refused, say
@@ -21,8 +20,8 @@ from alkstore_core.cli._render.escaping import shown
 from alkstore_core.cli._render.output import emit
 from alkstore_core.cli._target import ref_id
 from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._sending import MessageRefusedError, send_message
 from alkstore_core.support.names import split_task_queue
-from alkstore_core.tasks._refs.messages import Message
 from alkstore_core.tasks._refs.published import Lookup
 
 
@@ -99,22 +98,12 @@ async def _send(
     async with opened(url) as store:
         records, ref = Records(store), await find_ref(store, queue, job)
         try:
-            message = Message(ref, None, topic, data)
+            outcome = await send_message(records, ref, topic, data, ref_id=ref_id)
         except InvalidArgument as error:
             raise click.UsageError(str(error)) from None
-        async with records.transaction() as session:
-            answer = await message.write(session)
-        try:
-            is_accepted = message.is_accepted(answer)
-        except InvalidArgument as error:
-            raise Refused(str(error)) from None
-        found = await records.locate_job(ref)
-        if not is_accepted:
-            why = f"has closed topic {topic!r}" if found else "has finished or does not exist"
-            if successors := await read_successors(records, (ref,)):
-                why = f"has continued as job {ref_id(successors.pop())}"
-            raise Refused(f"the message was not sent: job {job} {why}")
-        if found and found.died_at is not None:
+        except MessageRefusedError as error:
+            raise Refused(f"the message was not sent to job {job}: {error}") from None
+        if outcome == "dead":
             say(f"job {job} is dead, and gets the message only after a redrive")
     return ref
 

@@ -11,6 +11,7 @@ from alkstore_core.cli._render.escaping import shown
 from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.cli._target import ref_id
 from alkstore_core.fleet._branches import ROWS, abridged
+from alkstore_core.fleet._workflows import shown_value
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -49,7 +50,14 @@ def workflow_sheets(flow: WorkflowDetails) -> Iterator[Sheet]:
         columns = [Column("name", long=True, wrap=True), Column("kind"), state]
         columns += [Column("attempts", right=True), Column("value", long=True), error]
         steps = [
-            (s.name, s.kind, _state(s), str(s.attempts or "-"), s.preview or "-", s.error or "-")
+            (
+                s.name,
+                s.kind,
+                _state(s),
+                str(s.attempts or "-"),
+                shown_value(s) or "-",
+                s.error or "-",
+            )
             for s in abridged(flow.steps)[0]
         ]
         yield Sheet("Steps", columns, steps)

@@ -12,28 +12,26 @@ from alkstore_core._state.messages import Activity, dead_job, uncounted_failures
 from alkstore_core._state.selection import Selection, total
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import Records
-from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet._branches import abridged, signal_of
+from alkstore_core.fleet._outline import count_states
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.fleet._summaries import summarize
-from alkstore_core.payload import decode_payload
 from alkstore_core.web import _filters as shown
 from alkstore_core.web import _params as reading
 from alkstore_core.web._charts import history
 from alkstore_core.web._error_groups import members
-from alkstore_core.web._login import own_form
 from alkstore_core.web._rendering import download, see_other
+from alkstore_core.web._views.job_history import JobHistory, awaited_signals, read_job_history
 
 if TYPE_CHECKING:
     from starlette.requests import Request
     from starlette.responses import Response
 
     from alkstore_core._runtime.singleflight import SingleFlight
-    from alkstore_core.fleet import JobDetails, WorkflowDetails
+    from alkstore_core.fleet import JobDetails
     from alkstore_core.store import Store
     from alkstore_core.values import QueueStats
-    from alkstore_core.web._access import Access, Visit
+    from alkstore_core.web._access import Visit
     from alkstore_core.web._params import Source
     from alkstore_core.web._rendering import Pages
 
@@ -43,14 +41,11 @@ _GONE: Final = "Finished jobs are deleted unless their task has keep_finished"
 
 
 class JobPages:
-    """The endpoints for a queue, a job, and a job's payload and signals."""
+    """The endpoints for a queue, a job, and a job's payload."""
 
-    def __init__(
-        self, store: Store, pages: Pages, access: Access, single_flight: SingleFlight
-    ) -> None:
+    def __init__(self, store: Store, pages: Pages, single_flight: SingleFlight) -> None:
         self._store = store
         self._pages = pages
-        self._access = access
         self._single_flight = single_flight
 
     async def queue(self, request: Request, visit: Visit) -> Response:
@@ -108,7 +103,7 @@ class JobPages:
     async def job(self, request: Request, visit: Visit) -> Response:
         """Show a job, found by its queue and id or by its task ref."""
         try:
-            return await self._job(request, visit)
+            return await self.show(request, visit)
         except HTTPException as error:
             if self._pages.outcome(request):
                 # The job has finished since the action that led here. Still show its result.
@@ -121,61 +116,37 @@ class JobPages:
                 status=error.status_code,
                 heading="The job has ended",
                 detail="Only the messages that it did not receive are left.",
-                timeline=messages,
-                abridged=abridged,
+                messages=messages,
             )
 
-    async def signal(self, request: Request, visit: Visit) -> Response:
-        """Send a signal to a workflow. If that is refused, show the form again with the reason."""
-        form, fleet = await own_form(request, self._access, visit), Fleet(self._store)
-        name, value = (reading.field(form, each) or "" for each in ("name", "value"))
-        ref = request.query_params.get("ref", "")
-        details = await fleet.task_job(ref)
-        if details is None:
-            raise HTTPException(409, f"The job is gone, so {name!r} was not sent with {value}")
-        awaited = _awaited(await fleet.workflow(ref, limit=0), await self._store.now())
-        try:
-            if await fleet.signal(ref, name, decode_payload(value.encode())):
-                is_dead = details.status.state == "failed"
-                fate = "dead" if is_dead else "awaited" if name in awaited else "kept"
-                done = self._access.sign(f"signalled:{fate}")
-                return see_other(shown.url("job", ref=ref, done=done))
-            status, problem = 409, "the job has finished"
-            if details.job:
-                problem = "the job already has a value for it, or its wait has timed out"
-        except CodecError as error:
-            status, problem = 400, f"the value must be JSON, with text in double quotes ({error})"
-        except InvalidArgument as error:
-            status, problem = 400, str(error)
-        return await self._job(request, visit, status, name=name, value=value, problem=problem)
-
-    async def _job(
-        self, request: Request, visit: Visit, status: int = 200, **unsent: str
+    async def show(
+        self, request: Request, visit: Visit, status: int = 200, **unsent: dict[str, str]
     ) -> Response:
-        fleet, query = Fleet(self._store), request.query_params
+        """Render a job's page. `unsent` has the fields of a refused `signal` or `message`."""
+        records, query = Records(self._store), request.query_params
         source, details = await self._details(request)
         if "done" in query and (job := details.job) and job != await source.jobs.get_job(job.id):
             # A worker reacted to the action during that read, so its parts may disagree.
             source, details = await self._details(request)
         after = reading.number("after", query.get("after")) or 0
-        flow = await fleet.workflow(details.ref or "", offset=after)
-        timeline = await fleet.timeline(details.ref) if details.ref else []
         payload, has_all_rows = _payload_of(details), query.get("rows") == "all"
+        past = JobHistory()
+        if details.ref:
+            past = await read_job_history(records, details.ref, after, has_all_rows=has_all_rows)
         now = await self._store.now()
         return self._pages.page(
             "job.html",
             visit,
             status,
             now=now,
-            signals=_awaited(flow, now),
+            signals=awaited_signals(past.flow, now),
             unsent=unsent,
             source=source,
             details=details,
             task=await _task_of(self._store, details, now),
-            flow=flow,
-            timeline=timeline,
+            history=past,
             rows="all" if has_all_rows else None,
-            abridged=(lambda rows: (rows, "")) if has_all_rows else abridged,
+            count_states=count_states,
             after=after,
             body=None if payload is None else shown.body(payload),
             result=shown.body(shown.as_json(details.result)) if details.has_result else None,
@@ -218,12 +189,6 @@ async def _task_of(store: Store, details: JobDetails, now: int) -> str | None:
         return details.kept.task if details.kept else details.queue
     pairs = await (await TaskNames.read(store)).pairs([job.queue]) if "@" in job.queue else {}
     return summarize(job, pairs.get(job.queue, (None,))[0], None, now).task
-
-
-def _awaited(flow: WorkflowDetails | None, now: int) -> list[str]:
-    """Return the names of the signals that a workflow is waiting for."""
-    waits = [step for step in flow.waiting_for if step.kind == "wait_for"] if flow else []
-    return [signal_of(step) for step in waits if step.until is None or step.until > now]
 
 
 def _payload_of(details: JobDetails) -> bytes | None:
