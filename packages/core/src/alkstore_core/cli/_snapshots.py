@@ -8,6 +8,9 @@ from typing import TYPE_CHECKING
 
 from attrs import frozen
 
+from alkstore_core._state.task_names import TaskNames
+from alkstore_core.fleet._attention import MAX_AGE_S, check_queues
+from alkstore_core.fleet._findings import Attention, worst_first
 from alkstore_core.overview import Overview, overview
 
 if TYPE_CHECKING:
@@ -22,14 +25,37 @@ class Snapshot:
     seen: Overview
     mark: float
     took: float
+    problems: tuple[Attention, ...] = ()
+    """The problems of tasks, queues and outboxes, worst first."""
+    has_tasks: bool = False
+
+    def held(self, queue: QueueOverview) -> int:
+        """Return how many of the jobs in `queue.stats.delayed` are held."""
+        count = sum(each.count for _, each in self._about(queue) if each.code == "queue.held")
+        return min(count, queue.stats.delayed)
+
+    def rank(self, queue: QueueOverview) -> int:
+        """Return the position of a queue's worst problem. A healthy queue comes last."""
+        return min((place for place, _ in self._about(queue)), default=len(self.problems))
+
+    def _about(self, queue: QueueOverview) -> list[tuple[int, Attention]]:
+        names = {part.name for part in queue.parts or (queue,)}
+        return [
+            (place, each)
+            for place, each in enumerate(self.problems)
+            if each.subject.name in names and each.subject.kind == queue.kind
+        ]
 
 
 async def take_snapshot(store: Store, *, idle_tasks: bool = False) -> Snapshot:
     """Take a timed snapshot of an open store."""
     began = time.monotonic()
     seen = await overview(store, idle_tasks=idle_tasks)
+    problems = tuple(worst_first(await check_queues(store, seen, MAX_AGE_S), seen.at))
+    declared = (await TaskNames.read(store)).defaults
+    has_tasks = bool(declared) or any(each.subject.task for each in problems)
     took = time.monotonic() - began
-    return Snapshot(seen=seen, mark=began, took=took)
+    return Snapshot(seen=seen, mark=began, took=took, problems=problems, has_tasks=has_tasks)
 
 
 class Rates:

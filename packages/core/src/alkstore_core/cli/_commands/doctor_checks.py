@@ -16,6 +16,9 @@ from alkstore_core._state.messages import uncounted_failures
 from alkstore_core.cli._render.numbers import age
 from alkstore_core.cli._target import ref_id, suggested
 from alkstore_core.fleet import _attention as attention
+from alkstore_core.fleet._findings import Attention, worst_first
+from alkstore_core.fleet._schedule_checks import LATE_S, check_scheduled_tasks, check_schedules
+from alkstore_core.fleet._stream_checks import check_streams
 from alkstore_core.overview import overview
 from alkstore_core.support.capabilities import has_advisories
 
@@ -78,25 +81,26 @@ async def _check_work(store: Store, bounds: Bounds) -> list[Result]:
         await asyncio.sleep(SERVED_WITHIN_S)
         seen = await overview(store)
     queues = await attention.check_queues(store, seen, bounds.max_age)
-    queues = [q for q in queues if q.code != "queue.lapsed" or (q.kind, q.name) in lapsed]
-    streams = attention.check_streams(seen, bounds.max_lag)
-    streams += await attention.check_trims(store, seen)
-    schedules = await attention.check_schedules(store, seen)
-    results = []
+    queues = [
+        q for q in queues if q.code != "queue.lapsed" or (q.subject.kind, q.subject.name) in lapsed
+    ]
+    streams = await check_streams(store, seen, bounds.max_lag, bounds.max_age)
+    schedules = await check_schedules(store, seen)
+    problems = [*queues, *streams, *schedules, *await check_scheduled_tasks(store)]
+    results = [_result(each) for each in worst_first(problems, seen.at)]
     for code, found, all_is_well in (
         ("queues", queues, "no job in an active queue has waited longer than --max-age"),
         ("streams", streams, "no consumer is more than --max-lag events behind"),
-        ("schedules", schedules, f"no schedule is more than {attention.LATE_S} s late"),
+        ("schedules", schedules, f"no schedule is more than {LATE_S} s late"),
     ):
-        results += [_result(each) for each in found]
         if all(each.severity == "info" for each in found):
             results.append(Result(code, "ok", all_is_well))
     if note := await uncounted_failures(store, max([0, *(q.stats.dead for q in seen.queues)])):
         results.append(Result("celery.uncounted", "info", note))
-    return results + [_result(each) for each in await attention.check_scheduled_tasks(store)]
+    return results
 
 
-def _result(found: attention.Attention) -> Result:
+def _result(found: Attention) -> Result:
     advice = found.advice or ("run" if found.commands and found.severity == "warning" else "")
     text = f"{found.text}; {advice}" if advice else found.text
     if ref := found.blocker or found.job:

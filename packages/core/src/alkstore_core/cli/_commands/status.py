@@ -36,10 +36,11 @@ def status(url: str | None, watch_for: float | None, *, as_json: bool) -> None:
 
     A queue or task is listed if it is paused or has a pending, running or dead job, and a task also
     if a live worker declares it. Named queues count the same jobs again. A stream is listed if it
-    has an event or a saved offset.
+    has an event or a saved offset. The tasks and queues with the worst problems come first.
 
-    Pending jobs are counted as "ready" or "delayed", or as "claim expired" if their worker stopped
-    renewing its claim. "expired" jobs are too late to start, and join "dead" at the next sweep.
+    Pending jobs are counted as "ready" or "delayed", as "held" if a workflow waits for a fix, or as
+    "claim expired" if their worker stopped renewing its claim. "expired" jobs are too late to
+    start, and join "dead" at the next sweep.
 
     With --watch-for, backlog/s, lag/s and events/s are the net changes per second in pending and
     running jobs, consumer lag and stored events. They do not measure throughput.

@@ -28,11 +28,13 @@ def board(snapshot: Snapshot, rates: Rates | None) -> Iterator[Sheet]:
     queues = [queue for queue in seen.queues if queue.kind == "queue"]
     outboxes = [queue for queue in seen.queues if queue.kind == "outbox"]
     if seen.named_queues:
-        yield _queues("Named queues", seen.named_queues, rates and rates.named())
+        yield _queues(snapshot, "Named queues", seen.named_queues, rates and rates.named())
     if queues:
-        yield _queues("Queues", queues, rates)
+        yield _queues(
+            snapshot, "Tasks and queues" if snapshot.has_tasks else "Queues", queues, rates
+        )
     if outboxes:
-        yield _queues("Outboxes", outboxes, rates)
+        yield _queues(snapshot, "Outboxes", outboxes, rates)
     if seen.streams:
         yield _streams(seen.streams, rates)
         consumers = [*_consumers(seen.streams, rates)]
@@ -88,19 +90,24 @@ def schedules_sheet(
     return Sheet(title, columns, rows)
 
 
-def _queues(title: str, queues: Iterable[QueueOverview], rates: Rates | None) -> Sheet:
+def _queues(
+    snapshot: Snapshot, title: str, queues: Sequence[QueueOverview], rates: Rates | None
+) -> Sheet:
     columns = [_NAME]
-    names = (*COUNTS.values(), "oldest")
+    names = [*COUNTS.values(), "oldest"]
+    if has_held := any(map(snapshot.held, queues)):
+        names.insert(names.index("delayed") + 1, "held")
     columns += [Column(name, right=True) for name in names]
     if rates is not None:
         columns += [Column("backlog/s", right=True), Column("dead/s", right=True)]
     rows = []
-    for queue in queues:
-        stats = queue.stats
+    for queue in sorted(queues, key=snapshot.rank):
+        stats, held = queue.stats, snapshot.held(queue)
         row = [
             _name(queue.name).append(_pause(queue), "yellow"),
             count(stats.ready, "green"),
-            count(stats.delayed),
+            count(stats.delayed - held),
+            *([count(held, "yellow")] if has_held else []),
             count(stats.processing),
             count(stats.lapsed, "yellow"),
             count(stats.expired, "yellow"),

@@ -73,9 +73,9 @@ def status_fields(snapshot: Snapshot, rates: Rates | None) -> dict[str, Any]:
     fields: dict[str, Any] = {
         "at": seen.at,
         "seconds": None if rates is None else round(rates.seconds, 3),
-        "queues": [_queue_fields(queue, rates) for queue in seen.queues],
+        "queues": [_queue_fields(snapshot, queue, rates) for queue in seen.queues],
         "named_queues": [
-            _queue_fields(queue, rates and rates.named()) for queue in seen.named_queues
+            _queue_fields(snapshot, queue, rates and rates.named()) for queue in seen.named_queues
         ],
         "streams": [_stream_fields(stream, rates) for stream in seen.streams],
         "locks": [lock_fields(lock) for lock in seen.locks],
@@ -84,11 +84,11 @@ def status_fields(snapshot: Snapshot, rates: Rates | None) -> dict[str, Any]:
     return fields
 
 
-def _queue_fields(queue: QueueOverview, rates: Rates | None) -> dict[str, Any]:
+def _queue_fields(snapshot: Snapshot, queue: QueueOverview, rates: Rates | None) -> dict[str, Any]:
     fields = {"name": queue.name, "kind": queue.kind, **attrs.asdict(queue.stats)}
-    fields.update(paused=queue.paused, paused_by=list(queue.paused_by))
+    fields.update(held=snapshot.held(queue), paused=queue.paused, paused_by=list(queue.paused_by))
     if queue.parts:
-        fields["parts"] = [_queue_fields(part, None) for part in queue.parts]
+        fields["parts"] = [_queue_fields(snapshot, part, None) for part in queue.parts]
     if rates is not None:
         fields["backlog_per_s"] = _rounded(rates.backlog(queue))
         fields["dead_per_s"] = _rounded(rates.dead(queue))

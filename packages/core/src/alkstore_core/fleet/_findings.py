@@ -1,0 +1,90 @@
+"""A problem that an operator should look at, and the order in which tools list such problems."""
+
+from __future__ import annotations
+
+import math
+import shlex
+from typing import TYPE_CHECKING, Final, Literal
+
+from attrs import frozen
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+WARNING_WEIGHT: Final = 10
+"""How many dead jobs weigh as much as one job that is stuck."""
+HALF_LIFE_S: Final = 6 * 3600
+"""The time in which a past failure loses half of its weight."""
+
+
+@frozen
+class Subject:
+    """What a finding is about. For a task, `name` is the stored queue that has its jobs."""
+
+    kind: Literal["queue", "outbox", "schedule", "stream"]
+    name: str
+    task: str | None = None
+    named_queue: str | None = None
+
+    def __str__(self) -> str:
+        if self.task is None:
+            return f"{self.kind} {self.name!r}"
+        where = f" in queue {self.named_queue!r}" if self.named_queue else ""
+        return f"task {self.task!r}{where}"
+
+
+@frozen(kw_only=True)
+class Attention:
+    """One thing that an operator should look at."""
+
+    subject: Subject
+    code: str
+    """Scripts may rely on it and on `severity`, so they must not change between releases."""
+    severity: Literal["info", "warning"] = "warning"
+    text: str
+    """The whole finding as a sentence."""
+    detail: str = ""
+    """Only the error or the cause, for a table."""
+    count: int = 1
+    """How many jobs, events or schedules it affects."""
+    is_lower_bound: bool = False
+    last_at: int | None = None
+    """When it last happened, or `None` if it is still going on."""
+    since: int | None = None
+    """When a problem that is still going on began, if that is known."""
+    advice: str = ""
+    commands: tuple[str, ...] = ()
+    """The arguments of the `alkstore` commands that follow the advice."""
+    blocker: str | None = None
+    """The ref of the job in the way."""
+    is_minor: bool = False
+    """Whether it is probably harmless, or another finding says the same."""
+    job: str | None = None
+    """The ref of the job that it is about."""
+    example_id: int | None = None
+    """The id of a dead job whose error is `detail`."""
+
+    @property
+    def is_fault(self) -> bool:
+        """Whether work has failed or is stuck, rather than stopped on purpose."""
+        return self.severity == "warning" or self.code in {"queue.dead", "queue.unserved"}
+
+
+def worst_first(found: Iterable[Attention], now: int) -> list[Attention]:
+    """Sort findings by severity, recency and count.
+
+    The three form one weight. If they were compared in turn, one new failure would outrank any
+    number that are a second older.
+    """
+
+    def rank(each: Attention) -> tuple[bool, bool, float]:
+        weight = max(each.count, 1) * (WARNING_WEIGHT if each.severity == "warning" else 1)
+        age = 0 if each.last_at is None else now - each.last_at
+        return each.is_minor, not each.is_fault, age / HALF_LIFE_S - math.log2(weight)
+
+    return sorted(found, key=rank)
+
+
+def operand(name: str) -> str:
+    """Quote a name for the shell, adding `--` if it looks like an option."""
+    return f"-- {shlex.quote(name)}" if name.startswith("-") else shlex.quote(name)
