@@ -60,6 +60,9 @@
 
   function show(text) {
     const fresh = new DOMParser().parseFromString(text, "text/html");
+    // Other scripts adjust the new page first, so that text which has not changed stays selected.
+    document.dispatchEvent(new CustomEvent("alkstore:fetched", { detail: fresh }));
+    const focused = document.activeElement;
     for (const old of document.querySelectorAll("[data-live]")) {
       const next = fresh.getElementById(old.id);
       // Leave a form alone while the user fills it in.
@@ -68,6 +71,8 @@
       if (old.dataset.live !== "notice") morph(old, next);
       else document.getElementById(`${old.id}-changed`).hidden = keys(old) === keys(next);
     }
+    // A row loses the focus when it moves.
+    if (focused !== document.activeElement) focused.focus({ preventScroll: true });
   }
 
   function say(text, trouble) {
