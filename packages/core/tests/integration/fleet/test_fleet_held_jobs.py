@@ -98,7 +98,7 @@ async def counts(store):
 async def findings(store):
     """Return the findings about held jobs by queue."""
     found = await needs_attention(store, await overview(store))
-    return {each.name: each for each in found if each.code == "queue.held"}
+    return {each.subject.name: each for each in found if each.code == "queue.held"}
 
 
 async def page(store, address):
