@@ -49,7 +49,7 @@ async def settled(store, refs, kinds):
 async def attention(store):
     """Return the overview's findings by queue and code."""
     found = await needs_attention(store, await overview(store))
-    return {(each.name, each.code): each for each in found}
+    return {(each.subject.name, each.code): each for each in found}
 
 
 async def test_a_ready_job_names_the_pause_or_limit_that_stops_it(store, clock):
