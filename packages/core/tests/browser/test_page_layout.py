@@ -170,7 +170,7 @@ def test_the_overview_shows_dead_jobs_first_and_sums_up_idle_tasks(served, visit
         browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", metrics)
         wait(browser, lambda b: text(b, "#idle") == "30 idle tasks")
         assert browser.execute_script("return document.documentElement.scrollHeight") < 1600
-        assert browser.find_element(By.CSS_SELECTOR, "#attention li").location["y"] < 400
+        assert browser.find_element(By.CSS_SELECTOR, "#attention td").location["y"] < 400
         press(browser, "#attention a")
         assert browser.current_url.endswith("queue?state=dead&queue=mail")
     finally:
