@@ -164,7 +164,7 @@ def test_run_now_empties_the_list_of_held_jobs(served, visit):
 
     served.do(hold())
     browser = visit()
-    assert "2 held jobs" in text(browser, "#attention")
+    assert ["order", "held", "2"] == text(browser, "#attention tbody").split()[:3]
     press(browser, "#attention a[href*='state=held']")
     assert "held" == text(browser, "select[name=state] option:checked")
     assert "pending (held)" in text(browser, "#jobs")
