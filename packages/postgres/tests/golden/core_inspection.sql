@@ -99,7 +99,7 @@ FROM (SELECT each.value, each.key FROM json_array_elements(CAST($1::VARCHAR AS J
  LIMIT $3::BIGINT OFFSET 0;
 
 -- DEAD_ERRORS
-SELECT alkstore.__alkstore_dead_jobs.id, substr(alkstore.__alkstore_dead_jobs.last_error, 1, 160) AS substr_1
+SELECT alkstore.__alkstore_dead_jobs.id, substr(alkstore.__alkstore_dead_jobs.last_error, 1, 160) AS substr_1, alkstore.__alkstore_dead_jobs.died_at
 FROM alkstore.__alkstore_dead_jobs
 WHERE (alkstore.__alkstore_dead_jobs.queue = ANY (ARRAY[$1::VARCHAR])) AND alkstore.__alkstore_dead_jobs.id > $2::BIGINT ORDER BY (alkstore.__alkstore_dead_jobs.queue), alkstore.__alkstore_dead_jobs.id
  LIMIT $3::BIGINT OFFSET 0;

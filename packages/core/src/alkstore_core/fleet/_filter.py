@@ -31,10 +31,10 @@ Moment: TypeAlias = float | datetime | timedelta
 
 STATES: Final = ("pending", "running", "succeeded", "failed", "cancelled")
 """The values of `JobSummary.state`."""
-_PARTS: Final = dict.fromkeys(("ready", "delayed", "lapsed", "held"), "pending") | {
+_PARTS: Final = dict.fromkeys(("ready", "delayed", "lapsed", "held", "suspended"), "pending") | {
     "expired": "failed"
 }
-"""`held` and the values of `Job.standing` that are only part of a state, each with that state."""
+"""The kinds of wait and values of `Job.standing` that are part of a state, each with that state."""
 _SPELLINGS: Final = {
     **{word: part for part in _PARTS for word in (part, COUNTS.get(part, part), state_label(part))},
     **{word: "failed" if word == "dead" else word for word in WORDS},
@@ -171,8 +171,9 @@ class JobFilter:
     state: tuple[str, ...] = field(default=None, converter=_states)
     """One or more of `pending`, `running`, `succeeded`, `dead` (or `failed`) and `cancelled`.
 
-    `ready`, `delayed`, `held` and `claim expired` are parts of `pending`, and `expired` is part of
-    `dead`. A held job is also `delayed`.
+    `ready`, `delayed` and `claim expired` are parts of `pending`, and `expired` is part of `dead`.
+    `held` and `suspended` are parts of `delayed`. A suspended job waits for a signal, a message,
+    its children, a sleep, a lock, a unique key or its group.
     """
     arguments: dict[str, Any] = field(default=None, converter=_arguments, hash=False)
     """Values by parameter name, or by a path such as `to.city`. They are compared as JSON."""

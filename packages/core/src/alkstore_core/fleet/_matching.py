@@ -10,17 +10,39 @@ from itertools import takewhile
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._codec import accelerated
-from alkstore_core._state.flows.holds import PREFIX
+from alkstore_core._state.flows.holds import PREFIX, held_among
+from alkstore_core._state.waits import locate_waits, read_waits
+from alkstore_core._store.records import ref_of
 from alkstore_core.fleet._filter import ShortName, readings
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Collection, Iterator, Sequence
 
+    from alkstore_core._store.records import Records
     from alkstore_core.fleet._filter import JobFilter
     from alkstore_core.fleet._summaries import JobSummary
+    from alkstore_core.values import Job
 
 # Characters that no JSON encoder escapes, and that do not separate values.
 _PLAIN: Final = re.compile(r"[A-Za-z0-9_.@-]{1,100}")
+
+WAIT_STATES: Final = {
+    **dict.fromkeys(("signal", "children", "sleep", "lock", "unique_key", "group"), "suspended"),
+    "held": "held",
+}
+"""The state by which a filter selects each reason for a wait."""
+
+
+async def waiting_among(
+    records: Records, jobs: Sequence[Job], states: Collection[str], now: int
+) -> set[str]:
+    """Return the refs of the jobs whose wait puts them in one of `states`."""
+    if "suspended" not in states:
+        return await held_among(records, jobs if "held" in states else (), now)
+    refs = (ref_of(job) for job in jobs if job.standing(now) == "delayed")
+    located = await locate_waits(records, filter(None, refs))
+    waits = await read_waits(records, located.values(), now)
+    return {ref for ref, wait in waits.items() if WAIT_STATES.get(wait.reason) in states}
 
 
 class Matcher:
@@ -42,16 +64,16 @@ class Matcher:
         self._arguments = {name: readings(value) for name, value in wanted.arguments.items()}
 
     def __call__(
-        self, job: JobSummary, standing: str = "", *, has_run: bool = False, is_held: bool = False
+        self, job: JobSummary, standing: str = "", *, has_run: bool = False, waits: bool = False
     ) -> bool:
         """Return whether the job matches.
 
-        `has_run` says that an attempt ended after `since`, and `is_held` that the job is held and
-        the filter asks for that state.
+        `has_run` says that an attempt ended after `since`, and `waits` that `waiting_among` has
+        found the job.
         """
         wanted = self._wanted
         return (
-            (is_held or not wanted.state or job.state in wanted.state or standing in wanted.state)
+            (waits or not wanted.state or job.state in wanted.state or standing in wanted.state)
             and (wanted.task is None or _is_of_task(job, wanted.task))
             and wanted.queue in {None, job.queue, job.engine_queue}
             and job.enqueued_at < self.until

@@ -18,7 +18,6 @@ from urllib.parse import unquote
 
 from attrs import evolve
 
-from alkstore_core._state.flows.holds import held_among
 from alkstore_core._state.frameworks import envelope, framework_of
 from alkstore_core._state.messages import Activity, find_message, read_parameters
 from alkstore_core._state.statistics.failures import attempt_key
@@ -27,10 +26,11 @@ from alkstore_core._store.records import OptionalRecords, ref_of
 from alkstore_core.errors import AlkstoreError, InvalidArgument
 from alkstore_core.fleet._access import stored_ref
 from alkstore_core.fleet._filter import STATES, JobFilter, ShortName
-from alkstore_core.fleet._matching import Matcher, words_of
+from alkstore_core.fleet._matching import WAIT_STATES, Matcher, waiting_among, words_of
+from alkstore_core.fleet._picks import Pick, load_picks
 from alkstore_core.fleet._short_names import candidates, full_names, is_in_use, only
 from alkstore_core.fleet._summaries import JobSummary, names_its_task, summarize, summarize_finished
-from alkstore_core.spi._search import Needles, Position, Scan
+from alkstore_core.spi._search import DelayedOnly, Needles, Position, Scan
 from alkstore_core.support.names import backing_queue, outbox_behind
 from alkstore_core.support.quoting import quoted
 from alkstore_core.support.stored_names import OPTIONS_PREFIX, TASK_ID_HEADER
@@ -114,12 +114,24 @@ class Found(NamedTuple):
 
 
 class Search:
-    """One pass over the jobs that match a filter. It holds no snapshot between its steps."""
+    """One pass over the jobs that match a filter. It holds no snapshot between its steps.
 
-    def __init__(self, records: Records, wanted: JobFilter, timeout: float | None) -> None:
+    With `picks`, it examines only those jobs, and has no cursor or timeout.
+    """
+
+    def __init__(
+        self,
+        records: Records,
+        wanted: JobFilter,
+        timeout: float | None,
+        picks: Sequence[Pick] | None = None,
+        *,
+        with_kept: bool = True,
+    ) -> None:
         if timeout is not None and not (type(timeout) in {int, float} and timeout >= 0):
             raise InvalidArgument(f"timeout must be seconds or None, not {quoted(timeout)}")
         self._records, self._wanted, self._timeout = records, wanted, timeout
+        self._picks, self._with_kept = picks, with_kept
         self._stepped_at = time.monotonic()
         self._began_at: float | None = None
         """When the first step ended. In a new process, that step connects and compiles its SQL."""
@@ -134,9 +146,10 @@ class Search:
 
         """
         await self._prepare(min(batch, MAX_LIMIT))
-        if self._wanted.ref is not None:
-            for found in await self._by_ref(stored_ref(self._wanted.ref)) if at.id else ():
-                yield found
+        if self._wanted.ref is not None or self._picks is not None:
+            async for row in self._named():
+                if at.id and (match := await self._matching(row)):
+                    yield match
             return
         if at.position >= (start := Position(self._scan.until, 0)):
             at = Cursor(at.id, start)
@@ -168,8 +181,10 @@ class Search:
         var_keywords = {task: each.get("var_keyword", "kwargs") for task, each in options.items()}
         self._parameters = await read_parameters(store)
         self._matches = matcher = Matcher(wanted, self._now, var_keywords, self._parameters)
+        states = [state for state in STATES if wanted.states_among([state])]
+        is_delayed = wanted.states_among(["pending"]) <= {*WAIT_STATES.values()}
         self._scan = Scan(
-            states=[state for state in STATES if wanted.states_among([state])],
+            states=DelayedOnly(states) if is_delayed else states,
             task=wanted.task and str(wanted.task),
             queue=wanted.queue,
             since=math.floor(matcher.since),
@@ -218,27 +233,30 @@ class Search:
     def _home(self, queue: str) -> tuple[str | None, str | None]:
         return self._homes.get(queue) or (None, outbox_behind(queue))
 
-    async def _by_ref(self, ref: str) -> list[Found]:
-        row: Job | FinishedJob
-        job = await self._records.find_job(ref)
-        kept = () if job else await self._records.reader().get_finished((ref,))
+    async def _named(self) -> AsyncGenerator[Job | FinishedJob]:
+        """Yield the picked jobs, or else the one with the filter's ref."""
+        if self._picks is not None:
+            async for row in load_picks(self._records.store, self._picks):
+                yield row
+            return
+        job = await self._records.find_job(ref := stored_ref(self._wanted.ref or ""))
+        kept = [] if job else await self._records.reader().get_finished((ref,))
         if not job and all(TASK_ID_HEADER in each.headers for each in kept):
             job = await find_message(self._records, ref)
-        if job:
-            row, summary = job, summarize(job, *self._home(job.queue), self._now)
-        elif kept:
-            row, summary = kept[0], summarize_finished(kept[0])
-        else:
-            return []
-        standing = job.standing(self._now) if job else ""
-        has_run, is_held = bool(job and await self._retried([job])), job and await self._held([job])
-        matches = self._matches(summary, standing, has_run=has_run, is_held=bool(is_held))
-        return [Found(Cursor(0, _END), summary, row)] if matches else []
+        if job or kept:
+            yield job or kept[0]
 
-    async def _held(self, jobs: Sequence[Job]) -> set[str]:
-        """Return the refs of the jobs that are held, if the filter asks for those."""
-        is_wanted = "held" in self._wanted.state
-        return await held_among(self._records, jobs if is_wanted else (), self._now)
+    async def _matching(self, row: Job | FinishedJob) -> Found | None:
+        if isinstance(row, Job):
+            summary = summarize(row, *self._home(row.queue), self._now)
+            has_run, waits = bool(await self._retried([row])), bool(await self._waiting([row]))
+            matches = self._matches(summary, row.standing(self._now), has_run=has_run, waits=waits)
+        else:
+            matches = self._matches(summary := summarize_finished(row))
+        return Found(Cursor(0, _END), summary, row) if matches else None
+
+    async def _waiting(self, jobs: Sequence[Job]) -> set[str]:
+        return await waiting_among(self._records, jobs, self._wanted.state, self._now)
 
     async def _retried(self, jobs: Sequence[Job]) -> set[int]:
         """Return the ids of the older waiting jobs whose last attempt ended at `since` or later.
@@ -269,13 +287,13 @@ class Search:
         jobs = [by_id[n] for n in sorted(by_id, reverse=True) if not floor or n >= floor.id]
         self._rows += len(jobs)
         found, position, retried = [], at.position, await self._retried(jobs)
-        held = await self._held(jobs)
+        waiting = await self._waiting(jobs)
         for job in jobs:
             summary = summarize(job, *self._home(job.queue), self._now)
             if summary.task_id and (self._wanted.arguments or self._wanted.text):
                 framework_of(job.payload)  # Raises if the arguments cannot be read.
-            standing, is_held = job.standing(self._now), summary.ref in held
-            if self._matches(summary, standing, has_run=job.id in retried, is_held=is_held):
+            standing, waits = job.standing(self._now), summary.ref in waiting
+            if self._matches(summary, standing, has_run=job.id in retried, waits=waits):
                 # Times can disagree with ids, as after a clock change. Positions must never rise.
                 position = min(position, Position(job.created_at, job.id))
                 found.append(Found(Cursor(job.id, position), summary, job))
@@ -286,7 +304,7 @@ class Search:
     ) -> tuple[list[Found], Position]:
         """Return the next finished matches down to `floor`, and the lowest position examined."""
         before = at.position._replace(id=min(at.position.id + 1, _FAR)) if at.rank else at.position
-        if before <= floor or {*self._scan.states} <= {"pending", "running"}:
+        if before <= floor or not self._with_kept or {*self._scan.states} <= {"pending", "running"}:
             return [], floor
         jobs, floor = await self._records.reader().search_finished(self._scan, before, floor)
         self._rows += len(jobs)

@@ -10,12 +10,14 @@ from typing import TYPE_CHECKING, Any, Final, Unpack
 from attrs import evolve, fields_dict
 
 from alkstore_core._job_records.finished import as_job
+from alkstore_core._state.messages import dead_job
 from alkstore_core._state.statistics.failures import attempt_key
 from alkstore_core._store.records import OptionalRecords, ref_of
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet._access import FleetAccess, stored_ref
 from alkstore_core.fleet._bulk import LIVE, Action, BulkResult, Plan
 from alkstore_core.fleet._filter import JobFilter
+from alkstore_core.fleet._picks import Pick
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.fleet._rerun import Reruns
 from alkstore_core.fleet._search import TIMEOUT_S, Cursor, Found, Search, SearchTimeout
@@ -32,6 +34,7 @@ if TYPE_CHECKING:
 
     from alkstore_core.fleet._filter import Filters
     from alkstore_core.fleet._summaries import JobSummary
+    from alkstore_core.queues import JobSource
 
 MAX_RESULTS: Final = 10_000
 
@@ -158,6 +161,28 @@ class FleetSearch(FleetAccess):
     ) -> BulkResult:
         """Delete the matching kept jobs with their errors, results and messages. Dead jobs stay."""
         return await self._act("delete", _combined(where, filters), every=all)
+
+    async def delete_dead(self, queue: str | JobSource, job_id: int) -> bool:
+        """Delete a dead job permanently. Return false if no dead job in `queue` has this id.
+
+        The effect is that of `purge_dead` on this job alone. A redrive gives a job a new id, so the
+        old id cannot delete it, even if it has died again.
+        """
+        number = check_i64("job_id", job_id)
+        job = await dead_job(self._store, await self._locate(queue, number), number, None)
+        picks = [Pick.of(job)] if job else []
+        plan = await Plan.read(self, "delete_dead", JobFilter(), picks=picks)
+        return bool((await plan.apply()).done)
+
+    async def delete_dead_matching(
+        self, where: JobFilter | None = None, /, *, all: bool = False, **filters: Unpack[Filters]
+    ) -> BulkResult:
+        """Delete each matching dead job permanently. One that is redriven meanwhile is skipped."""
+        return await self._act("delete_dead", _combined(where, filters), every=all)
+
+    async def _describe(self, picks: Sequence[Pick]) -> list[JobSummary]:
+        search = Search(self._records, JobFilter(), None, picks)
+        return await self._completed([found async for found in search.run(Cursor())])
 
     async def _act(self, action: Action, wanted: JobFilter, *, every: bool) -> BulkResult:
         if wanted.is_empty and not every:

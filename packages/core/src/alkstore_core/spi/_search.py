@@ -71,6 +71,18 @@ class Needles(list[str]):
         self.unless: Sequence[str] = unless
 
 
+class DelayedOnly(list[str]):
+    """`Scan.states` in which `pending` need not cover the jobs that are already due."""
+
+
+class DeadErrors(list[tuple[int, str]]):
+    """A result of `dead_errors` that also has each job's `died_at`, which saves core a query."""
+
+    def __init__(self, rows: Sequence[tuple[int, str | None, int]]) -> None:
+        super().__init__([(job_id, error or "") for job_id, error, _ in rows])
+        self.died_at: Sequence[int] = [row[2] for row in rows]
+
+
 class SearchSession:
     """Optional `Session` reads. The defaults page through whole jobs; override them for speed.
 

@@ -49,6 +49,10 @@ class SyncFleet(SyncFleetSearch, SyncFleetAccess):
         """Cancel a job. Return false if it has finished, is dead or does not exist."""
         return self._store.call(self._fleet.cancel, _unwrap(queue), job_id)
 
+    def delete_dead(self, queue: str | SyncJobSource, job_id: int) -> bool:
+        """Delete a dead job permanently. Return false if no dead job in `queue` has this id."""
+        return self._store.call(self._fleet.delete_dead, _unwrap(queue), job_id)
+
     def run_now(self, queue: str | SyncJobSource, job_id: int) -> bool:
         """Make a delayed job or a waiting retry ready. Return false for any other job."""
         return self._store.call(self._fleet.run_now, _unwrap(queue), job_id)

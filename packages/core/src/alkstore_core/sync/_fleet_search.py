@@ -78,3 +78,10 @@ class SyncFleetSearch(SyncFleetAccess):
     ) -> BulkResult:
         """Delete the matching kept jobs with their errors and results. Dead jobs stay."""
         return self._store.call(partial(self._fleet.delete_finished, all=all, **filters), where)
+
+    def delete_dead_matching(
+        self, where: JobFilter | None = None, /, *, all: bool = False, **filters: Unpack[Filters]
+    ) -> BulkResult:
+        """Delete each matching dead job permanently. One that is redriven meanwhile is skipped."""
+        delete = partial(self._fleet.delete_dead_matching, all=all, **filters)
+        return self._store.call(delete, where)

@@ -7,12 +7,14 @@ import hashlib
 import re
 from collections import defaultdict
 from http import HTTPStatus
+from operator import itemgetter
 from typing import TYPE_CHECKING, Final
 
 from attrs import frozen
 
 from alkstore_core._state.raised import raised_pages
 from alkstore_core._store.records import Records
+from alkstore_core.fleet._dead_errors import dead_errors
 from alkstore_core.fleet._shared_queues import tasks_of_dead
 from alkstore_core.support.names import outbox_behind
 
@@ -40,6 +42,9 @@ _CODE: Final = re.compile(rb"(?<!0[.:/,-])[A-Za-z_]*0[0A-Z]{0,4}(?!\w|[.:/,-]0)"
 _STATUSES: Final = {b"%d" % status for status in (*HTTPStatus, 499, *range(520, 531))}
 _VARIABLE: Final = re.compile(rb"\b(?:[0a-fA-F]{8}-[0a-fA-F-]*|[A-Za-z_]*+0\w*)")
 
+_Row = tuple[int, str, str, str, int]
+"""A job's id, first error line, ref if it is kept, task if it is Celery's, and time of death."""
+
 
 @frozen(kw_only=True)
 class ErrorGroup:
@@ -55,6 +60,10 @@ class ErrorGroup:
     merged: bool
     count: int
     last_id: int
+    first_at: int
+    last_at: int
+    latest: tuple[int, str]
+    """The id of the job that died last, and its ref if it is kept."""
     codes: Sequence[int] = ()
     task: str = ""
 
@@ -103,38 +112,43 @@ def _shortened(line: str) -> bytes:
     return _HEX_TAIL.sub(b"000000", line.encode())
 
 
-async def _batches(
-    store: Store, queue: str, after: int
-) -> AsyncIterator[list[tuple[int, str, str, str]]]:
-    """Yield dead jobs and kept failures in order: id, first error line, kept ref and task."""
-    pages, dead = raised_pages(store, queue, after), list[tuple[int, str, str, str]]()
-    kept = dead[:]
+def _first_line(error: str | None) -> str:
+    return (error or "")[:_PREFIX].lstrip().partition("\n")[0]
+
+
+async def _dead_rows(store: Store, queue: str, after: int, tasks: dict[int, str]) -> list[_Row]:
+    errors = await dead_errors(Records(store), queue, _BATCH, after)
+    return [
+        (n, _first_line(text), "", tasks.get(n, ""), at)
+        for (n, text), at in zip(errors, errors.died_at, strict=True)
+    ]
+
+
+async def _batches(store: Store, queue: str, after: int) -> AsyncIterator[list[_Row]]:
+    """Yield dead jobs and kept failures in the order of their ids."""
+    pages, dead, kept = raised_pages(store, queue, after), list[_Row](), list[_Row]()
     tasks = {} if outbox_behind(queue) else await tasks_of_dead(store.queue(queue))
     while True:
-        if not dead:
-            errors = await Records(store).reader().dead_errors(queue, _BATCH, after)
-            dead = [(n, text, "", tasks.get(n, "")) for n, text in errors]
+        dead = dead or await _dead_rows(store, queue, after, tasks)
         if not kept and (page := await anext(pages, None)):
-            kept = [(row.job_id, (row.error or "")[:_PREFIX], row.ref, row.task) for row in page]
+            kept = [
+                (r.job_id, _first_line(r.error), r.ref, r.task, int(r.finished_at)) for r in page
+            ]
         if not (dead or kept):
             return
         after = min(rows[-1][0] for rows in (dead, kept) if rows)
-        yield [
-            (n, text.lstrip().partition("\n")[0], ref, task)
-            for n, text, ref, task in sorted(dead + kept)
-            if n <= after
-        ]
+        yield [row for row in sorted(dead + kept) if row[0] <= after] if kept else dead
         dead, kept = ([row for row in rows if row[0] > after] for rows in (dead, kept))
 
 
 async def error_groups(store: Store, queue: str) -> list[ErrorGroup]:
     """Group a queue's dead jobs by error, and return the groups, largest first."""
     patterns = _Patterns()
-    found: dict[tuple[str, str], list[tuple[int, str]]] = defaultdict(list)
+    found: dict[tuple[str, str], list[_Row]] = defaultdict(list)
     total = 0
     async for rows in _batches(store, queue, 0):
-        for job_id, line, _, task in rows:
-            found[patterns.of(line), task].append((job_id, line))
+        for row in rows:
+            found[patterns.of(row[1]), row[3]].append(row)
         total += len(rows)
         if total >= MAX_JOBS:
             break
@@ -142,28 +156,43 @@ async def error_groups(store: Store, queue: str) -> list[ErrorGroup]:
     return await asyncio.to_thread(_groups, patterns, found)
 
 
-def _groups(
-    patterns: _Patterns, found: dict[tuple[str, str], list[tuple[int, str]]]
-) -> list[ErrorGroup]:
+def _groups(patterns: _Patterns, found: dict[tuple[str, str], list[_Row]]) -> list[ErrorGroup]:
     groups = []
     for (pattern, task), rows in found.items():
-        lines = {line for _, line in rows}
+        lines = {row[1] for row in rows}
         merged = len(lines) > MAX_VARIANTS
         codes = patterns.codes(lines) if merged else []
-        ids: dict[str, list[int]] = defaultdict(list)
-        for job_id, line in rows:
-            ids[patterns.of(line, codes) if codes else pattern if merged else line].append(job_id)
-        groups += [
-            ErrorGroup(
-                text=text, merged=merged, count=len(some), last_id=some[-1], codes=codes, task=task
+        parts: dict[str, list[_Row]] = defaultdict(list)
+        for row in rows:
+            parts[patterns.of(row[1], codes) if codes else pattern if merged else row[1]].append(
+                row
             )
-            for text, some in ids.items()
-        ]
+        for text, some in parts.items():
+            by_death = sorted(some, key=itemgetter(4))
+            job_id, _, ref, _, last_at = by_death[-1]
+            group = ErrorGroup(
+                text=text,
+                merged=merged,
+                count=len(some),
+                last_id=some[-1][0],
+                first_at=by_death[0][4],
+                last_at=last_at,
+                latest=(job_id, ref),
+                codes=codes,
+                task=task,
+            )
+            groups.append(group)
     return sorted(groups, key=lambda group: (-group.count, group.text, group.task))
 
 
 async def members(
-    store: Store, queue: str, key: str, *, after: int = 0, limit: int = MAX_JOBS
+    store: Store,
+    queue: str,
+    key: str,
+    *,
+    after: int = 0,
+    limit: int = MAX_JOBS,
+    died_by: int | None = None,
 ) -> list[tuple[int, str]]:
     """Return the ids of the dead jobs in a group, in order, each with its ref if it is kept."""
     patterns, digest = _Patterns(), key[1:].partition("-")[0]
@@ -172,11 +201,13 @@ async def members(
     async for rows in _batches(store, queue, after):
         groups = [
             (patterns.of(line, codes) if key.startswith("p") else line, task)
-            for _, line, _, task in rows
+            for _, line, _, task, _ in rows
         ]
         wanted = {group for group in set(groups) if _digest(*group) == digest}
         ids += [
-            (row[0], row[2]) for row, group in zip(rows, groups, strict=True) if group in wanted
+            (row[0], row[2])
+            for row, group in zip(rows, groups, strict=True)
+            if group in wanted and (died_by is None or row[4] <= died_by)
         ]
         if len(ids) >= limit:
             break

@@ -91,7 +91,7 @@ class Pages:
                 leavable=visit is not None and bool(visit.session) and not self._access.open_to_all,
                 form_token=visit.form_token if visit is not None else "",
                 admin_url=visit.admin_url if visit is not None else None,
-                actions=visit is not None and visit.may_act and self._actions,
+                actions=visit is not None and self.may_act(visit),
                 **self._common,
                 **context,
             )
@@ -99,6 +99,10 @@ class Pages:
         # A traceback or a progress message can hold lone surrogates, for example from a file name.
         body = shown.escape_bidi(text).encode(errors="backslashreplace")
         return HTMLResponse(body, status, HEADERS)
+
+    def may_act(self, visit: Visit) -> bool:
+        """Return whether a visitor gets the buttons that change something."""
+        return visit.may_act and self._actions
 
     def outcome(self, request: Request) -> list[str] | None:
         """Return the result of the action that redirected to this page, such as `["deleted", "3"]`.

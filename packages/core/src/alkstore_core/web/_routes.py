@@ -17,6 +17,7 @@ from alkstore_core.errors import AlkstoreError, Closed, DatabaseError, InvalidAr
 from alkstore_core.web._login import LoginPages
 from alkstore_core.web._rendering import ASSETS, HEADERS, Pages
 from alkstore_core.web._views.actions import Actions, PartlyDone
+from alkstore_core.web._views.bulk import BulkPages
 from alkstore_core.web._views.control import Controls
 from alkstore_core.web._views.conversations import Conversations
 from alkstore_core.web._views.failures import FailurePages
@@ -62,7 +63,8 @@ def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> S
     jobs = JobPages(store, pages, single_flight)
     failures = FailurePages(store, pages, single_flight)
     schedules = SchedulePages(store, pages, access)
-    found = SearchPages(store, pages, access)
+    bulk = BulkPages(store, pages, access)
+    found = SearchPages(store, pages, bulk)
 
     async def opened() -> Store:
         return store
@@ -94,11 +96,12 @@ def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> S
         routes += [
             post("/redrive", doing.redrive),
             post("/redrive-group", doing.redrive_group),
-            post("/act-on-jobs", found.act),
-            post("/rerun", found.rerun),
+            post("/act-on-jobs", bulk.act),
+            post("/rerun", bulk.rerun),
             post("/signal", conversations.signal),
             post("/send-message", conversations.message),
             post("/discard-message", controls.discard_message),
+            post("/confirm-delete", doing.confirm_delete),
             post("/purge", doing.purge),
             post("/pause", controls.pause),
             post("/resume", controls.resume),

@@ -99,7 +99,7 @@ FROM json_each(:ids) AS ids) AND lower(__alkstore_jobs.last_error) LIKE lower(:p
  LIMIT :limit OFFSET 0;
 
 -- DEAD_ERRORS
-SELECT __alkstore_dead_jobs.id, substr(__alkstore_dead_jobs.last_error, 1, 160) AS substr_1
+SELECT __alkstore_dead_jobs.id, substr(__alkstore_dead_jobs.last_error, 1, 160) AS substr_1, __alkstore_dead_jobs.died_at
 FROM __alkstore_dead_jobs
 WHERE (unlikely(__alkstore_dead_jobs.queue = :queue)) AND __alkstore_dead_jobs.id > :after_id ORDER BY (__alkstore_dead_jobs.id), __alkstore_dead_jobs.id
  LIMIT :limit OFFSET 0;

@@ -28,6 +28,9 @@ from alkstore_core.cli._params import (
 from alkstore_core.cli._prompts import ask, mention_absence, mention_failures
 from alkstore_core.cli._render.numbers import iso_time, some
 from alkstore_core.cli._render.output import emit
+from alkstore_core.fleet import Fleet, JobFilter
+from alkstore_core.fleet._bulk import Plan
+from alkstore_core.fleet._picks import Pick
 from alkstore_core.integers import I64_MAX
 
 if TYPE_CHECKING:
@@ -41,7 +44,7 @@ _PAGE = 1000
 
 @click.group()
 def dead() -> None:
-    """List, show, redrive and purge dead jobs.
+    """List, show, redrive, delete and purge dead jobs.
 
     QUEUE is a queue, a task, a named queue or TASK@QUEUE.
     """
@@ -104,6 +107,30 @@ def redrive(
     if every == bool(numbers):
         raise click.UsageError("pass either job ids or --all")
     run(_redrive(url, queue, numbers, outbox=outbox, as_json=as_json))
+
+
+@dead.command()
+@click.argument("queue")
+@click.argument("numbers", type=job_id, nargs=-1, required=True, metavar="ID...")
+@outbox_option
+@yes_option
+@json_option
+@url_option
+def delete(
+    queue: str,
+    numbers: Sequence[int | str],
+    url: str | None,
+    *,
+    outbox: bool,
+    yes: bool,
+    as_json: bool,
+) -> None:
+    """Delete the given dead jobs permanently.
+
+    ID is the job's number or a task's ref.id. If one names no dead job, nothing is deleted. To
+    choose jobs by their error or arguments, use `alkstore search --delete-dead`.
+    """
+    run(_delete(url, queue, numbers, outbox=outbox, yes=yes, as_json=as_json))
 
 
 @dead.command()
@@ -209,6 +236,35 @@ async def redriven(store: Store, source: JobSource) -> AsyncGenerator[tuple[int,
             end = new if end is None else end
             yield job.id, new
         last = page[-1].id
+
+
+async def _delete(
+    url: str | None,
+    name: str,
+    given: Sequence[int | str],
+    *,
+    outbox: bool,
+    yes: bool,
+    as_json: bool,
+) -> None:
+    async with opened(url) as store:
+        jobs, picks = await selected(store, name, outbox=outbox), []
+        name = name if outbox else jobs.name
+        for each in given:
+            number, kept = await job_key(store, jobs, each)
+            if (job := await dead_job(store, await jobs.locate(number), number, kept)) is None:
+                await mention_absence(store, "outbox" if outbox else "queue", name)
+                raise Refused(f"{name!r} has no dead job {each}, so nothing was deleted")
+            picks.append(Pick.of(job))
+        plan = await Plan.read(Fleet(store), "delete_dead", JobFilter(), picks=picks)
+        ask(f"Permanently delete {some(plan.count, 'dead job')} of {name!r}?", yes=yes)
+        deleted = (await plan.apply()).done
+    if as_json:
+        emit({"deleted": deleted})
+    else:
+        click.echo(f"{some(deleted, 'dead job')} deleted")
+    if skipped := len(set(picks)) - deleted:
+        raise Refused(f"{some(skipped, 'job')} had been redriven or deleted meanwhile")
 
 
 async def _purge(

@@ -44,7 +44,8 @@ _ACTIONS: Final[dict[Action, tuple[str, str, str]]] = {
     "run_now": ("Run {} now?", "made ready", "jobs that wait for a delay or a retry, or are held"),
     "redrive": ("Redrive {}?", "redriven", "dead jobs"),
     "rerun": ("Run {} again?", "enqueued again", "finished and dead jobs of tasks"),
-    "delete": ("Permanently delete {}?", "deleted", "kept jobs; see also `alkstore dead purge`"),
+    "delete": ("Permanently delete {}?", "deleted", "kept jobs; see also --delete-dead"),
+    "delete_dead": ("Permanently delete {}?", "deleted", "dead jobs"),
 }
 """The question and the report of each action, and the jobs that it applies to."""
 
@@ -73,7 +74,7 @@ def _ref(text: str) -> str:
     "--state",
     multiple=True,
     metavar="STATE",
-    help="pending, held, running, succeeded, dead or cancelled. Can be repeated.",
+    help="pending, suspended, held, running, succeeded, dead or cancelled. Can be repeated.",
 )
 @click.option(
     "arguments", "--arg", multiple=True, metavar="NAME=VALUE", help="An argument. Can be repeated."
@@ -93,6 +94,7 @@ def _ref(text: str) -> str:
 @click.option("--redrive", is_flag=True, help="Redrive the matches that are dead.")
 @click.option("--rerun", is_flag=True, help="Run the finished and dead matches again, as new jobs.")
 @click.option("--delete", is_flag=True, help="Delete the matches that are kept finished jobs.")
+@click.option("--delete-dead", is_flag=True, help="Delete the matches that are dead.")
 @click.option("every", "--all", is_flag=True, help="Allow an action without any filter.")
 @yes_option
 @json_option
@@ -120,8 +122,8 @@ def search(
         raise click.UsageError("a filter is empty; give it a value or leave it out")
     if len(actions) + count + (limit is not None or after is not None) > 1:
         raise click.UsageError(
-            "pass only one of --count, --cancel, --run-now, --redrive, --rerun and --delete; they "
-            "cover all matches, so they take no --limit or --after"
+            "pass only one of --count, --cancel, --run-now, --redrive, --rerun, --delete and "
+            "--delete-dead; they cover all matches, so they take no --limit or --after"
         )
 
     async def work(where: JobFilter) -> None:

@@ -16,7 +16,7 @@ from sqlalchemy import (
     union_all,
 )
 
-from alkstore_core.spi._search import ERROR_PREFIX
+from alkstore_core.spi._search import ERROR_PREFIX, DeadErrors
 from alkstore_core.sql.dialect import FOREVER, NOW, Elements, by_dialect, in_rows, unindexed
 from alkstore_core.sql.expressions import (
     ONE,
@@ -162,7 +162,9 @@ SEARCH_RETRIES = up_to(
     _jobs(select(Elements("ids").integer)).where(jobs.c.last_error.ilike(_pattern, escape="/")),
 )
 DEAD_ERRORS = dead_letters.LIST_DEAD.with_only_columns(
-    dead_jobs.c.id, func.substr(dead_jobs.c.last_error, ONE, literal_column(str(ERROR_PREFIX)))
+    dead_jobs.c.id,
+    func.substr(dead_jobs.c.last_error, ONE, literal_column(str(ERROR_PREFIX))),
+    dead_jobs.c.died_at,
 )
 
 _queues = Elements("queues")
@@ -260,7 +262,7 @@ def list_claims(queue: str) -> Op[list[tuple[int, str, int, int]]]:
 def dead_errors(queue: str, limit: int, after_id: int) -> Op[list[tuple[int, str]]]:
     """Return the id of each dead job, with the first characters of its error."""
     page = {"queue": queue, "limit": limit, "after_id": after_id}
-    return [(job_id, error or "") for job_id, error in (yield DEAD_ERRORS, page).rows]
+    return DeadErrors((yield DEAD_ERRORS, page).rows)
 
 
 def search_retries(

@@ -24,7 +24,7 @@ from sqlalchemy import (
 )
 
 from alkstore_core.integers import I64_MAX
-from alkstore_core.spi._search import Needles, Position
+from alkstore_core.spi._search import DelayedOnly, Needles, Position
 from alkstore_core.sql.dialect import NOW, Elements, by_dialect, hashed, in_rows, unindexed
 from alkstore_core.sql.expressions import ONE, ZERO, argument, as_json, expired, up_to
 from alkstore_core.sql.ops import finished
@@ -104,6 +104,7 @@ def _wants(state: str) -> ColumnElement[bool]:
 
 def _parameters(scan: Scan) -> dict[str, Any]:
     states = {state: int(state in scan.states) for state in ("pending", "running", *_ENDED)}
+    states["ready"] = 0 if isinstance(scan.states, DelayedOnly) else states["pending"]
     return scan._asdict() | _patterns(scan.needles) | states
 
 
@@ -120,7 +121,7 @@ def _ids(table: Table, *conditions: ColumnElement[bool]) -> Select[int]:
 
 
 _live_ids = (
-    _ids(jobs, _wants("pending"), jobs.c.state == READY),
+    _ids(jobs, _wants("ready"), jobs.c.state == READY),
     _ids(jobs, _wants("pending"), jobs.c.state == DELAYED),
     _ids(jobs, jobs.c.state == PROCESSING),
     _ids(jobs, _wants("failed"), jobs.c.state.in_([DELAYED, EXPIRED, READY]), expired),
@@ -136,7 +137,8 @@ def _newest(table: Table, *conditions: ColumnElement[bool], by_id: bool) -> Sele
         claimed, is_expired = unindexed(c.state) == PROCESSING, c.expires_at + ZERO <= NOW
         retried = and_(c.attempts > ZERO, c.run_at + ZERO >= _since)
         latest = or_(claimed, c.created_at >= _since, is_expired, retried)
-        wanted = or_(_wants("pending"), claimed, is_expired)
+        delayed = _wants("pending") & (unindexed(c.state) == DELAYED)
+        wanted = or_(_wants("ready"), delayed, claimed, is_expired)
     else:
         latest, wanted = c.died_at + ZERO >= _since, _wants("failed")
     # Unlike `convert_from`, `encode` cannot fail, and it leaves ASCII letters as they are.

@@ -8,9 +8,10 @@ from typing import TYPE_CHECKING, Final
 from starlette.exceptions import HTTPException
 
 from alkstore_core._state.flows.notices import read_dead_ends
-from alkstore_core._state.messages import redrive_job
+from alkstore_core._state.messages import dead_job, redrive_job
 from alkstore_core._store.records import Records
 from alkstore_core.errors import AlkstoreError, DatabaseError, InvalidArgument, NotSupported
+from alkstore_core.fleet._picks import Pick
 from alkstore_core.web import _params as reading
 from alkstore_core.web._error_groups import members
 from alkstore_core.web._filters import url
@@ -90,7 +91,7 @@ class Actions:
         )
 
     async def redrive_group(self, request: Request, visit: Visit) -> Response:
-        """Redrive the dead jobs of an error group, up to the highest id that the page counted.
+        """Redrive the dead jobs of an error group, up to the last id and death that the page saw.
 
         A redriven job gets a higher id, so submitting the form twice cannot redrive it twice.
         """
@@ -98,7 +99,10 @@ class Actions:
         query = request.query_params
         source = reading.asked_source(self._store, query)
         through = reading.required("through", query.get("through"))
-        found = await members(self._store, source.jobs.name, query.get("group", ""))
+        died_by = reading.number("died_by", query.get("died_by"))
+        found = await members(
+            self._store, source.jobs.name, query.get("group", ""), died_by=died_by
+        )
         ids = [(job_id, kept) for job_id, kept in found if job_id <= through]
         count, chords = 0, set[int]()
         for start in range(0, len(ids), _CONCURRENT_REDRIVES):
@@ -116,6 +120,16 @@ class Actions:
                     raise result
         done = self._access.sign(f"redriven:{count}:{len(ids) - count}:0:{len(chords)}")
         return see_other(url("errors", done=done))
+
+    async def confirm_delete(self, request: Request, visit: Visit) -> Response:
+        """Lead from the ticked jobs of a queue's page to the confirmation of their deletion."""
+        fields = await own_form(request, self._access, visit)
+        source = reading.asked_source(self._store, request.query_params)
+        jobs = await source.select(self._store)
+        ids = [reading.required("id", text) for text in fields.get("id", ())]
+        found = [await dead_job(self._store, await jobs.locate(n), n, None) for n in ids]
+        picks = [str(Pick.of(job)) for job in found if job]
+        return see_other(url("jobs", action="delete_dead", source=source.jobs.name, pick=picks))
 
     async def purge(self, request: Request, visit: Visit) -> Response:
         """Delete the jobs that have been dead for longer than the chosen age, or all dead jobs."""

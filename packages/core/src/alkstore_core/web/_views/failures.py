@@ -53,19 +53,23 @@ class FailurePages:
         self._single_flight = single_flight
 
     async def errors(self, request: Request, visit: Visit) -> Response:
-        """Show dead jobs grouped by error."""
+        """Show dead jobs grouped by error, the largest group first."""
         sources = await asked_sources(self._store, request.query_params)
         found = []
         for source in sources:
             read = functools.partial(error_groups, self._store, source.jobs.name)
             if groups := await self._single_flight.run(("errors", source.jobs.name), read):
                 found.append((source, groups, sum(group.count for group in groups)))
+        limit = PAGE if len(found) == 1 else _PREVIEW
+        rows = [(source, group) for source, groups, _ in found for group in groups[:limit]]
         return self._pages.page(
             "errors.html",
             visit,
             now=await self._store.now(),
             found=found,
-            limit=PAGE if len(found) == 1 else _PREVIEW,
+            rows=sorted(rows, key=lambda row: (-row[1].count, -row[1].last_at)),
+            only=request.query_params.get("queue") or request.query_params.get("outbox"),
+            limit=limit,
             uncounted=await uncounted_failures(self._store),
             max_jobs=MAX_JOBS,
             done=self._pages.outcome(request),

@@ -1,0 +1,82 @@
+"""Delete chosen dead and finished jobs."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from alkstore_core._state import keys
+from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.unread import unread_prefix
+from alkstore_core._state.raised import forget_kept
+from alkstore_core._store.records import PAGE, record
+from alkstore_core.support.sizes import RECORD_BATCH_BYTES, in_batches
+from alkstore_core.support.stored_names import (
+    ATTEMPT_PART,
+    ERROR_PART,
+    REDRIVE_PREFIX,
+)
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from alkstore_core._store.records import Records
+    from alkstore_core.fleet._targets import Target
+    from alkstore_core.spi import FinishedJob, Session
+
+
+async def delete_dead(records: Records, targets: Sequence[Target]) -> int:
+    """Delete those of the jobs that are still dead, in one transaction, and return how many.
+
+    Like a purge, this removes only their rows. Their records then expire.
+    """
+    count = 0
+    async with records.transaction() as session:
+        # Lock in the order of the ids, so that two deletions cannot deadlock.
+        for job_id, queue in sorted((t.id, t.queue) for t in targets if not t.is_kept):
+            # A redrive is the only way in which every engine can take out one dead job. No worker
+            # sees the new job, because it is gone before the commit.
+            if (moved := await session.redrive(queue, job_id)) is not None:
+                if not await session.delete_job(queue, moved):
+                    raise RuntimeError(f"the engine did not delete job {job_id} of {queue!r}")
+                count += 1
+        if kept := sorted((t for t in targets if t.is_kept), key=lambda t: t.ref):
+            # `redrive_message` writes the same records, as locks.
+            await session.put_records([record(REDRIVE_PREFIX + t.ref, None, 1) for t in kept])
+            # The real failure of a lost task has the same id and state, but a later end.
+            ends = {target.ref: target.ended_at for target in kept}
+            rows = await _still_kept(session, kept)
+            count += await forget_kept(session, [r for r in rows if r.finished_at == ends[r.ref]])
+    return count
+
+
+async def delete_finished(records: Records, targets: Sequence[Target]) -> int:
+    """Delete kept jobs, and first their errors, results, saved values and unread messages."""
+    session, pacer = await records.writer(), records.runtime.pacer()
+    owners = {prefix: target for target in targets for prefix in _prefixes(target)}
+    for prefix, first in zip(owners, await session.scan_prefixes([*owners], 1), strict=True):
+        after = ""
+        while first and (page := await session.scan_previews(prefix, after, PAGE, 1)):
+            # Check after the read: a later run's records have other versions, so they survive.
+            if not await _still_kept(session, (owners[prefix],)):
+                break
+            sized = [((stored.key, stored.version), size or 0) for stored, size in page]
+            async for batch in pacer.each(in_batches(sized, RECORD_BATCH_BYTES)):
+                await session.discard_records(batch)
+            after = page[-1].record.key
+    async with records.transaction() as session:
+        return await forget_kept(session, await _still_kept(session, targets))
+
+
+async def _still_kept(session: Session, targets: Sequence[Target]) -> list[FinishedJob]:
+    """Return the jobs that have the same outcome, and that no redrive has given another id."""
+    ids = {each.ref: (each.id, each.state) for each in targets}
+    kept = await session.get_finished([*ids], brief=True)
+    return [job for job in kept if (job.job_id, job.state) == ids[job.ref]]
+
+
+def _prefixes(job: Target) -> tuple[str, ...]:
+    unread = unread_prefix(job.ref)
+    if job.state == "cancelled" and job.parent:
+        # Redriving its parent resumes it, and must not repeat the steps that it has done.
+        return keys.job(job.ref, ERROR_PART), layout.steps(job.ref) + ATTEMPT_PART, unread
+    return keys.job(job.ref), layout.steps(job.ref), unread

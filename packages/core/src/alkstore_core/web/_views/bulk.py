@@ -1,0 +1,177 @@
+"""Confirm an action on many jobs, and then apply it to the jobs that were confirmed."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from starlette.datastructures import QueryParams
+from starlette.exceptions import HTTPException
+
+from alkstore_core._job_records.ids import digest
+from alkstore_core._store.records import OptionalRecords, Records, record, segment
+from alkstore_core.errors import AlkstoreError, InvalidArgument, NotSupported
+from alkstore_core.fleet import Fleet, SearchTimeout
+from alkstore_core.fleet._bulk import Plan
+from alkstore_core.fleet._picks import Pick
+from alkstore_core.fleet._search import resolved
+from alkstore_core.fleet._targets import Action, Bound
+from alkstore_core.support.stored_names import USED_FORM_PREFIX
+from alkstore_core.web import _params as reading
+from alkstore_core.web._error_groups import members
+from alkstore_core.web._filters import url
+from alkstore_core.web._job_filters import asked_fields, job_filter
+from alkstore_core.web._login import own_form
+from alkstore_core.web._rendering import see_other
+from alkstore_core.web._views.actions import PartlyDone
+from alkstore_core.web._views.jobs import PAGE
+
+if TYPE_CHECKING:
+    from starlette.requests import Request
+    from starlette.responses import Response
+
+    from alkstore_core.store import Store
+    from alkstore_core.web._access import Access, Visit
+    from alkstore_core.web._params import Form
+    from alkstore_core.web._rendering import Pages
+
+ACTIONS: Final[dict[Action, str]] = {
+    "cancel": "cancelled",
+    "run_now": "made ready",
+    "redrive": "redriven",
+    "rerun": "rerun",
+    "delete_dead": "deleted",
+}
+
+COUNT_S: Final = 10.0
+"""How long the count before an action may take, in seconds."""
+MOST_IDS: Final = 3000
+"""The most ids that are sure to fit in a form."""
+MOST_OF_GROUP: Final = 10_000
+"""The most jobs of an error group that one confirmation covers. Each is read by its id."""
+_FORM_TTL: Final = 7 * 86_400
+_SELECTION: Final = ("selected", "pick", "source", "group")
+
+
+class BulkPages:
+    """The endpoints that act on the matches of a search, on ticked jobs or on an error group."""
+
+    def __init__(self, store: Store, pages: Pages, access: Access) -> None:
+        self._store = store
+        self._fleet = Fleet(store)
+        self._pages = pages
+        self._access = access
+
+    async def confirm(self, request: Request, visit: Visit) -> Response:
+        """List the jobs that an action would change, and ask for confirmation."""
+        query, now = request.query_params, await self._store.now()
+        action, fields, picks = _action(query), asked_fields(query), await self._picks(query)
+        wanted = (await resolved(Records(self._store), job_filter(fields), COUNT_S)).pinned(now)
+        # The filter accepts Unix seconds only with nine digits or more.
+        since, until = (f"{max(at, 0):016.6f}" for at in wanted.period(now))
+        pinned = fields | {"since": [since] if "since" in fields else [], "until": [until]}
+        pinned |= {n: [str(v)] if (v := getattr(wanted, n)) else [] for n in ("task", "queue")}
+        pinned |= {name: query.getlist(name) for name in _SELECTION}
+        plan, jobs, problem = None, [], None
+        try:
+            plan = await Plan.read(self._fleet, action, wanted, COUNT_S, picks=picks)
+            jobs = await self._fleet._describe(plan.first(PAGE))  # noqa: SLF001 - internal to core.
+        except (SearchTimeout, InvalidArgument, NotSupported) as error:
+            problem = str(error)
+        return self._pages.page(
+            "confirm.html",
+            visit,
+            now=now,
+            action=action,
+            fields=fields,
+            pinned=pinned,
+            picks=picks,
+            is_cut=len(picks or ()) == MOST_OF_GROUP,
+            plan=plan,
+            ids=plan and _ids(plan),
+            jobs=jobs,
+            problem=problem,
+            back=self._back(query),
+        )
+
+    async def act(self, request: Request, visit: Visit) -> Response:
+        """Apply an action to those of the confirmed jobs that still match."""
+        form, query = await own_form(request, self._access, visit), request.query_params
+        action, wanted = _action(query), job_filter(asked_fields(query))
+        confirmed = reading.required("count", query.get("count"))
+        bound = _bound(query, ids := reading.field(form, "ids"))
+        await self._use_once(form)
+        plan = await Plan.read(
+            self._fleet, action, wanted, bound=bound, picks=await self._picks(query)
+        )
+        if plan.count > confirmed:
+            raise HTTPException(
+                409, "More jobs match now than were counted. Go back and reload to count again."
+            )
+        # Times are whole seconds, so only the ids prove that no job has died since the count.
+        if action == "delete_dead" and bound.ids is None and ids != _ids(plan):
+            raise HTTPException(409, "These jobs were not the ones confirmed. Go back and reload.")
+        try:
+            result = await plan.apply()
+        except AlkstoreError as error:
+            if notes := " ".join(getattr(error, "__notes__", ())):
+                raise PartlyDone(f"{notes} Then it failed: {error}") from error
+            raise
+        counts = f"{result.done - result.running}:{confirmed - result.done}:{result.running}"
+        done = self._access.sign(f"matching:{ACTIONS[action]}:{counts}")
+        return see_other(self._back(query, done))
+
+    async def rerun(self, request: Request, visit: Visit) -> Response:
+        """Enqueue a finished job again."""
+        await self._use_once(await own_form(request, self._access, visit))
+        ref = request.query_params.get("ref", "")
+        new = await self._fleet.rerun(ref)
+        return see_other(url("job", ref=ref, done=self._access.sign(f"rerun:{new}")))
+
+    async def _picks(self, query: QueryParams) -> list[Pick] | None:
+        """Return the selected jobs, which may be none, or `None` for all matches."""
+        if "group" in query:
+            queue = reading.stored_source(self._store, query.get("source", "")).jobs.name
+            found = await members(self._store, queue, query["group"], limit=MOST_OF_GROUP)
+            return [Pick(job_id, kept, queue) for job_id, kept in found]
+        is_selection = any(name in query for name in _SELECTION)
+        return [*map(Pick.parse, query.getlist("pick"))] if is_selection else None
+
+    def _back(self, query: QueryParams, done: str | None = None) -> str:
+        """Return the URL of the list in which the action was chosen."""
+        if "group" in query:
+            return url("errors", done=done)
+        if "source" in query:
+            source = reading.stored_source(self._store, query["source"])
+            return source.url("queue", state="dead", done=done)
+        # Return to the filters as they were typed, without the times that the count has fixed.
+        return url("jobs", **asked_fields(QueryParams(query.get("back", query))), done=done)
+
+    async def _use_once(self, form: Form) -> None:
+        """Reject a form that was sent before, so that a double click does not rerun jobs twice."""
+        if once := reading.field(form, "once"):
+            used = record(USED_FORM_PREFIX + segment(once), None, _FORM_TTL)
+            if not await OptionalRecords(self._store).replace(None, used):
+                raise HTTPException(409, "This form was already sent, and was not repeated.")
+
+
+def _action(query: QueryParams) -> Action:
+    for action in ACTIONS:
+        if action == query.get("action"):
+            return action
+    raise HTTPException(400, f"The action must be one of {', '.join(ACTIONS)}.")
+
+
+def _ids(plan: Plan) -> str:
+    """Return a plan's ids as a form field, or `#` and their digest if there are too many."""
+    ids = ".".join(map(str, sorted(plan.bound.ids or ())))
+    return ids if plan.count <= MOST_IDS else f"#{digest(ids)}"
+
+
+def _bound(query: QueryParams, ids: str | None) -> Bound:
+    try:
+        listed = None if ids is None or ids.startswith("#") else {*map(int, ids.split("."))}
+        return Bound(
+            float(query.get("last_id", "inf")), float(query.get("last_end", "inf")), listed
+        )
+    except ValueError:
+        raise HTTPException(400, "last_id, last_end and ids must be numbers.") from None
