@@ -113,7 +113,7 @@ async def test_race_losers_stay_stopped_and_the_winner_is_kept(app, store, clock
         others = {"r": "done", "r/yes/approval": "received", "rest": rest}
         assert await states(store, ref) == losers | others
         assert [e.winner for e in await fleet.timeline(ref.id) if e.kind == "race"] == ["yes"]
-    assert (await page(store, f"/job?ref={ref.id}")).count("done won by yes") == 2
+    assert (await page(store, f"/job?ref={ref.id}")).count("done won by yes") == 1
 
 
 @in_memory
@@ -188,7 +188,7 @@ async def test_page_abridges_many_waiting_branches(app, store):
     ref = await started(app, lambda job: job.map("m", one, range(30), concurrency=None))
     text = await page(store, f"/job?ref={ref.id}")
     assert re.search(r"waiting for signal 'go'(, the end of sleep '\S+'){2} and 23 more", text)
-    assert text.count("Not shown in branches: 10 waiting") == 2
+    assert text.count("Not shown in branches: 10 waiting") == 1
     assert "m/29/go wait_for waiting for go" in await page(store, f"/job?ref={ref.id}&rows=all")
 
 
