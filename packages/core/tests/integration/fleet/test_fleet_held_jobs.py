@@ -281,7 +281,7 @@ async def test_the_timeline_shows_changes_declared_with_job_changed(shop, store,
     assert changes.keys() == {"charge", *added}
     assert changes["charge"] == "it is saved, but the job went on to 'go' without it"
     assert [each.kind for each in events if each.name == added[0]] == ["step", "change"]
-    assert f"change charge {changes['charge']} excused" in await page(store, f"/job?ref={ref.id}")
+    assert f"charge change excused {changes['charge']}" in await page(store, f"/job?ref={ref.id}")
 
 
 @on_sqlite
