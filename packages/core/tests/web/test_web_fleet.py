@@ -27,6 +27,7 @@ from alkstore_core.web._error_groups import error_groups
         "act-on-jobs",
         "rerun",
         "signal",
+        "send-message",
         "discard-message",
     ],
 )
