@@ -220,7 +220,7 @@ def test_a_workflow_is_inspected_and_signalled_from_its_page(visit, served):
         job = current_job()
         await job.step(NASTY, lambda: NASTY)
         await job.wait_for("approval", bool, timeout=3600)
-        await job.gather("pages", [child.using(delay=600).bind()] * 51)
+        await job.gather("pages", [child.using(delay=600).bind()] * 101)
 
     async def start():
         ref = await checkout.enqueue()
@@ -234,7 +234,7 @@ def test_a_workflow_is_inspected_and_signalled_from_its_page(visit, served):
     browser = visit(f"job?ref={ref.id}")
     assert re.search(r"signal 'approval'.*\(times out in", text(browser, "#reason"))
     assert NASTY in text(browser, "#timeline")
-    assert text(browser, "#steps tbody th") == NASTY
+    assert text(browser, ".of-step th") == f"{NASTY} step"
     assert "Run now" not in text(browser, "#control")
     browser.find_element(By.CSS_SELECTOR, "#signal summary").click()
     browser.find_element(By.NAME, "value").send_keys(f"</textarea>{NASTY}")
@@ -249,11 +249,11 @@ def test_a_workflow_is_inspected_and_signalled_from_its_page(visit, served):
     press(browser, "#signal button")
     assert text(browser, "#done") == "The signal was sent."
     served.do(resume())
-    wait(browser, lambda _: "51 pending" in text(browser, "#workflow"))
+    wait(browser, lambda _: "101 pending" in text(browser, "#child-states"))
     assert browser.execute_script("return window.hacked") is None
     press(browser, "#next")
-    assert len(browser.find_elements(By.CSS_SELECTOR, "#children tbody tr")) == 1
-    press(browser, "#children a")
+    assert len(browser.find_elements(By.CSS_SELECTOR, ".of-child")) == 1
+    press(browser, ".of-child a")
     assert text(browser, "#parent") == ref.id
 
 
@@ -283,7 +283,7 @@ def test_a_mistyped_message_is_discarded_from_its_jobs_page(visit, served):
     assert text(browser, "#done") == "The message was discarded."
     served.do(run())
     wait(browser, lambda _: "a message on topic 'bids'" in text(browser, "#reason"))
-    assert "discarded" in text(browser, "#timeline")
+    assert "discarded" in text(browser, "#unread")
     assert text(browser, "#message") == text(browser, "#signal") == ""
     assert browser.execute_script("return window.hacked") is None
 
