@@ -35,6 +35,8 @@ PAGES = (
     "/workers",
     "/retries",
     "/errors",
+    "/jobs",
+    "/jobs?state=suspended",
     "/search?q=absent",
     "/search?q=17",
     "/queue?queue=large",

@@ -25,6 +25,7 @@ from alkstore_core.web._error_groups import error_groups
         "resume-schedule",
         "unschedule",
         "act-on-jobs",
+        "confirm-delete",
         "rerun",
         "signal",
         "send-message",

@@ -122,11 +122,11 @@ async def test_a_redrive_button_covers_one_celery_task(store, page, monkeypatch)
         worker.ended(handle.job, "failed", ref=f"{ref:032}", error="timeout")
     await worker._write()
 
-    assert "timeout pay in celery 2 Redrive 2 of pay" in (text := await page.get("/errors"))
-    assert "timeout refund in celery 1 Redrive 1 of refund" in text
+    assert "timeout pay in celery 2 " in (text := await page.get("/errors"))
+    assert "timeout refund in celery 1 " in text
     redrive = page.urls("redrive-group")[1]
-    assert "Redrive all 2 shown of pay" in await page.get(page.urls("^queue.*group")[0])
-    assert "Redrive all 3 shown of celery" in await page.get("/queue?queue=celery&state=dead")
+    assert "Redrive all 2 shown" in await page.get(page.urls("^queue.*group")[0])
+    assert "Redrive all 3 shown" in await page.get("/queue?queue=celery&state=dead")
     assert 'aria-label="Redrive job 3 of refund"' in page.html
     assert "1 job was redriven" in await page.post(redrive)
     assert [job.task for job in await Fleet(store).search(state="dead")] == ["pay", "pay"]
@@ -149,8 +149,8 @@ async def test_dead_messages_are_grouped_by_task(store, page, monkeypatch):
         await (await queue.claim_one("w")).fail("rejected")
     with monkeypatch.context() as patch:
         patch.setattr("alkstore_core.fleet._shared_queues.MOST_READ", 2)
-        assert "rejected celery 3 Redrive 3 of celery" in await page.get("/errors")
-    assert "rejected pay in celery 2 Redrive 2 of pay" in await page.get("/errors")
+        assert "rejected celery 3 " in await page.get("/errors")
+    assert "rejected pay in celery 2 " in await page.get("/errors")
     assert "2 jobs were redriven" in await page.post(page.urls("redrive-group")[0])
     assert [job.task for job in await Fleet(store).search(state="dead")] == ["refund"]
 

@@ -134,7 +134,10 @@ class BulkPages:
             found = await members(self._store, queue, query["group"], limit=MOST_OF_GROUP)
             return [Pick(job_id, kept, queue) for job_id, kept in found]
         is_selection = any(name in query for name in _SELECTION)
-        return [*map(Pick.parse, query.getlist("pick"))] if is_selection else None
+        try:
+            return [*map(Pick.parse, query.getlist("pick"))] if is_selection else None
+        except InvalidArgument as error:
+            raise HTTPException(400, str(error)) from None
 
     def _back(self, query: QueryParams, done: str | None = None) -> str:
         """Return the URL of the list in which the action was chosen."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import re
 from typing import TYPE_CHECKING, Any, Final
@@ -57,7 +58,9 @@ class SearchPages:
         """List a page of matching jobs. With `action`, ask for its confirmation instead."""
         query = request.query_params
         if "action" in query and self._pages.may_act(visit):
-            return await self._bulk.confirm(request, visit)
+            # The list shows what is wrong with a filter, in a form that can correct it.
+            with contextlib.suppress(InvalidArgument, InvalidName, NotSupported):
+                return await self._bulk.confirm(request, visit)
         return await self._list(request, visit, asked_fields(query), query.get("after") or None)
 
     async def search(self, request: Request, visit: Visit) -> Response:
@@ -85,9 +88,11 @@ class SearchPages:
             given = {"ref": text}
         elif len(named) == 1 and "task" not in fields:
             given = {"task": named[0]}
+        elif "@" in text and text in queues:
+            given = {"queue": text}
         else:
             given = {"text": text}
-        given["queue"] = query.get("outbox", "")
+        given.setdefault("queue", query.get("outbox", ""))
         fields = {name: [value] for name, value in given.items() if value} | fields
         by_key = await self._explained(await self._key_holders(tasks, text))
         exact = {"by_id": by_id, "by_ref": by_ref, "by_key": by_key}
