@@ -77,7 +77,7 @@ FROM alkstore.__alkstore_dead_jobs
 WHERE alkstore.__alkstore_dead_jobs.id = (SELECT alkstore.__alkstore_dead_jobs.id
 FROM alkstore.__alkstore_dead_jobs
 WHERE alkstore.__alkstore_dead_jobs.id < $1::BIGINT ORDER BY alkstore.__alkstore_dead_jobs.id DESC
- LIMIT 1 OFFSET $2::BIGINT);
+ LIMIT 1 OFFSET $2::BIGINT) AND $3::BIGINT = 1;
 
 -- IN_WINDOW
 SELECT newest_jobs.created_at, newest_jobs.id, newest_jobs.size

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from attrs import evolve
 
 from alkstore_core._display.states import state_label
-from alkstore_core._state.raised import raised_queues
+from alkstore_core._state.raised import list_raised, raised_queues
 from alkstore_core.fleet._matching import WAIT_STATES
 from alkstore_core.fleet._search import Cursor, Search, SearchTimeout
 
@@ -35,11 +35,17 @@ class Count(NamedTuple):
 async def count_states(records: Records, wanted: JobFilter) -> dict[str, Count]:
     """Count what the filter would find with each of the `COUNTED` states in place of its own."""
     # Only Celery's failures are among the finished jobs, which have no index by state.
-    has_raised, counts = bool(await raised_queues(records.store)), {}
+    raised, counts = await raised_queues(records.store), {}
     for state in COUNTED:
         where = evolve(wanted, state=state)
-        search = Search(records, where, STATE_S, with_kept=has_raised or state != "dead")
+        search = Search(records, where, STATE_S, with_kept=bool(raised) or state != "dead")
         counts[state] = await _count(search)
+    if (
+        counts["dead"].number < MOST
+        and not counts["dead"].is_exact
+        and evolve(wanted, state=None).is_empty
+    ):
+        counts["dead"] = max(counts["dead"], await _dead_by_queue(records, raised))
     return counts
 
 
@@ -59,3 +65,14 @@ async def _count(search: Search) -> Count:
                     return Count(number, is_exact=True)
                 number += 1
     return Count(number, is_exact=False)
+
+
+async def _dead_by_queue(records: Records, raised: set[str]) -> Count:
+    """Count dead jobs that are behind too many newer jobs for a search to reach them in time."""
+    number = 0
+    for queue in raised.union(await records.reader().names("queue")):
+        number += len(await records.reader().dead_errors(queue, MOST, 0))
+        number += len(await list_raised(records.store, queue, MOST)) if queue in raised else 0
+        if number >= MOST:
+            break
+    return Count(min(number, MOST), is_exact=False)

@@ -97,10 +97,16 @@ class _Patterns(dict[bytes, tuple[str, list[bytes], dict[int, slice]]]):
     def codes(self, lines: Collection[str]) -> list[int]:
         """Return the positions of the numbers that look like error codes in similar lines."""
         seen: dict[int, set[bytes]] = defaultdict(set)
+        varying: set[int] = set()
         for short in map(_shortened, lines):
-            for n, place in self[short.translate(_ZEROS)][2].items():
-                seen[n].add(short[place])
-        return [n for n, each in seen.items() if len(each) <= MAX_VARIANTS or each <= _STATUSES]
+            _, texts, places = self[short.translate(_ZEROS)]
+            for n in places.keys() - varying:
+                seen[n].add(short[places[n]])
+                if len(seen[n]) > MAX_VARIANTS and not seen[n] <= _STATUSES:
+                    varying.add(n)
+            if varying and len(varying) == len(texts) - 1:
+                break
+        return sorted(seen.keys() - varying)
 
     def __missing__(self, zeroed: bytes) -> tuple[str, list[bytes], dict[int, slice]]:
         texts, numbers = _VARIABLE.split(zeroed), enumerate(_VARIABLE.finditer(zeroed))

@@ -57,7 +57,7 @@ FROM __alkstore_dead_jobs
 WHERE __alkstore_dead_jobs.id = (SELECT __alkstore_dead_jobs.id
 FROM __alkstore_dead_jobs
 WHERE __alkstore_dead_jobs.id < :before_id ORDER BY __alkstore_dead_jobs.id DESC
- LIMIT 1 OFFSET :span);
+ LIMIT 1 OFFSET :span) AND :failed = 1;
 
 -- IN_WINDOW
 SELECT newest_jobs.created_at, newest_jobs.id, newest_jobs.size

@@ -90,7 +90,7 @@ async def test_deleting_a_workflow_has_the_effects_of_a_purge(store, fleet, how)
     await pay.using(unique_key="k", group="g").enqueue(3)
     await drain(app, collect_errors=True, replay=False)
     states = [(await ref.status()).state for ref in (waiting, keyed)]
-    assert (sorted(ran), states) == ([1, 2, 3], ["failed", "failed"])
+    assert (sorted(ran), states) == ([1, 2, 3], ["failed", "unknown"])
 
 
 async def test_kept_celery_failures_are_deleted_like_dead_jobs(store, fleet, monkeypatch):

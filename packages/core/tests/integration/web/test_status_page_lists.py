@@ -72,6 +72,16 @@ async def test_each_count_opens_a_list_of_that_length(store, page, monkeypatch):
     assert "2 jobs were cancelled" in await page.post(**confirmation(page))
 
 
+async def test_old_dead_jobs_are_counted_behind_a_backlog(store, page, monkeypatch):
+    """Counts get one short step each, which does not reach the old dead jobs. They still show."""
+    await fail(store.queue("q"), ["boom"] * 3)
+    await store.queue("q").enqueue_many(range(20))
+    monkeypatch.setattr(_counting, "STATE_S", 0)
+    monkeypatch.setattr("alkstore_core.fleet._search.FIRST_SPAN", 4)
+    monkeypatch.setattr("alkstore_core.sql.ops.search.FEW", 2)
+    assert re.search(r"Pending (5\+|20) .* Dead 3\+? ", await page.get("/jobs?state=running"))
+
+
 async def test_the_search_box_recognizes_what_is_pasted(store, page):
     """The box finds a job by its number, ref, task, stored queue, unique key or argument."""
     task = App(store).task(lambda to: to, name="shop.send", queue="mail")

@@ -184,7 +184,7 @@ OF_QUEUES: CompoundSelect[Any] = union_all(
     _newest(jobs, in_rows(jobs.c.id, select(_live.c.id)), by_id=False),
     _newest(dead_jobs, in_rows(dead_jobs.c.id, _dead_ids), by_id=False),
 )
-EDGES: CompoundSelect[Any] = union_all(_edge(jobs), _edge(dead_jobs))
+EDGES: CompoundSelect[Any] = union_all(_edge(jobs), _edge(dead_jobs).where(_wants("failed")))
 IN_WINDOW: CompoundSelect[Any] = union_all(_in_window(jobs), _in_window(dead_jobs))
 LOAD: CompoundSelect[Any] = union_all(
     _by_id(jobs, cast(null(), BigInteger).label("died_at")), _by_id(dead_jobs, dead_jobs.c.died_at)
