@@ -109,10 +109,10 @@ async def test_state_reads_the_same_everywhere(store, clock, case):
 
     assert f"state {label} attempts" in await cli(f"jobs pay --id {ref}")
     assert f"State {label} " in await page(store, f"job?ref={ref}")
-    for text in (await cli(f"jobs order --id {parent}"), await page(store, f"job?ref={parent}")):
-        assert re.search(rf"(?i)children 1:? 1 {re.escape(label)}", text)
-        assert f"all pay {label}" in text
-        assert re.search(rf"child pay (busy |declined )?{re.escape(label)}", text)
+    text = await cli(f"jobs order --id {parent}")
+    assert all(f"{start} {label}" in text for start in ("children 1: 1", "all pay", "child pay"))
+    text = await page(store, f"job?ref={parent}")
+    assert re.search(rf"pay (job \d+|child) {re.escape(label)} .*1 child: 1 {word}", text)
     assert f"(extra): {word}" in await cli("schedules list")
     assert re.search(rf"nightly pay .* {word}\b.*ago", await page(store, "schedules"))
     for spelling in (word, released):
