@@ -62,7 +62,7 @@ async def test_demo_counts_correctly_despite_a_killed_worker(engine, tmp_path, r
     assert "finished jobs of census.count_files , census.count_package" in overview
     assert 4 == len(re.findall(r"census\.count_\w+ \d+ {.*?[}…] succeeded", jobs))
     assert re.search(r"Timeline .* crashed .* attempt \d+ succeeded", killed)
-    for event in ("step list done", "child census.count_files succeeded", "step publish done"):
+    for event in ("list step done", "census.count_files child succeeded", "publish step done"):
         assert event in workflow
 
 
