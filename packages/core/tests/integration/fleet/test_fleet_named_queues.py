@@ -294,7 +294,7 @@ async def test_commands_name_the_paused_queue_that_stops_a_task(cli):
     status = await cli("status")
     for text in ("mail (paused)", "digest (paused: mail)", "send (partly paused: mail)"):
         assert text in status
-    assert re.search(r"'send@mail' is paused.*alkstore resume mail", await cli("doctor", 0))
+    assert re.search(r"task 'send' in queue 'mail' is paused.* resume mail", await cli("doctor", 0))
     assert "'mail' is still paused" in await cli("resume send")
     assert "queue 'mail' resumed\n" == await cli("resume mail")
     fields = await cli("status --watch-for 0.1 --json")
