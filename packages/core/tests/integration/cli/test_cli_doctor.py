@@ -86,7 +86,7 @@ class TestOnSqlite:
         told = [shlex.split(f["message"].partition(": alkstore ")[2]) for f in found]
         hints = [words for words in told if words]
 
-        assert ["sweep", "dead", "sweep", "dead"] == [words[0] for words in hints]
+        assert ["sweep", "sweep", "dead", "dead"] == [words[0] for words in hints]
         for words in hints:
             done = alkstore(*words, columns=200)
             assert (0, "") == (done.exit_code, done.stderr)
