@@ -48,6 +48,7 @@ async def test_the_overview_lists_everything_in_the_store(look, store, dies, clo
     await store.schedule("digest", "@every 15m", "mail", None)
     await clock.advance(65)
     assert [
+        "images queue dead 1 1 min 5 s ago boom",
         "images 0 – 0 0 0 0 1",
         "mail 3 1 min 5 s 0 0 0 0 0",
         "hooks outbox 1 1 min 5 s 0 0 0 0 0",
@@ -63,9 +64,10 @@ async def test_an_overdue_schedule_is_marked(look, store, clock):
     """
     await store.schedule("digest", "@every 15m", "mail", None)
     await clock.advance(1000)
-    assert ["digest for mail @every 15m none recorded overdue, 1 min 40 s ago Run now"] == rows(
-        (await look("/")).text
-    )
+    assert [
+        "digest schedule overdue 1 now, for 1 min 40 s Start a worker that runs schedules.",
+        "digest for mail @every 15m none recorded overdue, 1 min 40 s ago Run now",
+    ] == rows((await look("/")).text)
 
 
 async def test_an_empty_store_shows_one_empty_notice(look):
@@ -169,7 +171,7 @@ async def test_links_work_for_names_with_special_characters(look, store, dies, n
     await store.try_lock(name, name, 60)
     page = (await look("/")).text
     assert NASTY not in page
-    found = [link for link in links(page) if "?" in link]
+    found = [link for link in links(page) if link.startswith(("queue?", "stream?"))]
     assert 5 == len(found)  # the queue, its dead jobs twice, the outbox, the stream
     for link in found:
         shown = await look("/" + link)
@@ -196,7 +198,7 @@ async def test_stored_text_is_html_escaped(look, store, path):
     for address in (path, "/job?queue=q&id=1", f"/job?queue=q&id={claimed.job.id}"):
         page = (await look(address)).text
         assert "<script>alert" not in page
-        assert 1 == page.count("<script")
+        assert 3 == page.count("<script")
 
 
 @pytest.mark.parametrize(
