@@ -33,7 +33,7 @@ return [...document.querySelectorAll("body *")].filter(shown)
 USABLE = """
 window.left = new Set([...document.querySelectorAll(
   "a[href], button, input:not([type=hidden]), summary, select, [tabindex='0']")]
-  .filter((e) => e.checkVisibility()));
+  .filter((e) => e.checkVisibility() && !e.disabled));
 return window.left.size"""
 
 STANDING = """
