@@ -24,7 +24,8 @@ def emulate(browser, size, scheme="light"):
 
 def violations(browser):
     """Return each accessibility rule that the page breaks, with the element that breaks it."""
-    browser.execute_cdp_cmd("Runtime.evaluate", {"expression": _AXE.read_text(encoding="utf-8")})
+    if not browser.execute_script("return 'axe' in window"):
+        browser.execute_cdp_cmd("Runtime.evaluate", {"expression": _AXE.read_text("utf-8")})
     return browser.execute_script(_RUN_AXE)
 
 

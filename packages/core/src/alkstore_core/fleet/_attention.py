@@ -187,7 +187,7 @@ async def _check_branches(records: Records, names: TaskNames) -> list[Attention]
                 subject=subject,
                 code="branch.failed",
                 text=text,
-                detail=f"{branch}: {error:.200}",
+                detail=f"{branch} has failed: {error:.200}",
                 count=1 + len(others),
                 is_lower_bound=len(page) == PAGE,
                 advice="end the waits of its other branches, or cancel it",
