@@ -15,6 +15,7 @@ from alkstore_core._state.messages import needs_canvas_note
 from alkstore_core._state.selection import select
 from alkstore_core._state.serving import SILENT_S
 from alkstore_core._state.started import read_started
+from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import Records
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._job_ids import job_id, job_number
@@ -163,9 +164,10 @@ async def _set_paused(
         longer = [each for each in still if is_exact and each.endswith(f".{name}")]
         for other in () if paused else (*jobs.other_pauses(still), *longer):
             say(f"{other!r} is still paused, so its jobs will wait until it is resumed")
+        is_task = source.name in (await TaskNames.read(store)).defaults
     done, unchanged = ("paused", "was already paused") if paused else ("resumed", "was not paused")
     fields = {"queue": name, "kind": kind, "paused": paused, "changed": changed}
-    return f"{kind} {name!r} {done if changed else unchanged}", fields
+    return f"{'task' if is_task else kind} {name!r} {done if changed else unchanged}", fields
 
 
 async def _cancel(
