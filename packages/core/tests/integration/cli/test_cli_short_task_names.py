@@ -36,7 +36,7 @@ def test_pause_resolves_a_short_task_name(store):
     "invoice". The command fails if two tasks share the short name. It warns if the name matches no
     task.
     """
-    assert "queue 'shop.invoice' paused" in cli("pause invoice")
+    assert "task 'shop.invoice' paused" in cli("pause invoice")
     assert "'blog.send', 'shop.send'" in cli("pause send", 1)
     assert "stops nothing now" in cli("pause voice")
     assert list(SyncFleet(store).paused()) == ["shop.invoice", "voice"]
