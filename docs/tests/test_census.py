@@ -62,8 +62,7 @@ async def test_demo_counts_correctly_despite_a_killed_worker(engine, tmp_path, r
     assert "finished jobs of census.count_files , census.count_package" in overview
     assert 4 == len(re.findall(r"census\.count_\w+ \d+ {.*?[}…] succeeded", jobs))
     assert re.search(r"Timeline .* crashed .* attempt \d+ succeeded", killed)
-    for event in ("list step done", "census.count_files child succeeded", "publish step done"):
-        assert event in workflow
+    assert re.search(r"list step done .*count_files child succeeded .*publish \w+ done", workflow)
 
 
 def test_demo_fails_without_its_guard_against_double_counting(tmp_path):
