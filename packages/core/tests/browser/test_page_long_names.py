@@ -36,7 +36,7 @@ for (const name of all(".long")) {
 return {
   names: all("tbody .long").length,
   // The padding of a row is less than a line.
-  lines: Math.floor(Math.max(...all("tbody tr").map(lines))),
+  lines: Math.floor(Math.max(...all("tbody tr:not(.inner)").map(lines))),
   broken,
   cut: all(".clip .long").length,
   sideways: all("html, .wide").some((e) => e.scrollWidth > e.clientWidth),
