@@ -389,7 +389,7 @@ async def test_pages_list_the_tasks_of_a_queue_and_the_queues_of_a_task(page, jo
     assert PLAIN not in send
     assert f"Queue {PLAIN} Pause queue Ready 1 " in await page(f"/queue?queue={PLAIN}")
     job = f"queue=urgent&id={jobs['send@urgent']}"
-    assert "Queue send@urgent" in await page(f"/job?{job}")
+    assert "Task send@urgent" in await page(f"/job?{job}")
     assert "text" in await page(f"/job-payload?queue=mail&id={jobs['send@mail']}")
     assert "was cancelled" in await page(f"/cancel?{job}", x="")
     assert "with this name: idle" in await page("/search?q=idl")
