@@ -61,9 +61,9 @@ async def test_kept_failures_are_dead_jobs(store, page, monkeypatch):
     assert "only if their workers have keep_finished" in await page.get("/")
     for ref, code in ((1, 503), (1, 200), (2, 503), (2, 402), (3, 503)):
         await end(ref, code)
-    assert "celery queue dead 2 " in await page.get("/")
-    assert "dead" in await page.get(page.urls(r"^job\?")[0])
+    assert "a/q queue dead 2 " in await page.get("/")
     assert "keep_finished" not in page.html
+    assert "HTTP 503" in await page.get(page.urls(r"^job\?")[0])
     assert "HTTP 402 pay in a/q 1" in await page.get("/errors")
     for ref, code in ((None, 503), (4, 503), (5, 404)):
         await end(ref, code)
