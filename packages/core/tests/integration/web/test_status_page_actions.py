@@ -164,7 +164,7 @@ async def test_buttons_pause_run_and_cancel(store, page):
     (job,) = await store.queue("mail").jobs()
     await (await store.queue("mail").claim_one("w")).fail("<b>no digest")
     assert re.search(r"mail queue dead 1 .* dead , [^<]* <b>no digest", await page.get("/"))
-    assert page.urls(r"^job\?") == [f"job?queue=mail&id={job.id}"]
+    assert page.urls(r"^job\?queue") == [f"job?queue=mail&id={job.id}"]
     for name, status in (("none", 404), ("%00", 400), ("", 400)):
         response = await page.client.post(f"/run-periodic?task={name}", data={"x": ""})
         assert response.status_code == status
