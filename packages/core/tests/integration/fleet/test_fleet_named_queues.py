@@ -176,8 +176,8 @@ async def test_commands_know_the_names_that_a_worker_has_declared(store, cli):
 
     async with running(app):
         await until(lambda: Records(store).get("task/send"))
-    for name in ("send", "mail", "idle"):
-        assert f"queue {name!r} paused\n" == await cli(f"pause {name}")
+    for kind, name in (("task", "send"), ("queue", "mail"), ("queue", "idle")):
+        assert f"{kind} {name!r} paused\n" == await cli(f"pause {name}")
     await cli("enqueue send {}")
     assert ["send@mail"] == await store.queues()
     assert "no named queue 'mial'" in await cli("enqueue send@mial {}")
