@@ -147,6 +147,20 @@ class Records:
                 return
             after = page[-1].record.key
 
+    async def read_all(self, prefix: str) -> list[StoredRecord]:
+        """Return what `scan` yields, with less work for each record."""
+        found: list[StoredRecord] = []
+        after = ""
+        while True:
+            page = await self.reader().scan_previews(prefix, after, PAGE, PREVIEW_LENGTH)
+            complete = [stored for stored, full_size in page if not full_size]
+            if len(complete) < len(page):
+                complete = [stored async for stored in load_previews(self.reader, page)]
+            found += complete
+            if len(page) < PAGE:
+                return found
+            after = page[-1].record.key
+
     async def replace(self, old: StoredRecord | None, new: RecordWrite) -> bool:
         """Write `new` unless the record has changed since `old` was read. Return true if written.
 

@@ -16,6 +16,7 @@ from alkstore_core.worker._tasks import receivers
 from alkstore_core.worker._tasks.workflows.engine import messages
 from alkstore_core.worker._tasks.workflows.lenient.arguments import fingerprint
 from alkstore_core.worker._tasks.workflows.strict import arguments
+from alkstore_core.worker._tasks.workflows.strict.workflow import SLICE
 
 
 @pytest.fixture
@@ -146,6 +147,15 @@ class TestEndOfTheWait:
             await ref.send("in", 7)
             assert (await ref.get("2", timeout=30), len(runs)) == (7, 1)
 
+    async def test_wait_does_not_shorten_the_time_to_clean_up(self, store):
+        """The supervisor counts that time from the timeout, which a wait has postponed."""
+        ref, runs = await _echo(app := App(store), timeout=50)
+        async with running(app):
+            await ref.get("1", timeout=30)
+            run = runs[0]._context.run
+            await until(lambda: run.postponed)
+            assert run.ends_at - run.began_at - run.postponed == pytest.approx(50)
+
 
 @on_memory
 async def test_cancel_during_a_replay_does_not_cancel_a_saved_step(store):
@@ -159,7 +169,7 @@ async def test_cancel_during_a_replay_does_not_cancel_a_saved_step(store):
         runs.append(job := current_job())
         if len(runs) == 2:
             asyncio.get_running_loop().call_soon(job._context.cancel)
-        for n in range(30):
+        for n in range(SLICE + 5):
             try:
                 await job.step(f"{n}", int)
             except asyncio.CancelledError:
@@ -188,7 +198,7 @@ async def test_replay_gives_a_busy_loop_little_time(store, around, expected):
     async def long():
         if runs:
             asyncio.get_running_loop().call_soon(block)
-        for n in range(60):
+        for n in range(2 * SLICE + 5):
             await current_job().step(f"{n}", int)
         runs.append(len(turns))
         if len(runs) == 1:
@@ -204,5 +214,5 @@ def test_digest_leaves_a_call_as_it_was():
     """`drain(replay=True)` gives one call to both checks, and the second must see its arguments."""
     call = functools.partial(int, "7")
     before = fingerprint(call)
-    arguments._digest(call)
+    arguments.call_digest(call)
     assert fingerprint(call) == before

@@ -104,6 +104,10 @@ class Rules(ABC):
     def check_end(self, error: BaseException | None) -> None:
         """Set or replace `ending`, now that the task function has returned or raised `error`."""
 
+    def replay_step(self, name: str, call: Callable[..., Any]) -> tuple[Any] | None:  # noqa: ARG002
+        """Pass a saved step outside branches by a shortcut, if there is one. Return its value."""
+        return None
+
     def check_new(self, point: Checkpoint) -> None:
         """End the run if a checkpoint must not wait, have an effect or save an outcome here."""
 

@@ -41,8 +41,8 @@ class RunState(Rules):
         self.run = run
         self.host = host
         self.saved: dict[str, StoredRecord | RecordWrite] = {}
-        self._parsed: dict[str, tuple[str, dict[str, Any]]] = {}
-        """The text and the fields of the saved records that `peek` has parsed."""
+        self._parsed: dict[str, dict[str, Any]] = {}
+        """The fields of the saved records that `peek` has parsed."""
         self.size = 0
         self.passed_size = 0
         """The part of `size` that this run has got past, which grows alike in every replay."""
@@ -91,16 +91,20 @@ class RunState(Rules):
         """Return the fields of a saved record, or none. The caller must not change or leak them."""
         if (stored := self.saved.get(key)) is None:
             return {}
-        text, fields = self._parsed.get(key) or (None, {})
-        if text is not stored.value:
-            self._parsed[key] = _, fields = stored.value, json.loads(stored.value)
-        return fields
+        if key not in self._parsed:
+            self._parsed[key] = json.loads(stored.value)
+        return self._parsed[key]
+
+    def peek_many(self, keys: Sequence[str]) -> list[dict[str, Any]]:
+        """Like `peek`, for records that exist. Parsing them as one text takes half the time."""
+        text = ",".join([self.saved[key].value for key in keys])
+        parsed: list[dict[str, Any]] = json.loads(f"[{text}]")
+        self._parsed.update(zip(keys, parsed, strict=True))
+        return parsed
 
     def take(self, key: str) -> dict[str, Any]:
         """Like `peek`, but give the fields to the caller, so that the next call parses again."""
-        fields = self.peek(key)
-        self._parsed.pop(key, None)
-        return fields
+        return self._parsed.pop(key, None) or json.loads(self.saved[key].value)
 
     def has_reached(self, parts: tuple[str, ...]) -> bool:
         """Return whether this run has entered each checkpoint that has one of these records."""
@@ -111,6 +115,7 @@ class RunState(Rules):
     def remember(self, records: Sequence[StoredRecord | RecordWrite]) -> None:
         """Cache committed checkpoint records, and add the size of their values to the total."""
         for each in records:
+            self._parsed.pop(each.key, None)
             if each.key not in self.saved and each.key.endswith((".value", ".items")):
                 self.size += len(each.value)
             self.saved[each.key] = each

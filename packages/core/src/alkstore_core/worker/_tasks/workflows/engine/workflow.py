@@ -53,6 +53,9 @@ class Workflow(RunState):
         """Return `await work(checkpoint, *args)`. `blocks` is true for a synchronous caller."""
         strand = self.current_strand()
         self._check(kind, name, strand, blocks=blocks)
+        if kind == "step" and strand is None and (saved := self.replay_step(name, args[0])):
+            value: T = saved[0]
+            return value
         path = f"{strand.name}/{name}" if strand else name
         point: Checkpoint = self.new_checkpoint(kind, path, strand, blocks=blocks)
         point.check_claim()
@@ -90,7 +93,7 @@ class Workflow(RunState):
 
     async def read_records(self, records: Records) -> list[StoredRecord]:
         """Return all that earlier runs and the senders of signals have saved."""
-        return [stored async for stored in records.scan(layout.steps(self.context.ref))]
+        return await records.read_all(layout.steps(self.context.ref))
 
     def set_records(self, records: Sequence[StoredRecord]) -> None:
         """Take the result of `read_records`."""

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import functools
 import inspect
+from types import FunctionType
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._state.keys import digest
@@ -48,7 +49,7 @@ class Arguments:
     def check_call(self, point: Checkpoint, call: Callable[..., Any]) -> None:
         """Note the call of a step or transaction, and compare it with the saved one."""
         if "call" not in point.fields:
-            self._compare(point, _digest(call), lambda: outline_of(_parts(call)))
+            self._compare(point, call_digest(call), lambda: outline_of(_parts(call)))
             if self._is_rehearsed and not point.has("value"):
                 self._running[point.name] = call
 
@@ -67,7 +68,7 @@ class Arguments:
     def check_unchanged(self, point: Checkpoint) -> None:
         """In a test, hold the job if a step that has just run has changed its arguments."""
         call = self._running.pop(point.name, None)
-        if call is not None and _digest(call) != point.fields["call"]:
+        if call is not None and call_digest(call) != point.fields["call"]:
             point.mismatch(
                 "its arguments have changed during the call, which a replay would not repeat; "
                 "return the new value instead"
@@ -114,13 +115,15 @@ class Arguments:
 def _parts(call: Callable[..., Any]) -> tuple[str, tuple[Any, ...], dict[str, Any]]:
     """Return a function's name, and the arguments and keywords that are bound to it."""
     bound = functools.partial(call)
+    if type(bound.func) is FunctionType:  # The usual case, with the same result as below.
+        return f"NoneType {bound.func.__name__}", bound.args, bound.keywords
     name = getattr(bound.func, "__name__", type(bound.func).__name__)
     owner = bound.func.__self__ if inspect.ismethod(bound.func) else None
     kind = owner if isinstance(owner, type) else type(owner)
     return f"{kind.__name__} {name}", bound.args, bound.keywords
 
 
-def _digest(call: Callable[..., Any]) -> str:
+def call_digest(call: Callable[..., Any]) -> str:
     """Identify a function by its name and the arguments that are bound to it."""
     name, args, keywords = _parts(call)
     is_anonymous = name.endswith(" <lambda>") and not (args or keywords)

@@ -17,6 +17,7 @@ from alkstore_core.worker._tasks.workflows.strict.branches import (
 from alkstore_core.worker._tasks.workflows.strict.guard import Guard
 from alkstore_core.worker._tasks.workflows.strict.items import open_fork
 from alkstore_core.worker._tasks.workflows.strict.replays import CheckedWorkflow
+from alkstore_core.worker._tasks.workflows.strict.saved_steps import SavedSteps
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Mapping, Sequence
@@ -32,7 +33,7 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-SLICE: Final = 25
+SLICE: Final = 50
 """How many checkpoints an async function replays before it lets the event loop run."""
 SHARED_S: Final = 0.05
 """After giving other jobs this many seconds, a replay goes on without further pauses."""
@@ -47,11 +48,15 @@ class StrictWorkflow(CheckedWorkflow):
         super().__init__(context, task, run, host)
         self.guard = Guard(self)
         self._shared_s = 0.0
+        self._saved_steps: SavedSteps | None = None
         self._whole: dict[str, WholeBranches] = {}
         """By name, the forks with branches that were saved like steps under `App.task`."""
 
     async def start(self, call: Callable[[], Any]) -> Callable[[], Any]:
-        return functools.partial(self.guard.call, await super().start(call))
+        call = await super().start(call)
+        if self.past.plain_steps and not (self.checked_waits or self.context.sets):
+            self._saved_steps = SavedSteps(self)
+        return functools.partial(self.guard.call, call)
 
     @classmethod
     def on_task(cls, attempt: JobContext, create: Callable[..., T], coro: Any, **options: Any) -> T:
@@ -91,6 +96,12 @@ class StrictWorkflow(CheckedWorkflow):
             )
         if blocks and (strand is not None or self.task.is_async) and self.guard.is_watching():
             self.guard.refuse(f"{kind} {name!r} would block the event loop; await job.{kind}")
+
+    def replay_step(self, name: str, call: Callable[..., Any]) -> tuple[Any] | None:
+        ends_slice = (len(self.entered) + 1) % SLICE == 0
+        if self._saved_steps is None or ends_slice or self.has_advanced:
+            return None
+        return self._saved_steps.replay(self, name, call)
 
     def new_checkpoint(
         self, kind: str, name: str, strand: Strand | None, *, blocks: bool
