@@ -382,3 +382,14 @@ class JoinedSession(PostgresSession):
 
 class PostgresTxSession(PostgresSession, SqlTxSession):
     """A session in a transaction that the store began."""
+
+    commit_channels: set[str] | None = None
+    """If set, `signal` adds its channels here, and they are notified in the commit's round trip."""
+
+    async def signal(self, topics: Sequence[Topic]) -> None:
+        if self.commit_channels is None:
+            await super().signal(topics)
+            return
+        self.commit_channels.update(self._wake(topics).channels)
+        for topic in topics:
+            self._woke(topic, None)
