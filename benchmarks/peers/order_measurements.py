@@ -1,6 +1,7 @@
 """Measure what a group costs, as a share of the rate of plain jobs."""
 
 import asyncio
+import gc
 import itertools
 import time
 from collections.abc import Callable
@@ -37,6 +38,7 @@ def _drain(groups: int | None, trial: Trial, jobs: int, result: Connection) -> N
         random.choice(tasks).using(group=groups and n % groups).bind(n, PAYLOAD["body"])
         for n in range(jobs)
     )
+    gc.collect()  # Otherwise the garbage of the enqueues is collected during some of the drains.
     asyncio.run(app.run(stop=stop))
     assert not groups or all(starts[n - groups] < starts[n] for n in range(groups, jobs))
     result.send((jobs - 1) / (max(starts.values()) - min(starts.values())))

@@ -578,3 +578,15 @@ async def test_room_under_a_limit_triggers_a_claim_despite_prefetched_jobs(store
     assert not planner.wanted()
     ten.refills = 1
     assert planner.wanted()
+
+
+@in_memory
+@pytest.mark.parametrize(("are_empty", "width"), [(True, 20), (False, 10)])
+async def test_claim_asks_more_queues_if_each_has_few_jobs(store, are_empty, width):
+    """Ten queues were asked for two jobs each and had one, so the next claim asks twenty."""
+    routes = [quick_route(store, f"q{n}", QueueGroup()) for n in range(30)]
+    groups, ten = [route.group for route in routes], slots.Slots(10)
+    planner = prefetch.Prefetch(ten, prefetched.PrefetchedJobs(ten, None, None), enabled=True)
+    plan, runs = planner.plan(groups, (), 20), [await claimed_run(each) for each in routes[:10]]
+    planner.observe(plan, runs, 0, 0, [run.route.queue for run in runs if are_empty])
+    assert (len(plan.shares), len(planner.plan(groups, (), 40).shares)) == (10, width)

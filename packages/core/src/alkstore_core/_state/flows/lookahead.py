@@ -30,6 +30,9 @@ if TYPE_CHECKING:
 MAX_DEPTH: Final = 16
 """The most waiting jobs of a group to read ahead."""
 
+SPARE: Final = 40
+"""How many more jobs a check reads than its groups are expected to need."""
+
 MAX_GROUPS: Final = 150
 """A check of more groups is not remembered, because releasing that many at once costs less."""
 
@@ -49,13 +52,15 @@ class Lookahead:
         self._had_turn: set[int] = set()
         """Jobs that have run here. When another job has their group to itself, they have ended."""
 
-    def depth(self, group: str) -> int:
-        """Return how many waiting jobs of a group to read, to last until the next read."""
+    def depth(self, group: str, groups: int) -> int:
+        """Return how many waiting jobs to read, until the next check, for one of `groups`."""
         until, line = self._lines.get(group, (0, []))
         if not line or self._mark() > until:
             return 1
         used = sum(found.job.id in self._had_turn for _, found in line)
-        return min(3 * used + 1 if used else len(line), MAX_DEPTH)
+        # Jobs that are not used are read again, so a check of many groups has a smaller margin.
+        wanted = 2 * used + SPARE // groups
+        return min(wanted if used else len(line), MAX_DEPTH)
 
     def note(self, group: str, front: Iterable[StoredRecord], jobs: Mapping[str, Located]) -> None:
         """Remember the start of a group's line. `jobs` were read after it."""

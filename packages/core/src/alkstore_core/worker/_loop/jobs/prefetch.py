@@ -38,6 +38,9 @@ RECENT: Final = 32
 MOST_MISSES: Final = 0.3
 """With a larger share of misses, claims for free slots are as fast as prefetching."""
 
+MOST_SPREAD: Final = 3
+"""The largest factor by which a claim makes up for queues that have fewer jobs than it asks for."""
+
 
 class Plan(NamedTuple):
     """The arguments of a claim. With `excluded`, they are those of `Session.claim_ahead`."""
@@ -71,6 +74,8 @@ class Prefetch:
         self.most_slots = slots.limit // 2
         """The most free slots to keep for a claim. The others go on starting prefetched jobs."""
         self._keep = 0
+        self._spread = 1.0
+        """How many times more jobs and queues to ask for, because many queues have few jobs."""
         self.shards = [prefetched]
         """The prefetched jobs of all loops that share the slots."""
 
@@ -126,7 +131,8 @@ class Prefetch:
         if not depth or has_enough or prefetched.bytes >= self._slots.claim_bytes / 2:
             return 0
         left = max(len(prefetched) - int(rate * self._claim_seconds), 0)
-        return depth - left + max(self._size // len(self.shards) - self._slots.used, 0)
+        count = depth - left + max(self._size // len(self.shards) - self._slots.used, 0)
+        return max(min(int(count * self._spread), int(rate * QUICK_S), CHUNK), count)
 
     def plan(
         self, groups: Collection[QueueGroup], executors: Iterable[Executor], count: int
@@ -165,7 +171,8 @@ class Prefetch:
         if slow or any(group.rank for group in groups):
             groups = self._rivals(groups)
         # Each queue in a claim costs several index scans, so take a few jobs from each.
-        shares = divide(groups, count, room, group_room, max(size, count // 16), cost)
+        width = int(max(size, count // 16) * self._spread)
+        shares = divide(groups, count, room, group_room, width, cost)
         has_quick_jobs = not all(excluded.issuperset(share.queues) for share in shares)
         if not has_quick_jobs or (self.slots_to_keep and not slots):
             self._is_saturated = False
@@ -196,6 +203,10 @@ class Prefetch:
         self._claim_seconds += (min(seconds, QUICK_S) - self._claim_seconds) / 4
         self._is_saturated = len(runs) >= max(free, 1)
         short = [] if plan.excluded is None else _short_shares(plan.shares, runs, empty)
+        self._spread = 1.0
+        if plan.excluded is not None and 2 * len(empty) > len(plan.shares) >= self._size:
+            asked = sum([share.limit for share in plan.shares])
+            self._spread = min(asked / max(len(runs), 1), MOST_SPREAD)
         if short:
             self._is_saturated = len(misses) == plan.slots and self.most_slots > 0
         # Each share that stopped needs a slot more than it has used.

@@ -218,7 +218,9 @@ class Watcher:
             return
         end = time.monotonic() + LINGER_S
         while self._has_backlog() and not self._after and len(self._pending) < PAGE:
-            if time.monotonic() >= min(end, self._added_at + LINGER_GAP_S):
+            # Moving groups do not wait for their check, so it can collect more of them.
+            gap = LINGER_S if self._moving else LINGER_GAP_S
+            if time.monotonic() >= min(end, self._added_at + gap):
                 return
             # Moving groups look like a backlog, and would keep everything else waiting.
             if self._moving and (self._notified or len(self._pending) > len(self._moving)):
@@ -319,7 +321,9 @@ class Watcher:
 
     async def _release(self, groups: list[str], progress: Progress) -> None:
         lookahead, most = self.lookahead, max(min(PAGE, PLACES_PER_ROUND // len(groups)), 1)
-        depths = {g: min(self._depths.pop(g, 0) or lookahead.depth(g), most) for g in groups}
+        depths = {
+            g: min(self._depths.pop(g, 0) or lookahead.depth(g, len(groups)), most) for g in groups
+        }
         await release(
             self._records, depths, self.released_ids, lookahead, progress, rates=self._rates
         )
