@@ -16,7 +16,7 @@ def test_ticked_jobs_are_deleted_on_a_phone(served, visit):
     list has its first result on the first screen.
     """
     served.do(seed(served.store))
-    browser = visit()
+    browser = visit("workers")
     emulate(browser, PHONE, "dark")
     for address in ("errors", "jobs", f"search?q={WORST}"):
         assert is_on_first_screen(visit(address), "tbody tr"), address
@@ -47,7 +47,7 @@ def test_dead_jobs_of_a_shard_are_deleted_without_javascript(served, visit, tmp_
     app = App("mem:", shards={"eu": f"sqlite:///{tmp_path}/app.db"})
     served.app = status_app(app, token=TOKEN, actions=True)
     try:
-        browser = visit()
+        browser = visit("workers")
         browser.execute_cdp_cmd("Emulation.setScriptExecutionDisabled", {"value": True})
         press(visit("shards/eu/jobs"), "[value=delete_dead]")
         assert text(browser, "h1") == "No jobs are selected"

@@ -13,6 +13,7 @@ import sys
 import zipfile
 from pathlib import Path
 
+import httpx
 import probes
 import pytest
 from releases import LATEST, RELEASES, WITH_FLOWS, WITH_TASKS
@@ -25,6 +26,7 @@ from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._fleet import OptionalFleet
 from alkstore_core.overview import overview
+from alkstore_core.web import status_app
 from alkstore_core.worker import Consumer, Fail, OutboxWorker, Retry, TaskCancelled, Worker
 from alkstore_sqlite import SqliteOpts, SqliteStore
 
@@ -266,6 +268,14 @@ async def check_reports(store, *, has_records):
         await fleet.workers()
     assert await fleet.cancel("ticks", job_id)
     assert await store.unschedule("tick")
+    job_id = await store.queue("ticks").enqueue(None)
+    await (await store.queue("ticks").claim_one("w")).fail("no tick")
+    page = httpx.ASGITransport(status_app(store, token=None, insecure_without_token=True))
+    async with httpx.AsyncClient(transport=page, base_url="http://page.test") as client:
+        for url in ("/errors", "/jobs?state=dead", "/search?q=ticks"):
+            assert "no tick" in (await client.get(url)).raise_for_status().text
+    assert await fleet.delete_dead("ticks", job_id)
+    assert "ticks" not in await store.queues()
 
 
 async def test_fleet_works_on_an_old_engine(release, store):

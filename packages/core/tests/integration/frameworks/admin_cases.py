@@ -108,7 +108,7 @@ class Page(TransactionTestCase):
         queue.enqueue_many([{"a": 1, "b": 2}, {"a": 0, "b": 2}])
         viewer = logged_in(staff("viewer", "view_job"))
         operator = logged_in(staff("operator", "view_job", "change_job"))
-        self.assertNotContains(viewer.get(url), "Cancel")
+        self.assertNotContains(viewer.get(url), "act-on-jobs")
         page = operator.get(url)
         target = "/admin/jobs/" + html.unescape(re.search(r'act-on-jobs[^"]+', page.text)[0])
         refused = viewer.post(target, {"form_token": viewer.cookies["csrftoken"].value})
