@@ -50,7 +50,7 @@ _BLOCKED_BY_HOLD: Final = {
 async def needs_attention(store: Store, seen: Overview) -> list[Attention]:
     """Return the findings that are not minor, worst first."""
     found = await check_queues(store, seen, MAX_AGE_S)
-    found += await check_streams(store, seen, MAX_LAG, MAX_AGE_S)
+    found += await check_streams(store, seen, MAX_LAG)
     found += await check_schedules(store, seen)
     return worst_first((each for each in found if not each.is_minor), seen.at)
 

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import json
 from typing import TYPE_CHECKING
-from urllib.parse import unquote
 
-from alkstore_core._display.formatting import age, some
+from alkstore_core._display.formatting import some
 from alkstore_core._store.records import OptionalRecords
 from alkstore_core._store.trims import consumer_key
 from alkstore_core.fleet._findings import Attention, Subject
@@ -20,10 +19,8 @@ if TYPE_CHECKING:
     from alkstore_core.store import Store
 
 
-async def check_streams(
-    store: Store, seen: Overview, max_lag: int, max_age: int
-) -> list[Attention]:
-    """Report consumers that lag by over `max_lag` events or `max_age` seconds, or missed events."""
+async def check_streams(store: Store, seen: Overview, max_lag: int) -> list[Attention]:
+    """Report consumers that lag by over `max_lag` events, or have missed events."""
     lagging = [
         Attention(
             subject=Subject("stream", stream.name),
@@ -38,35 +35,7 @@ async def check_streams(
         for consumer in stream.consumers
         if consumer.lag > max_lag
     ]
-    return lagging + await _check_waits(store, seen, max_age) + await _check_trims(store, seen)
-
-
-async def _check_waits(store: Store, seen: Overview, max_age: int) -> list[Attention]:
-    """Report the running consumers whose next event is old, as when it fails again and again."""
-    streams, found = {stream.name: stream for stream in seen.streams}, []
-    # A retired consumer still has an offset, and one that fails at its first event has none.
-    for lock in seen.locks:
-        match [unquote(part) for part in lock.name.split("/")]:
-            case ["consumer", stream, name] if stream in streams:
-                saved = next((c for c in streams[stream].consumers if c.name == name), None)
-            case _:
-                continue
-        events = await store.stream(stream).read_since(saved.offset if saved else 0, 1)
-        if events and (waited := seen.at - events[0].created_at) > max_age:
-            problem = f"has not got past the event at offset {events[0].offset}"
-            found.append(
-                Attention(
-                    subject=Subject("stream", stream),
-                    code="stream.waiting",
-                    text=f"consumer {name!r} of stream {stream!r} {problem}, "
-                    f"published {age(waited)} ago",
-                    detail=f"consumer {name!r} {problem}",
-                    count=saved.lag if saved else streams[stream].bounds.count,
-                    since=events[0].created_at,
-                    advice="check its log for a failing or slow handler",
-                )
-            )
-    return found
+    return lagging + await _check_trims(store, seen)
 
 
 async def _check_trims(store: Store, seen: Overview) -> list[Attention]:

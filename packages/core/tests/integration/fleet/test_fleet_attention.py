@@ -6,13 +6,13 @@ import json
 import pytest
 from click.testing import CliRunner
 
-from alkstore_core import App, StopToken, open_store
+from alkstore_core import App, open_store
 from alkstore_core.cli._root import root
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._attention import needs_attention
 from alkstore_core.fleet._latest_deaths import SAMPLE, _near_end
 from alkstore_core.overview import overview
-from alkstore_core.worker import Consumer, Fail, current_job
+from alkstore_core.worker import Fail, current_job
 from alkstore_mem.testing import drain
 
 
@@ -100,27 +100,3 @@ async def test_doctor_and_status_agree_with_the_page(path):
     queues = json.loads(await command("status --json"))["queues"]
     counts = [(each["name"], each["delayed"], each["held"]) for each in queues]
     assert counts == [("a", 0, 0), ("b", 3, 1), ("c", 0, 0)]
-
-
-async def test_a_consumer_that_is_stuck_on_one_event_is_reported(sqlite_store, clock):
-    """A handler fails at its first event for five minutes. A retired consumer is not reported."""
-    stream, failed, stop = sqlite_store.stream("eu/orders"), asyncio.Event(), StopToken()
-
-    async def handle(order: int) -> None:
-        failed.set()
-        raise LookupError(order)
-
-    first, _ = await stream.publish_many([1, 2])
-    await stream.save_offset("retired", first)
-    consumer = Consumer(sqlite_store, stream.name, "billing", handle, lease=900, grace=0)
-    running = asyncio.create_task(consumer.run(stop))
-    try:
-        await failed.wait()
-        assert await problems(sqlite_store) == []
-        await clock.advance(301)
-        (found,) = await problems(sqlite_store)
-    finally:
-        stop.stop()
-        await running
-    assert (found.code, found.severity, found.count) == ("stream.waiting", "warning", 2)
-    assert found.detail == f"consumer 'billing' has not got past the event at offset {first}"

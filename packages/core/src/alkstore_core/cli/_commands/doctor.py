@@ -31,8 +31,7 @@ _STYLES = {"ok": "green", "info": "cyan", "warning": "yellow", "error": "bold re
     type=Seconds(),
     default=MAX_AGE_S,
     show_default=True,
-    help="Warn about jobs that have been ready, or behind a lock or group, for longer than this, "
-    "and about events that a running consumer has not handled in this time.",
+    help="Warn about jobs that have been ready, or behind a lock or group, for longer than this.",
 )
 @click.option(
     "--max-lag",

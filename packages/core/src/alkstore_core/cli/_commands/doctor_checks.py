@@ -84,7 +84,7 @@ async def _check_work(store: Store, bounds: Bounds) -> list[Result]:
     queues = [
         q for q in queues if q.code != "queue.lapsed" or (q.subject.kind, q.subject.name) in lapsed
     ]
-    streams = await check_streams(store, seen, bounds.max_lag, bounds.max_age)
+    streams = await check_streams(store, seen, bounds.max_lag)
     schedules = await check_schedules(store, seen)
     problems = [*queues, *streams, *schedules, *await check_scheduled_tasks(store)]
     results = [_result(each) for each in worst_first(problems, seen.at)]
