@@ -126,7 +126,7 @@ def test_a_named_queue_can_be_paused_and_resumed(served, visit):
     assert 2 == len(browser.find_elements(By.CSS_SELECTOR, "#jobs tr"))
     press(browser, "#control .changed a")
     press(browser, "#control button")
-    assert "The queue was resumed." == text(browser, "#done")
+    assert "The named queue was resumed." == text(browser, "#done")
     assert "paused" not in text(browser, "#parts")
 
 
