@@ -10,7 +10,7 @@ from alkstore_core.copying._keyed_records import TRANSIENT
 from alkstore_core.support import stored_names
 from wheelhouse import ROOT
 
-PAGE = (ROOT / "docs/reference/stored-state.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs/internals/stored-state.md").read_text(encoding="utf-8")
 
 
 def listed(heading):

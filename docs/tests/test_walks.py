@@ -77,6 +77,26 @@ def test_each_framework_guide_works(page, tmp_path, request):
     assert "Traceback" not in errors
 
 
+@pytest.mark.timeout(300)
+def test_the_fastapi_guide_works_in_litestar(tmp_path, request):
+    """The FastAPI guide says what to change for Litestar. With those changes, its steps work."""
+    text = (ROOT / "docs/frameworks/fastapi.md").read_text(encoding="utf-8")
+    for old, new in {
+        "fastapi import FastAPI": "litestar import Litestar, post",
+        ", HTTPException": "\nfrom litestar.exceptions import HTTPException",
+        "fastapi.testclient": "litestar.testing",
+        "app = FastAPI(lifespan=lifespan)": "",
+        '@app.post("/orders/{item}"': '@post("/orders/{item:str}"',
+        "HTTPException(409, ": "HTTPException(status_code=409, detail=",
+        "order.id}": "order.id}\napp = Litestar([place], lifespan=[lifespan])",
+    }.items():
+        assert old in text
+        text = text.replace(old, new)
+    page = tmp_path / "litestar.md"
+    page.write_text(text, encoding="utf-8")
+    test_each_framework_guide_works(page, tmp_path, request)
+
+
 def test_a_shell_syntax_error_is_reported(tmp_path):
     """The test helper `walk` runs the shell blocks of a documentation page. If a block has a
     syntax error, `walk` fails with the shell's error message.

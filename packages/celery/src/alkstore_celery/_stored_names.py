@@ -1,6 +1,6 @@
 """The names that this package stores. They must not change.
 
-`docs/reference/stored-state.md` gives each key's full pattern, and says what writes, reads and
+`docs/internals/stored-state.md` gives each key's full pattern, and says what writes, reads and
 deletes it. Add a new name here and there; a test compares the two.
 """
 

@@ -1,7 +1,7 @@
 """The names of all headers and records. They are stored data and must not change.
 
 A `_PREFIX` starts the keys of one kind of record, a `_KEY` is a whole key, and a `_PART` follows a
-job's ref in a key. `docs/reference/stored-state.md` gives each key's full pattern, and says what
+job's ref in a key. `docs/internals/stored-state.md` gives each key's full pattern, and says what
 writes, reads and deletes it. Add a new name here and there; tests compare the two.
 
 Released schema revisions have some of these names as literals, because they are never edited.

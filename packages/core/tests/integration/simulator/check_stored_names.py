@@ -15,7 +15,7 @@ from alkstore_core.spi import FinishedJob, PlainFinish, RecordWrite
 from alkstore_core.support import stored_names
 
 _PAGE = os.environ.get("STORED_STATE_PAGE") or (
-    Path(__file__).parents[5] / "docs/reference/stored-state.md"
+    Path(__file__).parents[5] / "docs/internals/stored-state.md"
 )
 _APPLICATION_HEADERS = {"from", "tenant"}
 _HEADERS = {value for name, value in vars(stored_names).items() if name.endswith("_HEADER")}

@@ -183,7 +183,7 @@ def main():
     options = parser.parse_args()
     packages = options.root / "packages"
     # The copy of the simulator cannot find this page by its own location.
-    os.environ["STORED_STATE_PAGE"] = str(options.root.resolve() / "docs/reference/stored-state.md")
+    os.environ["STORED_STATE_PAGE"] = str(options.root.resolve() / "docs/internals/stored-state.md")
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name).resolve()
         for path in (*packages.glob("*/src/alk*"), packages / "core/tests/integration/simulator"):
