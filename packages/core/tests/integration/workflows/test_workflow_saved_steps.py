@@ -1,6 +1,7 @@
 """The shortcut for saved steps leaves a run in the same state as the full path."""
 
 import contextlib
+import gc
 from dataclasses import dataclass
 from decimal import Decimal
 
@@ -65,3 +66,21 @@ async def test_history_is_read_in_full(store):
     writes = [record(f"a/{n:04d}", "x" * PREVIEW_LENGTH if n == 7 else n) for n in range(PAGE + 1)]
     await records.reader().put_records(writes)
     assert [each[:2] for each in await records.read_all("a/")] == [each[:2] for each in writes]
+
+
+@on_memory
+async def test_replay_keeps_no_value_that_it_has_returned(store):
+    """Parsed values take ten times the memory of their text, so no record may still hold one."""
+    app, holders = App(store), []
+
+    @app.workflow(name="read", keep_result=60)
+    async def read() -> None:
+        rows = await current_job().step("rows", lambda: [1, 2])
+        holders.append([each for each in gc.get_referrers(rows) if type(each) is dict])
+        if len(holders) == 1:
+            raise Snooze(0)
+
+    ref = await read.enqueue()
+    async with running(app):
+        await ref.result()
+    assert holders == [[], []]

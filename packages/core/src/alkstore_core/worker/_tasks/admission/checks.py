@@ -141,17 +141,9 @@ class TaskAdmission(Admission):
             run
             for run in runs
             if run.route.executor in self.limiters
+            or not _CHECKED_HEADERS.isdisjoint(run.job.headers or ())
             or not run.ref
-            or not (_CHECKED_HEADERS.isdisjoint(run.job.headers or ()) or self._has_turn(run))
         ]
-
-    def _has_turn(self, run: Run) -> bool:
-        """Return whether a job has only a group to wait for, and this worker has released it."""
-        headers = run.job.headers or ()
-        if _CHECKED_HEADERS.intersection(headers) != {GROUP_HEADER} or RATE_HEADER in headers:
-            return False
-        # Only checked jobs are moved up among the prefetched ones.
-        return not self.continues_series(run) and self.watcher.released_ids.take(run.job)
 
     def needs_slot(self, run: Run) -> bool:
         """Return whether a job frees its unique key at its start, or uses its group's rate.

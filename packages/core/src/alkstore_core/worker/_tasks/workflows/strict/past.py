@@ -10,7 +10,7 @@ import json
 import logging
 import re
 import weakref
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Final
 
 from alkstore_core._state.flows.holds import changes_key
 from alkstore_core._store.records import record
@@ -53,13 +53,15 @@ class Past:
         """The kind of each saved checkpoint."""
         self._unreached: dict[str, dict[str, None]] = {}
         """For each branch, the saved checkpoints that this run has not entered, in their order."""
-        self._heads: dict[str, dict[str, Any]] = {}
+        self._positions: dict[str, int] = {}
+        self._calls: dict[str, str | None] = {}
         keys = [key for key in workflow.saved if key.endswith(_REACHED)]
         heads = workflow.peek_many(keys)
         for head in sorted(heads, key=lambda each: each.get("n", 0)):
             if head["kind"] != "branch":  # `App.task` saves a branch that has no checkpoint.
                 name = head["name"]
-                self.kinds[name], self._heads[name] = head["kind"], head
+                self.kinds[name], self._positions[name] = head["kind"], head.get("n", 0)
+                self._calls[name] = head.get("call")
                 self._unreached.setdefault(head.get("branch", ""), {})[name] = None
         self.plain_steps = {
             head["name"]: key
@@ -118,14 +120,13 @@ class Past:
         ahead = self.ahead(branch)
         if point.kind == "sleep" and not is_new:
             # If the clock is set back, a job waits again at a sleep that it has passed.
-            position = self._heads[point.name].get("n", 0)
-            ahead = [each for each in ahead if self._heads[each].get("n", 0) <= position]
+            ahead = [each for each in ahead if self._positions[each] <= self._positions[point.name]]
         if not ahead:
             for name in filter(self.is_declared, self._unreached.get(branch, ())):
                 self._excuse(name, f"it is saved, but the job went on to {point.name!r} without it")
             return
         call = point.fields.get("call", ANONYMOUS)
-        same = [each for each in ahead if self._heads[each].get("call") == call]
+        same = [each for each in ahead if self._calls[each] == call]
         if same and is_new and not call.startswith(ANONYMOUS):
             point.mismatch(
                 f"it makes the same call as the saved {same[0]!r}, and would repeat its work; if a "
