@@ -20,6 +20,7 @@ from alkstore_core.errors import CodecError
 from alkstore_core.integers import check_i64
 from alkstore_core.jobs import EXHAUSTED, FAILED
 from alkstore_core.support.logs import LOOP_LOGGER, job_event
+from alkstore_core.support.tracebacks import trimmed_traceback
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -161,7 +162,7 @@ def describe(error: BaseException) -> Failure:
     """Format an exception for storage, or as much of it as can be formatted."""
     summary, printable = storable_error(error), True
     try:
-        text = "".join(traceback.format_exception(error))
+        text = trimmed_traceback(error)
     except BaseException:  # noqa: BLE001 - formatting runs the application's code.
         text, printable = f"{_frames(error)}{summary}\n", False
     text = text[-TRACEBACK_CHARS:].encode("utf-8", "backslashreplace").decode()
