@@ -1,5 +1,6 @@
 """Stored tracebacks begin in the application's code."""
 
+import logging
 import re
 import traceback
 
@@ -7,6 +8,7 @@ import pytest
 from task_rig import OnEveryEngine, reaches, running
 
 from alkstore_core import validate_cron
+from alkstore_core.cli._render.escaping import EscapingFormatter
 from alkstore_core.support.tracebacks import trimmed_traceback
 from alkstore_core.worker import current_job
 
@@ -30,7 +32,7 @@ class TestTracebacks(OnEveryEngine):
     """What a worker stores and logs when a job dies."""
 
     @pytest.mark.parametrize("function", [plain, awaited])
-    async def test_only_the_stored_text_is_trimmed(self, app, caplog, function):
+    async def test_only_our_own_text_is_trimmed(self, app, caplog, function):
         """A task raises in a call to core. The stored traceback begins at the task and includes
         that call. Log handlers, such as error trackers, still get the worker's frames.
         """
@@ -43,6 +45,9 @@ class TestTracebacks(OnEveryEngine):
         _, error, frames = next(each.exc_info for each in caplog.records if each.exc_info)
         assert frames is error.__traceback__
         assert traceback.extract_tb(frames)[0].filename != __file__
+        record = logging.makeLogRecord({"exc_info": (type(error), error, frames)})
+        assert function.__name__ == first_functions(EscapingFormatter().format(record))[-1]
+        assert record.exc_text is None
 
     async def test_causes_are_trimmed(self, app):
         """A workflow dies of a failed step. The tracebacks of both begin in their functions, and

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import contextlib
+import copy
 import io
 import json
 import logging
@@ -13,6 +14,7 @@ from typing import Any
 from alkstore_core import CodecError, decode_payload
 from alkstore_core._display.formatting import BODY_LIMIT, laid_out
 from alkstore_core._state.frameworks import shown_payload
+from alkstore_core.support.tracebacks import trimmed_traceback
 from alkstore_core.support.urls import without_secrets
 
 
@@ -55,6 +57,10 @@ class EscapingFormatter(logging.Formatter):
 
     def format(self, record: logging.LogRecord) -> str:
         """Return the escaped text. Other handlers still get the record as it was."""
+        # If the text is already set, a filter may have redacted it.
+        if record.exc_info and not record.exc_text and (error := record.exc_info[1]) is not None:
+            record = copy.copy(record)
+            record.exc_text = trimmed_traceback(error).removesuffix("\n")
         return lines(super().format(record)).replace("\n", "\n  ")
 
 
