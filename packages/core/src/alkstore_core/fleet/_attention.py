@@ -15,7 +15,7 @@ from alkstore_core._store.records import PAGE, OptionalRecords, Records, ref_of
 from alkstore_core.fleet._blocked import longest_blocked
 from alkstore_core.fleet._causes import Cause, Causes
 from alkstore_core.fleet._findings import Attention, Subject, operand, worst_first
-from alkstore_core.fleet._latest_deaths import commonest, latest_deaths
+from alkstore_core.fleet._latest_deaths import Death, commonest, latest_deaths
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.fleet._schedule_checks import check_schedules
 from alkstore_core.fleet._stream_checks import check_streams
@@ -70,6 +70,7 @@ async def check_queues(store: Store, seen: Overview, max_age: int) -> list[Atten
     parts = [(backing_queue(q.name) if q.kind == "outbox" else q.name, q) for q in parts_of(seen)]
     causes = await Causes.read(Records(store), [name for name, q in parts if q.stats.ready])
     names, found = causes.names, list[Attention]()
+    deaths = await latest_deaths(store, {name: q.stats.dead for name, q in parts if q.stats.dead})
     for name, queue in parts:
         stats = queue.stats
         if not (queue.paused or stats.ready or stats.lapsed or stats.expired or stats.dead):
@@ -80,7 +81,7 @@ async def check_queues(store: Store, seen: Overview, max_age: int) -> list[Atten
             subject, queue, own, seen.at, max_age, has_reports=causes.servers is not None
         )
         if stats.dead:
-            found.append(await _check_dead(store, subject, name, stats.dead))
+            found.append(_check_dead(subject, deaths[name], stats.dead))
     active = {name for name, queue in parts if not queue.paused}
     blocked = (await longest_blocked(store)).values()
     stuck = [(job, waited) for job, waited in blocked if waited > max_age and job.queue in active]
@@ -116,7 +117,7 @@ async def _subject(names: TaskNames, queue: str) -> Subject:
     return Subject("queue", queue, queue if is_task else None)
 
 
-async def _check_dead(store: Store, subject: Subject, queue: str, count: int) -> Attention:
+def _check_dead(subject: Subject, deaths: list[Death], count: int) -> Attention:
     flag = "--outbox " if subject.kind == "outbox" else ""
     found = Attention(
         subject=subject,
@@ -126,7 +127,7 @@ async def _check_dead(store: Store, subject: Subject, queue: str, count: int) ->
         count=count,
         commands=(f"dead list {flag}{operand(subject.name)}",),
     )
-    if not (deaths := await latest_deaths(store, queue, count)):
+    if not deaths:
         return found  # They have been redriven or deleted meanwhile.
     example = commonest(deaths)
     return evolve(found, last_at=max(deaths).at, detail=example.error, example_id=example.job_id)

@@ -2,20 +2,27 @@
 
 from __future__ import annotations
 
+import asyncio
 import re
 from collections import defaultdict
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from alkstore_core._state.raised import list_raised, raised_pages
+from alkstore_core._state.exclusion import run_all
+from alkstore_core._state.raised import list_raised, raised_pages, raised_queues
 from alkstore_core._store.records import Records
 from alkstore_core.integers import I64_MAX
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Iterable
+    from collections.abc import Awaitable, Callable, Iterable, Mapping
 
     from alkstore_core.store import Store
 
 SAMPLE: Final = 100
+ALL_READ: Final = 200
+"""Reading this many dead jobs costs less than finding a sample of them."""
+MOST_SEARCHED: Final = 10_000
+"""The most dead jobs to search by their time of death, which has no index."""
+_READERS: Final = 4
 _LINE: Final = 200
 _NUMBER_OR_ID: Final = re.compile(r"\b[\w-]*\d[\w-]*")
 
@@ -28,18 +35,42 @@ class Death(NamedTuple):
     error: str
 
 
-async def latest_deaths(store: Store, queue: str, count: int) -> list[Death]:
-    """Sample the highest ids among the `count` dead jobs and kept failures of a stored queue."""
-    reader, after = Records(store).reader, 0
-    if count > SAMPLE:
-        after = await _near_end(lambda n: reader().dead_errors(queue, SAMPLE, n), count)
-    jobs = await reader().list_deaths(queue, 0, SAMPLE, after)
-    found = [Death(job.died_at or 0, job.id, _line(job.last_error)) for job in jobs]
-    if len(found) < count:
-        after = await _near_end(lambda n: list_raised(store, queue, SAMPLE, n), count)
-        kept = await anext(raised_pages(store, queue, after, SAMPLE), None) or []
-        found += [Death(int(row.finished_at), row.job_id, _line(row.error)) for row in kept]
+async def latest_deaths(store: Store, counts: Mapping[str, int]) -> dict[str, list[Death]]:
+    """Sample stored queues. `counts` has their numbers of dead jobs and kept failures."""
+    with_kept = await raised_queues(store) if counts else set()
+    readers = asyncio.Semaphore(_READERS)
+
+    async def sample(queue: str) -> list[Death]:
+        async with readers:
+            found = await _dead_jobs(store, queue, counts[queue])
+            if queue in with_kept:
+                found += await _kept_failures(store, queue, counts[queue])
+        return [Death(at, id_, _line(error)) for at, id_, error in sorted(found)[-SAMPLE:]]
+
+    return dict(zip(counts, await run_all(map(sample, counts)), strict=True)) if counts else {}
+
+
+async def _dead_jobs(store: Store, queue: str, count: int) -> list[Death]:
+    reader = Records(store).reader
+
+    async def read(since: int, limit: int, after: int) -> list[Death]:
+        jobs = await reader().list_deaths(queue, since, limit, after)
+        return [Death(job.died_at or 0, job.id, job.last_error or "") for job in jobs]
+
+    if count <= ALL_READ:
+        return await read(0, ALL_READ, 0)
+    after = await _near_end(lambda n: reader().dead_errors(queue, SAMPLE, n), count)
+    found = await read(0, SAMPLE, after)
+    if found and count <= MOST_SEARCHED:
+        # A long workflow or a delayed job can die long after those with higher ids.
+        found += await read(max(found).at + 1, SAMPLE, 0)
     return found
+
+
+async def _kept_failures(store: Store, queue: str, count: int) -> list[Death]:
+    after = await _near_end(lambda n: list_raised(store, queue, SAMPLE, n), count)
+    kept = await anext(raised_pages(store, queue, after, SAMPLE), None) or []
+    return [Death(int(row.finished_at), row.job_id, row.error or "") for row in kept]
 
 
 def commonest(deaths: Iterable[Death]) -> Death:
@@ -71,5 +102,5 @@ async def _near_end(read: Callable[[int], Awaitable[list[tuple[int, str]]]], cou
     return low
 
 
-def _line(error: str | None) -> str:
-    return (error or "").lstrip()[:_LINE].partition("\n")[0]
+def _line(error: str) -> str:
+    return error.lstrip()[:_LINE].partition("\n")[0]

@@ -6,11 +6,11 @@ import json
 import pytest
 from click.testing import CliRunner
 
-from alkstore_core import App, open_store
+from alkstore_core import App, EnqueueOpts, open_store
 from alkstore_core.cli._root import root
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._attention import needs_attention
-from alkstore_core.fleet._latest_deaths import SAMPLE, _near_end
+from alkstore_core.fleet._latest_deaths import ALL_READ, SAMPLE, _near_end
 from alkstore_core.overview import overview
 from alkstore_core.worker import Fail, current_job
 from alkstore_mem.testing import drain
@@ -44,11 +44,11 @@ async def test_a_large_failure_leads_until_it_is_old(sqlite_store, clock, hours,
 
 async def test_the_time_and_error_come_from_the_newest_dead_jobs(store, clock):
     """A queue has more dead jobs than are read. Errors that differ in a number count as one."""
-    await fail(store.queue("q"), ["old"] * SAMPLE)
+    await fail(store.queue("q"), ["old"] * ALL_READ)
     await clock.advance(600)
     ids = await fail(store.queue("q"), [*(f"no order {n}\nmore" for n in range(60)), "x", "x"])
     (found,) = await problems(store)
-    assert (found.count, found.last_at) == (162, await store.now())
+    assert (found.count, found.last_at) == (262, await store.now())
     assert (found.detail, found.example_id) == ("no order 59", ids[59])
 
 
@@ -100,3 +100,15 @@ async def test_doctor_and_status_agree_with_the_page(path):
     queues = json.loads(await command("status --json"))["queues"]
     counts = [(each["name"], each["delayed"], each["held"]) for each in queues]
     assert counts == [("a", 0, 0), ("b", 3, 1), ("c", 0, 0)]
+
+
+@pytest.mark.parametrize("others", [SAMPLE + 1, ALL_READ + 1])
+async def test_an_old_job_that_dies_late_gives_the_time(sqlite_store, clock, others):
+    """A delayed job dies days after many that were enqueued later."""
+    queue = sqlite_store.queue("payouts")
+    await queue.enqueue(0, EnqueueOpts(delay=5 * 86_400))
+    await fail(queue, ["old"] * others)
+    await clock.advance(5 * 86_400)
+    await (await queue.claim_one("w")).fail("late")
+    (found,) = await problems(sqlite_store)
+    assert (found.count, found.last_at) == (others + 1, await sqlite_store.now())

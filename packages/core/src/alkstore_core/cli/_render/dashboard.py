@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 from rich.text import Text
 
 from alkstore_core._display.states import COUNTS
+from alkstore_core._state.flows.holds import COUNTED
 from alkstore_core.cli._render.escaping import shown
 from alkstore_core.cli._render.numbers import age, count, rate, until
 from alkstore_core.cli._render.tables import Column, Sheet
@@ -103,11 +104,12 @@ def _queues(
     rows = []
     for queue in sorted(queues, key=snapshot.rank):
         stats, held = queue.stats, snapshot.held(queue)
+        more = "+" if COUNTED <= held < stats.delayed else ""
         row = [
             _name(queue.name).append(_pause(queue), "yellow"),
             count(stats.ready, "green"),
             count(stats.delayed - held),
-            *([count(held, "yellow")] if has_held else []),
+            *([count(held, "yellow").append(more)] if has_held else []),
             count(stats.processing),
             count(stats.lapsed, "yellow"),
             count(stats.expired, "yellow"),
