@@ -70,6 +70,14 @@ def test_a_cancelled_job_with_a_claim_is_reported_as_possibly_running(store):
     assert "2 jobs cancelled, 1 asked to stop" in cli("search --cancel --all --yes")
 
 
+def test_an_action_on_waiting_jobs_says_that_it_covers_all_pending_ones(store):
+    """`--state waiting` still cancels a ready job, and says what the word means."""
+    store.queue("q").enqueue(0)
+    said = cli("search --state waiting --cancel --yes")
+    assert "means all pending jobs" in said
+    assert "1 job cancelled" in said
+
+
 def test_run_now_and_cancel_fail_when_repeated(store):
     """`run-now` makes a delayed job ready, and `cancel` then removes that job. Repeating either
     command exits with 1, because there is nothing left for it to do.

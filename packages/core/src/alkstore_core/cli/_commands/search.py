@@ -74,7 +74,8 @@ def _ref(text: str) -> str:
     "--state",
     multiple=True,
     metavar="STATE",
-    help="pending, suspended, held, running, succeeded, dead or cancelled. Can be repeated.",
+    help="pending, suspended, held, running, succeeded, dead or cancelled. Can be repeated. "
+    "waiting means all pending jobs; the status page's Waiting tab is suspended.",
 )
 @click.option(
     "arguments", "--arg", multiple=True, metavar="NAME=VALUE", help="An argument. Can be repeated."
@@ -143,6 +144,8 @@ def search(
         where = JobFilter.parse(**options)
         if actions and where.is_empty and not every:
             raise click.UsageError("pass a filter, or --all to act on every job")
+        if actions and "waiting" in ",".join(options["state"]).lower():
+            say("--state waiting means all pending jobs, not only those of --state suspended")
         run(work(where))
     except InvalidArgument as error:
         raise click.UsageError(str(error)) from None
