@@ -6,7 +6,7 @@ import math
 import shlex
 from typing import TYPE_CHECKING, Final, Literal
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -74,7 +74,7 @@ def worst_first(found: Iterable[Attention], now: int) -> list[Attention]:
     """Sort findings by severity, recency and count.
 
     The three form one weight. If they were compared in turn, one new failure would outrank any
-    number that are a second older.
+    number that are a second older. The findings that `by_task` merges stay together.
     """
 
     def rank(each: Attention) -> tuple[bool, bool, float]:
@@ -82,7 +82,37 @@ def worst_first(found: Iterable[Attention], now: int) -> list[Attention]:
         age = 0 if each.last_at is None else now - each.last_at
         return each.is_minor, not each.is_fault, age / HALF_LIFE_S - math.log2(weight)
 
-    return sorted(found, key=rank)
+    groups = sorted(_grouped(found), key=lambda group: rank(_merged(group)))
+    return [each for group in groups for each in sorted(group, key=rank)]
+
+
+def by_task(found: Iterable[Attention]) -> list[Attention]:
+    """Merge the findings about a task's dead jobs, or its held jobs, in several named queues."""
+    return [_merged(group) for group in _grouped(found)]
+
+
+def _grouped(found: Iterable[Attention]) -> Iterable[list[Attention]]:
+    groups: dict[object, list[Attention]] = {}
+    for place, each in enumerate(found):
+        # The other problems, such as a pause or a missing worker, have a cause in each queue.
+        is_of_task = each.subject.task and each.code in {"queue.dead", "queue.held"}
+        groups.setdefault((each.code, each.subject.task) if is_of_task else place, []).append(each)
+    return groups.values()
+
+
+def _merged(group: list[Attention]) -> Attention:
+    largest = max(group, key=lambda each: each.count)
+    if len(group) == 1 or not (task := largest.subject.task):
+        return largest
+    return evolve(
+        largest,
+        subject=Subject("queue", task, task),
+        text="; ".join(each.text for each in group),
+        count=sum(each.count for each in group),
+        is_lower_bound=any(each.is_lower_bound for each in group),
+        last_at=max((each.last_at for each in group if each.last_at is not None), default=None),
+        since=min((each.since for each in group if each.since is not None), default=None),
+    )
 
 
 def operand(name: str) -> str:
