@@ -46,9 +46,15 @@ def text(browser, selector):
     return browser.find_element(By.CSS_SELECTOR, selector).text
 
 
+def skip_click_delay(browser):
+    """End the half second in which the buttons of a new page ignore clicks."""
+    browser.execute_script("for (const each of document.getAnimations()) each.finish()")
+
+
 def press(browser, selector):
     """Press a button or a link, and wait for the page it leads to."""
     page = browser.find_element(By.TAG_NAME, "html")
+    skip_click_delay(browser)
     browser.find_element(By.CSS_SELECTOR, selector).click()
     wait(browser, lambda _: gone(page))
 

@@ -63,7 +63,8 @@ def test_the_page_follows_admin_logins_and_permissions(browser, environment, int
             )
             log_in(browser, url, "operator")
         with serving(interface, listener, environment):
-            press(browser, "#groups button")
+            press(browser, "#groups .button")
+            press(browser, "#confirm button")
             assert "1 job was redriven with a new id." == text(browser, "#done")
             press(browser, ".tools a")
             assert "Site administration" == text(browser, "#content h1")

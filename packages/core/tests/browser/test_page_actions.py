@@ -88,7 +88,8 @@ def test_an_operator_redrives_and_cancels_jobs_and_pauses_their_queue(served, vi
     """
     served.do(bury(served.store))
     browser = visit("errors")
-    press(browser, "#groups button")
+    press(browser, "#groups .button")
+    press(browser, "#confirm button")
     assert "3 jobs were redriven with new ids." == text(browser, "#done")
     browser.find_element(By.NAME, "q").send_keys("4")
     press(browser, "[role=search] button")

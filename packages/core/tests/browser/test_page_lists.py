@@ -54,7 +54,7 @@ def test_dead_jobs_of_a_shard_are_deleted_without_javascript(served, visit, tmp_
         for address, button, left in (
             ("jobs", "[value=delete_dead]", [1, 2, 3]),
             ("queue?queue=mail&state=dead", "[formaction]", [2, 3]),
-            ("errors", "#groups .act a", []),
+            ("errors", "#groups .act a + a", []),
         ):
             for box in visit(f"shards/eu/{address}").find_elements("css selector", ".pick input")[
                 :1

@@ -65,7 +65,8 @@ def test_the_status_page_works_behind_a_proxy(served, browser):
     browser.get(served.url + "ops/jobs/errors")
     browser.find_element(By.ID, "token").send_keys(TOKEN)
     press(browser, ".login button")
-    press(browser, "#groups button")
+    press(browser, "#groups .button")
+    press(browser, "#confirm button")
     assert "3 jobs were redriven with new ids." == text(browser, "#done")
     assert ["/ops/"] == [path for path in challenges if path.startswith("/ops")]
 

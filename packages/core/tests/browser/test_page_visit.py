@@ -39,7 +39,8 @@ def test_the_largest_failure_is_explained_in_one_click_and_redriven_in_two(serve
 
     press(visit(), "#attention .number a")
     check_screens(browser, "#groups tr", laptop="dark", phone="light")
-    press(browser, "#groups button")
+    press(browser, "#groups .button")
+    press(browser, "#confirm button")
     stats = served.do(served.store.queue(f"{WORST}@integrations").stats())
     assert (stats.dead, stats.ready) == (0, 40)
 

@@ -82,8 +82,8 @@ async def test_redrive_all_covers_only_the_jobs_shown(send, store, dies):
     ("ids", "said"),
     [
         (["1", "2"], "1 job was redriven with a new id. 1 was already redriven or deleted"),
-        (["1"], "No job was redriven. 1 was already redriven or deleted"),
-        (["1", "77"], "No job was redriven. 2 were already redriven or deleted"),
+        (["1"], "The job was already redriven or deleted"),
+        (["1", "77"], "The jobs were already redriven or deleted"),
     ],
 )
 async def test_jobs_that_are_no_longer_dead_are_reported_separately(send, store, dies, ids, said):
@@ -193,7 +193,7 @@ async def test_purge_deletes_dead_jobs_older_than_the_chosen_age(
     await dies("q")
     page = await send("/purge?queue=q", {"age": age, "sure": "yes"})
     assert (3 - deleted, 0) == await left(store)
-    expected = {0: "No dead job was old enough: nothing was deleted.", 1: "1 dead job was deleted."}
+    expected = {0: "No dead jobs of that age are left to delete.", 1: "1 dead job was deleted."}
     assert expected.get(deleted, f"{deleted} dead jobs were deleted.") == told(page.text)
 
 

@@ -25,6 +25,8 @@ from alkstore_core.web._error_groups import error_groups
         "resume-schedule",
         "unschedule",
         "act-on-jobs",
+        "act-on-selection",
+        "delete-group",
         "confirm-delete",
         "rerun",
         "signal",
@@ -40,6 +42,7 @@ async def test_actions_must_be_enabled_and_reject_unauthorized_requests(client, 
     url = f"/{action}?queue=q&id=1"
     browser, token = await logged_in(actions=True)
     data = {"form_token": token}
+    get = 400 if action.endswith("-group") else 405  # A group's GET is its confirmation.
     responses = [
         await (await client()).post(url, data=data),
         await (await client(bearer=None, actions=True)).post(url, data=data),
@@ -47,7 +50,7 @@ async def test_actions_must_be_enabled_and_reject_unauthorized_requests(client, 
         await browser.post(url, data=data, headers={"sec-fetch-site": "cross-site"}),
         await browser.get(url),
     ]
-    assert [response.status_code for response in responses] == [404, 401, 403, 403, 405]
+    assert [response.status_code for response in responses] == [404, 401, 403, 403, get]
 
 
 @pytest.mark.parametrize(

@@ -65,7 +65,7 @@ async def test_an_overdue_schedule_is_marked(look, store, clock):
     await store.schedule("digest", "@every 15m", "mail", None)
     await clock.advance(1000)
     assert [
-        "digest schedule overdue 1 now, for 1 min 40 s Start a worker that runs schedules.",
+        "digest schedule overdue 1 for 1 min 40 s Start a worker that runs schedules.",
         "digest for mail @every 15m none recorded overdue, 1 min 40 s ago Run now",
     ] == rows((await look("/")).text)
 
@@ -198,7 +198,7 @@ async def test_stored_text_is_html_escaped(look, store, path):
     for address in (path, "/job?queue=q&id=1", f"/job?queue=q&id={claimed.job.id}"):
         page = (await look(address)).text
         assert "<script>alert" not in page
-        assert 3 == page.count("<script")
+        assert 4 == page.count("<script")
 
 
 @pytest.mark.parametrize(

@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+import contextlib
+from datetime import datetime
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._display.states import SYNONYMS
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet import JobFilter
+from alkstore_core.support.times import parse_time
 from alkstore_core.web import _params as reading
 
 if TYPE_CHECKING:
@@ -17,8 +21,20 @@ FIELDS: Final = ("task", "queue", "state", "arg", "header", "text", "since", "un
 
 
 def asked_fields(query: QueryParams) -> Form:
-    """Return the filters that a URL sets."""
-    return {name: given for name in FIELDS if (given := [*filter(None, query.getlist(name))])}
+    """Return the filters that a URL sets, with the page's own word for each state."""
+    fields = {name: given for name in FIELDS if (given := [*filter(None, query.getlist(name))])}
+    if "state" in fields:
+        words = (word.strip().lower() for each in fields["state"] for word in each.split(","))
+        fields["state"] = [",".join(SYNONYMS.get(word, word) for word in words)]
+    return fields
+
+
+def absolute_time(text: str) -> float | None:
+    """Return `since` or `until` in Unix seconds, or `None` if it is a duration or invalid."""
+    with contextlib.suppress(ValueError):
+        at = parse_time(text)
+        return at.timestamp() if isinstance(at, datetime) else at
+    return None
 
 
 def job_filter(fields: Form) -> JobFilter:

@@ -46,6 +46,7 @@ ASSETS: Final = {
     "style.css": "text/css",
     "lists.css": "text/css",
     "job.css": "text/css",
+    "clicks.js": "text/javascript",
     "live.js": "text/javascript",
     "selection.js": "text/javascript",
     "times.js": "text/javascript",

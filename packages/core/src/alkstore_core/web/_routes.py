@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 from starlette.applications import Starlette
@@ -17,10 +18,11 @@ from alkstore_core.errors import AlkstoreError, Closed, DatabaseError, InvalidAr
 from alkstore_core.web._login import LoginPages
 from alkstore_core.web._rendering import ASSETS, HEADERS, Pages
 from alkstore_core.web._views.actions import Actions, PartlyDone
-from alkstore_core.web._views.bulk import BulkPages
+from alkstore_core.web._views.bulk import AlreadySent, BulkPages
 from alkstore_core.web._views.control import Controls
 from alkstore_core.web._views.conversations import Conversations
 from alkstore_core.web._views.failures import FailurePages
+from alkstore_core.web._views.groups import GroupPages
 from alkstore_core.web._views.jobs import JobPages
 from alkstore_core.web._views.schedules import SchedulePages
 from alkstore_core.web._views.search import SearchPages
@@ -93,9 +95,17 @@ def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> S
         doing = Actions(store, access)
         controls = Controls(store, access)
         conversations = Conversations(store, access, jobs)
+        groups = GroupPages(store, pages, access)
         routes += [
             post("/redrive", doing.redrive),
-            post("/redrive-group", doing.redrive_group),
+            get("/redrive-group", partial(groups.confirm, "redrive", "redrive-group")),
+            post("/redrive-group", groups.redrive),
+            get("/delete-group", partial(groups.confirm, "delete_dead", "delete-group")),
+            post("/delete-group", groups.delete),
+            # During a deploy, release 0.6 must reject a selection. On the routes that it knows, it
+            # would ignore the ticks and take all matches.
+            get("/selection", found.jobs),
+            post("/act-on-selection", bulk.act),
             post("/act-on-jobs", bulk.act),
             post("/rerun", bulk.rerun),
             post("/signal", conversations.signal),
@@ -171,6 +181,10 @@ def error_handlers(pages: Pages) -> dict[Any, Any]:
     async def partly(_: Request, error: PartlyDone) -> Response:
         return pages.failure(503, "Partly completed", str(error))
 
+    async def repeated(_: Request, __: AlreadySent) -> Response:
+        detail = "This form was already sent, and was not repeated. Check the jobs for its outcome."
+        return pages.failure(409, "Already sent", detail)
+
     async def broken(_: Request, __: Exception) -> Response:
         # Starlette re-raises the error for the server's log. Do not show it to the client.
         detail = "The status page failed. See the server log for details."
@@ -179,6 +193,7 @@ def error_handlers(pages: Pages) -> dict[Any, Any]:
     return {
         HTTPException: refused,
         PartlyDone: partly,
+        AlreadySent: repeated,
         DatabaseError: down,
         InvalidArgument: wrong,
         Closed: down,
@@ -203,5 +218,5 @@ _HEADINGS: Final = {
     400: "Bad request",
     403: "Forbidden",
     404: "Not found",
-    409: "Nothing was changed",
+    409: "Not possible now",
 }

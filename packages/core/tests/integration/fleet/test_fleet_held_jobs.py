@@ -167,7 +167,7 @@ async def test_the_warning_about_held_jobs_gives_the_cause_and_the_remedy(shop, 
     assert f"job.changed('{MARKUP}', 'charge')" in found.text
     assert found.commands == ("search --queue order --state held --run-now",)
     assert "of 'order' (held)" in (await shop.fleet.task_job(behind.id)).waiting_for.text
-    assert "order held 2 now" in await page(store, "/")
+    assert "order held 2 for" in await page(store, "/")
 
 
 async def test_a_hold_that_no_deploy_can_end_offers_only_run_now(shop):

@@ -157,7 +157,7 @@ async def test_a_repeated_form_does_not_discard_a_later_message(app, start, flee
         assert "was discarded" in (await client.post(form, data={"x": ""})).text
         await drain(app, collect_errors=True)
         for stale in (form, f"discard-message?ref={ref.id}", "discard-message"):
-            assert "changed nothing" in (await client.post(stale, data={"x": ""})).text
+            assert "no longer holds" in (await client.post(stale, data={"x": ""})).text
     assert await receives(fleet, ref.id) == [("held", '"two"')]
     assert [state for _, state, _ in await messages(fleet, ref.id)] == ["discarded", "unread"]
 

@@ -29,14 +29,14 @@ async def test_redrive_button_of_an_error_group_covers_only_the_jobs_shown(store
     queue, rng = store.queue("q"), random.Random(0)
     similar = [f"<b>order {uuid.UUID(int=rng.getrandbits(128))} line {n}" for n in range(10)]
     ids = await fail(queue, [*similar, "HTTP 503\nbody", "HTTP 503", "HTTP 404"])
-    groups = "<b>order # line # similar errors q 10 .* Redrive 10 jobs .* HTTP 503 q 2 .* 404 q 1 "
+    groups = "<b>order # line # similar errors q 10 .* Redrive 10 jobs… .* HTTP 503 q 2 .* 404 q 1 "
     assert re.search(groups, await page.get("/errors"))
     merged, exact, _ = page.urls("^redrive-group")
     await page.get(page.urls("^queue.*group=")[1])
     assert page.urls(r"^job\?") == [f"job?queue=q&id={n}" for n in ids[10:12]]
     later = await fail(queue, similar[:1])
     assert "10 jobs were redriven" in await page.post(merged)
-    assert "No job was redriven" in await page.post(merged)
+    assert "The jobs were already redriven" in await page.post(merged)
     assert "2 jobs were redriven" in await page.post(exact)
     assert [job.id for job in await queue.dead_jobs()] == [ids[-1], *later]
     assert (await queue.stats()).ready == 12

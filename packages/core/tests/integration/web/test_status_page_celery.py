@@ -78,10 +78,10 @@ async def test_kept_failures_are_dead_jobs(store, page, monkeypatch):
     assert "HTTP 503" in await page.get(page.urls(r"^job\?")[0])
     assert "3 jobs were redriven" in await page.post(redrive)
     assert "3 belonged to a chord" in page.html
-    assert "No job was redriven" in await page.post(redrive)
+    assert "were already redriven" in await page.post(redrive)
     await fleet.delete_finished(text="HTTP 404")
     assert (await fleet.stats("a/q")).dead == await fleet.count_matching(state="dead") == 1
-    for age, said in (("hour", "nothing was deleted"), ("all", "1 dead job was deleted")):
+    for age, said in (("hour", "No dead jobs of that age"), ("all", "1 dead job was deleted")):
         assert said in await page.post("/purge?queue=a/q", age=age, sure="yes")
     assert ((await fleet.stats("a/q")).dead, (await queue.stats()).ready) == (0, 3)
     assert "No retries" in await page.get("/retries")
@@ -131,6 +131,9 @@ async def test_a_redrive_button_covers_one_celery_task(store, page, monkeypatch)
     assert 'aria-label="Redrive job 3 of refund"' in page.html
     assert "1 job was redriven" in await page.post(redrive)
     assert [job.task for job in await Fleet(store).search(state="dead")] == ["pay", "pay"]
+    monkeypatch.setattr("alkstore_core.web._views.groups.BATCH", 1)
+    assert "Delete 2 jobs of pay?" in await page.get(*page.urls("^delete-group"))
+    assert "2 jobs were deleted" in await page.post(*page.urls("^delete-group"), ids="1.2")
 
 
 async def test_dead_messages_are_grouped_by_task(store, page, monkeypatch):

@@ -142,6 +142,8 @@ async def test_a_dead_workflow_starts_with_its_error_and_opens_its_failure(app, 
     assert open_folds(shown) == ["bad: In its branches: 1 unfinished"]
     assert rows(shown)[-2:] == ["bad/0/c call unfinished", "echo job 2 dead unlucky"]
     assert re.search("unlucky.* State dead .*Timeline.*Arguments.*Backoff base", words(shown))
+    assert (shown.count('<pre class="error"'), "</span> Unhandled" in shown) == (1, False)
+    assert 'href="jobs?state=dead&amp;task=flow"' in shown
     link = html.unescape(re.search(r'id="delete" href="([^"]+)', shown)[1])
     assert "Delete 1 job" in words((await request(store, link)).text)
 
@@ -189,7 +191,7 @@ async def test_a_double_click_sends_one_message(app, store):
     ref = await started(app, lambda job: job.receive("bids", int))
     answers = await asyncio.gather(send(store, ref, "1"), send(store, ref, "1"))
     assert sorted("already sent" in each.text for each in answers) == [False, True]
-    await send(store, ref, "")
+    await send(store, ref, "null")
     await send(store, ref, "1", once="next")
     events = await Fleet(store).timeline(ref.id)
     assert [each.preview for each in events if each.kind == "message"] == ["1", "null", "1"]
@@ -237,3 +239,27 @@ async def test_a_hold_shows_its_next_retry_and_ends_with_the_discard(app, store)
     assert "waiting for a worker to resume it" in shown
     assert 'bids discarded "ten"' in shown
     assert "held" not in shown
+
+
+@in_memory
+async def test_a_blank_message_is_refused(app, store):
+    """A blank value is not sent as null, which could hold the job."""
+    ref = await started(app, lambda job: job.wait_for("go"))
+    answer = await send(store, ref, " \n")
+    assert (answer.status_code, "cannot be blank" in answer.text) == (400, True)
+    assert "Unread messages" not in answer.text
+
+
+@in_memory
+async def test_an_open_wait_does_not_shrink_the_time_bars(app, store, clock):
+    """After a day of waiting, a short sleep still takes most of the scale."""
+
+    async def body(job):
+        await job.sleep("nap", 9)
+        await job.wait_for("go")
+
+    ref = await started(app, body)
+    await drain(app, advance=True)
+    await clock.advance(86_400)
+    widths = re.findall(r'width="([\d.]+)%', await page(store, ref))
+    assert [round(float(each), -1) for each in widths] == [100, 90, 10]

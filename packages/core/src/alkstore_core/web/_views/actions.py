@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from typing import TYPE_CHECKING, Final
 
 from starlette.exceptions import HTTPException
@@ -13,7 +12,6 @@ from alkstore_core._store.records import Records
 from alkstore_core.errors import AlkstoreError, DatabaseError, InvalidArgument, NotSupported
 from alkstore_core.fleet._picks import Pick
 from alkstore_core.web import _params as reading
-from alkstore_core.web._error_groups import members
 from alkstore_core.web._filters import url
 from alkstore_core.web._login import own_form
 from alkstore_core.web._rendering import see_other
@@ -34,8 +32,6 @@ AGES: Final[dict[str, int | None]] = {
     "month": 30 * 86_400,
 }
 """For each age in the purge form, the seconds that a job must have been dead to be deleted."""
-
-_CONCURRENT_REDRIVES: Final = 8
 
 
 class PartlyDone(Exception):  # noqa: N818 - it describes an outcome for the user.
@@ -90,37 +86,6 @@ class Actions:
             source.url("queue", state="dead", group=group, after=after or None, done=done)
         )
 
-    async def redrive_group(self, request: Request, visit: Visit) -> Response:
-        """Redrive the dead jobs of an error group, up to the last id and death that the page saw.
-
-        A redriven job gets a higher id, so submitting the form twice cannot redrive it twice.
-        """
-        await own_form(request, self._access, visit)
-        query = request.query_params
-        source = reading.asked_source(self._store, query)
-        through = reading.required("through", query.get("through"))
-        died_by = reading.number("died_by", query.get("died_by"))
-        found = await members(
-            self._store, source.jobs.name, query.get("group", ""), died_by=died_by
-        )
-        ids = [(job_id, kept) for job_id, kept in found if job_id <= through]
-        count, chords = 0, set[int]()
-        for start in range(0, len(ids), _CONCURRENT_REDRIVES):
-            batch = ids[start : start + _CONCURRENT_REDRIVES]
-            calls = (redrive_job(Records(self._store), source.jobs, *job, chords) for job in batch)
-            results = await asyncio.gather(*calls, return_exceptions=True)
-            count += sum(isinstance(result, int) for result in results)
-            for result in results:
-                if isinstance(result, AlkstoreError):
-                    raise PartlyDone(
-                        f"At least {count:,} of {len(ids):,} jobs were redriven before one "
-                        f"failed: {result}. Reload the list to see what is left."
-                    ) from result
-                if isinstance(result, BaseException):
-                    raise result
-        done = self._access.sign(f"redriven:{count}:{len(ids) - count}:0:{len(chords)}")
-        return see_other(url("errors", done=done))
-
     async def confirm_delete(self, request: Request, visit: Visit) -> Response:
         """Lead from the ticked jobs of a queue's page to the confirmation of their deletion."""
         fields = await own_form(request, self._access, visit)
@@ -129,7 +94,9 @@ class Actions:
         ids = [reading.required("id", text) for text in fields.get("id", ())]
         found = [await dead_job(self._store, await jobs.locate(n), n, None) for n in ids]
         picks = [str(Pick.of(job)) for job in found if job]
-        return see_other(url("jobs", action="delete_dead", source=source.jobs.name, pick=picks))
+        return see_other(
+            url("selection", action="delete_dead", source=source.jobs.name, pick=picks)
+        )
 
     async def purge(self, request: Request, visit: Visit) -> Response:
         """Delete the jobs that have been dead for longer than the chosen age, or all dead jobs."""

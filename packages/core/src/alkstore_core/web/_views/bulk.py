@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from starlette.datastructures import QueryParams
 from starlette.exceptions import HTTPException
 
+from alkstore_core._display.states import state_label
 from alkstore_core._job_records.ids import digest
 from alkstore_core._store.records import OptionalRecords, Records, record, segment
 from alkstore_core.errors import AlkstoreError, InvalidArgument, NotSupported
@@ -17,7 +18,6 @@ from alkstore_core.fleet._search import resolved
 from alkstore_core.fleet._targets import Action, Bound
 from alkstore_core.support.stored_names import USED_FORM_PREFIX
 from alkstore_core.web import _params as reading
-from alkstore_core.web._error_groups import members
 from alkstore_core.web._filters import url
 from alkstore_core.web._job_filters import asked_fields, job_filter
 from alkstore_core.web._login import own_form
@@ -26,6 +26,8 @@ from alkstore_core.web._views.actions import PartlyDone
 from alkstore_core.web._views.jobs import PAGE
 
 if TYPE_CHECKING:
+    from collections.abc import Collection
+
     from starlette.requests import Request
     from starlette.responses import Response
 
@@ -46,14 +48,16 @@ COUNT_S: Final = 10.0
 """How long the count before an action may take, in seconds."""
 MOST_IDS: Final = 3000
 """The most ids that are sure to fit in a form."""
-MOST_OF_GROUP: Final = 10_000
-"""The most jobs of an error group that one confirmation covers. Each is read by its id."""
 _FORM_TTL: Final = 7 * 86_400
-_SELECTION: Final = ("selected", "pick", "source", "group")
+_SELECTION: Final = ("selected", "pick", "source")
+
+
+class AlreadySent(Exception):  # noqa: N818 - it describes an outcome for the user.
+    """A form has arrived for the second time."""
 
 
 class BulkPages:
-    """The endpoints that act on the matches of a search, on ticked jobs or on an error group."""
+    """The endpoints that act on the matches of a search, or on ticked jobs."""
 
     def __init__(self, store: Store, pages: Pages, access: Access) -> None:
         self._store = store
@@ -64,33 +68,41 @@ class BulkPages:
     async def confirm(self, request: Request, visit: Visit) -> Response:
         """List the jobs that an action would change, and ask for confirmation."""
         query, now = request.query_params, await self._store.now()
-        action, fields, picks = _action(query), asked_fields(query), await self._picks(query)
+        action, fields, picks = _action(query), asked_fields(query), _picks(query)
         wanted = (await resolved(Records(self._store), job_filter(fields), COUNT_S)).pinned(now)
         # The filter accepts Unix seconds only with nine digits or more.
         since, until = (f"{max(at, 0):016.6f}" for at in wanted.period(now))
         pinned = fields | {"since": [since] if "since" in fields else [], "until": [until]}
         pinned |= {n: [str(v)] if (v := getattr(wanted, n)) else [] for n in ("task", "queue")}
         pinned |= {name: query.getlist(name) for name in _SELECTION}
-        plan, jobs, problem = None, [], None
+        shown: dict[str, Any] = {"now": now, "action": action, "back": self._back(query)}
         try:
             plan = await Plan.read(self._fleet, action, wanted, COUNT_S, picks=picks)
             jobs = await self._fleet._describe(plan.first(PAGE))  # noqa: SLF001 - internal to core.
         except (SearchTimeout, InvalidArgument, NotSupported) as error:
-            problem = str(error)
+            return self._pages.page("confirm.html", visit, count=0, problem=str(error), **shown)
+        bound = plan.bound
+        target = url(
+            "act-on-jobs" if picks is None else "act-on-selection",
+            action=action,
+            count=plan.count,
+            back=url("", **fields)[1:],
+            last_id=bound.last_id,
+            last_end=bound.last_end,
+            **pinned,
+        )
         return self._pages.page(
             "confirm.html",
             visit,
-            now=now,
-            action=action,
-            fields=fields,
-            pinned=pinned,
+            queue=pinned["queue"],
+            states=[*map(state_label, wanted.state)],
             picks=picks,
-            is_cut=len(picks or ()) == MOST_OF_GROUP,
             plan=plan,
-            ids=plan and _ids(plan),
+            count=plan.count,
+            ids=ids_field(bound.ids or ()),
             jobs=jobs,
-            problem=problem,
-            back=self._back(query),
+            target=target,
+            **shown,
         )
 
     async def act(self, request: Request, visit: Visit) -> Response:
@@ -98,63 +110,62 @@ class BulkPages:
         form, query = await own_form(request, self._access, visit), request.query_params
         action, wanted = _action(query), job_filter(asked_fields(query))
         confirmed = reading.required("count", query.get("count"))
-        bound = _bound(query, ids := reading.field(form, "ids"))
-        await self._use_once(form)
-        plan = await Plan.read(
-            self._fleet, action, wanted, bound=bound, picks=await self._picks(query)
-        )
-        if plan.count > confirmed:
-            raise HTTPException(
-                409, "More jobs match now than were counted. Go back and reload to count again."
-            )
-        # Times are whole seconds, so only the ids prove that no job has died since the count.
-        if action == "delete_dead" and bound.ids is None and ids != _ids(plan):
-            raise HTTPException(409, "These jobs were not the ones confirmed. Go back and reload.")
-        try:
-            result = await plan.apply()
-        except AlkstoreError as error:
-            if notes := " ".join(getattr(error, "__notes__", ())):
-                raise PartlyDone(f"{notes} Then it failed: {error}") from error
-            raise
-        counts = f"{result.done - result.running}:{confirmed - result.done}:{result.running}"
-        done = self._access.sign(f"matching:{ACTIONS[action]}:{counts}")
-        return see_other(self._back(query, done))
+        bound = asked_bound(query, ids := reading.field(form, "ids"))
+        await use_once(self._store, form)
+        plan = await Plan.read(self._fleet, action, wanted, bound=bound, picks=_picks(query))
+        outcome = await apply_confirmed(plan, action, confirmed, ids)
+        return see_other(self._back(query, self._access.sign(outcome)))
 
     async def rerun(self, request: Request, visit: Visit) -> Response:
         """Enqueue a finished job again."""
-        await self._use_once(await own_form(request, self._access, visit))
+        await use_once(self._store, await own_form(request, self._access, visit))
         ref = request.query_params.get("ref", "")
         new = await self._fleet.rerun(ref)
         return see_other(url("job", ref=ref, done=self._access.sign(f"rerun:{new}")))
 
-    async def _picks(self, query: QueryParams) -> list[Pick] | None:
-        """Return the selected jobs, which may be none, or `None` for all matches."""
-        if "group" in query:
-            queue = reading.stored_source(self._store, query.get("source", "")).jobs.name
-            found = await members(self._store, queue, query["group"], limit=MOST_OF_GROUP)
-            return [Pick(job_id, kept, queue) for job_id, kept in found]
-        is_selection = any(name in query for name in _SELECTION)
-        try:
-            return [*map(Pick.parse, query.getlist("pick"))] if is_selection else None
-        except InvalidArgument as error:
-            raise HTTPException(400, str(error)) from None
-
     def _back(self, query: QueryParams, done: str | None = None) -> str:
         """Return the URL of the list in which the action was chosen."""
-        if "group" in query:
-            return url("errors", done=done)
         if "source" in query:
             source = reading.stored_source(self._store, query["source"])
             return source.url("queue", state="dead", done=done)
         # Return to the filters as they were typed, without the times that the count has fixed.
         return url("jobs", **asked_fields(QueryParams(query.get("back", query))), done=done)
 
-    async def _use_once(self, form: Form) -> None:
-        """Reject a form that was sent before, so that a double click does not rerun jobs twice."""
-        if once := reading.field(form, "once"):
-            used = record(USED_FORM_PREFIX + segment(once), None, _FORM_TTL)
-            if not await OptionalRecords(self._store).replace(None, used):
-                raise HTTPException(409, "This form was already sent, and was not repeated.")
+
+async def use_once(store: Store, form: Form) -> None:
+    """Reject a form that was sent before, so that a double click does not rerun jobs twice."""
+    if once := reading.field(form, "once"):
+        used = record(USED_FORM_PREFIX + segment(once), None, _FORM_TTL)
+        if not await OptionalRecords(store).replace(None, used):
+            raise AlreadySent
+
+
+async def apply_confirmed(plan: Plan, action: Action, confirmed: int, ids: str | None) -> str:
+    """Apply a plan unless it goes beyond the confirmed count and ids, and return the outcome."""
+    advice = "Nothing was changed. Go back and reload to count again."
+    if plan.count > confirmed:
+        raise HTTPException(409, f"More jobs match now than were counted. {advice}")
+    # Times are whole seconds, so only the ids prove that no job has died since the count.
+    is_listed = ids is not None and not ids.startswith("#")
+    if action == "delete_dead" and not is_listed and ids != ids_field(plan.bound.ids or ()):
+        raise HTTPException(409, f"These jobs were not the ones confirmed. {advice}")
+    try:
+        result = await plan.apply()
+    except AlkstoreError as error:
+        if notes := " ".join(getattr(error, "__notes__", ())):
+            raise PartlyDone(f"{notes} Then it failed: {error}") from error
+        raise
+    counts = f"{result.done - result.running}:{confirmed - result.done}:{result.running}"
+    return f"matching:{ACTIONS[action]}:{counts}"
+
+
+def _picks(query: QueryParams) -> list[Pick] | None:
+    """Return the selected jobs, which may be none, or `None` for all matches."""
+    is_selection = any(name in query for name in _SELECTION)
+    try:
+        return [*map(Pick.parse, query.getlist("pick"))] if is_selection else None
+    except InvalidArgument as error:
+        raise HTTPException(400, str(error)) from None
 
 
 def _action(query: QueryParams) -> Action:
@@ -164,13 +175,14 @@ def _action(query: QueryParams) -> Action:
     raise HTTPException(400, f"The action must be one of {', '.join(ACTIONS)}.")
 
 
-def _ids(plan: Plan) -> str:
-    """Return a plan's ids as a form field, or `#` and their digest if there are too many."""
-    ids = ".".join(map(str, sorted(plan.bound.ids or ())))
-    return ids if plan.count <= MOST_IDS else f"#{digest(ids)}"
+def ids_field(ids: Collection[int]) -> str:
+    """Return ids as a form field, or `#` and their digest if there are too many."""
+    text = ".".join(map(str, sorted(ids)))
+    return text if len(ids) <= MOST_IDS else f"#{digest(text)}"
 
 
-def _bound(query: QueryParams, ids: str | None) -> Bound:
+def asked_bound(query: QueryParams, ids: str | None) -> Bound:
+    """Read what a confirmation has recorded of its jobs."""
     try:
         listed = None if ids is None or ids.startswith("#") else {*map(int, ids.split("."))}
         return Bound(

@@ -71,7 +71,7 @@ class Conversations:
         key = USED_FORM_PREFIX + digest(json.dumps([once, ref, topic, value]))
         used = record(key, None, _SENT_TTL) if once else None
         try:
-            data = _decoded(value.strip() or "null")
+            data = _decoded(value)
             fate = await send_message(Records(self._store), ref, topic, data, ref_id=str, once=used)
             return see_other(url("job", ref=ref, done=self._access.sign(f"message:{fate}")))
         except MessageRefusedError as error:
@@ -85,6 +85,8 @@ class Conversations:
 
 
 def _decoded(value: str) -> object:
+    if not value.strip():
+        raise CodecError("the value must be JSON, and cannot be blank; type null for no value")
     try:
         return decode_payload(value.encode())
     except CodecError as error:

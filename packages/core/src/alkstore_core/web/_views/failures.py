@@ -68,7 +68,7 @@ class FailurePages:
             now=await self._store.now(),
             found=found,
             rows=sorted(rows, key=lambda row: (-row[1].count, -row[1].last_at)),
-            only=request.query_params.get("queue") or request.query_params.get("outbox"),
+            only={k: v for k, v in request.query_params.items() if k in {"queue", "outbox"}},
             limit=limit,
             uncounted=await uncounted_failures(self._store),
             max_jobs=MAX_JOBS,

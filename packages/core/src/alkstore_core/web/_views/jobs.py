@@ -7,11 +7,12 @@ from typing import TYPE_CHECKING, Final
 from starlette.exceptions import HTTPException
 
 from alkstore_core._display.states import state_label
+from alkstore_core._state.flows.holds import list_held
 from alkstore_core._state.frameworks import call_in
 from alkstore_core._state.messages import Activity, dead_job, uncounted_failures
 from alkstore_core._state.selection import Selection, total
 from alkstore_core._state.task_names import TaskNames
-from alkstore_core._store.records import Records
+from alkstore_core._store.records import OptionalRecords, Records
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._outline import count_states
 from alkstore_core.fleet._reasons import explain
@@ -73,6 +74,8 @@ class JobPages:
         if await Records(self._store).are_supported():
             paused = await Fleet(self._store).paused()
         stats = total(counts.values())
+        delayed = [name for name, each in counts.items() if each.delayed]
+        held = await list_held(OptionalRecords(self._store), delayed)
         if len(counts) > 1 and counts[selection.name] == total(()):
             counts = {name: each for name, each in counts.items() if name != selection.name}
         now = await self._store.now()
@@ -84,6 +87,7 @@ class JobPages:
             state=state and state_label(state),
             after=after,
             stats=stats,
+            held={name: len(some) for name, some in held.items()},
             group=group,
             uncounted=state == "dead" and await uncounted_failures(self._store, stats.dead),
             selection=selection,

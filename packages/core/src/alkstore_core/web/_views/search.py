@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING, Any, Final
 
 from starlette.exceptions import HTTPException
 
-from alkstore_core._display.states import SYNONYMS
 from alkstore_core._state import keys
 from alkstore_core._state.messages import Activity, read_parameters
 from alkstore_core._state.task_names import TaskNames
@@ -24,7 +23,7 @@ from alkstore_core.fleet._summaries import names_its_task
 from alkstore_core.support.stored_names import OPTIONS_PREFIX
 from alkstore_core.web import _params as reading
 from alkstore_core.web._filters import url
-from alkstore_core.web._job_filters import asked_fields, job_filter
+from alkstore_core.web._job_filters import absolute_time, asked_fields, job_filter
 from alkstore_core.web._rendering import see_other
 from alkstore_core.web._views.failures import Matches, asked_sources
 from alkstore_core.web._views.jobs import PAGE
@@ -83,20 +82,29 @@ class SearchPages:
                 return see_other(url("job", ref=text))
             queues |= {queue.name for each in await self._fleet.workers() for queue in each.queues}
         tasks, fields = await self._tasks(), asked_fields(query)
-        named = [text] if text in tasks else [each for each in tasks if each.endswith(f".{text}")]
+        is_pair = bool(re.fullmatch(r"[\w.]+=.+", text))
         if by_ref and not kept:
             given = {"ref": text}
-        elif len(named) == 1 and "task" not in fields:
-            given = {"task": named[0]}
+        elif text in tasks and "task" not in fields:
+            given = {"task": text}
         elif "@" in text and text in queues:
             given = {"queue": text}
+        elif is_pair and "arg" not in fields and await self._is_argument(text):
+            given = {"arg": text}
         else:
             given = {"text": text}
         given.setdefault("queue", query.get("outbox", ""))
         fields = {name: [value] for name, value in given.items() if value} | fields
         by_key = await self._explained(await self._key_holders(tasks, text))
-        exact = {"by_id": by_id, "by_ref": by_ref, "by_key": by_key}
+        exact = {"by_id": by_id, "by_ref": by_ref, "by_key": by_key, "is_pair": is_pair}
         return await self._list(request, visit, fields, None, query=text, queues=queues, **exact)
+
+    async def _is_argument(self, pair: str) -> bool:
+        """Return whether a brief search finds a job with the argument `NAME=VALUE`."""
+        wanted = job_filter({"arg": [pair]})
+        with contextlib.suppress(SearchTimeout, InvalidArgument, NotSupported):
+            return bool(await self._fleet.search(wanted, limit=1, timeout=BOX_S / 2))
+        return False
 
     async def _tasks(self) -> set[str]:
         """Return the names that the filter `task` takes, which include those of plain queues."""
@@ -153,7 +161,8 @@ class SearchPages:
             now=await self._store.now(),
             fields=fields,
             counts={state: counts.get(state) for state in COUNTED},
-            state=",".join(SYNONYMS.get(each, each) for each in fields.get("state", ())),
+            state=reading.field(fields, "state") or "",
+            absolute_time=absolute_time,
             names=sorted({*names, *kept, *celery}),
             celery=celery,
             jobs=jobs[:PAGE],

@@ -14,6 +14,7 @@ from alkstore_core._store.records import OptionalRecords, Records
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._attention import needs_attention
+from alkstore_core.fleet._findings import by_task
 from alkstore_core.fleet._fleet import OptionalFleet
 from alkstore_core.overview import overview, stream_overview
 from alkstore_core.tasks._schedules.control import deleted_tasks
@@ -73,7 +74,8 @@ class StorePages:
             visit,
             now=seen.at,
             seen=seen,
-            attention=attention,
+            attention=by_task(attention),
+            held={each.subject.name: each.count for each in attention if each.code == "queue.held"},
             uncounted=await uncounted_failures(
                 self._store, max([0, *(q.stats.dead for q in busy)])
             ),
