@@ -27,6 +27,12 @@ class _Call:
 
 class _WatchedMethod:
     def __init__(self, method: Any, reporter: Callable[[Any], Report | None]) -> None:
+        async def run(call: _Call, instance: Any, args: Any, kwargs: Any) -> Any:
+            call.report = None
+            return await method(instance, *args, **kwargs)
+
+        run.__qualname__ = method.__qualname__
+        self._run = run
         self._method = method
         self._reporter = reporter
         # Frameworks await a callable only if `inspect.iscoroutinefunction` accepts it, which needs
@@ -40,10 +46,4 @@ class _WatchedMethod:
     def __call__(self, instance: Any, /, *args: Any, **kwargs: Any) -> Any:
         if (report := self._reporter(instance)) is None:
             return self._method(instance, *args, **kwargs)
-
-        async def run(call: _Call) -> Any:
-            call.report = None
-            return await self._method(instance, *args, **kwargs)
-
-        run.__qualname__ = self._method.__qualname__
-        return run(_Call(report))
+        return self._run(_Call(report), instance, args, kwargs)

@@ -177,22 +177,26 @@ def codec_of(annotation: Any) -> ValueCodec:
 
 def return_codec(function: Callable[..., Any]) -> ValueCodec:
     """Return the codec of any callable's return annotation."""
+    key: Any
     source = inner = function.func if type(function) is functools.partial else function
     # Every replay calls this for each step, and most steps are functions without a decorator.
-    if type(source) is not FunctionType or source.__dict__:
+    if type(source) is FunctionType and not source.__dict__:
+        key, found, namespace = source.__code__, _annotations_of(source), source.__globals__
+    else:
         inner = _innermost(source := _annotated(function))
+        key = getattr(inner, "__code__", source)
+        found, namespace = _annotations(source), _namespace(inner)
+    annotation = found.get("return", Any)
     # Cache by code object, so that all closures of one definition share a codec and warn about an
     # unusable annotation only once.
-    key = getattr(inner, "__code__", source)
-    annotation = _annotations(source).get("return", Any)
     try:
         known = _returns[key]
-        if known._annotation == annotation and known._namespace is _namespace(inner):  # noqa: SLF001
+        if known._annotation == annotation and known._namespace is namespace:  # noqa: SLF001
             return known
     except (TypeError, KeyError):  # Not every callable can be a weak key.
         pass
     owner = f"the result of {getattr(source, '__qualname__', type(source).__name__)}"
-    codec = ValueCodec(annotation, owner, _namespace(inner), getattr(inner, "__type_params__", ()))
+    codec = ValueCodec(annotation, owner, namespace, getattr(inner, "__type_params__", ()))
     with contextlib.suppress(TypeError):
         _returns[key] = codec
     return codec

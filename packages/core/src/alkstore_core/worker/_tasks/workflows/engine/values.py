@@ -61,7 +61,7 @@ def decode(function: Callable[..., Any], saved: dict[str, Any], task: Definition
     value = codec.decode_checkpoint(saved["value"])
     if "enums" in saved and _is_untyped(codec.type):
         value = _with_enums(value, *saved["enums"])
-    return restore_unset(value, saved.get("unset"))
+    return restore_unset(value, saved["unset"]) if "unset" in saved else value
 
 
 def encode_typed(value: object) -> tuple[str, dict[str, Any]]:
