@@ -177,6 +177,24 @@ async def test_a_group_shows_its_first_and_last_death(store, page, clock):
     assert "3 jobs were redriven" in await page.post(page.urls("^redrive-group")[0])
 
 
+@pytest.mark.parametrize("fits", [True, False])
+async def test_a_groups_redrive_spares_a_job_that_was_not_confirmed(store, page, monkeypatch, fits):
+    """An older job dies in the same second, but after the confirmation was shown. It stays dead. If
+    the ids did not fit in the form, nothing is redriven.
+    """
+    monkeypatch.setattr(bulk, "MOST_IDS", 2 if fits else 1)
+    await (queue := store.queue("q")).enqueue(0)
+    older = await queue.claim_one("w")
+    await fail(queue, ["boom"] * 2)
+    await page.get("/errors")
+    assert "Redrive 2 jobs of q?" in await page.get(*page.urls("^redrive-group"))
+    await older.fail("boom")
+    await queue.redrive(2)
+    said = "1 job was redriven" if fits else "Nothing was changed"
+    assert said in await page.post(**confirmation(page))
+    assert [job.id for job in await queue.dead_jobs()] == ([1] if fits else [1, 3])
+
+
 async def test_a_groups_redrive_is_confirmed_and_keeps_the_filter(store, page, monkeypatch):
     """A confirmation loads part of a group and redrives all of it. A repeat says it was sent."""
     monkeypatch.setattr(groups, "PAGE", 2)

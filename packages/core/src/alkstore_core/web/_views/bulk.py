@@ -48,6 +48,7 @@ COUNT_S: Final = 10.0
 """How long the count before an action may take, in seconds."""
 MOST_IDS: Final = 3000
 """The most ids that are sure to fit in a form."""
+_ADVICE: Final = "Nothing was changed. Go back and reload to count again."
 _FORM_TTL: Final = 7 * 86_400
 _SELECTION: Final = ("selected", "pick", "source")
 
@@ -142,13 +143,10 @@ async def use_once(store: Store, form: Form) -> None:
 
 async def apply_confirmed(plan: Plan, action: Action, confirmed: int, ids: str | None) -> str:
     """Apply a plan unless it goes beyond the confirmed count and ids, and return the outcome."""
-    advice = "Nothing was changed. Go back and reload to count again."
     if plan.count > confirmed:
-        raise HTTPException(409, f"More jobs match now than were counted. {advice}")
-    # Times are whole seconds, so only the ids prove that no job has died since the count.
-    is_listed = ids is not None and not ids.startswith("#")
-    if action == "delete_dead" and not is_listed and ids != ids_field(plan.bound.ids or ()):
-        raise HTTPException(409, f"These jobs were not the ones confirmed. {advice}")
+        raise HTTPException(409, f"More jobs match now than were counted. {_ADVICE}")
+    if action == "delete_dead":
+        check_digest(ids, plan.bound.ids or ())
     try:
         result = await plan.apply()
     except AlkstoreError as error:
@@ -179,6 +177,14 @@ def ids_field(ids: Collection[int]) -> str:
     """Return ids as a form field, or `#` and their digest if there are too many."""
     text = ".".join(map(str, sorted(ids)))
     return text if len(ids) <= MOST_IDS else f"#{digest(text)}"
+
+
+def check_digest(confirmed: str | None, ids: Collection[int]) -> None:
+    """Reject a form that neither lists its ids nor has the digest of these."""
+    # Times are whole seconds, so only the ids prove that no job has died since the count.
+    is_listed = confirmed is not None and not confirmed.startswith("#")
+    if not is_listed and confirmed != ids_field(ids):
+        raise HTTPException(409, f"These jobs were not the ones confirmed. {_ADVICE}")
 
 
 def asked_bound(query: QueryParams, ids: str | None) -> Bound:

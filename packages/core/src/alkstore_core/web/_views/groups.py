@@ -20,7 +20,13 @@ from alkstore_core.web._filters import url
 from alkstore_core.web._login import own_form
 from alkstore_core.web._rendering import see_other
 from alkstore_core.web._views.actions import PartlyDone
-from alkstore_core.web._views.bulk import apply_confirmed, asked_bound, ids_field, use_once
+from alkstore_core.web._views.bulk import (
+    apply_confirmed,
+    asked_bound,
+    check_digest,
+    ids_field,
+    use_once,
+)
 from alkstore_core.web._views.jobs import PAGE
 
 if TYPE_CHECKING:
@@ -67,8 +73,11 @@ class GroupPages:
         """Redrive the jobs. They get higher ids, so a repeated request does not cover them."""
         form, query = await own_form(request, self._access, visit), request.query_params
         source = reading.asked_source(self._store, query)
-        ids = [(pick.id, pick.ref) for pick in await self._members(query)]
+        bound = asked_bound(query, listed := reading.field(form, "ids"))
+        ids = [(p.id, p.ref) for p in await self._members(query) if bound.covers(p.id, 0)]
         await use_once(self._store, form)
+        if listed is not None:  # The forms of release 0.6 have no ids.
+            check_digest(listed, {job_id for job_id, _ in ids})
         count, chords = 0, set[int]()
         for start in range(0, len(ids), _CONCURRENT_REDRIVES):
             batch = ids[start : start + _CONCURRENT_REDRIVES]
@@ -83,7 +92,8 @@ class GroupPages:
                     ) from result
                 if isinstance(result, BaseException):
                     raise result
-        done = self._access.sign(f"redriven:{count}:{len(ids) - count}:0:{len(chords)}")
+        skipped = max(len(bound.ids or ()), len(ids)) - count
+        done = self._access.sign(f"redriven:{count}:{skipped}:0:{len(chords)}")
         return see_other(_back(query, done))
 
     async def delete(self, request: Request, visit: Visit) -> Response:
