@@ -57,6 +57,7 @@ class SqliteEngine(SqlEngine, WritesDirectly):
 
     single_writer = True
     fences_failed_writes = True
+    resumes_on_ack = True
     reads_named_fields = True
     notify_limit = None
 

@@ -51,6 +51,9 @@ class Engine(ABC):
     keeps_finished: bool = False
     """Whether the sessions implement the methods for finished jobs. Read after `open`."""
 
+    resumes_on_ack: bool = False
+    """Set to true if `settle` applies `Settlement.resumes`. Workers then check groups less."""
+
     fences_failed_writes: bool = False
     """Whether a worker may repeat a release of unknown outcome, if `get_job` still shows its claim.
 

@@ -14,6 +14,7 @@ from alkstore_core._store.records import Records
 from alkstore_core.spi import Settlement
 from alkstore_core.support.stored_names import ACTIVE_PREFIX, GROUP_HEADER
 from alkstore_core.worker import App
+from alkstore_core.worker._tasks.workflows import put_off_checks
 from alkstore_core.worker._tasks.workflows.watcher import Watcher
 
 GROUP = layout.group_of({GROUP_HEADER: "g"})
@@ -151,3 +152,32 @@ async def test_worker_runs_backlogs_in_order(store, monkeypatch):
         await until(lambda: len(acks) == 30)
     assert seen == {0: list(range(0, 30, 2)), 1: list(range(1, 30, 2))}
     assert any(ack.resumes for ack in acks)
+
+
+@on_sql
+@pytest.mark.parametrize("ending", ["quiet", "shutdown"])
+async def test_check_that_was_put_off_still_repairs_a_release(rig, monkeypatch, ending):
+    """A long line needs no check yet, but the job that was released had been cancelled."""
+    monkeypatch.setattr(put_off_checks, "QUIET_S", 0.01 if ending == "quiet" else 1000)
+    _, second, third, *_ = await rig.start(*[{}] * 9)
+    await second.cancel()
+    watcher = Watcher(rig.records)
+    watcher.lookahead = rig.lookahead
+    await rig.settle(ack := await rig.ack())
+    watcher.committed(ack.records)
+    assert not watcher._has_work()
+    if ending == "quiet":
+        await until(watcher._has_work)
+    await watcher.close()
+    assert await rig.released() == [third.id]
+
+
+@on_memory
+async def test_check_is_not_put_off_if_the_engine_ignores_the_release(rig):
+    """Only the check makes the next job ready there."""
+    await rig.start(*[{}] * 9)
+    watcher = Watcher(rig.records)
+    watcher.lookahead = rig.lookahead
+    await rig.settle(ack := await rig.ack())
+    watcher.committed(ack.records)
+    assert watcher._has_work()

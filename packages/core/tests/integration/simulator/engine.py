@@ -104,6 +104,7 @@ class FaultyEngine(Engine):
         self.single_writer = database.real.single_writer
         self.stores_waits = getattr(database.real, "stores_waits", False)
         self.keeps_finished = getattr(database.real, "keeps_finished", False)
+        self.resumes_on_ack = getattr(database.real, "resumes_on_ack", False)
         self.signals = Hub()
         self.auto = _Session(self, database.real.auto)
         self.is_closed = False

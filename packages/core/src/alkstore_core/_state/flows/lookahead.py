@@ -33,10 +33,13 @@ MAX_DEPTH: Final = 16
 SPARE: Final = 40
 """How many more jobs a check reads than its groups are expected to need."""
 
+RESERVE: Final = 5
+"""A group with only this many known jobs left needs a read, which may linger."""
+
 MAX_GROUPS: Final = 150
 """A check of more groups is not remembered, because releasing that many at once costs less."""
 
-FRESH_S: Final = 1
+FRESH_S: Final = 2
 """How long a read is used. After that, a job that has joined the line late gets its place."""
 
 REMEMBERED: Final = 500
@@ -61,6 +64,12 @@ class Lookahead:
         # Jobs that are not used are read again, so a check of many groups has a smaller margin.
         wanted = 2 * used + SPARE // groups
         return min(wanted if used else len(line), MAX_DEPTH)
+
+    def lasts(self, group: str, seconds: float) -> bool:
+        """Return whether a group can go on for several jobs, and for `seconds`, without a read."""
+        until, line = self._lines.get(group, (0, []))
+        left = sum(found.job.id not in self._had_turn for _, found in line)
+        return left > RESERVE and self._mark() + seconds < until
 
     def note(self, group: str, front: Iterable[StoredRecord], jobs: Mapping[str, Located]) -> None:
         """Remember the start of a group's line. `jobs` were read after it."""

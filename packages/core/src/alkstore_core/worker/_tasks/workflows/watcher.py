@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Final
 from alkstore_core._process.timers import Alarm, Retrier
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.audit import Audit
-from alkstore_core._state.flows.lookahead import Lookahead
+from alkstore_core._state.flows.lookahead import MAX_DEPTH, Lookahead
 from alkstore_core._state.flows.rechecks import CHECK_S, Progress, Rechecks, seconds_until
 from alkstore_core._state.flows.releasing import ReleasedIds, release
 from alkstore_core._state.flows.resuming import resume
@@ -24,6 +24,7 @@ from alkstore_core._state.flows.unread import check_inboxes
 from alkstore_core._store.records import PAGE
 from alkstore_core.errors import DatabaseError
 from alkstore_core.spi import Fired
+from alkstore_core.spi.compat.adapter import reads_named_fields
 from alkstore_core.support.logs import event
 from alkstore_core.support.outages import OutageLog, outages_of
 from alkstore_core.support.stored_names import (
@@ -33,6 +34,7 @@ from alkstore_core.support.stored_names import (
     RECHECK_PREFIX,
     WATCH_PREFIX,
 )
+from alkstore_core.worker._tasks.workflows.put_off_checks import QUIET_S, PutOffChecks
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable, Sequence
@@ -91,6 +93,7 @@ class Watcher:
         """The jobs and groups to check, each with the watch records to delete afterwards."""
         self._moving: set[str] = set()
         """The pending groups whose last job has released the next one itself."""
+        self._put_off = PutOffChecks(self.add)
         self._depths: dict[str, int] = {}
         """For each group that must be checked again, how many of its waiting jobs to read then."""
         self._rechecks = Rechecks(records)
@@ -123,15 +126,24 @@ class Watcher:
 
     def committed(self, written: Sequence[RecordWrite]) -> None:
         """Schedule the checks for the records that this worker has written with job outcomes."""
-        self.add(each for each in written if each.key.startswith(WATCH_PREFIX))
         released = (e.key for e in written if e.key.startswith(ACTIVE_PREFIX + layout.GROUP))
-        self._moving.update(map(layout.subject_in, released))
+        engine, put_off = self._records.runtime.engine, self._put_off
+        has_resumed = reads_named_fields(engine) and engine.stores_waits and engine.resumes_on_ack
+        moving = set(map(layout.subject_in, released)) if has_resumed else set()
+        for watch in (each for each in written if each.key.startswith(WATCH_PREFIX)):
+            subject = layout.subject_in(watch.key)
+            if subject in moving and self.lookahead.lasts(subject, QUIET_S):
+                put_off.add(subject, watch)
+            else:
+                self.add((*put_off.take(subject), watch))
+        self._moving.update(moving & self._pending.keys())
 
     def check(self, subjects: Iterable[str]) -> None:
         """Schedule a check of these jobs and groups, given as `job/REF` or `group/DIGEST`."""
         for subject in subjects:
-            self._pending.setdefault(subject, set())
-            self._alarm.ring()
+            if subject not in self._put_off:
+                self._pending.setdefault(subject, set())
+                self._alarm.ring()
 
     def ring(self) -> None:
         """Wake the loop in `run`, so that it starts its next iteration now."""
@@ -173,6 +185,7 @@ class Watcher:
         children.
         """
         self._notified = True
+        self._put_off.flush()
         if sweep:
             active = self._records.scan(ACTIVE_PREFIX)
             self.check([layout.subject_in(each.key) async for each in active])
@@ -182,6 +195,7 @@ class Watcher:
 
     async def close(self) -> None:
         """Finish the pending checks at shutdown, rather than leave them to a periodic check."""
+        self._put_off.flush()
         with contextlib.suppress(DatabaseError):
             while self._pending:
                 await self._handle()
@@ -280,6 +294,8 @@ class Watcher:
     async def _handle(self) -> None:
         """Check a batch of jobs and groups, then delete the records that asked for the check."""
         batch = {subject: self._pending.pop(subject) for subject in list(self._pending)[:PAGE]}
+        # The next check of a moving group comes when what it reads now runs out.
+        self._depths.update(dict.fromkeys(self._moving & batch.keys(), MAX_DEPTH))
         self._moving.difference_update(batch)
         groups = [subject for subject in batch if subject.startswith(layout.GROUP)]
         refs = {

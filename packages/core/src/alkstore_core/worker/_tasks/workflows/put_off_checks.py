@@ -1,0 +1,49 @@
+"""Put off the checks of a group for as long as its jobs keep releasing each other.
+
+Such a check only repairs a release that has failed, and the end of the next job shows that it has
+not. The watches are stored, so another worker's sweep finds them if this one dies.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from typing import TYPE_CHECKING, Final
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from alkstore_core.spi import RecordWrite
+
+QUIET_S: Final = 0.3
+"""A group is checked when none of its jobs has ended here for this many real seconds."""
+
+
+class PutOffChecks:
+    """Keeps the watches of groups, and passes them to `check` when they are due."""
+
+    def __init__(self, check: Callable[[list[RecordWrite]], None]) -> None:
+        self._check = check
+        self._groups: dict[str, tuple[list[RecordWrite], asyncio.TimerHandle]] = {}
+
+    def __contains__(self, group: str) -> bool:
+        return group in self._groups
+
+    def add(self, group: str, watch: RecordWrite) -> None:
+        """Keep a watch, and start the group's timer again."""
+        timer = asyncio.get_running_loop().call_later(QUIET_S, self._expire, group)
+        self._groups[group] = [*self.take(group), watch], timer
+
+    def take(self, group: str) -> list[RecordWrite]:
+        """Remove and return a group's watches."""
+        if group not in self._groups:
+            return []
+        watches, timer = self._groups.pop(group)
+        timer.cancel()
+        return watches
+
+    def flush(self) -> None:
+        """Have all groups checked now."""
+        self._check([watch for group in list(self._groups) for watch in self.take(group)])
+
+    def _expire(self, group: str) -> None:
+        self._check(self.take(group))
