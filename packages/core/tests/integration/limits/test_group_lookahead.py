@@ -155,18 +155,18 @@ async def test_worker_runs_backlogs_in_order(store, monkeypatch):
 
 
 @on_sql
-@pytest.mark.parametrize("ending", ["quiet", "shutdown"])
+@pytest.mark.parametrize("ending", ["quiet", "idle", "shutdown"])
 async def test_check_that_was_put_off_still_repairs_a_release(rig, monkeypatch, ending):
     """A long line needs no check yet, but the job that was released had been cancelled."""
     monkeypatch.setattr(put_off_checks, "QUIET_S", 0.01 if ending == "quiet" else 1000)
     _, second, third, *_ = await rig.start(*[{}] * 9)
     await second.cancel()
-    watcher = Watcher(rig.records)
+    watcher = Watcher(rig.records, has_backlog=lambda: ending != "idle")
     watcher.lookahead = rig.lookahead
     await rig.settle(ack := await rig.ack())
     watcher.committed(ack.records)
     assert not watcher._has_work()
-    if ending == "quiet":
+    if ending != "shutdown":
         await until(watcher._has_work)
     await watcher.close()
     assert await rig.released() == [third.id]

@@ -17,12 +17,19 @@ if TYPE_CHECKING:
 QUIET_S: Final = 0.3
 """A group is checked when none of its jobs has ended here for this many real seconds."""
 
+IDLE_S: Final = 0.03
+"""A worker with nothing to claim checks all groups when none has moved for this many seconds."""
+
 
 class PutOffChecks:
     """Keeps the watches of groups, and passes them to `check` when they are due."""
 
-    def __init__(self, check: Callable[[list[RecordWrite]], None]) -> None:
+    def __init__(
+        self, check: Callable[[list[RecordWrite]], None], has_backlog: Callable[[], bool]
+    ) -> None:
         self._check = check
+        self._has_backlog = has_backlog
+        self._idle: asyncio.TimerHandle | None = None
         self._groups: dict[str, tuple[list[RecordWrite], asyncio.TimerHandle]] = {}
 
     def __contains__(self, group: str) -> bool:
@@ -30,7 +37,11 @@ class PutOffChecks:
 
     def add(self, group: str, watch: RecordWrite) -> None:
         """Keep a watch, and start the group's timer again."""
-        timer = asyncio.get_running_loop().call_later(QUIET_S, self._expire, group)
+        loop = asyncio.get_running_loop()
+        if self._idle is not None:
+            self._idle.cancel()
+        self._idle = loop.call_later(IDLE_S, self._flush_if_idle)
+        timer = loop.call_later(QUIET_S, self._expire, group)
         self._groups[group] = [*self.take(group), watch], timer
 
     def take(self, group: str) -> list[RecordWrite]:
@@ -44,6 +55,10 @@ class PutOffChecks:
     def flush(self) -> None:
         """Have all groups checked now."""
         self._check([watch for group in list(self._groups) for watch in self.take(group)])
+
+    def _flush_if_idle(self) -> None:
+        if not self._has_backlog():
+            self.flush()
 
     def _expire(self, group: str) -> None:
         self._check(self.take(group))

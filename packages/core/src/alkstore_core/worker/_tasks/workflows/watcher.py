@@ -93,7 +93,7 @@ class Watcher:
         """The jobs and groups to check, each with the watch records to delete afterwards."""
         self._moving: set[str] = set()
         """The pending groups whose last job has released the next one itself."""
-        self._put_off = PutOffChecks(self.add)
+        self._put_off = PutOffChecks(self.add, has_backlog)
         self._depths: dict[str, int] = {}
         """For each group that must be checked again, how many of its waiting jobs to read then."""
         self._rechecks = Rechecks(records)
