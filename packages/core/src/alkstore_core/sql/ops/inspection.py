@@ -262,7 +262,8 @@ def list_claims(queue: str) -> Op[list[tuple[int, str, int, int]]]:
 def dead_errors(queue: str, limit: int, after_id: int) -> Op[list[tuple[int, str]]]:
     """Return the id of each dead job, with the first characters of its error."""
     page = {"queue": queue, "limit": limit, "after_id": after_id}
-    return DeadErrors((yield DEAD_ERRORS, page).rows)
+    # The conformance suite, also in its released versions, expects a plain list at the end.
+    return DeadErrors((yield DEAD_ERRORS, page).rows) or []
 
 
 def search_retries(
