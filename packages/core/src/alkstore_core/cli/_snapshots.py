@@ -6,14 +6,18 @@ import copy
 import time
 from typing import TYPE_CHECKING
 
-from attrs import frozen
+from attrs import field, frozen
 
+from alkstore_core._state.flows.holds import list_held
 from alkstore_core._state.task_names import TaskNames
-from alkstore_core.fleet._attention import MAX_AGE_S, check_queues
+from alkstore_core._store.records import OptionalRecords
+from alkstore_core.fleet._attention import MAX_AGE_S, check_queues, parts_of
 from alkstore_core.fleet._findings import Attention, worst_first
 from alkstore_core.overview import Overview, overview
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable, Mapping
+
     from alkstore_core import QueueStats, Store
     from alkstore_core.overview import ConsumerOverview, QueueOverview, StreamOverview
 
@@ -27,35 +31,52 @@ class Snapshot:
     took: float
     problems: tuple[Attention, ...] = ()
     """The problems of tasks, queues and outboxes, worst first."""
+    holds: Mapping[str, int] = field(factory=dict)
+    """The number of held jobs in each stored queue that has any."""
     has_tasks: bool = False
 
     def held(self, queue: QueueOverview) -> int:
         """Return how many of the jobs in `queue.stats.delayed` are held."""
-        count = sum(each.count for _, each in self._about(queue) if each.code == "queue.held")
-        return min(count, queue.stats.delayed)
+        names = [part.name for part in queue.parts or (queue,) if part.kind == "queue"]
+        return min(sum(self.holds.get(name, 0) for name in names), queue.stats.delayed)
 
-    def rank(self, queue: QueueOverview) -> int:
-        """Return the position of a queue's worst problem. A healthy queue comes last."""
-        return min((place for place, _ in self._about(queue)), default=len(self.problems))
+    def ranked(self, queues: Iterable[QueueOverview]) -> list[QueueOverview]:
+        """Sort queues by their worst problem. Healthy queues come last."""
+        places: dict[tuple[str, str], int] = {}
+        for each in self.problems:
+            places.setdefault((each.subject.kind, each.subject.name), len(places))
 
-    def _about(self, queue: QueueOverview) -> list[tuple[int, Attention]]:
-        names = {part.name for part in queue.parts or (queue,)}
-        return [
-            (place, each)
-            for place, each in enumerate(self.problems)
-            if each.subject.name in names and each.subject.kind == queue.kind
-        ]
+        def rank(queue: QueueOverview) -> int:
+            parts = queue.parts or (queue,)
+            return min(places.get((part.kind, part.name), len(places)) for part in parts)
+
+        return sorted(queues, key=rank)
 
 
-async def take_snapshot(store: Store, *, idle_tasks: bool = False) -> Snapshot:
-    """Take a timed snapshot of an open store."""
+async def take_snapshot(
+    store: Store, *, idle_tasks: bool = False, counts_only: bool = False
+) -> Snapshot:
+    """Take a timed snapshot of an open store.
+
+    `counts_only` leaves out what only tables need, which takes several queries for each queue.
+    """
     began = time.monotonic()
     seen = await overview(store, idle_tasks=idle_tasks)
+    if counts_only:
+        delayed = [part.name for part in parts_of(seen) if part.stats.delayed]
+        held = await list_held(OptionalRecords(store), delayed)
+        holds = {name: len(jobs) for name, jobs in held.items()}
+        return Snapshot(seen=seen, mark=began, took=time.monotonic() - began, holds=holds)
     problems = tuple(worst_first(await check_queues(store, seen, MAX_AGE_S), seen.at))
     declared = (await TaskNames.read(store)).defaults
-    has_tasks = bool(declared) or any(each.subject.task for each in problems)
-    took = time.monotonic() - began
-    return Snapshot(seen=seen, mark=began, took=took, problems=problems, has_tasks=has_tasks)
+    return Snapshot(
+        seen=seen,
+        mark=began,
+        took=time.monotonic() - began,
+        problems=problems,
+        holds={each.subject.name: each.count for each in problems if each.code == "queue.held"},
+        has_tasks=bool(declared) or any(each.subject.task for each in problems),
+    )
 
 
 class Rates:

@@ -12,6 +12,7 @@ from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._attention import needs_attention
 from alkstore_core.fleet._latest_deaths import ALL_READ, SAMPLE, _near_end
 from alkstore_core.overview import overview
+from alkstore_core.sql.session import SqlSession
 from alkstore_core.worker import Fail, current_job
 from alkstore_mem.testing import drain
 
@@ -100,6 +101,20 @@ async def test_doctor_and_status_agree_with_the_page(path):
     queues = json.loads(await command("status --json"))["queues"]
     counts = [(each["name"], each["delayed"], each["held"]) for each in queues]
     assert counts == [("a", 0, 0), ("b", 3, 1), ("c", 0, 0)]
+
+
+async def test_status_as_json_only_counts_dead_jobs(path, monkeypatch):
+    """Monitors poll `status --json`. It ranks no problems, so it does not read the dead jobs."""
+
+    async def list_deaths(*_):
+        raise AssertionError("the dead jobs were read")
+
+    async with open_store(url := f"sqlite:///{path}") as store:
+        await fail(store.queue("q"), ["boom"] * 2)
+    monkeypatch.setattr(SqlSession, "list_deaths", list_deaths)
+    line = ["status", "--json", "--url", url]
+    result = await asyncio.to_thread(CliRunner().invoke, root, line, catch_exceptions=False)
+    assert [each["dead"] for each in json.loads(result.stdout)["queues"]] == [2]
 
 
 @pytest.mark.parametrize("others", [SAMPLE + 1, ALL_READ + 1])

@@ -46,7 +46,7 @@ def status(url: str | None, watch_for: float | None, *, as_json: bool) -> None:
     running jobs, consumer lag and stored events. They do not measure throughput.
     """
     mention_shards()
-    snapshots = run(_snapshots(url, watch_for))
+    snapshots = run(_snapshots(url, watch_for, as_json=as_json))
     rates = Rates(*snapshots) if len(snapshots) > 1 else None
     if as_json:
         emit(status_fields(snapshots[-1], rates))
@@ -58,12 +58,14 @@ def status(url: str | None, watch_for: float | None, *, as_json: bool) -> None:
         say(f"{shown_url(url or '')} has no jobs, events, consumers, locks or schedules")
 
 
-async def _snapshots(url: str | None, watch_for: float | None) -> Sequence[Snapshot]:
+async def _snapshots(
+    url: str | None, watch_for: float | None, *, as_json: bool
+) -> Sequence[Snapshot]:
     async with opened(url) as store:
-        snapshots = [await take_snapshot(store, idle_tasks=True)]
+        snapshots = [await take_snapshot(store, idle_tasks=True, counts_only=as_json)]
         if watch_for is not None:
             await asyncio.sleep(watch_for)
-            snapshots.append(await take_snapshot(store, idle_tasks=True))
+            snapshots.append(await take_snapshot(store, idle_tasks=True, counts_only=as_json))
         dead = max((queue.stats.dead for queue in snapshots[-1].seen.queues), default=0)
         await mention_failures(store, dead=dead)
     return snapshots

@@ -102,7 +102,7 @@ def _queues(
     if rates is not None:
         columns += [Column("backlog/s", right=True), Column("dead/s", right=True)]
     rows = []
-    for queue in sorted(queues, key=snapshot.rank):
+    for queue in snapshot.ranked(queues):
         stats, held = queue.stats, snapshot.held(queue)
         more = "+" if COUNTED <= held < stats.delayed else ""
         row = [
