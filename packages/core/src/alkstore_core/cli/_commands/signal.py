@@ -63,7 +63,8 @@ async def _send(url: str | None, queue: str | None, job: int | str, name: str, d
             say(f"job {job} is dead, and gets the signal only after a redrive")
         elif before:
             _warn_if_unused(before, name, now)
-    return ref
+    # Repeat an id as it was given, so that a script can match a UUID with hyphens.
+    return job if isinstance(job, str) and queue is None else ref
 
 
 def _warn_if_unused(flow: WorkflowDetails, name: str, now: int) -> None:
