@@ -19,7 +19,7 @@ from alkstore_contract._report.schema import ReportError
 from alkstore_contract._runner.certify import conduct, selected
 from alkstore_contract._runner.progress import Progress
 from alkstore_contract._runner.supervisor import UnknownHarnessError
-from alkstore_contract._time_limits import TimeScaleError
+from alkstore_contract._time_limits import VARIABLE, TimeScaleError
 from alkstore_contract.harness import UnfitHarnessError
 from alkstore_contract.properties import manifest
 
@@ -90,7 +90,11 @@ def _parser() -> argparse.ArgumentParser:
     )
     commands = parser.add_subparsers(required=True, metavar="COMMAND")
 
-    run = commands.add_parser("run", help="run the conformance suite on an engine")
+    run = commands.add_parser(
+        "run",
+        help="run the conformance suite on an engine",
+        epilog=f"On a slow machine or a remote server, set {VARIABLE}=3 to triple the time limits.",
+    )
     run.add_argument("harness", help="MODULE:HARNESS, or an installed harness such as sqlite")
     run.add_argument("--report", type=Path, metavar="FILE", help="write the report as JSON")
     run.add_argument("--markdown", type=Path, metavar="FILE", help="write the report as Markdown")

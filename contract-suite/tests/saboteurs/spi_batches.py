@@ -117,6 +117,12 @@ async def _only_claims_to_be_atomic(real):
     auto.settle = functools.partial(Session.settle, auto)
 
 
+async def _resumes_without_a_claim(real, settlements, **wake):
+    if ends := [each.resumes for each in settlements if each.resumes]:
+        await real.end_waits(ends)
+    return await real.settle(settlements, **wake)
+
+
 async def _one_commit_each(real, settlements, **wake):
     return sum([await real.settle([each], **wake) for each in settlements])
 
@@ -260,6 +266,7 @@ _PATCHES = {
     "spi.waits.locate": result(
         "locate_waits", lambda found: [each for each in found if each[0].died_at is None]
     ),
+    "spi.waits.resumes": primitive("settle", _resumes_without_a_claim),
     "spi.waits.stored": _settlements(lambda each: each._replace(delay=int(each.delay))),
     "spi.settle.actions": _settlements(
         lambda each: each._replace(delay=0) if each.action == "release" else each

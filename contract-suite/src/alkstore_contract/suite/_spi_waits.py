@@ -130,6 +130,25 @@ async def end(case: Case, mode: str) -> None:
     expect_equal([job.id for job in claimed], ids[:3], "the next claim")
 
 
+@_prop("spi.waits.resumes", cases=EXTREME, since="0.7")
+async def resumes(case: Case, mode: str) -> None:
+    """With `resumes_on_ack`, an `ack` ends the wait in `resumes`, unless its claim is lost."""
+    on = await direct(case, mode)
+    session, until = on.session, case.clock.now() + WIDE
+    running = [(await on.running())[0] for _ in range(3)]
+    waiting = FollowUp(on.name, on.payload, evolve(on.spec, delay=WIDE), wait=NewWait("group"))
+    ids = await session.insert_many([waiting] * 3)
+    acks = [
+        Settlement(on.name, claim_of(job), "ack", resumes=WaitEnd(on.name, id_, until, None))
+        for job, id_ in zip(running, ids, strict=True)
+    ]
+    await session.settle([acks[2]._replace(resumes=None)])
+    expect_equal(await session.settle(acks), 2, "acknowledged jobs")
+    ready = [job.id for job in await session.claim(on.name, on.worker, 9)]
+    if ready or on.engine.resumes_on_ack:
+        expect_equal(ready, ids[:2], "the resumed jobs")
+
+
 @_prop("spi.waits.busy")
 async def busy(case: Case, mode: str = MODES[0]) -> None:
     """`end_waits` skips a job that an open transaction has deleted; `reserve_jobs` reports it."""
