@@ -21,7 +21,7 @@ from alkstore_contract.suite._direct import (
     ref,
     with_ref,
 )
-from alkstore_core.spi import FollowUp, NewWait, Settlement, Topic, Wait, WaitEnd
+from alkstore_core.spi import FollowUp, NewWait, RecordWrite, Settlement, Topic, Wait, WaitEnd
 
 if TYPE_CHECKING:
     from alkstore_contract.case import Case
@@ -139,7 +139,13 @@ async def resumes(case: Case, mode: str) -> None:
     waiting = FollowUp(on.name, on.payload, evolve(on.spec, delay=WIDE), wait=NewWait("group"))
     ids = await session.insert_many([waiting] * 3)
     acks = [
-        Settlement(on.name, claim_of(job), "ack", resumes=WaitEnd(on.name, id_, until, None))
+        Settlement(
+            on.name,
+            claim_of(job),
+            "ack",
+            records=[RecordWrite(f"place/{id_}", "0", "v")],
+            resumes=WaitEnd(on.name, id_, until, None),
+        )
         for job, id_ in zip(running, ids, strict=True)
     ]
     await session.settle([acks[2]._replace(resumes=None)])

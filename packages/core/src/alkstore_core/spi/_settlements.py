@@ -89,7 +89,10 @@ class Settlement(_LaterFields, _Settlement):
     """The job that an `ack` keeps. Core sets it only if the engine sets `keeps_finished`."""
 
     resumes: WaitEnd | None = None
-    """A wait that an `ack` ends, as `end_waits` would. If an engine ignores it, core calls that."""
+    """A wait that an `ack` ends, as `end_waits` would. If an engine ignores it, core calls that.
+
+    Core sets it only together with `records`.
+    """
 
     def __new__(
         cls,
