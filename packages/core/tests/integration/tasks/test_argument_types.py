@@ -301,7 +301,16 @@ def test_a_step_returns_the_value_of_a_member_whose_class_cannot_be_found():
     assert run_as_step(lambda: [kind.PAID, Level.LOW]) == [behaviour(["paid", Level.LOW])] * 2
 
 
-class Rank(int, enum.Enum):
+Coin = enum.Enum("Coin", {"EUR": "eur"}, type=str)
+Access = enum.IntFlag("Access", ["READ", "WRITE"])
+
+
+def test_a_step_returns_the_value_of_a_member_that_prints_its_name():
+    """An untyped step returns a `(str, Enum)`. It arrives as text, so it formats as in 0.6."""
+    assert run_as_step(lambda: [Coin.EUR, Status.PAID]) == [behaviour(["eur", Status.PAID])] * 2
+
+
+class Rank(enum.IntEnum):
     """Its members equal other numbers than their values."""
 
     def __new__(cls, value):
@@ -315,7 +324,7 @@ class Rank(int, enum.Enum):
 
 def test_a_step_keeps_members_that_are_not_found_by_value_or_name():
     """A step returns members that differ from their values, and combined flags. All are kept."""
-    value = [*Rank, re.IGNORECASE | re.MULTILINE]
+    value = [*Rank, Access.READ | Access.WRITE]
     assert run_as_step(lambda: value) == [behaviour(value)] * 2
 
 

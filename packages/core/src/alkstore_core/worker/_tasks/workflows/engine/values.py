@@ -124,7 +124,7 @@ def _enums(value: object, annotation: Any) -> dict[str, Any]:
     @functools.cache
     def mark(kind: type) -> str:
         with contextlib.suppress(CodecError):  # A class that has no importable name gives values.
-            if issubclass(kind, Enum) and _class_named(name := class_name(kind)) is kind:
+            if _prints_values(kind) and _class_named(name := class_name(kind)) is kind:
                 names.append(name)
                 return chr(len(names))
         return chr(0)
@@ -134,6 +134,19 @@ def _enums(value: object, annotation: Any) -> dict[str, Any]:
     if not names:
         return {}
     return {"enums": [names, base64.b64encode(zlib.compress("".join(marks).encode())).decode()]}
+
+
+def _prints_values(kind: type) -> bool:
+    """Return whether a class is an enum whose members print like their JSON.
+
+    Releases before 0.7 return that JSON, which programs put into URLs and the names of steps. A
+    member of a `(str, Enum)` would print its class and name there.
+    """
+    with contextlib.suppress(Exception):  # An error in `__str__` must not fail a finished step.
+        return issubclass(kind, Enum) and all(
+            f"{each}" == str(each) == str(json.loads(json.dumps(each))) for each in kind
+        )
+    return False
 
 
 def _with_enums(value: Any, names: list[str], packed: str) -> Any:
