@@ -128,7 +128,7 @@ class _Operator:
             for name in () if is_orphan else waits:
                 node = find(body, name)
                 is_removed = node.get("only", world.version) != world.version
-                if is_removed or _is_timed(body, run, name):
+                if is_removed or _is_timed(body, run, name, history.options(job)):
                     # If the deployed code cannot replay the job, it keeps its wait for good.
                     must_wait |= not was_rejected_check(history, run)
                 elif LONG_S in {node.get("seconds"), node.get("timeout")}:
@@ -159,9 +159,12 @@ def _keeps_waiting(history, job, live):
     )
 
 
-def _is_timed(body, run, name):
+def _is_timed(body, run, name, options):
     """Return whether an asyncio timer ends a wait, so that any help would hide a hang."""
     styles = {node.get("style") for node, _, _ in enclosing(body, name, 0)}
+    if "timeout" in options:
+        # Limitation: these start again in every run, which the task's timeout may always end first.
+        styles -= {"poll", "against_io"}
     is_over = any(outer in run.seen for _, outer, _ in ancestors(body, name) if "wait" not in outer)
     return not is_over and not styles.isdisjoint({*TIMERS} - {"poll_to_end"})
 

@@ -24,6 +24,16 @@ def rejected_signal(claim):
     return found and found[1]
 
 
+def irreplaceable_signal(claim):
+    """Return the name of the mistyped signal that holds a job inside a fork which had returned."""
+    if "now raises CodecError" not in claim.settlement.error:
+        return None
+    marks = (mark for run in claim.run.job.runs for mark in run.marks)
+    passed = tuple(f"{mark.path}/" for mark in marks if mark.got_at < claim.began)
+    mistyped = (mark for mark in claim.run.marks if mark.kind == "mistyped")
+    return next((mark.name for mark in mistyped if mark.path.startswith(passed)), None)
+
+
 def accepted(job, name, after=0):
     """Return the values of a signal for which the sender was told true after a time."""
     return [s.value for s in job.signals if s.name == name and s.answer and s.ended > after]

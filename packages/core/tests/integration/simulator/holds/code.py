@@ -92,7 +92,7 @@ class _Writer:
         return self._checkpoint(node, None, 2)
 
     def _wait(self, node):
-        kind = "list[int]" if node.get("breaks") else "int"
+        kind = "list[int]" if node.get("breaks") else node.get("type", "int")
         return self._checkpoint(node, None, kind, method="wait_for")
 
     def _gather(self, node):

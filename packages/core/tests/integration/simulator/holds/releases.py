@@ -39,6 +39,15 @@ def corrected(release):
     return {"body": _without_violations(release["body"]), "declared": ["*"]}
 
 
+def accepting_text(release, signal):
+    """Return a release whose waits for a signal also accept a mistyped value."""
+    release = copy.deepcopy(release)
+    for node, _ in walk(release["body"]):
+        if node["do"] == "wait" and node["name"] == signal:
+            node["type"] = "int | str"
+    return release
+
+
 def _without_violations(body):
     body = copy.deepcopy(body)
     for _, nodes in _blocks(body):

@@ -14,11 +14,12 @@ from .checks import (
     awaits_operator,
     check_endings,
     check_holds,
+    irreplaceable_signal,
     pauses_after,
     rejected_signal,
 )
 from .code import imported, source_of
-from .releases import corrected
+from .releases import accepting_text, corrected
 from .tracer import work_class
 
 DEPLOY_S = 40
@@ -166,6 +167,14 @@ class _Events(Events):
             await asyncio.sleep(7)  # The other holds have to outlast the deploy.
             await self._help_jobs(is_corrected=True)
 
+    async def _correct_type(self, signal):
+        """Deploy a type that accepts a signal's value, unless the current release has it."""
+        # Limitation: if a deploy adds a wait to a finished fork, its value cannot be replaced.
+        releases = self._world.releases
+        if (release := accepting_text(releases[-1], signal)) != releases[-1]:
+            releases.append(release)
+            await self.deploy({"version": len(releases)})
+
     async def _help_jobs(self, *, is_corrected):
         """Send signals until no job is left. Before the correction, held jobs may stay."""
         history, deadline = self._history, self._history.now() + PATIENCE_S
@@ -177,6 +186,8 @@ class _Events(Events):
             for claim in await self._held() if is_corrected else ():
                 if awaits_operator(claim):
                     await self._run_now(claim)
+                elif signal := irreplaceable_signal(claim):
+                    await self._correct_type(signal)
             await asyncio.sleep(1)
             live = await self._world.stored_jobs()
             held = {claim.ref for claim in await self._held() if not is_corrected}
