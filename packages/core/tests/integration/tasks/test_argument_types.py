@@ -305,9 +305,10 @@ Coin = enum.Enum("Coin", {"EUR": "eur"}, type=str)
 Access = enum.IntFlag("Access", ["READ", "WRITE"])
 
 
-def test_a_step_returns_the_value_of_a_member_that_prints_its_name():
-    """An untyped step returns a `(str, Enum)`. It arrives as text, so it formats as in 0.6."""
+def test_a_step_returns_the_value_of_a_member_that_prints_its_name(caplog):
+    """An untyped step returns a `(str, Enum)`. It arrives as text as in 0.6, with a warning."""
     assert run_as_step(lambda: [Coin.EUR, Status.PAID]) == [behaviour(["eur", Status.PAID])] * 2
+    assert re.findall(r"a step has returned a (\w+)", caplog.text) == ["Coin"]
 
 
 class Rank(enum.IntEnum):

@@ -263,7 +263,7 @@ def _encoded(point: Checkpoint, call: Callable[..., Any], value: object) -> Reco
             "one, such as Django's atomic, pass a plain function"
         )
     try:
-        text, fields = values.encode(call, value)
+        text, fields = values.encode(call, value, point.workflow.warn_once)
         return point.write("value", check_size(text), **fields)
     except (CodecError, InvalidArgument) as error:
         # Fail the job instead of raising an error that the workflow could catch: the step itself

@@ -33,14 +33,20 @@ _PLAIN: Final = (type(None), bool, int, float, str)
 _COLLECTIONS: Final = {kind.__name__: kind for kind in (list, tuple, set, frozenset)}
 
 
-def encode(function: Callable[..., Any], value: object) -> tuple[str, dict[str, Any]]:
-    """Return the JSON of what `function` returned, and the other fields to save with it."""
+def encode(
+    function: Callable[..., Any], value: object, warn: Callable[[str, str], None]
+) -> tuple[str, dict[str, Any]]:
+    """Return the JSON of what `function` returned, and the other fields to save with it.
+
+    Call `warn` with a log event and a message if an enum's member is saved as its value.
+    """
     refs: list[object] = []
     rejection = None
     if not isinstance(value[0] if type(value) is list and value else value, TaskRef):
         codec = return_codec(function)
         try:
-            return codec.encode(value), {"unset": unset_fields(value), **_enums(value, codec.type)}
+            text = codec.encode(value)
+            return text, {"unset": unset_fields(value), **_enums(value, codec.type, warn)}
         except CodecError as error:
             rejection = None if codec.type is Any else str(error)
     try:
@@ -112,7 +118,7 @@ def _is_untyped(annotation: Any) -> bool:
     )
 
 
-def _enums(value: object, annotation: Any) -> dict[str, Any]:
+def _enums(value: object, annotation: Any, warn: Callable[[str, str], None]) -> dict[str, Any]:
     """Return the field that locates the members which pass as JSON, such as those of a `StrEnum`.
 
     It lists their classes, and has a compressed text with a character for each key and scalar: the
@@ -127,6 +133,12 @@ def _enums(value: object, annotation: Any) -> dict[str, Any]:
             if _prints_values(kind) and _class_named(name := class_name(kind)) is kind:
                 names.append(name)
                 return chr(len(names))
+        if issubclass(kind, Enum):
+            warn(
+                "step.enum_value",
+                f"a step has returned a {kind.__name__} that its annotation does not declare, so "
+                "the job gets the member's value; compare it with ==, because `is` is false",
+            )
         return chr(0)
 
     if not encoder_for(value) and _is_untyped(annotation):
