@@ -269,3 +269,15 @@ async def test_a_failed_commit_frees_the_write_lock(path, sql, ways, kind):
     await done(owner.close())
     await done(engine.dispose())
     assert [(1, None)] == sql("SELECT id, parent FROM parents LEFT JOIN children ON true")
+
+
+async def test_the_store_can_write_after_a_failed_commit_and_an_invalidation(store):
+    """The application's own commit fails, so it discards `tx.connection`. The lock is released."""
+    async with store.begin_tx() as tx:
+        await tx.connection.exec_driver_sql("ROLLBACK")
+        with pytest.raises(DatabaseError):
+            await tx.connection.commit()
+        await tx.connection.invalidate()
+
+    await store.queue("mail").enqueue("after")
+    assert len(await store.queue("mail").jobs()) == 1

@@ -223,7 +223,8 @@ class Transactions:
 
 async def _adopt(connection: AsyncConnection) -> None:
     """Make SQLAlchemy end a transaction that the application may have begun on the driver."""
-    if not connection.closed and not connection.in_transaction():
+    # After a failed commit, `in_transaction` is false too, but `begin` raises.
+    if not connection.closed and connection.get_transaction() is None:
         await connection.begin()
 
 
