@@ -78,3 +78,21 @@ async def test_a_call_that_earlier_releases_accepted_is_stored_as_before(store):
     await App(store).task(Report()).enqueue(1)
     claimed = await store.queue(f"{__name__}.run").claim_one("worker")
     assert claimed.job.payload == b'{"args":[1]}'
+
+
+async def test_a_decorator_class_stores_arguments_under_their_own_names(store):
+    """An object wraps a plain function, which gets no `self` even if `__call__` is decorated."""
+
+    class Timed:
+        def __init__(self, function):
+            functools.update_wrapper(self, function)
+
+        @_with_session
+        def __call__(self, *args, **kwargs):
+            return self.__wrapped__(*args, **kwargs)
+
+    def remind(user: int, when: date, session=None): ...
+
+    await App(store).task(Timed(remind), name="remind").enqueue(1, DAY)
+    claimed = await store.queue("remind").claim_one("worker")
+    assert claimed.job.payload == b'{"user":1,"when":"2026-04-03"}'

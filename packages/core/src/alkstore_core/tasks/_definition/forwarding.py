@@ -100,7 +100,7 @@ def read(wrapper: FunctionType, inner: Any, instance: Any = None) -> Forwarding:
     )
     is_method = any(_is_bound(call.func, scope, inner) for call in calls)
     # The `*args` of a decorator on `__call__` begin with the instance.
-    is_method |= instance is not None and not (own.posonlyargs or own.args)
+    is_method |= bool(calls) and instance is not None and not (own.posonlyargs or own.args)
     return Forwarding(
         inner,
         shapes.pop() if understood else None,
