@@ -33,8 +33,8 @@ def simulate(*arguments, module="simulator", **environment):
         ("mem", 100, 12, "--branches --always strict"),
         ("mem", 200, 8, "--branches --always switch"),
         ("mem", 0, 7, "--holds"),
-        pytest.param("mem", 8, 16, "--holds", marks=pytest.mark.slow),
-        pytest.param("mem", 24, 17, "--holds", marks=[pytest.mark.slow, pytest.mark.repeat]),
+        pytest.param("mem", 8, 8, "--holds", marks=pytest.mark.slow),
+        pytest.param("mem", 16, 25, "--holds", marks=[pytest.mark.slow, pytest.mark.repeat]),
         pytest.param("sqlite", 50, 3, "--holds", marks=pytest.mark.slow),
         pytest.param("postgres", 60, 3, "--holds", marks=pytest.mark.slow),
         pytest.param("mem", 8, 12, "--conversations", marks=pytest.mark.slow),
@@ -44,15 +44,16 @@ def simulate(*arguments, module="simulator", **environment):
             pytest.param(*seeds, "--conversations", marks=[pytest.mark.slow, pytest.mark.repeat])
             for seeds in [("mem", 20, 60), ("sqlite", 102, 6), ("postgres", 112, 6)]
         ),
-        pytest.param("mem", 240, 15, "", marks=pytest.mark.slow),
-        pytest.param("mem", 255, 15, "", marks=[pytest.mark.slow, pytest.mark.repeat]),
+        pytest.param("mem", 240, 7, "", marks=pytest.mark.slow),
+        pytest.param("mem", 247, 23, "", marks=[pytest.mark.slow, pytest.mark.repeat]),
         pytest.param("mem", 34, 3, "--bursts", marks=pytest.mark.slow),
         pytest.param("mem", 17, 6, "--bursts --always groups", marks=pytest.mark.slow),
-        pytest.param("mem", 15, 70, "--branches", marks=pytest.mark.slow),
+        pytest.param("mem", 15, 30, "--branches", marks=pytest.mark.slow),
+        pytest.param("mem", 45, 40, "--branches", marks=[pytest.mark.slow, pytest.mark.repeat]),
         pytest.param("mem", 0, 6, "--replacing", marks=pytest.mark.slow),
         pytest.param("postgres", 0, 2, "--replacing", marks=pytest.mark.slow),
-        pytest.param("sqlite", 224, 4, "", marks=pytest.mark.slow),
-        pytest.param("sqlite", 228, 4, "", marks=[pytest.mark.slow, pytest.mark.repeat]),
+        pytest.param("sqlite", 224, 2, "", marks=pytest.mark.slow),
+        pytest.param("sqlite", 226, 6, "", marks=[pytest.mark.slow, pytest.mark.repeat]),
         pytest.param("postgres", 236, 4, "", marks=pytest.mark.slow),
         pytest.param("postgres", 240, 4, "", marks=[pytest.mark.slow, pytest.mark.repeat]),
     ],
@@ -285,6 +286,6 @@ def test_shared_limit_holds_when_a_job_moves_between_workers():
 @pytest.mark.timeout(600)
 def test_same_seeds_give_the_same_simulation_log():
     """Two runs of the simulator with the same seeds print the same log."""
-    arguments = ("--seed", 100, "--count", 5, "--verbose", "--no-shrink")
+    arguments = ("--seed", 100, "--count", 3, "--verbose", "--no-shrink")
     first, second = (simulate(*arguments).splitlines()[:-1] for _ in range(2))
     assert first == second

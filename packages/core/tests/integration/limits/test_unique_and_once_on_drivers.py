@@ -254,7 +254,7 @@ async def test_autocommit_mode_rejects_once_but_allows_unique_keys(sites, kind):
         await caller.check_autocommit(client.subject)
 
 
-@pytest.mark.parametrize("layer", ["connection", "session"])
+@pytest.mark.parametrize("layer", [pytest.param("connection", marks=pytest.mark.repeat), "session"])
 @pytest.mark.parametrize("way", ["engine option", "engine copy", "connection option", "driver"])
 @pytest.mark.parametrize("driver", DRIVERS)
 async def test_once_raises_however_sqlalchemy_entered_autocommit_mode(sites, driver, way, layer):
