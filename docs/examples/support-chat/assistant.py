@@ -22,7 +22,7 @@ from alkstore_core import App
 from durability import Durability, as_steps
 from fakes import model, pay_back
 
-tasks = App(os.environ.get("ALKSTORE_URL", "sqlite:///chat.db"))
+tasks = App(os.environ.get("ALKSTORE_URL", "sqlite:///chat.db"), keep_finished="1d")
 
 DECLINED = ToolDenied("Our staff have not approved this refund.")
 

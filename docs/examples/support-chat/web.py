@@ -1,8 +1,9 @@
 """The web process. It keeps no state, and finds each chat by its unique key."""
 
+import asyncio
 import json
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from pathlib import Path
 from typing import Annotated
 from uuid import UUID
@@ -54,14 +55,23 @@ async def show(key: UUID) -> View:
 async def follow(
     key: UUID, last_event_id: Annotated[int, Header(ge=0, lt=2**63)] = 0
 ) -> StreamingResponse:
-    """Stream the answer that is being written as server-sent events, until the client leaves."""
+    """Stream the answer that is being written as server-sent events, for two seconds.
+
+    The browser then reconnects and continues. It allows only six connections to a server, so
+    endless responses in several tabs would block all other requests.
+    """
     if (stream := (await show(key)).stream) is None:
         raise HTTPException(204)  # This tells the browser not to reconnect.
 
     async def lines() -> AsyncIterator[str]:
+        yield "retry: 100\n\n"
         async with tasks.async_store.subscribe(stream, after=last_event_id) as events:
-            async for event in events:
-                yield f"id: {event.offset}\ndata: {json.dumps(event.payload_as(dict))}\n\n"
+            deadline = asyncio.get_running_loop().time() + 2
+            with suppress(TimeoutError, StopAsyncIteration):
+                while True:
+                    async with asyncio.timeout_at(deadline):
+                        event = await anext(events)
+                    yield f"id: {event.offset}\ndata: {json.dumps(event.payload_as(dict))}\n\n"
 
     return StreamingResponse(lines(), media_type="text/event-stream")
 

@@ -132,6 +132,10 @@ def test_refund_is_paid_once_despite_kills(shop, browser):
         until(lambda: ["Thank "] == texts("#draft"))
         assert [2] == shop.refunds(17)
 
+    # The response ends even while the answer is stuck, which frees the browser's connection.
+    events = f"{shop.url}/chats/{browser.current_url.partition('#')[2]}/answer"
+    assert "Thank " in httpx.get(events, timeout=TIMEOUT_S, trust_env=False).text
+
     browser.execute_script(
         "const draft = document.getElementById('draft'); window.drafts = [];"
         "new MutationObserver(() => drafts.push(draft.textContent))"
