@@ -32,7 +32,7 @@ def test_the_log_events_page_lists_every_event():
     source code logs.
     """
     source = "\n".join(path.read_text(encoding="utf-8") for path in CORE.rglob("*.py"))
-    logged = set(re.findall(r'(?:events?|\.warn|\.warn_once)\(\s*f?"([a-z_.{}]+)"', source))
+    logged = set(re.findall(r'(?:events?|\bwarn|\.warn_once)\(\s*f?"([a-z_.{}]+)"', source))
     logged.remove("queue.{change}")
     logged |= {"queue.paused", "queue.resumed"}
 
