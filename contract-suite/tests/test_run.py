@@ -125,6 +125,7 @@ def test_a_case_that_times_out_fails(place):
     ids=["exit 0", "exit 7", "kill", "last words"],
 )
 @pytest.mark.parametrize("jobs", ["1", "2"])
+@pytest.mark.repeat_on("^2-(exit|last)")
 def test_a_crash_loses_only_the_current_property(place, then, why, jobs):
     """A child process of `alkstore-contract run` exits or is killed while it checks a contract
     property. The command reports that property as missing, still checks the others, and exits with

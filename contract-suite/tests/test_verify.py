@@ -279,6 +279,7 @@ def test_a_file_that_is_not_a_report_is_rejected(tmp_path, text, why):
         (("more",), 1, "canonical: "),
     ],
 )
+@pytest.mark.repeat_on("where[4-7]")
 def test_a_malformed_report_field_is_named(report, where, value, why):
     """One field of a conformance report is given an invalid value. Loading the report with
     `read` raises a `ReportError` that says where the invalid value is.

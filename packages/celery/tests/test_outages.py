@@ -197,6 +197,7 @@ def test_buffered_events_are_stored_after_an_outage(postgres_url, rigs, allow, m
 
 @pytest.mark.slow
 @pytest.mark.parametrize("pool", ["prefork", "threads"])
+@pytest.mark.repeat_on("threads")
 def test_a_cold_shutdown_ends_the_wait_to_store_a_result(postgres_url, rigs, allow, pool):
     """A Celery task finishes while the database is down, so its worker waits to store the result.
     SIGQUIT stops the waiting worker, and the task is not recorded as failed.

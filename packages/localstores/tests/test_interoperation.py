@@ -77,6 +77,7 @@ async def test_a_store_reads_files_written_by_plain_connections(
 
 @engines
 @pytest.mark.parametrize("ends", [pytest.param("stop", marks=pytest.mark.repeat), "kill"])
+@pytest.mark.repeat_on("turso-single")
 def test_plain_connections_read_files_written_by_a_store(
     tmp_path, path, driver, spawn, engine, ends
 ):

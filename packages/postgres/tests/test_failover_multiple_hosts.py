@@ -75,6 +75,7 @@ async def transact(store):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", ["url", "sqlalchemy-url", "engine"])
+@pytest.mark.repeat_on("sqlalchemy-url")
 async def test_the_store_continues_on_the_promoted_standby(pair, kind):
     """A store's URL lists a primary and a standby. The primary crashes while the store is writing,
     and the standby is promoted. The same store goes on writing and receiving events on the promoted

@@ -37,12 +37,12 @@ def simulate(*arguments, module="simulator", **environment):
         pytest.param("mem", 16, 25, "--holds", marks=[pytest.mark.slow, pytest.mark.repeat]),
         pytest.param("sqlite", 50, 3, "--holds", marks=pytest.mark.slow),
         pytest.param("postgres", 60, 3, "--holds", marks=pytest.mark.slow),
-        pytest.param("mem", 8, 12, "--conversations", marks=pytest.mark.slow),
+        pytest.param("mem", 8, 5, "--conversations", marks=pytest.mark.slow),
         pytest.param("sqlite", 100, 2, "--conversations", marks=pytest.mark.slow),
         pytest.param("postgres", 110, 2, "--conversations", marks=pytest.mark.slow),
         *(
             pytest.param(*seeds, "--conversations", marks=[pytest.mark.slow, pytest.mark.repeat])
-            for seeds in [("mem", 20, 60), ("sqlite", 102, 6), ("postgres", 112, 6)]
+            for seeds in [("mem", 13, 67), ("sqlite", 102, 6), ("postgres", 112, 6)]
         ),
         pytest.param("mem", 240, 7, "", marks=pytest.mark.slow),
         pytest.param("mem", 247, 23, "", marks=[pytest.mark.slow, pytest.mark.repeat]),

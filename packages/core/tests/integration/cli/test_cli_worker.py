@@ -97,6 +97,7 @@ failing.handler("mail")(print)
 
 
 @pytest.mark.parametrize("wrong", ["mails", "Mail"])
+@pytest.mark.repeat_on("mails")
 def test_a_worker_warns_about_queues_that_it_does_not_serve(do, start, tmp_path, wrong):
     """Jobs are waiting in a queue for which an App has no handler. When `alkstore worker` starts
     with that App, it logs a warning that names the queue. It also warns about a schedule that

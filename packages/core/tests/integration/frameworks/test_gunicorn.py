@@ -98,6 +98,7 @@ def gunicorn(folder, options, **environment):
 @pytest.mark.parametrize(("url", "kind", "load", "open_at"), SETUPS, indirect=["url"])
 # Each of these ways to start gevent also runs on the other database.
 @pytest.mark.repeat_on("sqlite-gevent-post_fork|postgres-gevent-patched")
+@pytest.mark.repeat_on("sqlite-gevent-preload")
 def test_django_under_gunicorn_commits_the_jobs_of_requests(tmp_path, url, kind, load, open_at):
     """Gunicorn serves a Django site, and 16 requests enqueue jobs concurrently. All the jobs are
     stored, with each gunicorn worker class. The exception is a SQLite store that was opened before

@@ -385,6 +385,7 @@ async def test_a_failure_at_startup_ends_the_supervisor(site):
 
 @on("sqlite")
 @pytest.mark.parametrize("given", ["{}", "open_store({})", "SyncStore(open_store({}))"])
+@pytest.mark.repeat_on("^open_store")
 async def test_burst_runs_all_due_work_and_exits(site, given):
     """`alkstore worker --burst` is started on a database with a stream event, three jobs that share
     a lock, and a delayed job. It handles the event and runs the three jobs. It then exits with
