@@ -148,6 +148,7 @@ def _enums(value: object, annotation: Any, warn: Callable[[str, str], None]) -> 
     return {"enums": [names, base64.b64encode(zlib.compress("".join(marks).encode())).decode()]}
 
 
+@functools.lru_cache(maxsize=256)
 def _prints_values(kind: type) -> bool:
     """Return whether a class is an enum whose members print like their JSON.
 
