@@ -29,3 +29,11 @@ def test_a_variant_of_the_example_passes(variant, concerned, monkeypatch):
     harness = load_harness(f"variants:{variant}")
     chosen = [p for p in manifest().values() if p.id.startswith(CONCERNED[variant]) == concerned]
     assert {} == {p.id: error for p in chosen if (error := run(harness, p).error)}
+
+
+def test_a_wake_may_arrive_after_that_of_a_later_commit(monkeypatch):
+    """A queue's wake is forwarded, so it is delayed twice, and a channel's wake overtakes it."""
+    monkeypatch.syspath_prepend(EXAMPLE)
+    harness = load_harness("variants:Coalescing")
+    harness.delay = 0.1
+    assert run(harness, manifest()["receivers.level"]).error is None

@@ -70,6 +70,8 @@ class Sparse(Variant):
 class Coalescing(Variant):
     """Wakes arrive after the commit has returned, and those of several commits are merged."""
 
+    delay = 0.002
+
     def changes(self):
         due = {}
 
@@ -80,7 +82,7 @@ class Coalescing(Variant):
 
         def fire(*wake):
             if not due:
-                asyncio.get_running_loop().call_later(0.002, deliver)
+                asyncio.get_running_loop().call_later(self.delay, deliver)
             due[wake] = None
 
         yield HubSubscription, "fire", fire

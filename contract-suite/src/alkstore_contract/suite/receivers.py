@@ -198,7 +198,9 @@ async def level(case: Case, kind: str) -> None:
     async with other.listen("marker") as marker:
         await store.notify("marker")
         await marker.recv()
-    count = 0
+    # Wait for the first wake, which the marker may have overtaken.
+    expect(await receiver.recv() is not None, "the receiver ended")
+    count = 1
     while True:
         waiting = asyncio.ensure_future(receiver.recv())
         await let_tasks_run()
@@ -208,7 +210,7 @@ async def level(case: Case, kind: str) -> None:
         expect(await waiting is not None, "the receiver ended")
         count += 1
     expect(
-        1 <= count < HANDFUL,
+        count < HANDFUL,
         f"{count} wakes were buffered for 60 commits made while no task was waiting",
     )
 
