@@ -35,6 +35,7 @@ LEADER = (
     "SELECT split_part(owner, ':', 2)::int FROM alkstore.__alkstore_locks "
     "WHERE name = '__alkstore_scheduler'"
 )
+NEXT_RUN = "SELECT min(next_fire_at) FROM alkstore.__alkstore_schedules"
 BUSY = (
     "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() "
     "AND application_name = 'alkstore' AND state <> 'idle'"
@@ -105,12 +106,38 @@ async def kill_at_random(crowd, sql):
         await crowd.kill(place, why)
         # Sometimes also expire the lease of a leader that is still alive.
         if leading in ([], [place]) or crowd.kills.total() % 10 == 0:
-            await sql.execute(END_LEASE)
-            # Wake the standby schedulers, which are waiting for the old expiry time.
-            await sql.execute("SELECT pg_notify($1, '')", channel_of("alkstore", SCHEDULES_TOPIC))
+            await end_lease(sql)
         starting.add(asyncio.create_task(crowd.start(place)))
     await asyncio.gather(*starting)
+    await wait_for_recovery(crowd, sql)
     await crowd.end()
+
+
+async def end_lease(sql):
+    """Expire the leader's lease, and wake the schedulers that wait for its old expiry time."""
+    await sql.execute(END_LEASE)
+    await sql.execute("SELECT pg_notify($1, '')", channel_of("alkstore", SCHEDULES_TOPIC))
+
+
+async def wait_for_recovery(crowd, sql):
+    """Wait until the schedules have caught up, and the other roles have done enough to check.
+
+    On a slow machine, every earlier process of a role can be killed before its first commit.
+    """
+    now = await sql.fetchval("SELECT extract(epoch FROM now())::bigint")
+    readers = [f"reader-{place}" for place, role in enumerate(ROLES) if role.startswith("reader")]
+
+    async def recovered():
+        # A killed process's request for the lease can commit after the lease was expired.
+        if await sql.fetchval(LEADER) not in {child.pid for child in crowd.children.values()}:
+            await end_lease(sql)
+        return (
+            await sql.fetchval(NEXT_RUN) > now + 1
+            and len(crowd.said["job"]) > 100
+            and all(crowd.said[kind] for kind in ("acked", *readers))
+        )
+
+    await until(recovered)
 
 
 async def column(sql, query):
