@@ -55,7 +55,7 @@ EXTENDED = integration-slow conformance-postgres docs-examples contract-suite-sl
     mem-slow runner
 # One tox run for everything, so that the cores stay busy until the `alone` environments begin.
 # `lowest` already runs core's tests, as does `newest`, and the conformance suite in memory.
-ALL = $(shell echo $(EXTENDED) $$($(BIN)/tox list -d --no-desc | grep -vx -e core -e conformance) | tr " " ,),types-public,docs,alone,alone-mutants
+ALL = $(shell echo $(EXTENDED) $$($(BIN)/tox list -d --no-desc | grep -vx -e core -e conformance) | tr " " ,),docs,types-public,alone,alone-mutants
 QUICK := PYTHONDONTWRITEBYTECODE= $(BIN)/pytest -q -c pyproject.toml -m "not (alone or slow)"
 # Build the wheels first, or the environments that start together would each build them.
 tox = mkdir -p .tox/results && $(BIN)/python .ci/wheelhouse.py build >/dev/null && \

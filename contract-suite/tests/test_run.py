@@ -309,6 +309,7 @@ def test_python_without_assertions_is_refused(place):
         None,
     ],
 )
+@pytest.mark.repeat_on("0.1.0|core<|>=0.8")
 def test_an_unpinned_core_makes_the_run_incomplete(place, core):
     """An engine's dependency on alkstore-core does not identify a contract version, for example
     because it has no version range. `alkstore-contract run` exits with 3 (incomplete), and gives

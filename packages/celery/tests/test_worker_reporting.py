@@ -28,6 +28,7 @@ def kept(rig):
 
 @pytest.mark.parametrize("pool", ["prefork", "threads", "solo", "gevent"])
 @pytest.mark.repeat_on("solo")
+@pytest.mark.repeat_on("gevent")
 def test_a_worker_records_running_and_finished_tasks(postgres_url, rigs, pool):  # noqa: PLR0915 - workers start slowly.
     """A Celery worker runs with alkstore's `keep_finished` option, but has no result backend and
     sends no task events. The database still shows which tasks are running, and whether each

@@ -332,6 +332,7 @@ async def rows_read(sql, statement, settings):
 
 @pytest.mark.parametrize("statistics", STALE_STATISTICS)
 @pytest.mark.parametrize("burst", ["ready", "due"])
+@pytest.mark.repeat_on("ready-vacuumed|due-n")
 async def test_statements_read_few_rows_after_a_burst_into_an_empty_table(
     store, sql, statistics, burst
 ):

@@ -18,10 +18,11 @@ def _bench(*arguments):
 
 
 @pytest.mark.timeout(300)
-def test_every_workload_is_measured(tmp_path):
+def test_every_workload_is_measured(tmp_path, monkeypatch):
     """The SQLite benchmark script is run at a tiny scale, and each workload reports a measurement
     above zero. The workload named `contract` is left out, because it launches a separate tool.
     """
+    monkeypatch.setenv("TESTS_LAZY_GC", "1")  # See .ci/lazy_gc.py.
     names = {line.split()[0] for line in _bench("--list").splitlines()} - {"contract"}
     if importlib.util.find_spec("alkstore_mem") is None:
         names.remove("eager")

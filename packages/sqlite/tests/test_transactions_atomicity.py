@@ -172,6 +172,7 @@ async def test_cancelling_the_task_discards_every_write(way, ways, store, path, 
 
 @pytest.mark.parametrize("way", HANDLES + BLOCKS + JOINED)
 @pytest.mark.slow
+@pytest.mark.repeat_on("with_tx|begin_tx_block|Session")
 async def test_a_kill_before_the_commit_discards_every_write(way, store, path, witness, spawn):
     """A process makes several writes in a transaction, such as a job and an event, and is killed
     before it commits. Another process sees none of those writes.

@@ -29,6 +29,7 @@ def test_stream_read_starts_at_an_offset_or_a_consumer(do, alkstore):
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+@pytest.mark.repeat_on("15")
 def test_stream_read_follows_until_a_signal(do, start, number):
     """`stream read --follow` prints new events as they are published, and exits with 0 on SIGINT or
     SIGTERM.

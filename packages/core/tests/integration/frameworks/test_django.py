@@ -86,7 +86,7 @@ def test_backend_passes_its_cases_under_the_test_runner(run):
     assert "Ran 24 tests" in run("django", "test", "shop.backend_cases")
 
 
-@pytest.mark.repeat_on("sqlite")
+@pytest.mark.repeat  # `django6` runs it on SQLite.
 @pytest.mark.slow
 def test_keep_finished_applies_to_backend_tasks(run):
     """A sample Django project sets alkstore's `KEEP_FINISHED` setting and runs `django.tasks` jobs.
@@ -95,7 +95,7 @@ def test_keep_finished_applies_to_backend_tasks(run):
     assert "Ran 1 test" in run("django", "test", "shop.finished_cases", SHOP_KEEP="7d")
 
 
-@pytest.mark.repeat_on("sqlite")
+@pytest.mark.repeat  # `django6` runs it on SQLite.
 @pytest.mark.slow
 def test_eager_setting_runs_jobs_as_they_are_enqueued(run):
     """With the Django setting `EAGER`, the jobs of the App's tasks and of `django.tasks` run as
@@ -104,7 +104,7 @@ def test_eager_setting_runs_jobs_as_they_are_enqueued(run):
     assert "Ran 23 tests" in run("django", "test", "shop.eager_cases")
 
 
-@pytest.mark.repeat_on("sqlite")
+@pytest.mark.repeat  # `django6` runs it on SQLite.
 @pytest.mark.slow
 def test_settings_are_applied_and_checked(run):
     """A sample project lists hooks and a time zone in Django's `ALKSTORE` setting. The hooks are
@@ -114,7 +114,7 @@ def test_settings_are_applied_and_checked(run):
     assert "Ran 7 tests" in run("django", "test", "shop.settings_cases")
 
 
-@pytest.mark.repeat_on("sqlite")
+@pytest.mark.repeat  # `django6` runs it on SQLite.
 @pytest.mark.slow
 def test_worker_logs_one_error_for_each_dead_job(run):
     """In a Django worker, one job of an alkstore task and one `django.tasks` job die. Each death is
@@ -162,6 +162,7 @@ def test_jobs_get_working_connections_and_can_time_out(run):
 @pytest.mark.slow
 @pytest.mark.parametrize("run", ["sqlite"], indirect=True)
 @pytest.mark.parametrize("threads", ["native", "gevent"])
+@pytest.mark.repeat_on("native")
 def test_no_job_sees_the_state_of_another(run, threads):
     """A Django worker runs jobs one after another, and each changes state such as the active
     language or time zone. No job sees the values that an earlier job has set.

@@ -37,6 +37,7 @@ def _peak(events, killed):
 
 
 @pooled_at_full_size
+@pytest.mark.repeat_on("sqlite")
 async def test_groups_keep_order_and_limits_when_workers_are_killed(fleet):  # noqa: F811
     """Several worker processes run the jobs of many groups, and some of the processes are killed
     midway. Every job still finishes. Ordinary groups run their jobs one at a time and in order, and

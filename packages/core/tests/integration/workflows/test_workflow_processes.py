@@ -127,6 +127,7 @@ async def test_messages_are_handled_once_and_in_order_under_kills(fleet, monkeyp
 
 
 @pooled_at_full_size
+@pytest.mark.repeat_on("sqlite")
 async def test_signals_and_children_resume_a_job_that_is_suspending(fleet):  # noqa: F811
     """Several worker processes run jobs that each wait for a signal and a child. The signal may
     arrive, or the child may end, just as the job is being suspended, yet every job resumes. A
