@@ -174,7 +174,8 @@ def test_a_password_with_special_characters_is_passed_on_but_not_shown(password)
         ("ssl=require&sslmode=disable", "rejected SSL upgrade"),
         ("requiressl=1", "rejected SSL upgrade"),
         ("sslmode=no-verify", "rejected SSL upgrade"),
-        ("sslmode=verify-full", "add sslrootcert=system"),
+        ("sslmode=verify-full", "set sslrootcert to the path"),
+        ("channel_binding=require", "rejected SSL upgrade"),
         ("sslmode=verify-full&sslrootcert=missing.pem", "sslrootcert file 'missing.pem'"),
     ],
 )
@@ -191,7 +192,9 @@ async def test_no_fallback_to_plain_text(server_url, query, message, tmp_path, m
 @pytest.mark.parametrize(
     ("query", "message"),
     [
-        ("channel_binding=require", "channel binding.*sslmode=verify-full"),
+        ("channel_binding=required", "channel binding.*sslmode=verify-full"),
+        ("channel_binding=require&ssl=false", "needs TLS"),
+        ("channel_binding=require&hostaddr=::1", "remove hostaddr"),
         ("gssencmode=require", "GSSAPI encryption.*sslmode=verify-full"),
         ("require_auth=scram-sha-256", "authentication method"),
         ("requirepeer=postgres", "socket directory"),
@@ -210,7 +213,7 @@ async def test_no_fallback_to_plain_text(server_url, query, message, tmp_path, m
 )
 def test_unsupported_url_parameters_are_rejected(query, message):
     """A URL has a query parameter that is invalid or unsupported, such as
-    `channel_binding=require`. `PostgresStore` raises InvalidArgument before it connects. The
+    `gssencmode=require`. `PostgresStore` raises InvalidArgument before it connects. The
     message explains the problem, and contains no password or other secret from the URL.
     """
     with pytest.raises(InvalidArgument, match=message) as raised:
@@ -245,11 +248,11 @@ async def test_an_invalid_listen_url_is_logged_and_fails_only_listen(postgres_ur
     """An invalid `listen_url` is logged when the store opens. Enqueueing still works, and `listen`
     raises.
     """
-    opts = PostgresOpts(listen_url=f"{postgres_url}?channel_binding=require")
+    opts = PostgresOpts(listen_url=f"{postgres_url}?gssencmode=require")
     async with PostgresStore(postgres_url, opts=opts) as store:
         assert "listen_url is invalid" in caplog.text
         await store.queue("mail").enqueue(1)
-        with pytest.raises(DatabaseError, match="channel binding"):
+        with pytest.raises(DatabaseError, match="GSSAPI encryption"):
             await store.listen("news")
 
 

@@ -2,6 +2,7 @@
 
 import asyncio
 
+from asyncpg import connect_utils
 from server import sqlalchemy_url
 from sqlalchemy import util
 from sqlalchemy.ext.asyncio import create_async_engine
@@ -32,6 +33,7 @@ async def test_private_names_exist(postgres_url):
         assert raw._transport.get_extra_info("socket") is not None  # hosts.py
         assert "off" == raw.get_settings().in_hot_standby  # hosts.py
         assert "off" == raw.get_settings().default_transaction_read_only  # hosts.py
+    assert callable(connect_utils._dot_postgresql_path)  # default_certificates.py
     # lease.py and _identity.py
     assert 1 == await util.greenlet_spawn(util.await_only, asyncio.sleep(0, 1))
     await engine.dispose()

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, Final
 from alkstore_core.errors import DatabaseError, InvalidArgument
 from alkstore_core.integers import check_class
 from alkstore_core.store import Store
-from alkstore_core.support.urls import SecretUrl, hiding_locals
+from alkstore_core.support.urls import SecretUrl, hiding_locals, is_connection_string
 
 if TYPE_CHECKING:
     from importlib.metadata import EntryPoint
@@ -24,6 +24,10 @@ KNOWN: Final = {
     "postgresql": "alkstore-postgres",
     "mem": "alkstore-mem",
 }
+NEEDS_URL: Final = (
+    "a connection string such as 'host=... dbname=...' does not name an engine; use a URL with a "
+    "scheme, such as postgresql://user@host/database, or pass the string to PostgresStore"
+)
 
 URLS: Final[weakref.WeakKeyDictionary[Store, str]] = weakref.WeakKeyDictionary()
 """The URL of each store that `open_store` created.
@@ -58,6 +62,8 @@ def open_store(url: str, *, clock: Clock | None = None) -> Store:
     """
     check_class("url", url, str)
     url = SecretUrl(url)
+    if is_connection_string(url):
+        raise InvalidArgument(NEEDS_URL)
     match = _SCHEME.match(url)
     if match is None:
         raise InvalidArgument(

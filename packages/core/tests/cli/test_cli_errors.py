@@ -129,6 +129,14 @@ def test_an_in_memory_url_is_rejected():
     assert "private to its process" in done.stderr
 
 
+def test_a_connection_string_as_url_asks_for_a_postgres_url():
+    """A libpq connection string passed to `--url` is not mistaken for a SQLite file."""
+    done = run("status", "--url", "host=a dbname=shop")
+
+    assert 2 == done.exit_code
+    assert "does not name an engine" in done.stderr
+
+
 @pytest.mark.parametrize("path", ["shop.db", "/var/lib/shop.db"])
 def test_a_file_path_as_url_suggests_the_sqlite_url(path):
     """A file path passed to `--url` is a usage error that shows the matching `sqlite:///` URL."""

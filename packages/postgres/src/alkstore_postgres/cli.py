@@ -72,7 +72,8 @@ def _parser() -> argparse.ArgumentParser:
     online.add_argument(
         "--url",
         default=os.environ.get(URL),
-        help=f"postgresql://user:password@host:port/database (default: ${URL})",
+        help="postgresql://user:password@host:port/database, or 'host=... dbname=...' "
+        f"(default: ${URL})",
     )
     online.add_argument(
         "--timeout",

@@ -16,8 +16,9 @@ from alkstore_core import JobSource, Store, open_store
 from alkstore_core._state.selection import Selection, select
 from alkstore_core.cli._errors import NoDatabase
 from alkstore_core.cli._task_names import full_name, mention_full_name
+from alkstore_core.registry import NEEDS_URL
 from alkstore_core.support.platforms import sqlite_uri
-from alkstore_core.support.urls import SecretUrl, public_parts, shown_url
+from alkstore_core.support.urls import SecretUrl, is_connection_string, public_parts, shown_url
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Coroutine
@@ -85,6 +86,8 @@ def checked_url(url: str | None) -> str:
         if url.store.is_open:
             raise click.UsageError(f"{url} is opened on import; give the App a URL, or pass --url")
         return url
+    if is_connection_string(url):
+        raise click.UsageError(NEEDS_URL)
     if ":" not in url or re.match(r"[A-Za-z]:(\\|/(?!/))", url):
         url = shown_url(url)
         raise click.UsageError(f"{url!r} is not a URL; for a SQLite file, use sqlite:///{url}")

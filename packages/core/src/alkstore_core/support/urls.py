@@ -15,15 +15,15 @@ if TYPE_CHECKING:
 
 MASK: Final = "***"
 
-_SECRET_PARAMETERS: Final = frozenset({"listen_url", "password", "sslpassword"})
+SECRET_PARAMETERS: Final = frozenset({"listen_url", "password", "sslpassword"})
 
 # Only these values are shown, because an unknown or misspelled parameter may hold a secret too.
 _PUBLIC_PARAMETERS: Final = frozenset(
     {"application_name", "dbname", "host", "hostaddr", "port", "role", "schema", "service", "user"}
     | {"connect_timeout", "pgbouncer", "poll_interval", "pool_size", "timeout", "vacuum"}
-    | {"mode", "sslmode", "sslrootcert", "target_session_attrs", "uri"}
+    | {"channel_binding", "mode", "sslmode", "sslrootcert", "target_session_attrs", "uri"}
 )
-_KNOWN_PARAMETERS: Final = _PUBLIC_PARAMETERS | _SECRET_PARAMETERS
+_KNOWN_PARAMETERS: Final = _PUBLIC_PARAMETERS | SECRET_PARAMETERS
 
 _URL: Final = re.compile(r"([\w.+-]+)://(?:([^/?]*)@)?([^/?]*)([^?]*)\??(.*)", re.DOTALL)
 _HOST: Final = re.compile(r"(\[[^\]]*\]|[^:=]*)(:\d*)?")
@@ -44,6 +44,11 @@ class PublicParts(NamedTuple):
     hosts: str
     path: str
     query: str
+
+
+def is_connection_string(text: str) -> bool:
+    """Return whether a text starts like libpq's `host=... dbname=...` form."""
+    return re.match(r"\s*\w+\s*=", text) is not None
 
 
 def public_parts(url: str, mask: str = MASK) -> PublicParts | None:

@@ -46,7 +46,7 @@ UNUSABLE = [
     "postgresql://me:{mark}?{mark}@{place}/shop",
     "postgresql://me:{mark}@[{place}/shop",
     "unknown://me:{mark}@{place}",
-    "dbname=shop password='{mark} {mark}'",
+    "host=127.0.0.1 port={port} dbname=shop password='{mark} {mark}'",
 ]
 
 DJANGO = """
@@ -147,7 +147,7 @@ def test_errors_for_an_unusable_url_hide_the_secret(template, closed_port, capsy
     is down. Opening a store or running a command with that URL fails. The secret is not in the
     exception, its traceback's local variables or the command's output.
     """
-    url = template.format(mark=MARK, place=f"127.0.0.1:{closed_port}")
+    url = template.format(mark=MARK, place=f"127.0.0.1:{closed_port}", port=closed_port)
 
     async def use():
         for make in (open_store, PostgresStore, App):

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import os
+import functools
+import logging
 import socket
 from typing import TYPE_CHECKING, Any, Final
 
@@ -12,12 +13,14 @@ import asyncpg
 from sqlalchemy import text
 
 from alkstore_core import DatabaseError
-from alkstore_core.errors import InvalidArgument
 from alkstore_core.sql.drivers.faults import reason
+from alkstore_core.support.logs import event
 from alkstore_core.support.urls import hiding_locals
+from alkstore_postgres._connection.connect_errors import explaining_errors
+from alkstore_postgres._connection.default_certificates import skipping_unreachable_certificates
 from alkstore_postgres._connection.statement_cache import has_fixed_types
-from alkstore_postgres._connection.url_security import FILES
-from alkstore_postgres._connection.urls import SHAPE, for_asyncpg, places, wanted_attribute
+from alkstore_postgres._connection.url_security import INSTEAD_OF_BINDING, lacks_service
+from alkstore_postgres._connection.urls import describe, for_asyncpg, places, wanted_attribute
 from alkstore_postgres._schema import database_errors
 
 if TYPE_CHECKING:
@@ -27,14 +30,11 @@ if TYPE_CHECKING:
 
     from alkstore_postgres._connection.urls import Place
 
+_log = logging.getLogger(__name__)
+
 STANDBY: Final = "the server is a standby and cannot accept writes"
 _ELSEWHERE: Final = "use the primary's address, or list all servers in the URL"
 _READ_ONLY: Final = "the server is read-only by default"
-_NO_ROOT_CERTIFICATE: Final = (
-    "cannot verify the server: ~/.postgresql/root.crt does not exist; add sslrootcert=system "
-    "(or the path of your CA certificate) to the Postgres URL"
-)
-_TLS_MESSAGES: Final = ("`ssl", "direct TLS", "No such TLS", "Unsupported TLS")
 
 # SQLSTATE prefixes of a server that rejects connections: starting, shutting down or full.
 _CLOSED_STATES: Final = ("57P", "08", "53")
@@ -107,6 +107,10 @@ class Connection(asyncpg.Connection):  # type: ignore[misc]
         if not self._transport.is_closing():
             self._transport.abort()
 
+    def is_encrypted(self) -> bool:
+        """Return whether the connection uses TLS."""
+        return self._transport.get_extra_info("ssl_object") is not None
+
     def set_socket_options(self, options: Iterable[tuple[int, int, int]]) -> None:
         """Call `setsockopt` with each option, if this is a TCP connection."""
         for option in options:
@@ -136,6 +140,7 @@ class Servers:
         """
         with hiding_locals():
             self._dsn, self._parameters = for_asyncpg(url)
+            self._describe = describe(url)
             self._wanted = wanted_attribute(url)
             self._places: tuple[Place | None, ...] = places(url) or (None,)
         self._timeout = min(timeout, self._parameters.connect_timeout or timeout)
@@ -173,7 +178,10 @@ class Servers:
 
     async def _try(self, place: Place | None) -> Connection:
         where: dict[str, Any] = {} if place is None else place._asdict()
-        try:
+        with explaining_errors(self._parameters), contextlib.ExitStack() as stack:
+            # asyncpg ignores a service file that it cannot read, although it may demand TLS.
+            if not lacks_service(self._parameters.query):
+                stack.enter_context(skipping_unreachable_certificates())
             connection: Connection = await asyncpg.connect(
                 self._dsn,
                 **where,
@@ -183,22 +191,14 @@ class Servers:
                 # Turn off asyncpg's check for a writable server, because `_fault` does that check.
                 target_session_attrs="any",
             )
-        except (FileNotFoundError, PermissionError):
-            # The ssl module does not say which file it could not read.
-            for name, path in self._parameters.query.items():
-                if name in FILES and not os.access(path, os.R_OK):
-                    raise PermissionError(f"cannot read the {name} file {path!r}") from None
-            raise
-        except OSError:
-            # A certificate error is both an OSError and a ValueError. Re-raise it here, so that the
-            # next clause does not report it as a bad URL.
-            raise
-        except (asyncpg.InterfaceError, ValueError) as error:
-            # Show only asyncpg's messages about TLS. Its other messages may quote the password.
-            if str(error).startswith("root certificate file"):
-                raise InvalidArgument(_NO_ROOT_CERTIFICATE) from None
-            detail = error if str(error).startswith(_TLS_MESSAGES) else SHAPE
-            raise InvalidArgument(f"the URL cannot be used; {detail}") from None
+        if self._parameters.replaces_channel_binding:
+            if not connection.is_encrypted():  # asyncpg ignores sslmode on a Unix socket.
+                connection.terminate()
+                raise UnfitError(
+                    f"{INSTEAD_OF_BINDING}, but a Unix socket has no TLS: connect by host name, "
+                    "or remove channel_binding"
+                )
+            _log_verification_once(self._describe)
         connection.set_socket_options(self._parameters.socket_options)
         fault = self._fault(connection) if self._skip_read_only else await self._ask(connection)
         if fault is not None:
@@ -258,6 +258,11 @@ async def check_server(engine: AsyncEngine, describe: str, time_limit: float | N
             "for the server, the database or the role, wherever it is on"
         )
     return str(version)
+
+
+@functools.cache
+def _log_verification_once(database: str) -> None:
+    _log.info("%s: %s", database, INSTEAD_OF_BINDING, extra=event("channel_binding.replaced"))
 
 
 def _setting_is_on(connection: asyncpg.Connection, setting: str) -> bool:

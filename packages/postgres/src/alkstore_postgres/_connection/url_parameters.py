@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.support.durations import duration_problem, to_seconds
 from alkstore_core.support.quoting import quoted
-from alkstore_postgres._connection.url_security import translate_security
+from alkstore_postgres._connection.url_security import requires_channel_binding, translate_security
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -60,6 +60,7 @@ class Parameters(NamedTuple):
     arguments: dict[str, Any]
     """Keyword arguments for `asyncpg.connect`."""
 
+    replaces_channel_binding: bool
     socket_options: list[tuple[int, int, int]]
     connect_timeout: float | None
     pgbouncer: bool
@@ -98,6 +99,7 @@ def translate(given: Mapping[str, str]) -> Parameters:
         socket_options=_pop_socket_options(query),
         query=query,
         arguments=arguments,
+        replaces_channel_binding=requires_channel_binding(given),
         connect_timeout=timeouts[0] or timeouts[1],
         pgbouncer=_pop_flag(query, "pgbouncer", "false"),
         vacuum=_pop_flag(query, "vacuum", "true"),

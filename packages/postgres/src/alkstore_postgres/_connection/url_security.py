@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from alkstore_core.errors import InvalidArgument
+from alkstore_postgres._connection.default_certificates import has_root_certificate
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -35,9 +36,14 @@ _SUPPORTED: Final = (*FILES, *_VERSIONS, "sslmode", "sslpassword", "sslnegotiati
 _SECURITY_PREFIXES: Final = ("ssl", "tls", "gss", "require", "channel", "oauth", "scram_")
 _SERVER_SETTINGS: Final = ("ssl_renegotiation_limit", "scram_iterations")
 
-_VERIFY: Final = (
-    "authenticate the server with sslmode=verify-full and sslrootcert=system "
-    "(or the path of your CA certificate)"
+# Do not advise sslrootcert=system. It fails in psycopg's binary wheels, which may share the URL.
+GIVE_ROOT_CERTIFICATE: Final = (
+    "set sslrootcert to the path of your CA certificate or of a bundle of public ones"
+)
+_VERIFY: Final = f"authenticate the server: use sslmode=verify-full, and {GIVE_ROOT_CERTIFICATE}"
+INSTEAD_OF_BINDING: Final = (
+    "asyncpg lacks channel binding, so for channel_binding=require the store verifies the "
+    "server's certificate and host name instead"
 )
 
 
@@ -67,6 +73,15 @@ _UNSUPPORTED: Final = {
 }
 
 
+def requires_channel_binding(parameters: Mapping[str, str]) -> bool:
+    """Return whether the URL itself requires channel binding.
+
+    The environment and the service file do not count. They may be meant for other programs, which
+    need no verifiable certificate for channel binding.
+    """
+    return parameters.get("channel_binding") == "require"
+
+
 def translate_security(parameters: dict[str, str]) -> dict[str, Any]:
     """Rewrite `parameters` in place for asyncpg and return extra `connect` arguments.
 
@@ -75,17 +90,19 @@ def translate_security(parameters: dict[str, str]) -> dict[str, Any]:
 
     """
     _merge_modes(parameters)
+    if requires_channel_binding(parameters):
+        _replace_channel_binding(parameters)
     for name, value in list(parameters.items()):
         if name in _UNSUPPORTED:
             if problem := _problem(name, value):
                 raise InvalidArgument(f"cannot apply {name} in the Postgres URL: {problem}")
             del parameters[name]
-        elif name not in (*_SUPPORTED, *_SERVER_SETTINGS) and _looks_like_security(name):
+        elif name not in (*_SUPPORTED, *_SERVER_SETTINGS) and looks_like_security(name):
             raise InvalidArgument(
                 f"cannot apply {name} in the Postgres URL: asyncpg does not support it; "
                 f"remove it or use one of {', '.join(_SUPPORTED)}"
             )
-    effective = _inherited(parameters) | parameters
+    effective = inherited_settings(parameters) | parameters
     arguments = {}
     if effective.get("sslrootcert") == "system":
         if effective.setdefault("sslmode", "verify-full") != "verify-full":
@@ -96,8 +113,9 @@ def translate_security(parameters: dict[str, str]) -> dict[str, Any]:
         arguments = _trust_system(parameters, effective)
     if "hostaddr" in parameters and effective.get("sslmode") == "verify-full":
         raise InvalidArgument(
-            "cannot apply sslmode=verify-full with hostaddr in the Postgres URL: asyncpg verifies "
-            "the address it connects to; remove hostaddr and connect by host name"
+            "cannot apply sslmode=verify-full with hostaddr in the Postgres URL, nor "
+            "channel_binding=require: asyncpg verifies the address it connects to; remove hostaddr "
+            "and connect by host name"
         )
     return arguments
 
@@ -108,7 +126,7 @@ def warn_if_ineffective(parameters: Mapping[str, str]) -> None:
     Unsupported settings in the environment or the service file cause only a warning, because they
     may be meant for other programs.
     """
-    inherited = _inherited(parameters)
+    inherited = inherited_settings(parameters)
     for name, value in inherited.items():
         if name not in parameters and (problem := _problem(name, value)):
             _log.warning(
@@ -123,7 +141,8 @@ def warn_if_ineffective(parameters: Mapping[str, str]) -> None:
             _log.warning("%s has no effect with sslmode=%s: set sslmode=verify-full", name, mode)
 
 
-def _looks_like_security(name: str) -> bool:
+def looks_like_security(name: str) -> bool:
+    """Return whether a parameter's name suggests that it is about security."""
     # A name with a dot is an application's own server setting.
     return "." not in name and name.lower().startswith(_SECURITY_PREFIXES)
 
@@ -150,6 +169,20 @@ def _merge_modes(parameters: dict[str, str]) -> None:
         parameters["sslmode"] = max(modes, key=_MODES.index)
 
 
+def _replace_channel_binding(parameters: dict[str, str]) -> None:
+    """Detect a man in the middle by the certificate, trusting the user's authorities if any."""
+    effective = inherited_settings(parameters) | parameters
+    if effective.get("sslmode") == "disable":
+        raise InvalidArgument(
+            "cannot apply channel_binding=require with sslmode=disable, because channel binding "
+            "needs TLS; remove one of them"
+        )
+    del parameters["channel_binding"]
+    parameters["sslmode"] = "verify-full"
+    if "sslrootcert" not in effective and not has_root_certificate():
+        parameters["sslrootcert"] = "system"
+
+
 def _trust_system(parameters: dict[str, str], effective: Mapping[str, str]) -> dict[str, Any]:
     parameters["sslmode"] = "verify-full"
     if bundle := ssl.get_default_verify_paths().cafile:
@@ -159,26 +192,35 @@ def _trust_system(parameters: dict[str, str], effective: Mapping[str, str]) -> d
     for name in ("sslcert", "sslcrl", *_VERSIONS):
         if name in effective:
             raise InvalidArgument(
-                f"cannot combine {name} with sslrootcert=system, because this system has no CA "
-                "bundle file; set sslrootcert to the path of your CA certificate"
+                f"cannot combine {name} with the system's certificates, because this system has "
+                f"no CA bundle file; {GIVE_ROOT_CERTIFICATE}"
             )
     parameters.pop("sslrootcert", None)
     return {"ssl": True}
 
 
-def _inherited(parameters: Mapping[str, str]) -> dict[str, str]:
+def inherited_settings(parameters: Mapping[str, str]) -> dict[str, str]:
     """Return the defaults from the environment and from the URL's connection service."""
     found = {
         name: value
         for name in (*_SUPPORTED, *_UNSUPPORTED)
         if (value := os.environ.get(_variable(name)))
     }
+    return found | _service(parameters)
+
+
+def lacks_service(parameters: Mapping[str, str]) -> bool:
+    """Return whether the URL names a connection service whose settings cannot be read."""
+    return "service" in parameters and not _service(parameters)
+
+
+def _service(parameters: Mapping[str, str]) -> dict[str, str]:
     if "service" in parameters:
         services = configparser.ConfigParser(interpolation=None)
         with contextlib.suppress(configparser.Error, KeyError, RuntimeError):
             services.read(os.environ.get("PGSERVICEFILE") or Path.home() / ".pg_service.conf")
-            found.update(services[parameters["service"]])
-    return found
+            return dict(services[parameters["service"]])
+    return {}
 
 
 def _variable(name: str) -> str:
