@@ -47,6 +47,7 @@ MODULES = (
     "alkstore_postgres._ops.latest_jobs",
     "alkstore_postgres._ops.locks",
     "alkstore_postgres._ops.prefixes",
+    "alkstore_postgres._ops.privileges",
     "alkstore_postgres._ops.promotion",
     "alkstore_postgres._ops.queues",
     "alkstore_postgres._ops.settling",

@@ -32,8 +32,8 @@ from alkstore_postgres._notify.gate import Wake, notify_all, notifying
 from alkstore_postgres._ops import batches as _batches
 from alkstore_postgres._ops import dead_letters as my_dead_letters
 from alkstore_postgres._ops import locks as my_locks
+from alkstore_postgres._ops import privileges, settling, shortcuts, streams
 from alkstore_postgres._ops import queues as my_queues
-from alkstore_postgres._ops import settling, shortcuts, streams
 from alkstore_postgres._ops.claim_cursor import ClaimCursors
 from alkstore_postgres._record_session import RECORD_OPS, PostgresRecordSession
 
@@ -378,6 +378,10 @@ class JoinedSession(PostgresSession):
     _insert = staticmethod(my_queues.insert_as_json)
     _insert_many = staticmethod(my_queues.insert_many_as_json)
     _arrays_as_text = True
+
+    async def trim_privileges(self) -> tuple[bool, bool]:
+        """See `ChecksPrivileges`."""
+        return await self._driver.run(Mode.READ, privileges.for_trim, self._schema)
 
 
 class PostgresTxSession(PostgresSession, SqlTxSession):

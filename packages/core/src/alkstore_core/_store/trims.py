@@ -11,11 +11,12 @@ from __future__ import annotations
 import contextlib
 import json
 import logging
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final, cast
 
 from alkstore_core._job_records.ids import digest, new_id
 from alkstore_core.errors import DatabaseError, NotSupported
 from alkstore_core.spi import RecordWrite
+from alkstore_core.support.capabilities import ChecksPrivileges
 from alkstore_core.support.logs import event
 from alkstore_core.support.stored_names import MISSED_PREFIX, TRIMMED_PREFIX
 
@@ -44,11 +45,24 @@ async def record_trim(runtime: Runtime, stream: str, horizon: int) -> None:
     """
     with contextlib.suppress(DatabaseError, NotSupported):
         session = runtime.session()
+        may_read = may_write = True
+        if runtime.is_joined and isinstance(runtime.engine, ChecksPrivileges):
+            may_read, may_write = await cast("Any", session).trim_privileges()
+        if not may_read:
+            return
         consumers = await session.list_consumers(stream)
         lowest = min((each.offset for each in consumers), default=horizon)
         last = await _last_offset(session, stream, lowest, horizon)
         behind = [each.consumer for each in consumers if each.offset < last]
-        if keys := sorted(consumer_key(TRIMMED_PREFIX, stream, name) for name in behind):
+        if not may_write:
+            for name in behind:
+                _log.warning(
+                    "consumer %r of stream %r will skip the events up to offset %d, which are "
+                    "being trimmed; this role may not write the record that reports it",
+                    *(name, stream, last),
+                    extra=event("stream.trimmed", stream=stream, consumer=name, offset=last),
+                )
+        elif keys := sorted(consumer_key(TRIMMED_PREFIX, stream, name) for name in behind):
             await _put(runtime, keys, last, TRIMMED_TTL)
 
 

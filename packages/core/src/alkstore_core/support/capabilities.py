@@ -67,6 +67,14 @@ class PurgesInBulk:
             """See `SqlSession.purge_plain`."""
 
 
+class ChecksPrivileges:
+    """An engine on which a denied statement aborts the application's transaction.
+
+    Its sessions have `trim_privileges()`, which returns whether their role may read a stream and
+    its offsets, and whether it may write records.
+    """
+
+
 class HasAdvisories(ABC):
     """A store that knows risks of the installed software."""
 

@@ -1,12 +1,15 @@
 """A trim can wait for a new consumer, and the loss of unread events is reported."""
 
 import asyncio
+import uuid
 
+import asyncpg
 import pytest
 from task_rig import running
 from waiting import until
 
 from alkstore_core import App
+from alkstore_core._store.joined import JoinedStore
 from alkstore_core.cli._commands.doctor_checks import Bounds, _check_work
 
 
@@ -85,3 +88,35 @@ async def test_a_gap_without_a_loss_is_not_reported(store, caplog):
         async with orders.subscribe(name) as events:
             assert (await events.recv()).offset == third
     assert warnings(caplog) == await findings(store) == []
+
+
+@pytest.mark.slow
+async def test_a_joined_trim_needs_privileges_only_on_events(postgres_store, postgres_url, caplog):
+    """A role that lacks other privileges trims unread events in its own transaction. The loss is
+    recorded if it may write records, and otherwise logged if it may read the offsets.
+    """
+    role = f"trims_{uuid.uuid4().hex}"
+    *_, last = await publish_with_gaps(postgres_store)
+    await postgres_store.stream("orders").save_offset("billing", 0)
+    own = await asyncpg.connect(postgres_url)
+    try:
+        for privilege, table, expected in [
+            ("DELETE", "records", (1, 0)),
+            *((each, "records", (0, 1)) for each in ("SELECT", "INSERT", "UPDATE")),
+            *(("SELECT", each, (0, 0)) for each in ("consumers", "events_offset_seq")),
+        ]:
+            caplog.clear()
+            await own.execute(
+                f"BEGIN; CREATE ROLE {role}; GRANT {role} TO CURRENT_USER;"
+                f"GRANT USAGE ON SCHEMA alkstore TO {role};"
+                f"GRANT ALL ON ALL TABLES IN SCHEMA alkstore TO {role};"
+                f"GRANT ALL ON ALL SEQUENCES IN SCHEMA alkstore TO {role};"
+                f"REVOKE {privilege} ON alkstore.__alkstore_{table} FROM {role}; SET ROLE {role}"
+            )
+            assert await JoinedStore(postgres_store.join(own)).stream("orders").trim_to(last) == 3
+            await own.execute("RESET ROLE")
+            count = await own.fetchval("SELECT count(*) FROM alkstore.__alkstore_records")
+            assert (count, len(warnings(caplog))) == expected, (privilege, table)
+            await own.execute("ROLLBACK")
+    finally:
+        await own.close()

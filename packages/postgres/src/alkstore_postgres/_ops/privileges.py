@@ -1,0 +1,38 @@
+"""Ask for privileges in advance, because a denied statement would abort a joined transaction."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from sqlalchemy import Boolean, Text, and_, bindparam, func, literal_column, select
+
+from alkstore_core.sql.tables import consumers, events, records
+from alkstore_postgres._ops.expressions import sequence_of
+from alkstore_postgres.migrations import qualified
+
+if TYPE_CHECKING:
+    from sqlalchemy.sql.elements import ColumnElement
+
+    from alkstore_core.sql.op import Op
+
+_READ = {"consumers": consumers, "events": events, "offsets": sequence_of(events.c.offset)}
+
+
+def _may(privilege: str, table: str) -> ColumnElement[bool]:
+    # `to_regclass` returns null for a table that an older schema lacks.
+    found = func.to_regclass(bindparam(table, type_=Text))
+    return func.has_table_privilege(found, literal_column(f"'{privilege}'"), type_=Boolean)
+
+
+FOR_TRIM = select(
+    and_(*(_may("SELECT", table) for table in _READ)),
+    and_(*(_may(privilege, "records") for privilege in ("SELECT", "INSERT", "UPDATE"))),
+)
+
+
+def for_trim(schema: str) -> Op[tuple[bool, bool]]:
+    """Return whether the role may read a stream and its offsets, and whether to write records."""
+    tables = _READ | {"records": records}
+    names = {key: qualified(schema, table.name) for key, table in tables.items()}
+    ((may_read, may_write),) = (yield FOR_TRIM, names).rows
+    return bool(may_read), bool(may_write)

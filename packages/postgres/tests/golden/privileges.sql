@@ -1,0 +1,2 @@
+-- FOR_TRIM
+SELECT has_table_privilege(to_regclass($1::VARCHAR), 'SELECT') AND has_table_privilege(to_regclass($2::VARCHAR), 'SELECT') AND has_table_privilege(to_regclass($3::VARCHAR), 'SELECT') AS anon_1, has_table_privilege(to_regclass($4::VARCHAR), 'SELECT') AND has_table_privilege(to_regclass($4::VARCHAR), 'INSERT') AND has_table_privilege(to_regclass($4::VARCHAR), 'UPDATE') AS anon_2;
