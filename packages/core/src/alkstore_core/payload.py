@@ -13,7 +13,8 @@ from decimal import Decimal
 from typing import Any, Final, TypeVar, overload
 
 from alkstore_core._codec import accelerated
-from alkstore_core._codec.decoding import build_hooks
+from alkstore_core._codec.decoding import build_hooks, decoder
+from alkstore_core._codec.excluded import without_excluded
 from alkstore_core._codec.fields import difference, name_of
 from alkstore_core._codec.jsontree import MAX_DIGITS, encoder_for, to_plain
 from alkstore_core._codec.structuring import structure_value, unstructure
@@ -44,7 +45,7 @@ def encode_payload(value: Any) -> bytes:
     try:
         tree = value
         if (encoder := encoder_for(tree)) is None:
-            encoder = encoder_for(tree := to_plain(value))
+            encoder = encoder_for(tree := without_excluded(to_plain, value))
         try:
             data = accelerated.encode(tree) if encoder == "accelerated" else _text(tree).encode()
         except accelerated.REJECTED:
@@ -79,7 +80,7 @@ def encode_stored(value: Any) -> bytes:
 
 def encode_message(value: Any) -> tuple[bytes, Any]:
     """Like `encode_stored`, but also return the value's `unset_fields`."""
-    return encode_stored(value), unset_fields(value)
+    return encode_stored(value), unset_fields(value, is_shared=True)
 
 
 def encode_messages(payloads: Iterable[Any]) -> tuple[list[bytes], list[Any]]:
@@ -189,7 +190,7 @@ def check_decodable(annotation: Any) -> None:
 
     """
     try:
-        build_hooks(annotation, [])
+        build_hooks(annotation, [], decoder)
     except Exception as error:
         raise TypeError(
             f"cannot decode a payload as {name_of(annotation)}: {error}; use JSON types, UUID, "

@@ -2,6 +2,7 @@
 
 from alkstore_core._attempts.decision import RetryPolicy
 from alkstore_core._attempts.exceptions import Rehearsal
+from alkstore_core._codec.jsontree import to_plain
 from alkstore_core._codec.structuring import unstructure
 from alkstore_core._runtime.lifecycle import Runtime
 from alkstore_core._runtime.transaction import OpenTx
@@ -54,6 +55,7 @@ __all__ = [
     "parent_of",
     "ref_of",
     "running_job",
+    "to_plain",
     "tracking",
     "unstructure",
     "with_unset",

@@ -47,6 +47,8 @@ from alkstore_core.errors import CodecError
 if TYPE_CHECKING:
     from collections.abc import Callable
 
+    from cattrs import Converter
+
 _ARRAYS = (collections.abc.Sequence, collections.abc.Set)
 
 
@@ -59,7 +61,7 @@ class OtherTypeError(TypeError):
         self.wanted = wanted
 
 
-def build_hooks(annotation: Any, seen: list[Any]) -> None:
+def build_hooks(annotation: Any, seen: list[Any], converter: Converter) -> None:
     """Build the cattrs hooks for an annotation and its parts, so that unsupported types fail now.
 
     cattrs would build some of them only on first use.
@@ -68,7 +70,7 @@ def build_hooks(annotation: Any, seen: list[Any]) -> None:
     if target is ... or isinstance(target, TypeVar) or target in seen:
         return
     seen.append(target)
-    decoder.get_structure_hook(target)
+    converter.get_structure_hook(target)
     kind = class_of(target)
     parts = [] if get_origin(target) is Literal else list(get_args(target))
     if is_model(kind):
@@ -86,7 +88,7 @@ def build_hooks(annotation: Any, seen: list[Any]) -> None:
                 if name in names and not getattr(hint, "__parameters__", ())
             ]
     for part in parts:
-        build_hooks(part, seen)
+        build_hooks(part, seen, converter)
 
 
 def _json_type(target: Any) -> tuple[type, ...]:

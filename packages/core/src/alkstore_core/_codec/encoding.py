@@ -22,6 +22,7 @@ from cattrs.gen import make_dict_unstructure_fn, override
 from cattrs.preconf.json import configure_converter
 
 from alkstore_core._codec.decoding import decoder
+from alkstore_core._codec.excluded import hidden_fields, warn_once_of_stored
 from alkstore_core._codec.fields import (
     SCALARS,
     class_of,
@@ -226,9 +227,21 @@ def _pydantic_dataclass_hook(declared: Any) -> Hook:
             with contextlib.suppress(Exception):
                 return encode_model(value, declared, decoder.structure)
         # As for any dataclass, `to_json` rejects a difference, and a plain queue allows one.
-        return tree
+        return _without_hidden(value, tree, declared)
 
     return hook
+
+
+def _without_hidden(value: Any, tree: dict[str, Any], declared: Any) -> dict[str, Any]:
+    """Drop the excluded fields of a pydantic dataclass, if decoding restores them."""
+    for name in sorted(hidden_fields(kind := class_of(declared)) & tree.keys()):
+        rest = {key: part for key, part in tree.items() if key != name}
+        restored = getattr(_decoded(rest, declared, None), name, NotImplemented)
+        if difference(getattr(value, name), restored) is None:
+            tree = rest
+        else:
+            warn_once_of_stored(kind, name)
+    return tree
 
 
 def _check_attributes(value: Any, fields: set[str]) -> None:

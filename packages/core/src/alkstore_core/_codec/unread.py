@@ -13,6 +13,7 @@ from collections.abc import Iterator, Mapping
 from collections.abc import Set as AbstractSet
 from typing import Any, Final, NamedTuple
 
+from alkstore_core._codec.excluded import hidden_fields
 from alkstore_core._codec.fields import LEAVES, difference, has_fields, is_array, state_of
 
 _MODELS: Final = ("model", "definition-ref")
@@ -45,7 +46,8 @@ def unread_fields(model: Any, decoded: Any, dumped: Any) -> list[Unread]:
         fields = known.get(kind) or doubtful_classes(kind).get(kind, {})
         node, copies = tree if fields and type(tree) is dict else {"root": tree}, state_of(copy)
         given, read = (getattr(each, "model_fields_set", ()) for each in (value, copy))
-        for name, part in state_of(value).items():
+        shown = {k: part for k, part in state_of(value).items() if k not in hidden_fields(kind)}
+        for name, part in shown.items():
             key, is_output_only, schema = fields.get(name, (name, False, {}))
             varies = schema.get("default_factory") not in _CONSTANT
             ran_factory = varies and name not in read

@@ -9,6 +9,7 @@ value, as JSON that follows the value's shape and leaves out each part that has 
   decoding may take from their defaults, because the JSON may leave them out.
 * For a sequence, it is a list of `[count, description]` pairs, each for a run of similar items.
 * For a set, it is an object whose keys are the JSON of the items.
+* For an argument or a result that is not to be decoded at all, it is `PLAIN_JSON`.
 
 This format is stored data.
 """
@@ -24,6 +25,7 @@ from collections.abc import Set as AbstractSet
 from enum import Enum
 from typing import Any, Final, TypeVar
 
+from alkstore_core._codec.excluded import hidden_fields, without_excluded
 from alkstore_core._codec.fields import (
     LEAVES,
     SCALARS,
@@ -40,16 +42,22 @@ from alkstore_core._codec.unread import doubtful_classes
 
 T = TypeVar("T")
 
+PLAIN_JSON: Final = "json"
+"""Describes a value that was given as JSON in place of a class; see `quoted_classes.py`."""
+
 _UNSET: Final = "*"
 _SET: Final = "+"
 _OWN: Final = frozenset({_UNSET, _SET})
 
 
-def unset_fields(value: object) -> Any:
-    """Describe the unset fields of the models in a storable value, or return `None`."""
+def unset_fields(value: object, *, is_shared: bool = False) -> Any:
+    """Describe the unset fields of the models in a storable value, or return `None`.
+
+    A description can quote keys and items, so that of a shared payload omits excluded fields.
+    """
     if "pydantic" not in sys.modules or encoder_for(value):
         return None
-    return _describe(value)
+    return without_excluded(_describe, value) if is_shared else _describe(value)
 
 
 def unset_suffix(unset: Any) -> str:
@@ -100,6 +108,8 @@ def _describe(value: Any, *, may_omit: bool = False) -> Any:
         runs = [[len(list(run)), each] for each, run in itertools.groupby(map(describe, value))]
         return runs if any(each for _, each in runs) else None
     found = {name: each for name, part in _named_parts(value) if (each := describe(part))}
+    for name in hidden_fields(kind) if found else ():
+        found.pop(name, None)
     if is_model(type(value)):
         fields, given = kind.model_fields, value.model_fields_set
         if names := [name for name in fields if name not in given]:

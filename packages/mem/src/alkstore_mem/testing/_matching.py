@@ -10,7 +10,7 @@ from typing import Any, Final, final, get_type_hints
 import attrs
 
 from alkstore_core import decode_payload, encode_payload
-from alkstore_core.testing_support import unstructure
+from alkstore_core.testing_support import to_plain, unstructure
 
 
 @final
@@ -34,7 +34,7 @@ ANYTHING: Final[Any] = Anything()
 _OPEN: Final = f"ANYTHING {uuid.uuid4()}"
 
 
-def pattern(value: Any) -> Any:
+def pattern(value: Any, *, is_argument: bool = False) -> Any:
     """Round-trip a value through the payload codec, preserving each `ANYTHING`.
 
     Raises `CodecError` if the value cannot be stored.
@@ -45,7 +45,8 @@ def pattern(value: Any) -> Any:
         # The value is either circular, which encoding rejects below, or nested too deeply to search
         # for `ANYTHING`.
         closed = value
-    plain = decode_payload(encode_payload(closed))
+    # Unlike a plain payload, a task's argument can have the excluded fields of a model.
+    plain = decode_payload(encode_payload(to_plain(closed) if is_argument else closed))
     return plain if closed is value else _reopened(plain)
 
 

@@ -11,7 +11,7 @@ from alkstore_core.support.capabilities import is_django_task_backend
 from alkstore_core.sync import SyncStore
 from alkstore_core.testing_support import JoinedStore, is_joined
 from alkstore_core.worker import Task
-from alkstore_mem.testing._matching import is_open
+from alkstore_mem.testing._matching import is_open, pattern
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Mapping
@@ -75,7 +75,10 @@ class TaskCalls:
         if self._django:
             return arguments
         convert = self.carrier._task.signature.expected
-        return {k: v if is_open(v) else convert(k, v) for k, v in arguments.items()}
+        return {
+            k: pattern(v, is_argument=True) if is_open(v) else convert(k, v)
+            for k, v in arguments.items()
+        }
 
     def aliases(self, queue: str) -> list[str]:
         """Return the other names of a stored queue. A job from SQL may omit its task's queue."""

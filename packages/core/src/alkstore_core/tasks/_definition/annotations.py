@@ -13,9 +13,11 @@ import weakref
 from types import FunctionType, SimpleNamespace
 from typing import TYPE_CHECKING, Any, Final, ParamSpecArgs, ParamSpecKwargs, TypeVar
 
-from alkstore_core._codec.fields import SCALARS
+from alkstore_core._codec.fields import SCALARS, has_fields
 from alkstore_core._codec.mismatch import explain
+from alkstore_core._codec.quoted_classes import has_quoted_class, ignores_quoted
 from alkstore_core._codec.structuring import structure_value
+from alkstore_core._codec.unset import PLAIN_JSON, unset_fields
 from alkstore_core.errors import CodecError
 from alkstore_core.payload import check_decodable, encode_stored, to_json
 from alkstore_core.support.logs import event
@@ -66,6 +68,8 @@ class ValueCodec:
         self._undefined: str | None = None
         self._problem: str | None = None
         self._sets: tuple[Any, bool] = Any, False
+        self._quoted: tuple[Any, bool] = Any, False
+        self._has_taken_json = False
 
     @property
     def type(self) -> Any:
@@ -81,7 +85,27 @@ class ValueCodec:
         """Whether a value may contain a set, whose order in JSON is then arbitrary."""
         if self._sets[0] is not (kind := self.type):
             self._sets = kind, has_sets(kind)
-        return self._sets[1]
+        return self._sets[1] and not (ignores_quoted.get() and self.takes_json)
+
+    @property
+    def takes_json(self) -> bool:
+        """Whether any JSON can stand in place of the annotated type; see `quoted_classes.py`."""
+        if self._quoted[0] is not (kind := self.type):
+            self._quoted = kind, has_quoted_class(kind)
+        return self._quoted[1]
+
+    def is_json_instead(self, value: object) -> bool:
+        """Return whether a value that has been encoded was JSON in place of the annotated type."""
+        if self._has_taken_json and not has_fields(type(value)):
+            try:
+                to_json(value, self.type)
+            except CodecError:
+                return True
+        return False
+
+    def describe(self, value: object) -> Any:
+        """Return what to store beside a value that has been encoded; see `unset.py`."""
+        return PLAIN_JSON if self.is_json_instead(value) else unset_fields(value)
 
     def encode(self, value: object) -> str:
         """Return a value as JSON text.
@@ -101,28 +125,40 @@ class ValueCodec:
             return to_json(value, kind)
         except CodecError as error:
             problem = explain(value, kind, name, error, stored=False)
+        if self.takes_json:
+            with contextlib.suppress(CodecError):
+                return self._json_instead(value)
         if self._problem is not None:
             problem += f" (its annotation is ignored: {self._problem})"
         elif not self.is_annotated and name != "value":
             problem += f" (annotate {name!r} to pass types such as Decimal, UUID or datetime)"
         raise CodecError(problem)
 
-    def decode(self, data: Any, name: str = "value") -> Any:
-        """Build a value from parsed JSON.
+    def _json_instead(self, value: object) -> Any:
+        tree = to_json(value, Any)
+        if not self._has_taken_json:
+            self._has_taken_json = True
+            text = "%s does not match its annotation %r, and stays plain JSON; annotate it as such"
+            extra = event("task.annotation_ignored")
+            _log.warning(text, self._owner, self._annotation, extra=extra)
+        return tree
+
+    def decode(self, data: Any, name: str = "value", description: Any = None) -> Any:
+        """Build a value from parsed JSON, given what `describe` has returned for it.
 
         Raises:
             CodecError: The data does not match the annotation.
 
         """
-        kind = self.type
+        kind = Any if description == PLAIN_JSON and self.takes_json else self.type
         try:
             return data if kind is Any else structure_value(data, kind)
         except CodecError as error:
             raise CodecError(explain(data, kind, name, error, stored=True)) from None
 
-    def decode_checkpoint(self, data: Any) -> Any:
+    def decode_checkpoint(self, data: Any, description: Any = None) -> Any:
         """Like `decode`, but give sets the same order in every run of a workflow."""
-        value = self.decode(data)
+        value = self.decode(data, "value", description)
         return with_stable_sets(value) if self.has_sets else value
 
     def inside(self, container: Callable[[Any], Any]) -> ValueCodec:
@@ -154,7 +190,7 @@ class ValueCodec:
 
 class _Container(ValueCodec):
     def __init__(self, item: ValueCodec, container: Callable[[Any], Any]) -> None:
-        super().__init__(item._annotation)  # noqa: SLF001
+        super().__init__(item._annotation, item._owner)  # noqa: SLF001
         self._item = item
         self._container = container
         self._built_for: Any = _UNRESOLVED

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 from uuid import UUID
 
 from alkstore_core._codec.fields import SCALARS, has_fields, state_of
+from alkstore_core._codec.quoted_classes import has_quoted_class, ignores_quoted
 from alkstore_core.errors import CodecError
 from alkstore_core.payload import check_decodable, to_json
 
@@ -43,7 +44,12 @@ def _writer(kind: Any) -> Callable[[Any], str]:
         return _scalar
     if not is_encodable(kind):
         return lambda _: kind.__name__
-    return (lambda record: _mapping(state_of(record))) if has_fields(kind) else _encoded
+    return _record if has_fields(kind) else _encoded
+
+
+def _record(record: object) -> str:
+    kind = type(record)
+    return kind.__name__ if is_ignored(kind) else _mapping(state_of(record))
 
 
 def _scalar(value: Any) -> str:
@@ -74,3 +80,11 @@ def is_encodable(kind: type) -> bool:
     except Exception:  # noqa: BLE001 - the annotations of its fields can be any expression.
         return False
     return True
+
+
+def is_ignored(kind: type) -> bool:
+    """Return whether the digest being computed has only the name of a class that can be stored."""
+    return ignores_quoted.get() and _has_quoted_class(kind)
+
+
+_has_quoted_class = functools.lru_cache(maxsize=256)(has_quoted_class)

@@ -21,7 +21,6 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from alkstore_core._attempts.exceptions import InvalidCall
 from alkstore_core._codec.models import in_stable_form
-from alkstore_core._codec.unset import unset_fields
 from alkstore_core.errors import CodecError
 from alkstore_core.tasks._definition.annotations import ValueCodec, parameter_codecs, return_codec
 from alkstore_core.tasks._definition.callables import layers_of, parameters_of
@@ -110,6 +109,7 @@ class DecoratedSignature(Signature):
             raise InvalidCall(f"task {self._name!r}: unexpected argument {CALL_KEY!r}")
         payload: dict[str, Any] = {}
         values: dict[str, Any] = {}
+        encoders: dict[str, ValueCodec] = {}
         call: dict[str, Any] = {"args": []}
         given: list[tuple[int | str, Any]] = [*enumerate(args), *kwargs.items()]
         for place, value in given:
@@ -122,10 +122,10 @@ class DecoratedSignature(Signature):
                     key = f"{key}.{place}"
                 call["args"].append(key)
             used, payload[key] = self._encode_first(key, value, codecs)
-            values[key] = value
+            values[key], encoders[key] = value, self._codec(used)
             if used != (key if key in self._items else None):
                 call.setdefault("as", {})[key] = used
-        return {**payload, CALL_KEY: call}, unset_fields(values)
+        return {**payload, CALL_KEY: call}, self._describe(values, encoders)
 
     def _type_of(self, key: str) -> Any:
         is_inner = key not in self._codecs and key in self._items
@@ -148,7 +148,7 @@ class DecoratedSignature(Signature):
             codec = used.get(key, key if key in self._items else None)
             if codec is not None and codec not in self._items:
                 raise InvalidCall(f"task {self._name!r}: unexpected argument {codec!r}")
-            given[key] = self._decode(self._codec(codec), key, value)
+            given[key] = self._decode(self._codec(codec), key, value, unset)
         self._complete(given, unset, on_sets)
         return tuple(given[key] for key in positional), {key: given[key] for key in named}
 
@@ -168,13 +168,13 @@ class DecoratedSignature(Signature):
                     return _PLAIN.encode(value)
             raise
 
-    def decode_result(self, stored: object) -> Any:
+    def decode_result(self, stored: object, description: Any = None) -> Any:
         """Convert a stored result to the annotated return type.
 
         If that fails and a decorator may have replaced the result, return the stored JSON as it is.
         """
         try:
-            return super().decode_result(stored)
+            return super().decode_result(stored, description)
         except CodecError:
             if self._keeps_result:
                 raise

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, Final, TypeAlias
 from alkstore_core._attempts.exceptions import InvalidCall
 from alkstore_core._codec.models import in_stable_form
 from alkstore_core._codec.sql_forms import from_sql
-from alkstore_core._codec.unset import restore_unset, unset_fields
+from alkstore_core._codec.unset import PLAIN_JSON, restore_unset, unset_fields
 from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.headers import unset_in
 from alkstore_core.payload import decode_payload
@@ -17,7 +17,7 @@ from alkstore_core.tasks._definition.annotations import parameter_codecs, return
 from alkstore_core.tasks._definition.callables import parameters_of
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Mapping
 
     from alkstore_core.tasks._definition.annotations import ValueCodec
 
@@ -83,7 +83,14 @@ class Signature:
         for key, value in given.items():
             if type(value) is not self._scalars.get(key):
                 given[key], converted[key] = self._convert(key, value), value
-        return given, unset_fields(converted) if converted else None
+        return given, self._describe(converted, self._codecs) if converted else None
+
+    def _describe(self, values: dict[str, Any], codecs: Mapping[str, ValueCodec]) -> Any:
+        unset = unset_fields(values)
+        for key, value in values.items():
+            if codecs[key].is_json_instead(value):
+                unset = {**(unset or {}), key: PLAIN_JSON}
+        return unset
 
     def decode(
         self, payload: bytes, headers: dict[str, str] | None = None, on_sets: OnSets | None = None
@@ -120,9 +127,13 @@ class Signature:
             )
         return text
 
-    def decode_result(self, stored: object) -> Any:
+    def describe_result(self, value: object) -> Any:
+        """Return what to store beside a return value that has been encoded."""
+        return self._result.describe(value)
+
+    def decode_result(self, stored: object, description: Any = None) -> Any:
         """Convert a stored result to the annotated return type."""
-        return self._result.decode(stored, "the result")
+        return self._result.decode(stored, "the result", description)
 
     def _arguments(self, given: object) -> dict[str, Any]:
         if given is not None:
@@ -135,7 +146,7 @@ class Signature:
     def _call(self, given: dict[str, Any], unset: Any, on_sets: OnSets | None) -> Arguments:
         for key, value in given.items():
             if type(value) is not self._scalars.get(key):
-                given[key] = self._convert(key, value, stored=True)
+                given[key] = self._convert(key, value, stored=True, unset=unset)
         if len(given) < len(self._codecs) and (missing := self._required - given.keys()):
             raise InvalidCall(f"task {self._name!r}: missing argument {min(missing)!r}")
         if unset or self._with_sets:
@@ -181,17 +192,19 @@ class Signature:
         except TypeError as error:
             raise InvalidCall(f"task {self._name!r}: {error}") from None
 
-    def _convert(self, key: str, value: object, *, stored: bool = False) -> Any:
+    def _convert(self, key: str, value: object, *, stored: bool = False, unset: Any = None) -> Any:
         if (codec := self._codecs.get(key)) is None:
             raise InvalidCall(f"task {self._name!r}: unexpected argument {key!r}")
         if type(value) in _SCALARS and codec.type is type(value):
             self._scalars[key] = type(value)
             return value
         if stored:
-            return self._decode(codec, key, value)
+            return self._decode(codec, key, value, unset)
         return in_stable_form(self._apply, codec.to_json, key, value)
 
-    def _decode(self, codec: ValueCodec, key: str, value: object) -> Any:
+    def _decode(self, codec: ValueCodec, key: str, value: object, unset: Any) -> Any:
+        if isinstance(unset, dict) and unset.get(key) == PLAIN_JSON and codec.takes_json:
+            return value
         if codec.has_sets:
             self._with_sets.add(key)
         return self._apply(codec.decode, key, value)

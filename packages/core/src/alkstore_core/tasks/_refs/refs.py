@@ -331,9 +331,9 @@ class TaskRef(Generic[R_co]):
             if task is None:
                 raise ResultUnavailable(f"{label} has no stored result; check its keep_result")
             raise ResultUnavailable(f"{label} is not committed, or its result has expired")
-        stored = outcome["result"]
-        result: R_co = task.signature.decode_result(stored) if task else stored
-        return restore_unset(result, outcome.get("unset"))
+        stored, unset = outcome["result"], outcome.get("unset")
+        result: R_co = task.signature.decode_result(stored, unset) if task else stored
+        return restore_unset(result, unset)
 
 
 async def _has_clean_ups(records: Records) -> bool:

@@ -65,11 +65,12 @@ async def gather(
     results: list[Any] = []
     for index, (name, value) in enumerate(zip(names, saved["value"], strict=True)):
         if (failure := saved["failed"].get(str(index))) is None:
+            unset = saved.get("unset", {}).get(str(index))
             try:
-                result = codecs.get(name, codec_of(Any)).decode_checkpoint(value)
+                result = codecs.get(name, codec_of(Any)).decode_checkpoint(value, unset)
             except CodecError as error:
                 point.mismatch(f"cannot decode the result of task {name!r}: {error}")
-            results.append(restore_unset(result, saved.get("unset", {}).get(str(index))))
+            results.append(restore_unset(result, unset))
             continue
         label = f"{point}: job {layout.child(saved['base'], index)!r} of task {name!r}"
         if failure[0] == "cancelled":

@@ -46,9 +46,9 @@ def encode(
         codec = return_codec(function)
         try:
             text = codec.encode(value)
-            return text, {"unset": unset_fields(value), **_enums(value, codec.type, warn)}
+            return text, {"unset": codec.describe(value), **_enums(value, codec.type, warn)}
         except CodecError as error:
-            rejection = None if codec.type is Any else str(error)
+            rejection = None if codec.type is Any or codec.takes_json else str(error)
     try:
         data, types = _describe(value, refs)
     except (CodecError, RecursionError) as error:
@@ -64,7 +64,7 @@ def decode(function: Callable[..., Any], saved: dict[str, Any], task: Definition
     if "types" in saved:
         return decode_typed(saved, task)
     codec = return_codec(function)
-    value = codec.decode_checkpoint(saved["value"])
+    value = codec.decode_checkpoint(saved["value"], saved.get("unset"))
     if "enums" in saved and _is_untyped(codec.type):
         value = _with_enums(value, *saved["enums"])
     return restore_unset(value, saved["unset"]) if "unset" in saved else value

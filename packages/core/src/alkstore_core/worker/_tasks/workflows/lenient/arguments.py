@@ -21,10 +21,11 @@ from uuid import UUID
 
 from alkstore_core._attempts.exceptions import Suspended
 from alkstore_core._codec.models import both_forms
+from alkstore_core._codec.quoted_classes import ignoring_quoted
 from alkstore_core._state.keys import digest
 from alkstore_core.errors import CodecError
 from alkstore_core.tasks._definition.annotations import codec_of
-from alkstore_core.tasks._definition.comparing import is_encodable
+from alkstore_core.tasks._definition.comparing import is_encodable, is_ignored
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
@@ -62,6 +63,9 @@ def check_arguments(point: LenientCheckpoint, call: Callable[..., Any]) -> None:
         for n, (old, new) in enumerate(itertools.zip_longest(before.split(), arguments.split()))
         if old != new and not (n in times and n in saved.get("times", ()))
     }
+    if before and changes:
+        older = ignoring_quoted(fingerprint, call)[1].split()
+        changes = {n: change for n, change in changes.items() if change[1] != older[n]}
     has_moved = point.sequencer is not None and point.sequencer.order.has_moved(changes.values())
     if not (has_moved or (before and changes)):
         return
@@ -150,7 +154,7 @@ def _plain(value: object) -> object:
     if isinstance(value, set | frozenset):
         return sorted(map(_text, value))
     kind: type = type(value)
-    if is_encodable(kind):
+    if is_encodable(kind) and not is_ignored(kind):
         with contextlib.suppress(CodecError):
             return both_forms(codec_of(kind).to_json, value)[1]
     return kind.__name__

@@ -13,6 +13,7 @@ import inspect
 from types import FunctionType
 from typing import TYPE_CHECKING, Any, Final
 
+from alkstore_core._codec.quoted_classes import ignoring_quoted
 from alkstore_core._state.keys import digest
 from alkstore_core.errors import CodecError
 from alkstore_core.support.stored_names import MISMATCHES_PART
@@ -49,7 +50,7 @@ class Arguments:
     def check_call(self, point: Checkpoint, call: Callable[..., Any]) -> None:
         """Note the call of a step or transaction, and compare it with the saved one."""
         if "call" not in point.fields:
-            self._compare(point, call_digest(call), lambda: outline_of(_parts(call)))
+            self._compare(point, lambda: call_digest(call), lambda: outline_of(_parts(call)))
             if self._is_rehearsed and not point.has("value"):
                 self._running[point.name] = call
 
@@ -59,11 +60,13 @@ class Arguments:
             return
         if has_other_tasks(point, calls):
             self._past.differs(point, "its calls differ from those that an earlier run has started")
-        given = _children_digest(calls, compared := [call._compared for call in calls])
-        # Release 0.6 computes only that digest, which can change with the defaults of a model.
+        compared = [call._compared for call in calls]
+        # Release 0.6 computes only their digest, which can change with the defaults of a model.
         if (payloads := [call._payload for call in calls]) != compared:
             point.fields["payloads"] = _children_digest(calls, payloads)
-        self._compare(point, given, lambda: _children_outline(calls))
+        self._compare(
+            point, lambda: _children_digest(calls, compared), lambda: _children_outline(calls)
+        )
 
     def check_unchanged(self, point: Checkpoint) -> None:
         """In a test, hold the job if a step that has just run has changed its arguments."""
@@ -74,13 +77,17 @@ class Arguments:
                 "return the new value instead"
             )
 
-    def _compare(self, point: Checkpoint, given: str, outline: Callable[[], str | None]) -> None:
-        point.fields["call"] = given
+    def _compare(
+        self, point: Checkpoint, identify: Callable[[], str], outline: Callable[[], str | None]
+    ) -> None:
+        point.fields["call"] = given = identify()
         # The results of a `gather` belong to the calls that started it, whichever run saved them.
         peek = point.workflow.peek
         record = peek(point.prefix + "children") or peek(point.prefix + "value")
         saved = record.get("call")
         if saved == given or record.get("payloads", saved) == point.fields.get("payloads", given):
+            return
+        if saved is not None and saved == ignoring_quoted(identify):
             return
         if "outline" in record and differs_only_in_fields(record["outline"], outline()):
             return
@@ -137,9 +144,12 @@ def _children_digest(calls: Sequence[Call[Any]], payloads: list[bytes]) -> str:
 
 
 def _child_text(call: Call[Any], payload: bytes) -> str:
-    signature = call._task.signature
-    text = text_of(signature.decode(payload)) if signature.has_sets() else payload.decode()
-    return f"{call.name} {text}"
+    has_sets = call._task.signature.has_sets()
+    return f"{call.name} {text_of(_arguments(call, payload)) if has_sets else payload.decode()}"
+
+
+def _arguments(call: Call[Any], payload: bytes) -> object:
+    return call._task.signature.decode(payload, call._options.get("headers"))
 
 
 def _children_outline(calls: Sequence[Call[Any]]) -> str | None:
@@ -147,6 +157,6 @@ def _children_outline(calls: Sequence[Call[Any]]) -> str | None:
     if len(calls) > MAX_OUTLINED or not any(b"{" in call._payload[1:] for call in calls):
         return None
     try:
-        return outline_of([(c.name, c._task.signature.decode(c._payload)) for c in calls])
+        return outline_of([(c.name, _arguments(c, c._payload)) for c in calls])
     except CodecError:  # The child reports that.
         return None

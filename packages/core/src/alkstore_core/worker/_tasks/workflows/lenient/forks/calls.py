@@ -7,6 +7,7 @@ import functools
 import zlib
 from typing import TYPE_CHECKING, Any
 
+from alkstore_core._codec.quoted_classes import ignoring_quoted
 from alkstore_core.errors import CodecError
 from alkstore_core.worker._tasks.workflows.engine import values
 from alkstore_core.worker._tasks.workflows.engine.forks import items
@@ -73,10 +74,12 @@ def _check_functions(
             f"it had {len(saved)} functions in an earlier run, and now has {len(given)}; for a "
             "list that can change, use job.map"
         )
+    if saved == given or saved == [ignoring_quoted(fingerprint, each) for each in functions]:
+        return
     # Calls of one function differ only in their arguments, so those identify them.
     codes = {getattr(functools.partial(each).func, "__code__", None) for each in functions}
     is_batch = len(codes) == len({signature for signature, _ in saved + given}) == 1
-    if saved != given and (is_batch or sorted(saved) == sorted(given)):
+    if is_batch or sorted(saved) == sorted(given):
         point.mismatch(
             "its functions have another order or other arguments than in an earlier run; for a "
             "list that can change, use job.map"

@@ -1,0 +1,53 @@
+"""Keep the fields that pydantic excludes out of the payloads that other services read.
+
+Only the application reads a task's arguments, so those keep such a field where they need it.
+"""
+
+from __future__ import annotations
+
+import functools
+import logging
+from contextvars import ContextVar
+from typing import TYPE_CHECKING, Any, Final, TypeVar
+
+from alkstore_core._codec.fields import is_model, is_pydantic_dataclass, pydantic_fields
+from alkstore_core.support.logs import event
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+T = TypeVar("T")
+
+_log = logging.getLogger("alkstore_core.payload")
+_is_shared: Final = ContextVar("is_shared", default=False)
+
+
+def without_excluded(encode: Callable[[Any], T], value: object) -> T:
+    """Return `encode(value)` for a stream, an outbox or a plain queue."""
+    token = _is_shared.set(True)
+    try:
+        return encode(value)
+    finally:
+        _is_shared.reset(token)
+
+
+def hidden_fields(kind: Any) -> frozenset[str]:
+    """Return the fields of a class that the payload being encoded must not show."""
+    return _excluded(kind) if _is_shared.get() else frozenset()
+
+
+@functools.lru_cache(maxsize=1024)
+def _excluded(kind: Any) -> frozenset[str]:
+    fields = pydantic_fields(kind) if is_model(kind) or is_pydantic_dataclass(kind) else {}
+    return frozenset(name for name, field in fields.items() if field.exclude)
+
+
+@functools.lru_cache(maxsize=1024)
+def warn_once_of_stored(kind: type, name: str) -> None:
+    """Report an excluded field of a pydantic dataclass that its readers cannot do without."""
+    _log.warning(
+        "%s.%s has exclude=True, but is stored in a payload because its value would be lost; if "
+        "readers must not see it, send a class without that field",
+        *(kind.__name__, name),
+        extra=event("payload.excluded_field"),
+    )
