@@ -50,9 +50,14 @@ def job(ref: str, part: str = "") -> str:
     return f"{JOB_PREFIX}{ref}/{part}"
 
 
+def once_prefix(ref: str) -> str:
+    """Return the prefix of the keys of a job's `once` calls."""
+    return f"{ONCE_PREFIX}{ref}/"
+
+
 def once(ref: str, name: str) -> str:
     """Return the key of the record that marks a job's `once(name)` call as done."""
-    return f"{ONCE_PREFIX}{ref}/{digest(name)}"
+    return once_prefix(ref) + digest(name)
 
 
 def unique(task: str, key_digest: str) -> str:

@@ -1,14 +1,17 @@
 """Steps that leave a SQLAlchemy session open, on a driver that alkstore does not know."""
 
 import contextlib
+import json
 
 import pytest
-from flow_rig import settle
+from flow_rig import redrive, settle
 from sqlalchemy import create_engine, make_url, text
 from sqlalchemy.exc import DBAPIError
 from sqlalchemy.orm import Session
 from task_rig import url_for
 
+from alkstore_core._state.flows import layout
+from alkstore_core._store.records import Records, record
 from alkstore_core.worker import App, current_job
 
 pytestmark = [pytest.mark.drivers, pytest.mark.slow]
@@ -96,3 +99,156 @@ async def test_only_an_uncommitted_write_fails_the_job(store, engine, blocks):
         status = await ref.status()
         assert status.state == ("failed" if case in LOST else "succeeded"), case
         assert case in SAFE or "transaction still open" in status.last_error, case
+
+
+def booked(engine):
+    """Delete the rows that jobs have committed, and return their number."""
+    with engine.begin() as connection:
+        count = connection.execute(text("DELETE FROM ledger")).rowcount
+        return count - connection.execute(text(BOOK)).rowcount
+
+
+async def book(session, name="book"):
+    """Write in a step, without a commit."""
+    await current_job().step(name, lambda: session.execute(text(BOOK)).rowcount)
+
+
+def _failed_commit(session):
+    session.execute(text("CREATE TEMP TABLE twice (n int UNIQUE INITIALLY DEFERRED)"))
+    session.execute(text("INSERT INTO twice VALUES (1), (1)"))
+    with contextlib.suppress(DBAPIError):
+        session.commit()
+
+
+LATER = {
+    "commit": ([book, Session.commit], 1),
+    "commit statement": ([book, "COMMIT"], 1),
+    "two steps": ([book, book, Session.commit], 2),
+    "later savepoint": ([book, _undone, Session.commit], 1),
+    "later failure": ([book, Session.commit, _failed_commit], 1),
+    "nothing": ([book], 0),
+    "rollback": ([book, Session.rollback, READ, Session.commit], 0),
+    "step after a rollback": ([book, Session.rollback, book, Session.commit], 0),
+    "earlier savepoint": (["SAVEPOINT a", book, "ROLLBACK TO a", Session.commit], 0),
+    "failed commit": ([book, _failed_commit], 0),
+    "aborted": ([book, _rejected, Session.commit], 0),
+}
+
+
+@pytest.mark.parametrize("forks", [False, True])
+@pytest.mark.parametrize("kind", ["task", "workflow"])
+async def test_a_job_can_commit_after_the_step(store, engine, kind, forks):
+    """A job goes on with its session after a step, and then sleeps. It dies exactly if the write is
+    lost, and a redrive with a commit then repeats the step.
+    """
+    app, program = App(store), []
+
+    async def work():
+        with Session(engine) as session:
+            for each in program:
+                if each is book:
+                    session.info["steps"] = session.info.get("steps", "") + "i"
+                    await book(session, session.info["steps"])
+                else:
+                    each(session) if callable(each) else session.execute(text(each))
+            await current_job().sleep("pause", 60)
+
+    @getattr(app, kind)(keep_result="1d")
+    async def order() -> None:
+        await (current_job().parallel("all", work) if forks else work())
+
+    for case, (actions, rows) in LATER.items():
+        program[:] = actions
+        ref = await order.enqueue()
+        await settle(app)
+        assert booked(engine) == rows, case
+        if not rows:
+            assert "transaction still open" in (await ref.status()).last_error, case
+            program[:] = book, Session.commit
+            await redrive(store, ref)
+            await settle(app)
+            assert booked(engine) == 1, case
+        assert (await ref.status()).state == "succeeded", case
+
+
+@pytest.mark.parametrize("commits", [False, True])
+async def test_a_middleware_can_commit(store, engine, commits):
+    """A middleware commits the session of a job that is suspended, or else the job dies."""
+    app = App(store)
+
+    async def middleware(_job, call_next):
+        try:
+            return await call_next()
+        finally:
+            if commits:
+                session.commit()
+
+    @app.task(keep_result="1d", middlewares=[middleware])
+    async def order() -> None:
+        await book(session)
+        await current_job().sleep("pause", 60)
+
+    with Session(engine) as session:
+        ref = await order.enqueue()
+        await settle(app)
+    assert (await ref.status()).state == ("succeeded" if commits else "failed")
+    assert commits or "transaction still open" in (await ref.status()).last_error
+    assert booked(engine) == commits
+
+
+@pytest.mark.parametrize("ends", [False, True])
+async def test_a_session_can_commit_into_a_tests_transaction(store, engine, ends):
+    """A session's commit counts while the transaction that it has joined stays open."""
+    app = App(store)
+
+    @app.task(keep_result="1d")
+    async def order() -> None:
+        with Session(connection) as session:
+            await book(session)
+            session.commit()
+        await current_job().step("next", connection.rollback if ends else int)
+        await current_job().sleep("pause", 60)
+
+    with engine.connect() as connection:
+        connection.begin()
+        ref = await order.enqueue()
+        await settle(app)
+    assert (await ref.status()).state == ("failed" if ends else "succeeded")
+
+
+@pytest.mark.parametrize("kind", ["task", "workflow"])
+async def test_a_crash_before_the_commit_fails_the_job(store, engine, kind):
+    """A job has the record that a worker leaves if it is killed before the commit. It dies at that
+    step, and a redrive books. With the record from after the next checkpoint, it just goes on.
+    """
+    app, records, left = App(store), Records(store), []
+
+    async def note() -> None:
+        left.append(await records.get(layout.step(current_job().id, "book", "value")))
+
+    @getattr(app, kind)(keep_result="1d")
+    async def order() -> None:
+        with Session(engine) as session:
+            await book(session)
+            passed.add(current_job().id)
+            await current_job().step("before", note)
+            session.commit()
+        await current_job().step("after", note)
+
+    async def resume(stored):
+        ref = await order.enqueue()
+        write = record(layout.step(ref.id, "book", "value"), json.loads(stored.value), 60, ref.id)
+        await (await records.writer()).put_records([write])
+        await settle(app)
+        return ref
+
+    passed = set()
+    await order.enqueue()
+    await settle(app)
+    before, after = [await resume(each) for each in left[:2]]
+    assert ((await after.status()).state, booked(engine)) == ("succeeded", 1)
+    assert "its run was interrupted" in (await before.status()).last_error
+    assert before.id not in passed
+    await redrive(store, before)
+    await settle(app)
+    assert ((await before.status()).state, booked(engine)) == ("succeeded", 1)

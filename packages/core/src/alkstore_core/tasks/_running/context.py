@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, Final
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core._store.records import new_id
 from alkstore_core.errors import InvalidArgument
+from alkstore_core.support.coroutines import run_blocking
 from alkstore_core.support.dropping import if_dropped
 from alkstore_core.support.shards import active_shard, public_id
 from alkstore_core.support.stored_names import HEADER_PREFIX, SCHEDULED_HEADER
@@ -175,13 +176,13 @@ class CurrentJob(Branching, Conversing):
         """
         if self._context is None:
             return True
-        return await once.mark(self._context, tx, str(name))
+        return await once.mark(self._context, tx, str(name), blocks=False)
 
     def once_sync(self, tx: object, name: str = "") -> bool:
         """Call `once` from a plain function."""
         if self._context is None:
             return True
-        return once.mark_sync(self._context, tx, str(name))
+        return run_blocking(once.mark(self._context, tx, str(name), blocks=True))
 
     def _stored(self) -> JobContext:
         if self._context is None:

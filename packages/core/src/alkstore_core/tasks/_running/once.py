@@ -12,7 +12,7 @@ import contextlib
 import logging
 import time
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, TypeVar
 from weakref import WeakKeyDictionary
 
 from alkstore_core._attempts.exceptions import ClaimLost
@@ -26,10 +26,14 @@ from alkstore_core.support.quoting import quoted
 from alkstore_core.tasks._stores import stores
 
 if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable
+
     from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite, Session
     from alkstore_core.store import Store
     from alkstore_core.tasks._running.job_context import JobContext
+
+T = TypeVar("T")
 
 _log = logging.getLogger("alkstore_core.worker.tasks")
 
@@ -47,43 +51,60 @@ Meanwhile, jobs are looked up in the caller's transaction.
 _paused_until: WeakKeyDictionary[Store, float] = WeakKeyDictionary()
 
 
-async def mark(context: JobContext, tx: object, name: str) -> bool:
+class Transaction:
+    """An application's open transaction. With `blocks`, its methods need no event loop."""
+
+    def __init__(self, store: Store, tx: object, *, blocks: bool) -> None:
+        self._store, self._blocks = store, blocks
+        self.handle = stores.join(store, tx)
+        self.has_snapshot = False
+        """Whether `add` has found that its reads can be stale, or cause serialization conflicts."""
+
+    async def add(self, marker: RecordWrite) -> bool:
+        """Insert a job's marker record. Return false if it already exists."""
+        if (added := await self.run(partial(_add, self.handle, marker))) is not None:
+            return added
+        ref, self.has_snapshot = marker.owner or "", True
+        if await self.ask_outside(lambda session: session.has_job(ref)):
+            return True
+        return await self.run(partial(_require_job, ref))
+
+    async def run(self, work: Callable[[Session], Awaitable[T]]) -> T:
+        """Run `work` in the transaction."""
+        if self._blocks:
+            return stores.in_tx_sync(self.handle, work)
+        return await stores.in_tx(self.handle, work)
+
+    async def ask_outside(self, question: Callable[[Session], Awaitable[object]]) -> bool | None:
+        """Return whether a read on another connection finds something, or `None` if it fails."""
+        store = self._store
+        if isinstance(store, JoinedStore) or _paused_until.get(store, 0) > time.monotonic():
+            return None
+
+        async def ask(records: Records) -> bool | None:
+            try:
+                async with asyncio.timeout(OUTSIDE_TIMEOUT_S):
+                    return bool(await question(records.reader()))
+            except TimeoutError:
+                _paused_until[store] = time.monotonic() + OUTSIDE_PAUSE_S
+                return None
+
+        # `call_sync` also raises if it is called on the store's own event loop.
+        with contextlib.suppress(AlkstoreError):
+            return stores.call_sync(store, ask) if self._blocks else await stores.call(store, ask)
+        return None
+
+
+async def mark(context: JobContext, tx: object, name: str, *, blocks: bool) -> bool:
     """Insert the record that marks `once(name)` as done, in `tx`. Return false if it exists."""
-    is_new = await add(context.store, stores.join(context.store, tx), _marker(context.ref, name))
+    transaction = Transaction(context.store, tx, blocks=blocks)
+    marker = record(keys.once(context.ref, name), None, keys.ONCE_TTL, context.ref)
+    if context.once_orders is None:
+        is_new = await transaction.add(marker)
+    else:
+        is_new = await context.once_orders.add(context, transaction, marker)
     _check_repeat(context, name, is_new=is_new)
     return is_new
-
-
-def mark_sync(context: JobContext, tx: object, name: str) -> bool:
-    """Call `mark` with a blocking transaction."""
-    is_new = add_sync(context.store, stores.join(context.store, tx), _marker(context.ref, name))
-    _check_repeat(context, name, is_new=is_new)
-    return is_new
-
-
-async def add(store: Store, handle: object, marker: RecordWrite) -> bool:
-    """Insert a job's marker record in an open transaction. Return false if it already exists."""
-    ref = marker.owner or ""
-    if (added := await stores.in_tx(handle, partial(_add, handle, marker))) is not None:
-        return added
-    with contextlib.suppress(AlkstoreError):
-        if _reads_outside(store) and await stores.call(store, partial(_exists, store, ref)):
-            return True
-    return await stores.in_tx(handle, partial(_require_job, ref))
-
-
-def add_sync(store: Store, handle: object, marker: RecordWrite) -> bool:
-    """Call `add` with a blocking transaction."""
-    ref = marker.owner or ""
-    if (added := stores.in_tx_sync(handle, partial(_add, handle, marker))) is not None:
-        return added
-    # `call_sync` raises an error if it is called on the store's own event loop, which it must not
-    # block. After that or any other store error, look up the job in the caller's transaction
-    # instead.
-    with contextlib.suppress(AlkstoreError):
-        if _reads_outside(store) and stores.call_sync(store, partial(_exists, store, ref)):
-            return True
-    return stores.in_tx_sync(handle, partial(_require_job, ref))
 
 
 def _check_repeat(context: JobContext, name: str, *, is_new: bool) -> None:
@@ -99,10 +120,6 @@ def _check_repeat(context: JobContext, name: str, *, is_new: bool) -> None:
             *(job.id, job.queue, quoted(name)),
             extra=job_event("once.repeated", job),
         )
-
-
-def _marker(ref: str, name: str) -> RecordWrite:
-    return record(keys.once(ref, name), None, keys.ONCE_TTL, ref)
 
 
 async def _add(handle: object, marker: RecordWrite, session: Session) -> bool | None:
@@ -124,23 +141,6 @@ async def _add(handle: object, marker: RecordWrite, session: Session) -> bool | 
     if (exists := await session.has_job(ref)) is False:
         raise _lost(ref)
     return exists
-
-
-def _reads_outside(store: Store) -> bool:
-    return not isinstance(store, JoinedStore) and _paused_until.get(store, 0) <= time.monotonic()
-
-
-async def _exists(store: Store, ref: str, records: Records) -> bool:
-    """Return whether a job exists, using another connection. A timeout counts as false.
-
-    Unlike a read in the application's transaction, this cannot cause a serialization conflict.
-    """
-    try:
-        async with asyncio.timeout(OUTSIDE_TIMEOUT_S):
-            return bool(await records.reader().has_job(ref))
-    except TimeoutError:
-        _paused_until[store] = time.monotonic() + OUTSIDE_PAUSE_S
-        return False
 
 
 async def _require_job(ref: str, session: Session) -> bool:

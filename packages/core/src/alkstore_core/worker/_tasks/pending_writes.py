@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import re
-from typing import Any, Final, NamedTuple
+from typing import Any, Final, Literal, NamedTuple
 
 HAS_WRITTEN: Final = "SELECT 1 WHERE pg_current_xact_id_if_assigned() IS NOT NULL"
 
@@ -22,7 +22,9 @@ _PROBES: Final = {
 """By dialect, a statement that returns a row or fails if there is something to commit."""
 
 _SAVEPOINT: Final = re.compile(r"\s*SAVE(?:POINT|\s+TRAN\w*)\s+(\w+)", re.IGNORECASE)
-_END: Final = re.compile(r"\s*(?:COMMIT|ROLLBACK(?:\s+(\w+))*)\b", re.IGNORECASE)
+_END: Final = re.compile(
+    r"\s*(?:(?P<commit>COMMIT)|ROLLBACK(?:\s+(?P<name>\w+))*)\b", re.IGNORECASE
+)
 _MYSQL_COMMIT: Final = re.compile(
     r"\s*(ALTER|ANALYZE|CREATE|DROP|OPTIMIZE|RENAME|TRUNCATE|UNLOCK)\b(?!\s+TEMPORARY\b)",
     re.IGNORECASE,
@@ -61,14 +63,8 @@ class PendingWrites:
 
     def follow(self, connection: Any, statement: str) -> None:
         """Note a statement other than a write."""
-        if (write := self._writes.get(connection)) is None:
-            return
-        if found := _SAVEPOINT.match(statement):
-            write.later_savepoints.add(found[1])
-        elif found := _END.match(statement):
-            if found[1] not in write.later_savepoints:
-                self.forget(connection)
-        elif connection.dialect.name in _MYSQL and _MYSQL_COMMIT.match(statement):
+        write = self._writes.get(connection)
+        if write and effect_of(statement, connection, write.later_savepoints):
             self.forget(connection)
 
     def fail(self, connection: Any, context: Any) -> None:
@@ -83,6 +79,20 @@ class PendingWrites:
     def connections(self) -> list[Any]:
         """Return the connections that may have an uncommitted write."""
         return [each for each, write in list(self._writes.items()) if write.is_pending()]
+
+
+def effect_of(
+    statement: str, connection: Any, later_savepoints: set[str]
+) -> Literal["commit", "rollback"] | None:
+    """Return what a statement does to an earlier write, and note the savepoint that it sets."""
+    if found := _SAVEPOINT.match(statement):
+        later_savepoints.add(found[1])
+    elif found := _END.match(statement):
+        if found["name"] not in later_savepoints:
+            return "commit" if found["commit"] else "rollback"
+    elif connection.dialect.name in _MYSQL and _MYSQL_COMMIT.match(statement):
+        return "commit"
+    return None
 
 
 def needs_commit(dialect: Any, driver: Any) -> bool:

@@ -14,6 +14,7 @@ import sys
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Final
 
+from alkstore_core.worker._tasks.late_commits import LateCommit, note_error, note_session_commit
 from alkstore_core.worker._tasks.pending_writes import HAS_WRITTEN, PendingWrites, needs_commit
 
 if TYPE_CHECKING:
@@ -46,6 +47,8 @@ class Changes:
         """Maps each SQLAlchemy connection on a known driver to its latest write's transaction."""
         self.pending = PendingWrites()
         """The writes on other drivers."""
+        self.late: list[LateCommit] = []
+        """Those of them that `are_uncommitted` has found, and that the job may still commit."""
         self.used: set[Any] = set()
         self._sessions = sessions
         self._holders = [*call.args, *call.keywords.values(), getattr(call.func, "__self__", None)]
@@ -69,6 +72,7 @@ class Changes:
         """Return whether a rollback could undo a change. With `blocks`, no event loop is used.
 
         The shared sessions count only if the block is `alone`, so that the change must be its own.
+        Writes on other drivers do not count, but are added to `late`.
         """
         # Ask the driver's connection as well, because SQLAlchemy reports an open transaction even
         # in autocommit mode.
@@ -80,8 +84,9 @@ class Changes:
         if any(map(_is_open, drivers)):
             return True
         for connection in self.pending.connections():
+            late = LateCommit(connection)
             if await _confirm(connection, blocks=blocks):
-                return True
+                self.late.append(late)
         for holder in (*self._holders, *self.used, *(self._shared if alone else ())):
             if _is_open(holder) and await _may_have_written(holder, blocks=blocks):
                 return True
@@ -184,6 +189,7 @@ def _listen_to_statements() -> None:
                 changes.pending.add(context, transaction, has_count=bool(write["verb"]))
 
     def failed(error: Any) -> None:
+        note_error(error.connection)
         if (changes := _current.get()) is not None:
             changes.pending.fail(error.connection, error.execution_context)
 
@@ -206,7 +212,10 @@ def _listen_to_sessions(jobs: ContextVar[Any]) -> None:
     def committed(session: Session) -> None:
         # A test may bind its sessions to an outer transaction that it never commits. Count the
         # session's commit as final, so that those writes are not reported.
-        if (changes := _current.get()) is not None and not session.in_nested_transaction():
+        if session.in_nested_transaction():
+            return
+        note_session_commit(session.bind)
+        if (changes := _current.get()) is not None:
             changes.written.pop(session.bind, None)
             changes.pending.forget(session.bind)
 

@@ -1,4 +1,4 @@
-"""Give a job that has checkpoints stable sets as arguments, in the order of its first run.
+"""Give a job that has checkpoints or `once` markers stable sets, in the order of its first run.
 
 If no order was saved, as under `App.workflow` or in release 0.6, the order is sorted.
 """
@@ -6,11 +6,12 @@ If no order was saved, as under `App.workflow` or in release 0.6, the order is s
 from __future__ import annotations
 
 import json
-import logging
+import math
+import os
 from typing import TYPE_CHECKING, Any
 
+from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
-from alkstore_core.support.logs import job_event
 from alkstore_core.support.stored_names import SETS_PART, WAIT_PART
 from alkstore_core.tasks._definition.nested_sets import replace_sets
 from alkstore_core.tasks._definition.stable_sets import (
@@ -19,7 +20,12 @@ from alkstore_core.tasks._definition.stable_sets import (
     in_sorted_order,
     is_unstable,
 )
-from alkstore_core.worker._tasks.workflows.engine.set_arguments import REMEDY, Checksums
+from alkstore_core.worker._tasks.workflows.engine.set_arguments import (
+    REMEDY,
+    Checksums,
+    next_position,
+    warn_of_order,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable, Iterator
@@ -28,8 +34,6 @@ if TYPE_CHECKING:
     from alkstore_core.tasks._running.job_context import JobContext
     from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
     from alkstore_core.worker._tasks.workflows.engine.set_arguments import Orders
-
-_log = logging.getLogger("alkstore_core.worker.tasks")
 
 
 class SavedSets:
@@ -41,12 +45,29 @@ class SavedSets:
         self.orders: Orders = {}
         self.sums: dict[int, dict[str, int]] = {}
         """The checksums of the sets at each checkpoint, by its position."""
+        self.markers: set[str] = set()
+        self.once_sums: dict[tuple[str, int], set[int]] = {}
+        """The checksums that the calls of `once` have seen, by a set's path and size."""
 
     async def read(self, records: Records) -> None:
         """Read the job's records."""
         if not await records.are_supported():
             return
-        prefix = layout.steps(self.context.ref)
+        steps, markers = layout.steps(self.context.ref), keys.once_prefix(self.context.ref)
+        has_steps, has_markers = await records.reader().scan_prefixes((steps, markers), 1)
+        # An order commits no later than its marker, so read the markers first.
+        if has_markers:
+            await self._read_markers(records, markers)
+        if has_markers or has_steps:
+            await self._read_steps(records, steps)
+
+    async def _read_markers(self, records: Records, prefix: str) -> None:
+        async for stored in records.scan(prefix):
+            self.markers.add(stored.key)
+            for path, (size, checksum) in (json.loads(stored.value) or {}).items():
+                self.once_sums.setdefault((path, size), set()).add(checksum)
+
+    async def _read_steps(self, records: Records, prefix: str) -> None:
         async for stored in records.scan(prefix):
             part = stored.key.removeprefix(prefix)
             if part.startswith(SETS_PART):
@@ -58,15 +79,21 @@ class SavedSets:
                 continue  # A job without checkpoints can have signals and failed attempts.
             self.has_checkpoints = True
 
+    def needs_stable_sets(self) -> bool:
+        """Return whether an earlier run has done work that may depend on the order of a set."""
+        if self.has_checkpoints or not self.markers:
+            return self.has_checkpoints
+        warn_of_order(
+            self.context,
+            "an earlier release has committed its once() calls without the order of its set "
+            "argument; if it numbers them in a loop over that set, check which items they cover",
+        )
+        # Release 0.6 sorted the set. The order of the others comes back only with a fixed seed.
+        return not os.environ.get("PYTHONHASHSEED", "").isdigit()
+
     def apply(self, name: str, value: Any) -> Any:
         """Return an argument that has just been decoded, with stable sets."""
         return replace_sets(value, self._stable, name)
-
-    @property
-    def next_position(self) -> int:
-        """The position of the checkpoint that this run will enter next."""
-        workflow = self.context.workflow
-        return len(workflow.entered) + 1 if workflow else 1
 
     def enter(self, point: Checkpoint, position: int) -> None:
         """Keep the first run's checksums in the records that this run writes again."""
@@ -101,6 +128,8 @@ class ReplayedSet(StableSet):
             if key.startswith(f"{path} "):
                 checksum, position = map(int, key.split()[-2:])
                 self._later.setdefault(checksum, {})[position] = order
+        sizes = (size for each, size in saved.once_sums if each == path)
+        self._least_size = min(sizes, default=math.inf)
         self._lost_at = 0
         """The latest position at which the first run's `pop` could not be worked out."""
 
@@ -108,29 +137,31 @@ class ReplayedSet(StableSet):
         items = list(StableSet(self.copy(), self._first))
         if not (orders := self._later and self._later.get(self._checksums.of(items))):
             return iter(items)
-        if passed := [each for each in orders if each <= self._saved.next_position]:
+        if passed := [each for each in orders if each <= next_position(self._saved.context)]:
             return iter(_arranged(items, orders[max(passed)]))
         # A deploy may have removed a checkpoint, so that a changed set is met earlier.
         return iter(items if items == self._first else _arranged(items, orders[min(orders)]))
 
     def pop(self) -> Any:
-        position = self._saved.next_position
-        after = self._saved.sums.get(position, {}).get(self._path)
-        if after is None or position == self._lost_at:
-            return super().pop()
-        missing = self._checksums.of(items := self.copy()) - after
-        for item in items:
-            if self._checksums[item] == missing:
-                self.remove(item)
-                return item
-        # The first run has changed more than this one item before that checkpoint.
-        if not self._lost_at and (self._later or items.difference(self._first)):
-            job = self._saved.context.job
-            text = "job %d: its replay may pop from the changed set %r in another order; %s"
-            extra = job_event("workflow.set_order", job)
-            _log.warning(text, job.id, self._path, REMEDY, extra=extra)
-        self._lost_at = position
+        saved, path = self._saved, self._path
+        position = next_position(saved.context)
+        after = None if position == self._lost_at else saved.sums.get(position, {}).get(path)
+        for sums in (() if after is None else (after,), saved.once_sums.get((path, len(self) - 1))):
+            if sums and (found := self._items_that_leave(sums)):
+                self.remove(found[0])
+                return found[0]
+        if after is not None or len(self) - 1 > self._least_size:
+            # The first run has changed more than one item before its next checkpoint or `once`.
+            if not self._lost_at and (self._later or self.difference(self._first)):
+                problem = f"its replay may pop from the changed set {path!r} in another order"
+                warn_of_order(saved.context, f"{problem}; {REMEDY}")
+            self._lost_at = position
         return super().pop()
+
+    def _items_that_leave(self, sums: Collection[int]) -> list[Any]:
+        """Return the items without which the set has one of these checksums."""
+        total = self._checksums.of(items := self.copy())
+        return in_sorted_order(item for item in items if total - self._checksums[item] in sums)
 
 
 def _arranged(items: Collection[Any], positions: list[int]) -> list[Any]:

@@ -14,6 +14,7 @@ from alkstore_core._state.flows.holds import PREFIX, Hold
 from alkstore_core.support.logs import job_event
 from alkstore_core.worker._tasks.workflows.deploy_checks import check_in
 from alkstore_core.worker._tasks.workflows.engine.conversation import Conversation
+from alkstore_core.worker._tasks.workflows.engine.open_steps import OpenSteps
 from alkstore_core.worker._tasks.workflows.engine.rules import Rules
 from alkstore_core.worker._tasks.workflows.engine.suspension import Waits
 
@@ -69,6 +70,7 @@ class RunState(Rules):
         self.checked_waits: list[list[str]] = []
         """In a deploy check, the kind and name of each checkpoint at which the job was waiting."""
         self.waits = Waits()
+        self.open_steps = OpenSteps()
         self.conversation = Conversation(self)
 
     @property

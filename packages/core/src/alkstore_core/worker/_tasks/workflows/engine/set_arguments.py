@@ -1,4 +1,4 @@
-"""Save the order of the sets in a job's arguments, from its first checkpoint on.
+"""Save the order of the sets in a job's arguments, from its first checkpoint or `once` on.
 
 Nothing says in advance whether a job of an `App.task` will reach a checkpoint, so it gets built-in
 sets. Its first checkpoint saves their order, which `replayed_sets.py` gives to later runs.
@@ -12,12 +12,14 @@ and repeat its code, even if it never needs a replay.
 from __future__ import annotations
 
 import json
+import logging
 from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
 from alkstore_core._attempts.exceptions import Snooze
 from alkstore_core._state.flows import layout
 from alkstore_core._state.keys import digest
 from alkstore_core._store.records import record
+from alkstore_core.support.logs import job_event
 from alkstore_core.support.stored_names import SETS_PART
 from alkstore_core.tasks._definition.comparing import text_of
 from alkstore_core.tasks._definition.nested_sets import replace_sets
@@ -26,6 +28,7 @@ from alkstore_core.tasks._definition.stable_sets import StableSet, in_sorted_ord
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
+    from alkstore_core.tasks._running.job_context import JobContext
     from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
 
 Orders: TypeAlias = dict[str, list[int]]
@@ -39,11 +42,26 @@ MAX_RECORDS: Final = 20
 """How often a run saves orders. A set that grows at every step would otherwise fill the store."""
 MAX_SETS: Final = 10
 """How many sets are watched for changes. Their checksums are in each record of a checkpoint."""
+LARGE_SET: Final = 1000
+"""Above this size, `once` examines a set only if its size suggests that its order has changed."""
 
 REMEDY: Final = "use @app.workflow, which keeps the order"
 _LOST_TRACK: Final = (
     f"it keeps changing a set argument, so a replay may get another order; {REMEDY}"
 )
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
+
+
+def warn_of_order(context: JobContext, problem: str) -> None:
+    """Log that the runs of a job may not agree on the order of a set."""
+    extra = job_event("workflow.set_order", context.job)
+    _log.warning("job %d: %s", context.job.id, problem, extra=extra)
+
+
+def next_position(context: JobContext) -> int:
+    """Return the position of the checkpoint that a run will enter next."""
+    return len(context.workflow.entered) + 1 if context.workflow else 1
 
 
 class Checksums(dict[Any, int]):
@@ -68,6 +86,15 @@ class _Watched:
         """The latest order that was saved for each checksum."""
         self._checksums = Checksums()
         self.checksum: int | None = None
+        self.size = len(items)
+
+    def needs_check(self) -> bool:
+        """Update `size`, and return whether `once` must examine the set, which takes O(n)."""
+        removed, self.size = self.size - len(self._items), len(self._items)
+        if self.checksum is None or self.size <= LARGE_SET:
+            return True
+        follows_first_order = removed == 1 and not self._saved
+        return bool(removed) and not follows_first_order and len(self._saved) <= MAX_RECORDS
 
     def unexpected_order(self) -> list[int] | None:
         """Update `checksum`, and return the set's order if a replay would assume another."""
@@ -88,8 +115,11 @@ class SetArguments:
     def __init__(self) -> None:
         self.orders: Orders = {}
         self._sets: dict[str, _Watched] = {}
+        self._once_sets: dict[str, _Watched] = {}
+        """The same sets. A checkpoint must also notice a change that `once` has not saved."""
         self._saved: set[str] = set()
-        self._records = 0
+        self._records = self._once_orders = 0
+        self._has_warned = False
 
     def note(self, name: str, value: Any) -> Any:
         """Note the order of the sets in an argument that has just been decoded, and return it."""
@@ -104,7 +134,7 @@ class SetArguments:
             items.clear()
             items.update(copy)
             if len(self._sets) < MAX_SETS:
-                self._sets[path] = _Watched(items)
+                self._sets[path], self._once_sets[path] = _Watched(items), _Watched(items)
         else:
             items = frozenset(copy)
         # Rank the items now, because the function may change one.
@@ -124,6 +154,29 @@ class SetArguments:
             sums[path] = watched.checksum
             if order is not None and self._records <= MAX_RECORDS:
                 self.orders[f"{path} {watched.checksum} {position}"] = order
+
+    def enter_once(self, context: JobContext) -> tuple[dict[str, Any], Orders]:
+        """Like `enter`. Return the size and checksum of each set, and the orders to save."""
+        states, is_lost = {}, False
+        for path, watched in self._once_sets.items():
+            if not watched.needs_check():
+                continue
+            try:
+                order = watched.unexpected_order()
+            except Exception:  # noqa: BLE001 - as in `enter`.
+                is_lost = True
+                continue
+            states[path] = watched.size, watched.checksum
+            if order is not None and self._once_orders < MAX_RECORDS:
+                self._once_orders += 1
+                self.orders.setdefault(f"{path} {watched.checksum} {next_position(context)}", order)
+            elif order is not None:
+                is_lost = True
+        if is_lost and not self._has_warned:
+            self._has_warned = True
+            warn_of_order(context, _LOST_TRACK)
+        orders = self.orders.copy()
+        return states, {} if orders.keys() <= self._saved else orders
 
     async def save(self, point: Checkpoint) -> None:
         """Store the orders that have been noted, before a checkpoint has an effect."""

@@ -19,6 +19,7 @@ from alkstore_core._state.run_now import run_now_key
 from alkstore_core._store.joined import JoinedStore
 from alkstore_core.errors import CodecError, DatabaseError, InvalidArgument
 from alkstore_core.store import Store
+from alkstore_core.support.coroutines import run_blocking
 from alkstore_core.support.logs import job_event
 from alkstore_core.support.urls import hiding_locals
 from alkstore_core.tasks._running import once
@@ -87,7 +88,10 @@ async def step(point: Checkpoint, call: functools.partial[Any], options: StepOpt
                     "it returned with a transaction still open, so a wait or a crash would undo "
                     "its changes and never repeat them; commit in the step, or use job.transaction"
                 )
-            await point.save_value(_encoded(point, call, value))
+            write = _encoded(point, call, value)
+            if changes.late:
+                write = point.workflow.open_steps.add(write, changes.late)
+            await point.save_value(write)
     return _result(point, call)
 
 
@@ -199,7 +203,8 @@ async def _transact(point: Checkpoint, factory: object, manager: Any, call: _Cal
         try:
             # Insert the step's record, still without a value, before calling the function. Another
             # worker that runs the same job then blocks on that row, and skips the function.
-            if not await once.add(point.store, handle := stores.join(point.store, tx), marker):
+            joined = once.Transaction(point.store, tx, blocks=False)
+            if not await joined.add(marker):
                 return
         except (InvalidArgument, TypeError) as error:
             _unusable(point, error)
@@ -211,7 +216,7 @@ async def _transact(point: Checkpoint, factory: object, manager: Any, call: _Cal
         elif call.timeout:
             point.fail(_NO_TIMEOUT)
         write = _encoded(point, call.function, value)
-        await stores.in_tx(handle, functools.partial(_complete, point, marker, write))
+        await stores.in_tx(joined.handle, functools.partial(_complete, point, marker, write))
 
 
 def _call_on_loop(point: Checkpoint, call: _Call, tx: object) -> Any:
@@ -236,12 +241,13 @@ def _transact_sync(point: Checkpoint, factory: object, manager: Any, call: _Call
             entered = stack.enter_context(manager)
         tx, marker = transaction_of(factory, manager, entered), point.write("value")
         try:
-            if not once.add_sync(point.store, handle := stores.join(point.store, tx), marker):
+            joined = once.Transaction(point.store, tx, blocks=True)
+            if not run_blocking(joined.add(marker)):
                 return
         except (InvalidArgument, TypeError) as error:
             _unusable(point, error)
         write = _encoded(point, call.function, call.function(tx, *call.args, **call.kwargs))
-        stores.in_tx_sync(handle, functools.partial(_complete, point, marker, write))
+        stores.in_tx_sync(joined.handle, functools.partial(_complete, point, marker, write))
 
 
 async def _complete(

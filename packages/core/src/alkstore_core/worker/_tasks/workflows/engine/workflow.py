@@ -53,7 +53,8 @@ class Workflow(RunState):
         """Return `await work(checkpoint, *args)`. `blocks` is true for a synchronous caller."""
         strand = self.current_strand()
         self._check(kind, name, strand, blocks=blocks)
-        if kind == "step" and strand is None and (saved := self.replay_step(name, args[0])):
+        is_plain_step = kind == "step" and strand is None and not self.open_steps
+        if is_plain_step and (saved := self.replay_step(name, args[0])):
             value: T = saved[0]
             return value
         path = f"{strand.name}/{name}" if strand else name
@@ -98,6 +99,7 @@ class Workflow(RunState):
     def set_records(self, records: Sequence[StoredRecord]) -> None:
         """Take the result of `read_records`."""
         self.remember(records)
+        self.open_steps.find(records)
         self.is_loaded = True
         if self.is_deploy_check:
             self.checked_waits = self.last_wait()["for"]
@@ -139,6 +141,7 @@ class Workflow(RunState):
             point.error = point.original = None  # Their tracebacks refer to the checkpoint.
         self.check_end(error)
         self.uncaught = []  # They refer to this object.
+        self.check_commits(may_commit=self.run.route.executor.has_middlewares)
         if (ending := self.ending) is not None:
             # Store a new exception in place of the one that is about to be raised. The raised
             # exception's traceback refers to this object, so keeping it would create a reference
@@ -149,6 +152,14 @@ class Workflow(RunState):
             finally:
                 del ending
 
+    def check_commits(self, *, may_commit: bool = False) -> None:
+        """Fail the job, however it would have ended, if the writes of a step are not committed."""
+        if not self.open_steps or self.run.cause or self.context.cancel_requested:
+            return  # After an interruption, the next run finds the flag.
+        if failure := self.open_steps.failure(may_commit=may_commit):
+            self.ending, self.waits.hold, self.run.counts_as = Fail(), None, None
+            raise failure
+
     def with_writes(self, decision: Decision, settlement: Settlement) -> Settlement:
         """Return `settlement` with the checkpoint records that have not been saved yet.
 
@@ -157,12 +168,20 @@ class Workflow(RunState):
         resets, self._resets = self._resets, []
         if decision.outcome is Outcome.DEAD:
             settlement = with_death(settlement, self.run.job, self._dead_end)
-        return self.conversation.with_writes(with_records(self, resets, decision, settlement))
+        if self.open_steps:
+            committed = self.open_steps.take_committed(
+                {**self.deferred, **self.saved}, is_over=True
+            )
+            self.deferred.update((write.key, write) for write in committed)
+        settlement = with_records(self, resets, decision, settlement)
+        if self.open_steps and settlement.action in {"ack", "dead"}:
+            settlement = self.open_steps.without_values(settlement)
+        return self.conversation.with_writes(settlement)
 
     def _work(
         self, point: Checkpoint, work: Callable[..., Awaitable[T]], args: Sequence[Any]
     ) -> Awaitable[T]:
-        if self.is_loaded and point.strand is None and self.context.sets is None:
+        if self.is_loaded and point.strand is None and not (self.context.sets or self.open_steps):
             return work(point, *args)
         return self._prepare_and_work(point, work, args)
 
@@ -170,6 +189,7 @@ class Workflow(RunState):
         self, point: Checkpoint, work: Callable[..., Awaitable[T]], args: Sequence[Any]
     ) -> T:
         async def begin() -> T:
+            await self._confirm_steps(point)
             await self._save_sets(point)
             return await work(point, *args)
 
@@ -178,6 +198,13 @@ class Workflow(RunState):
         if not self.is_loaded:
             await self.load(point)
         return await begin()
+
+    async def _confirm_steps(self, point: Checkpoint) -> None:
+        if failure := self.open_steps.failure(may_commit=True):
+            point.stop(failure)
+        if committed := self.open_steps.take_committed(self.saved, is_over=False):
+            self.deferred.update((write.key, write) for write in committed)
+            await point.put(committed)
 
     async def _save_sets(self, point: Checkpoint) -> None:
         if self.context.sets is not None:

@@ -117,6 +117,8 @@ class CheckedWorkflow(Workflow):
         # A replay has only the text of a step's error, and the test should see its traceback.
         if not self.has_advanced or any(each.original for each in self.failures.raised):
             return False
+        if self.open_steps:
+            return False  # Ending the run would roll their writes back.
         return len(self.entered) <= REHEARSALS or len(self.entered) >= 2 * len(self.past.kinds)
 
     def _is_in_replay(self) -> bool:

@@ -1,0 +1,69 @@
+"""Save the order of a job's set arguments in the transactions of its `once` calls.
+
+A task may number those calls in a loop over a set, so no marker may commit without the order. Only
+the application knows which of its transactions commit. Each therefore adds a copy of the order
+unless it can see one. A single key would make concurrent transactions wait for each other.
+"""
+
+from __future__ import annotations
+
+import json
+from operator import methodcaller
+from typing import TYPE_CHECKING
+
+from alkstore_core._state.flows import layout
+from alkstore_core._store.records import new_id, record
+from alkstore_core.support.stored_names import SETS_PART
+
+if TYPE_CHECKING:
+    from alkstore_core.spi import RecordWrite
+    from alkstore_core.tasks._running.job_context import JobContext
+    from alkstore_core.tasks._running.once import Transaction
+    from alkstore_core.worker._tasks.workflows.engine.set_arguments import Orders, SetArguments
+
+
+class OnceOrders:
+    """The `once` calls of a run that has built-in sets. `markers` were there when it began."""
+
+    def __init__(self, sets: SetArguments, markers: set[str]) -> None:
+        self._sets, self._known = sets, markers
+        self._run = new_id()
+        self._written: set[str] = set()
+        """The key prefixes under which a transaction has added a copy."""
+        self._committed: set[str] = set()
+        self._is_overtaken = False
+
+    async def add(self, context: JobContext, tx: Transaction, marker: RecordWrite) -> bool:
+        """Like `Transaction.add`, but save the orders with a new marker."""
+        if self._is_overtaken:
+            context.start_over()
+        is_known = marker.key in self._known
+        self._known.add(marker.key)
+        states, orders = self._sets.enter_once(context)
+        if await tx.add(marker._replace(value=json.dumps(states))):
+            if orders:
+                await self._save(context.ref, tx, marker, orders)
+            return True
+        # If an overlapping delivery has committed the marker, its name may stand for another item.
+        # One that is not committed is from an earlier attempt in a test's outer transaction.
+        if (
+            not is_known
+            and await tx.ask_outside(lambda s: s.get_records((marker.key,))) is not False
+        ):
+            self._is_overtaken = True
+            context.start_over()
+        return False
+
+    async def _save(self, ref: str, tx: Transaction, marker: RecordWrite, orders: Orders) -> None:
+        # A run only adds orders, so their number identifies them.
+        prefix = f"{layout.steps(ref)}{SETS_PART}once-{self._run}-{len(orders)}-"
+        if not (prefix in self._written and await self._is_visible(tx, prefix)):
+            self._written.add(prefix)
+            copy = record(prefix + new_id(), orders, marker.ttl, ref)
+            await tx.run(lambda session: session.add_records((copy,)))
+
+    async def _is_visible(self, tx: Transaction, prefix: str) -> bool:
+        find = methodcaller("scan_previews", prefix, "", 1, 1)
+        if prefix not in self._committed and tx.has_snapshot and await tx.ask_outside(find):
+            self._committed.add(prefix)
+        return prefix in self._committed or bool(await tx.run(find))

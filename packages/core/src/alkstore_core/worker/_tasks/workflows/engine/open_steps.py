@@ -1,0 +1,82 @@
+"""Keep track of the steps whose writes the job commits only after they have returned.
+
+The value of such a step is saved at once, to keep its place among the checkpoints, but with
+a flag. The flag is removed after the commit. A run that ends before that fails the job, and so does
+one that finds a flag after a crash. The value is then deleted, so that a redrive repeats the step.
+"""
+
+from __future__ import annotations
+
+import json
+from typing import TYPE_CHECKING, Final
+
+from alkstore_core._attempts.exceptions import Fail
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Mapping
+
+    from alkstore_core.spi import RecordWrite, Settlement, StoredRecord
+    from alkstore_core.worker._tasks.late_commits import LateCommit
+
+_FLAG: Final = ', "uncommitted": true}'
+
+
+class OpenSteps:
+    """The flagged values of one job."""
+
+    def __init__(self) -> None:
+        self._own: dict[str, tuple[RecordWrite, list[LateCommit]]] = {}
+        self._found: list[StoredRecord] = []
+
+    def __bool__(self) -> bool:
+        return bool(self._own or self._found)
+
+    def add(self, write: RecordWrite, commits: list[LateCommit]) -> RecordWrite:
+        """Return the record to store for a step until its transactions have committed."""
+        self._own[write.key] = write, commits
+        return write._replace(value=write.value[:-1] + _FLAG)
+
+    def find(self, records: Iterable[StoredRecord]) -> None:
+        """Note the values that an earlier run has left flagged."""
+        self._found = [each for each in records if each.value.endswith(_FLAG)]
+
+    def take_committed(
+        self, saved: Mapping[str, StoredRecord | RecordWrite], *, is_over: bool
+    ) -> list[RecordWrite]:
+        """Return the records that replace the flagged ones in `saved` after a commit."""
+        writes = []
+        for key, (write, commits) in list(self._own.items()):
+            if key in saved and all(c.is_committed or (is_over and c.stays_open) for c in commits):
+                self._own.pop(key, None)
+                if saved[key].version == write.version:  # Otherwise it is another delivery's.
+                    writes.append(write)
+        return writes
+
+    def failure(self, *, may_commit: bool) -> Fail | None:
+        """Return the job's error if a step's writes are lost. `may_commit` excuses open ones."""
+        for stored in self._found:
+            return _failure(stored, "its run was interrupted, so check whether that has committed")
+        for write, commits in list(self._own.values()):
+            if not all(
+                (c.is_open if may_commit else c.stays_open) or c.is_committed for c in commits
+            ):
+                return _failure(write, "the job has not committed that before it waited or ended")
+        return None
+
+    def without_values(self, settlement: Settlement) -> Settlement:
+        """Make the settlement that ends a job delete the values that are still flagged."""
+        flagged = {each.key: each.version for each in self._found}
+        flagged |= {key: write.version for key, (write, _) in self._own.items()}
+        # The records of a wait that has not begun would keep a redrive from repeating the step.
+        dropped = (*flagged, ".until", ".waited")
+        return settlement._replace(
+            records=[each for each in settlement.records if not each.key.endswith(dropped)],
+            deletions=(*settlement.deletions, *flagged.items()),
+        )
+
+
+def _failure(value: StoredRecord | RecordWrite, problem: str) -> Fail:
+    return Fail(
+        f"step {json.loads(value.value)['name']!r}: it returned with a transaction still open, and "
+        f"{problem}; a redrive repeats the step; commit in the step, or use job.transaction"
+    )
