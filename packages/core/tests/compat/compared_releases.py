@@ -1,6 +1,6 @@
 """Choose the releases on which the tables of calls and connections run.
 
-CI compares a sample of each table with releases 0.5 and 0.6. `ALKSTORE_TEST_FULL=1` compares the
+CI compares a sample of each table with the last two releases. `ALKSTORE_TEST_FULL=1` compares the
 whole tables with every release that has tasks. `ALKSTORE_TEST_CANDIDATE=0.6` tests that release,
 instead of the current code, against those before it.
 """
@@ -12,4 +12,4 @@ from releases import WITH_TASKS
 FULL = bool(os.environ.get("ALKSTORE_TEST_FULL"))
 CANDIDATE = os.environ.get("ALKSTORE_TEST_CANDIDATE") or "current"
 EARLIER = WITH_TASKS if CANDIDATE == "current" else WITH_TASKS[: WITH_TASKS.index(CANDIDATE)]
-BASELINES = [version for version in EARLIER if FULL or version in {"0.5", "0.6"}]
+BASELINES = EARLIER if FULL else EARLIER[-2:]

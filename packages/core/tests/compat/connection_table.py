@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 import asyncpg
 import attrs
+from compared_releases import CANDIDATE
 
 NO_TX = ("no_tx-sync", "no_tx-async")
 # `django` joins its atomic block without `tx=`. `app-django` gives its connection to a plain App.
@@ -80,6 +81,7 @@ SERVICE_FILE = {".pg_service.conf": "[shop]\nhost=127.0.0.1\nport={port}\nuser=s
 SCHEMES = ("postgres", "postgis", "pgsql", "psql", "timescale", "timescaledb", "POSTGRESQL+pg8000")
 SUPABASE = "shop.abcdefghijklmnop:secret"
 ONE = {"pool_size": 1, "max_overflow": 0, "pool_timeout": 2}
+UNTIL_0_7 = ("0.2", "0.3", "0.4", "0.5", "0.6", "0.7")
 
 SPELLINGS = {
     "plain": Form(PLAIN, positions=BOTH),
@@ -169,9 +171,12 @@ HOSTING = {
     "DigitalOcean pool": Form(_at(POOLED, REQUIRE)),
     "Fly": Form(_at("[::1]:{ipv6}", "?sslmode=disable", scheme="postgres")),
     "Neon": Form(
-        _at(POOLED, REQUIRE + "&channel_binding=require"), _at(POOLED, REQUIRE), is_rejected=True
+        _at(POOLED, REQUIRE + "&channel_binding=require"),
+        _at(POOLED, REQUIRE),
+        environment={"SSL_CERT_FILE": "{certificate}"},
+        is_rejected=CANDIDATE in UNTIL_0_7,
     ),
-    "Neon as advised": Form(
+    "Neon with the system's certificates": Form(
         _at(POOLED, "?sslrootcert=system"),
         _at(POOLED, REQUIRE),
         environment={"SSL_CERT_FILE": "{certificate}"},
@@ -246,6 +251,7 @@ SAMPLE = [
     Cell("Cloud SQL", "session-asyncpg", "present", "later"),
     Cell("Cloud SQL variables", "connection-psycopg2", "present", "later"),
     Cell("RDS", "asyncpg", "present", "later"),
+    Cell("Neon", "psycopg", "present", "later"),
     Cell("Supabase", "session-psycopg2", "present", "later"),
     Cell("Supabase", "django", "present", "later"),
     Cell("shared pool of one", "session-asyncpg", "missing", "first"),

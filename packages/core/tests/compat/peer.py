@@ -42,7 +42,8 @@ class Peer:
     def _task(self, name, app=None):
         kind = name.split(maxsplit=1)[0]
         app = app or App(self._store)
-        if workflow := {"strict": self._workflow, "changing": self._changing}.get(kind):
+        workflows = {"strict": self._workflow, "changing": self._changing, "talk": self._talk}
+        if workflow := workflows.get(kind):
             return app.workflow(workflow, name=name, keep_result=600)
         function = {"workflow": self._workflow, "forks": self._forks}.get(kind, self._call)
         return app.task(function, name=name, keep_result=600, **OPTIONS.get(kind, {}))
@@ -71,6 +72,16 @@ class Peer:
         won = await job.race("race", late=lambda: job.sleep("sleep", 600), done=work)
         await job.wait_for("end", str)
         return " ".join([*won, *values])
+
+    async def _talk(self, label: str, then: str) -> None:
+        """Add two messages to `then`, and continue. `label` is the name of this task."""
+        job = current_job()
+        for _ in range(2):
+            job.on_cancel(self._task(f"undo {label}").bind(then))
+            then += f" {await job.receive('words', str)}"
+            job.publish(then, VERSION)
+        job.on_cancel(None)
+        job.continue_with(self._task(label).bind(label, then))
 
     async def _good(self, label: str, then: str) -> str:
         job = current_job()
@@ -137,6 +148,18 @@ class Peer:
     async def send(self, name, label):
         """Enqueue a job by name, and return its ref. Release 0.2 cannot."""
         return (await App(self._store).send(name, {"label": label})).id
+
+    async def find(self, name, key):
+        """Return the ref of the job with a unique key. Releases before 0.7 cannot."""
+        return (await self._task(name).find(key)).id
+
+    async def message(self, name, ref, word):
+        """Send a workflow a message. Releases before 0.7 cannot."""
+        return await self._task(name).ref(ref).send("words", word)
+
+    async def published(self, name, ref, value_name):
+        """Wait for a published value. Releases before 0.7 cannot."""
+        return await self._task(name).ref(ref).get(value_name, str, timeout=30)
 
     async def schedule(self, name, label):
         """Save a schedule for every second, or delete it without a label. Release 0.2 cannot."""

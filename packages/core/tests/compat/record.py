@@ -25,11 +25,12 @@ import subprocess
 import sys
 import tarfile
 import tempfile
+import tomllib
 import zipfile
 from functools import partial
 from importlib.metadata import distribution
 from pathlib import Path
-from traceback import format_exception, print_exc
+from traceback import StackSummary, print_exc
 from unittest import mock
 
 import attrs
@@ -74,13 +75,12 @@ def save(name, values):
 
 def anonymize():
     """Keep this machine's name and directories out of what this process stores."""
+    format_frame = StackSummary.format_frame_summary
 
-    def without_directories(*error, **options):
-        return [
-            re.sub(r'File ".*/', 'File "', text) for text in format_exception(*error, **options)
-        ]
+    def without_directories(*frame, **options):
+        return re.sub(r'File ".*/', 'File "', format_frame(*frame, **options))
 
-    mock.patch("traceback.format_exception", without_directories).start()
+    mock.patch.object(StackSummary, "format_frame_summary", without_directories).start()
     for name in ("platform.node", "socket.gethostname"):
         mock.patch(name, return_value="host").start()
     if RELEASE.has_holds:
@@ -189,6 +189,23 @@ def archive_code(checkout):
                     archive.add(file.locate(), str(file), filter=portable)
 
 
+def archive_engine(project, name, *, installed=False):
+    """Archive an example engine's source and, if `installed`, its requirements and entry points."""
+    with zipfile.ZipFile(RELEASE.directory / f"{name}.zip", "w", zipfile.ZIP_DEFLATED) as archive:
+        for source in sorted(project.glob("src/**/*.py")):
+            archive.write(source, source.relative_to(project / "src"))
+        if installed:
+            declared = tomllib.loads((project / "pyproject.toml").read_text())["project"]
+            metadata = [f"Name: {name}", f"Version: {declared['version']}"]
+            metadata += [f"Requires-Dist: {each}" for each in declared["dependencies"]]
+            points = []
+            for group, entries in declared["entry-points"].items():
+                points += [f"[{group}]", *map(" = ".join, entries.items())]
+            folder = f"{name}-{declared['version']}.dist-info"
+            archive.writestr(f"{folder}/METADATA", "\n".join(metadata))
+            archive.writestr(f"{folder}/entry_points.txt", "\n".join(points))
+
+
 def dump(pg_dump, url, name):
     """Save a Postgres database as SQL."""
     text = subprocess.check_output([pg_dump, "--inserts", "--no-owner", url], text=True)
@@ -293,6 +310,7 @@ async def record_later_features(scratch, databases, pg_dump):
     names += ["branches"] if RELEASE.has_branches else []
     names += ["forks", "enqueues", "kept"] if RELEASE.has_forks else []
     names += ["strict", "holds", "sets", "models"] if RELEASE.has_holds else []
+    names += ["conversations", "replays", "trims"] if RELEASE.has_conversations else []
     for name in names:
         path = scratch / f"{name}.sqlite"
         with databases.empty() as postgres:
@@ -310,6 +328,7 @@ async def record_later_features(scratch, databases, pg_dump):
     later = [routes.search_page] if RELEASE.has_branches else []
     later += [routes.fork_page] if RELEASE.has_forks else []
     later += [routes.hold_page] if RELEASE.has_holds else []
+    later += [routes.conversation_page] if RELEASE.has_conversations else []
     for probe in (routes.sharded_page, routes.metrics, *later):
         save(probe.__name__, await probe(RELEASE, scratch / probe.__name__))
 
@@ -414,10 +433,9 @@ def main():
     save("entry_points", points)
     properties = json.loads(probes.execute("alkstore-contract list --json")[1])
     save("properties", {"ids": [entry["id"] for entry in properties]})
-    engine = checkout / "docs/examples/custom-engine/src"
-    with zipfile.ZipFile(RELEASE.directory / "dictstore.zip", "w", zipfile.ZIP_DEFLATED) as archive:
-        for source in sorted(engine.rglob("*.py")):
-            archive.write(source, source.relative_to(engine))
+    archive_engine(checkout / "docs/examples/custom-engine", "dictstore")
+    if RELEASE.has_conversations:
+        archive_engine(checkout / "docs/examples/joining-engine", "rowstore", installed=True)
     with contextlib.ExitStack() as stack:
         cluster = stack.enter_context(contextlib.closing(servers.Cluster()))
         server = cluster.server()

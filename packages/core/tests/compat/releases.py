@@ -44,6 +44,11 @@ class Release:
         """Whether it has `@app.workflow`, holds, ordered sets, unset fields and times as text."""
         return self.version not in {"0.1", "0.2", "0.3", "0.4", "0.5"}
 
+    @property
+    def has_conversations(self):
+        """Whether it has inboxes, `check_arguments`, saved set orders and records of trims."""
+        return self.version not in {"0.1", "0.2", "0.3", "0.4", "0.5", "0.6"}
+
     def recorded(self, name):
         """Load a JSON recording."""
         return json.loads((self.directory / f"{name}.json").read_bytes())
@@ -60,10 +65,12 @@ COMMITS = {
     "0.4": "36b115c5",
     "0.5": "77031ac3",
     "0.6": "96be6865",
+    "0.7": "79606609",
 }
 RELEASES = {version: Release(version, commit) for version, commit in COMMITS.items()}
 LATEST = list(RELEASES)[-1]
 WITH_BRANCHES = [version for version, release in RELEASES.items() if release.has_branches]
+WITH_CONVERSATIONS = [version for version, release in RELEASES.items() if release.has_conversations]
 WITH_FLOWS = [version for version, release in RELEASES.items() if release.has_flows]
 WITH_FORKS = [version for version, release in RELEASES.items() if release.has_forks]
 WITH_HOLDS = [version for version, release in RELEASES.items() if release.has_holds]

@@ -8,6 +8,7 @@ from probes import PAGES, TASK_PAGES, TOKEN, response_facts
 from sample_flows import MIDNIGHT
 
 from alkstore_core import ManualClock
+from alkstore_core.fleet import Fleet
 from alkstore_core.prometheus import metrics_app
 from alkstore_core.web import status_app
 from alkstore_core.worker import App
@@ -78,6 +79,11 @@ HOLD_PAGES = {
     "/job?ref={ref}": "then use Run now",
 }
 HOLD_ACTIONS = ("/run-now?queue=changing&id=1", "/act-on-jobs?action=run_now&state=held&count=18")
+CONVERSATION_PAGES = {
+    "/job?queue=talk&id=1": "örder",
+    "/job?ref={ref}": "discard-message",
+    "/jobs?state=suspended": "at a race",
+}
 
 
 def _client(app):
@@ -179,6 +185,42 @@ async def hold_page(release, directory):
         found["/metrics"] = _labels(await client.get("/metrics"))
         for path in HOLD_ACTIONS:
             found[path] = await _post(client, path, {})
+    return found
+
+
+async def conversation_page(release, directory):
+    """Return the facts about the pages and actions that release 0.7 added."""
+    release.copy_files(directory)
+    ref = release.recorded("sqlite_conversations")["refs"]["wrong type"]
+    clock = ManualClock(MIDNIGHT)
+    async with (
+        SqliteStore(directory / "conversations.sqlite", clock=clock) as main,
+        SqliteStore(directory / "flows.sqlite", clock=clock) as shard,
+        _client(status_app(App(main, shards={"eu": shard}), token=TOKEN, actions=True)) as client,
+    ):
+        found = await _shown(client, CONVERSATION_PAGES, ref)
+
+        async def follow(page, method, route, **fields):
+            """Use a page's link or form, with the page's hidden fields."""
+            target = re.search(rf'"({route}\?[^"]+)', page.text)[1]
+            hidden = dict(re.findall(r'type="hidden" name="(\w+)" value="([^"]*)', page.text))
+            url = page.url.join(html.unescape(target))
+            data = hidden | fields if method == "POST" else None
+            response = await client.request(method, url, data=data, follow_redirects=True)
+            found[f"{method} {route}"] = [*response_facts(response), *url.params]
+            return response
+
+        job = f"/job?ref={ref}"
+        await follow(await client.get(job), "POST", "discard-message")
+        await follow(await client.get(job), "POST", "send-message", topic="other", value="1")
+        dead = await client.get("/queue?queue=talk&state=dead")
+        await follow(await follow(dead, "POST", "confirm-delete", id=6), "POST", "act-on-selection")
+        errors = await client.get("/shards/eu/errors")
+        await follow(await follow(errors, "GET", "delete-group"), "POST", "delete-group")
+        messages = [e for e in await Fleet(main).timeline(ref) if e.kind == "message"]
+        found["messages"] = [f"{each.name} {each.state}" for each in messages]
+        for name, store in (("main", main), ("shard", shard)):
+            found[f"dead in {name}"] = [len(await Fleet(store).search(state="dead"))]
     return found
 
 

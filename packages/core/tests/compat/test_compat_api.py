@@ -7,7 +7,15 @@ import probes
 import pytest
 import route_probes
 from api_snapshot import breaks, narrowings
-from releases import LATEST, RELEASES, WITH_BRANCHES, WITH_FLOWS, WITH_FORKS, WITH_HOLDS
+from releases import (
+    LATEST,
+    RELEASES,
+    WITH_BRANCHES,
+    WITH_CONVERSATIONS,
+    WITH_FLOWS,
+    WITH_FORKS,
+    WITH_HOLDS,
+)
 
 FACTS = {version: release.recorded("commands") for version, release in RELEASES.items()}
 ON_ALL_DATA = ("alkstore status --json", "alkstore doctor --json", "alkstore search --json")
@@ -30,6 +38,7 @@ HTTP = [
     *itertools.product(WITH_BRANCHES, [route_probes.search_page]),
     *itertools.product(WITH_FORKS, [route_probes.fork_page]),
     *itertools.product(WITH_HOLDS, [route_probes.hold_page]),
+    *itertools.product(WITH_CONVERSATIONS, [route_probes.conversation_page]),
 ]
 
 

@@ -7,7 +7,7 @@ recorded release saved, and `:new` one that the current code computed.
 import re
 
 import pytest
-from releases import WITH_BRANCHES
+from releases import LATEST, WITH_BRANCHES
 from sample_branches import BRANCHING, Branches
 from sample_data import HEADERS, known_fields
 from sample_flows import MIDNIGHT, WAIT, eventually, outcomes
@@ -51,7 +51,7 @@ async def test_old_branches_finished_jobs_and_schedules_read_the_same(release, e
 
 @pytest.mark.slow
 @pytest.mark.one_engine_if_older
-@pytest.mark.repeat_on("sqlite-0.6")
+@pytest.mark.repeat_on(f"sqlite-{LATEST}")
 async def test_old_workflows_with_branches_finish_under_the_current_code(flows, refs, clock):
     """A worker of an earlier release was killed in the middle of workflows with concurrent
     branches. The current code finishes each with the right result, and repeats no saved step.

@@ -12,7 +12,7 @@ import pytest
 from compared_releases import BASELINES, CANDIDATE, FULL
 from connection_runs import Outcome, Runner
 from connection_servers import running_servers
-from connection_table import FORMS, NO_TX, SAMPLE, all_cells
+from connection_table import FORMS, NO_TX, SAMPLE, UNTIL_0_7, all_cells
 from releases import RELEASES
 
 NAMES = list(FORMS if FULL else dict.fromkeys(cell.form for cell in SAMPLE))
@@ -78,6 +78,7 @@ CORRECTIONS = [
         ("0.6",),
         lambda cell: cell.form.startswith(("slow", "silent")),
     ),
+    Correction("channel_binding=require was rejected", UNTIL_0_7, lambda cell: cell.form == "Neon"),
 ]
 
 

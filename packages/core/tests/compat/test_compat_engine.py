@@ -32,12 +32,12 @@ from alkstore_sqlite import SqliteOpts, SqliteStore
 
 # After the recorded leases have expired: a store with live leases cannot be copied.
 LATER = NOW + DECADES
-SAME_AS_0_4 = ("0.2", "0.3")
+SAME_AS = {"0.2": "0.4", "0.3": "0.4", "0.6": "0.7"}
 
 
 def each_engine(versions):
     """Run a test on the engines of these releases. It is a repeat on one that did not change."""
-    marks = dict.fromkeys(SAME_AS_0_4, (pytest.mark.slow, pytest.mark.repeat))
+    marks = dict.fromkeys(SAME_AS, (pytest.mark.slow, pytest.mark.repeat))
     cases = [
         pytest.param(v, marks=() if v == LATEST else marks.get(v, pytest.mark.slow))
         for v in versions
@@ -89,7 +89,7 @@ def certify(release, tmp_path, *options):
 @pytest.mark.timeout(600)
 @pytest.mark.parametrize(
     "release",
-    ["0.1", *(pytest.param(v, marks=pytest.mark.repeat) for v in ("0.2", "0.5", "0.6"))],
+    ["0.1", *(pytest.param(v, marks=pytest.mark.repeat) for v in ("0.2", "0.5", "0.6", "0.7"))],
     indirect=True,
 )
 def test_an_old_engine_passes_the_conformance_suite(release, tmp_path):
@@ -121,12 +121,12 @@ def test_an_old_engine_passes_the_checks_added_up_to_its_release(old, release, t
     assert dict.fromkeys(added, "held") == {k: found["outcomes"][k]["state"] for k in added}, output
 
 
-@pytest.mark.parametrize("release", SAME_AS_0_4, indirect=True)
-def test_example_engines_of_0_2_to_0_4_have_the_same_source(release):
-    """Releases 0.2, 0.3 and 0.4 each came with an example database engine. The three engines have
-    identical source code, so the default test run need not repeat every test for each of them.
+@pytest.mark.parametrize("release", SAME_AS, indirect=True)
+def test_an_unchanged_example_engine_has_the_same_source(release):
+    """Some releases came with the same example database engine as a later one. Their source code
+    is identical, so the default test run need not repeat every test for each of them.
     """
-    assert _sources(RELEASES["0.4"]) == _sources(release)
+    assert _sources(RELEASES[SAME_AS[release.version]]) == _sources(release)
 
 
 def _sources(release):

@@ -4,7 +4,7 @@ A job's label is the change in `sample_holds.py` that has held it.
 """
 
 import pytest
-from releases import WITH_HOLDS
+from releases import LATEST, WITH_HOLDS
 from sample_data import known_fields
 from sample_flows import MIDNIGHT, eventually, outcomes
 from sample_holds import REASONS, UNTIL_A_DEPLOY, UNTIL_RUN_NOW, Holds
@@ -56,7 +56,7 @@ async def test_an_old_held_job_keeps_its_unique_key(store, recorded):
 
 @pytest.mark.slow
 @pytest.mark.one_engine_if_older
-@pytest.mark.repeat_on("postgres")
+@pytest.mark.repeat_on("postgres|0.6")
 async def test_old_held_jobs_stay_held_after_an_unrelated_deploy(store, recorded, clock):
     """The current code is deployed with a workflow that still breaks the rules. It tries the jobs
     whose hold a deploy may end, and holds them again for the same reason, without running a step.
@@ -76,7 +76,7 @@ async def test_old_held_jobs_stay_held_after_an_unrelated_deploy(store, recorded
 
 @pytest.mark.slow
 @pytest.mark.one_engine_if_older
-@pytest.mark.repeat_on("sqlite")
+@pytest.mark.repeat_on(f"sqlite-{LATEST}")
 async def test_old_held_jobs_finish_after_a_rollback_or_run_now(store, recorded, clock):
     """The current code is deployed with the workflow as it was before the bad change. The held jobs
     go on by themselves, except those that need Run now. Then they, their parent and the rest of

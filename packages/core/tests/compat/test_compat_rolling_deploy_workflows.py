@@ -7,7 +7,7 @@ those before the latest are repeats, because `test_compat_rolling_deploy.py` cov
 
 import pytest
 from peer_processes import running_peers, until
-from releases import LATEST, RELEASES, WITH_FLOWS, WITH_FORKS, WITH_HOLDS
+from releases import LATEST, RELEASES, WITH_CONVERSATIONS, WITH_FLOWS, WITH_FORKS, WITH_HOLDS
 
 # Of the checks against 0.2, repeat the quick ones in which a job changes release.
 from test_compat_rolling_deploy import (  # noqa: F401 - pytest collects them here too.
@@ -41,6 +41,7 @@ def peers(request):
 
 
 @pytest.mark.parametrize("peers", cases(WITH_FLOWS, always="postgres"), indirect=True)
+@pytest.mark.repeat_on(r"0\.[45]")  # `test_compat_enqueue_view.py` also runs these workers.
 def test_a_workflow_continues_on_the_other_version(pair, calls, name):
     """A workflow waits for a signal, and later for child jobs. After each wait, it moves between a
     worker of an earlier release and a current worker. It returns the right result, and repeats no
@@ -101,6 +102,33 @@ def test_a_hold_is_ended_by_the_other_version(pair, calls, name):
     assert result == one.result(task, awaits)
     steps = ["awaits after", "awaits before", "inserted after", "inserted before"]
     assert steps == sorted(calls.labels())
+
+
+@pytest.mark.parametrize("peers", cases(WITH_CONVERSATIONS), indirect=True)
+@pytest.mark.repeat_on("old.first-sqlite|current.first-postgres")
+def test_a_conversation_continues_on_the_other_version(pair, calls, name):
+    """Both versions send to a workflow, and take turns to run it and its successor. The messages
+    arrive once and in order. One version reads what the other has published, and its cancel starts
+    the clean-up that the other has saved.
+    """
+    one, other = pair
+    task = f"talk {name}"
+    ref = other.put(task, task, "got", unique_key="ключ")
+    assert other.message(task, ref, "a")
+    one.serve(task)
+    assert one.version() == other.published(task, ref, "got a")
+    one.serve()
+    assert one.message(task, ref, "b")
+    assert other.message(task, ref, "c")
+    other.serve(task)
+    assert other.version() == one.published(task, ref, "got a b c")
+    successor = one.find(task, "ключ")
+    until(lambda: one.status(task, successor)[0] == "pending")
+    other.serve()
+    assert one.cancel(task, successor)
+    one.serve(f"undo {task}")
+    until(calls.all)
+    assert ["got a b c"] == calls.labels()
 
 
 @with_forks

@@ -12,6 +12,7 @@ from alkstore_core import ManualClock, open_store
 
 
 @pytest.mark.slow
+@pytest.mark.one_engine_if_older
 @pytest.mark.parametrize("release", WITH_HOLDS, indirect=True)
 async def test_an_old_loop_over_a_set_resumes_in_its_order(release, engine, restored):
     """A worker of an earlier release was killed while tasks and workflows were halfway through a

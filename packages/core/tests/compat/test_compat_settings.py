@@ -37,6 +37,7 @@ COMMANDS = {
     "ALKSTORE_WAIT_FOR_DATABASE": ("soon", "alkstore worker shop:app --burst", 2, "soon"),
     "ALKSTORE_WEB_TOKEN": ("short", "alkstore web --port 0 --url sqlite:///no.db", 2, "16"),
     "ALKSTORE_POSTGRES_URL": ("odd://", "alkstore-postgres current", 2, "odd://"),
+    "ALKSTORE_CONTRACT_TIME_SCALE": ("slowly", "alkstore-contract run mem -s locks", 2, "slowly"),
     # Installed completion scripts set it. An unknown shell gets 1, and no command would get 2.
     "_ALKSTORE_COMPLETE": ("unknown_source", "alkstore", 1, ""),
 }

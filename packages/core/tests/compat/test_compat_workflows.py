@@ -201,9 +201,13 @@ async def _finish_what_is_free(flows):
         payloads = (await flows.live_jobs())["flow"]
         return [each["label"] for each in payloads if "cancel" in each["label"]]
 
+    jobs = dict(AT_ONCE)
+    # From 0.7, the commit that ends a job releases the next one of its group.
+    if flows.expected["turn unnoticed 1"]["state"] == "succeeded":
+        jobs["turn unnoticed 1"] = ("step:old", "")
     async with flows.working():
         children = {"dead with a child/1": ["fail"]}
-        await flows.finish(AT_ONCE, children, ["alert pending", "unreported", "expired"])
+        await flows.finish(jobs, children, ["alert pending", "unreported", "expired"])
         await flows.eventually(descendants, [])
     flows.assert_in_order("turn unnoticed", "new group", "mail")
     assert [] == flows.ticks
