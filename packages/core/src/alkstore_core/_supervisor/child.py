@@ -14,24 +14,19 @@ import importlib
 import json
 import logging
 import sys
-import threading
 import time
 from typing import TYPE_CHECKING, Final
 
 import psutil
 
 from alkstore_core._app.activity import POLL_S
+from alkstore_core._supervisor.channels import open_channel, start_listener
 from alkstore_core._supervisor.metrics import Exporter
 from alkstore_core._supervisor.process import ORPHAN_S
 from alkstore_core._supervisor.settings import Settings
 from alkstore_core.stop import StopToken
 from alkstore_core.support.logs import event
-from alkstore_core.support.platforms import (
-    DONT_WAIT,
-    passed_socket,
-    prepare_child,
-    signal_main_thread,
-)
+from alkstore_core.support.platforms import DONT_WAIT, prepare_child, signal_main_thread
 
 if TYPE_CHECKING:
     from alkstore_core._app.activity import Activity
@@ -46,15 +41,14 @@ class Child:
 
     def __init__(self, descriptor: int) -> None:
         self.stop, self.abort = StopToken(), StopToken()
-        self._socket = passed_socket(descriptor)
-        self._socket.set_inheritable(False)
+        self._socket = open_channel(descriptor)
         # Read without buffering, so that any later line stays in the socket for `_listen` to read.
         with self._socket.makefile("rb", buffering=0) as lines:
             start = json.loads(lines.readline())
         self.settings = Settings(**start["settings"])
         sys.path[:], sys.argv[:] = start["path"], start["argv"]
         prepare_child()
-        threading.Thread(target=self._listen, name="alkstore-supervisor", daemon=True).start()
+        start_listener(self._listen)
         self.metrics = Exporter(*start["metrics"]) if start.get("metrics") else None
         if start["django"]:
             importlib.import_module("django").setup()

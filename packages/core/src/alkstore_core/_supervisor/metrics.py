@@ -19,7 +19,7 @@ from http import HTTPStatus
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._metrics_page import MetricsPage
-from alkstore_core.support.platforms import passed_socket
+from alkstore_core._supervisor.channels import open_channel, start_listener
 
 if TYPE_CHECKING:
     from collections.abc import Collection
@@ -37,10 +37,9 @@ class Exporter:
     """Sends this process's metrics to its supervisor, even while the event loop is blocked."""
 
     def __init__(self, descriptor: int) -> None:
-        self._socket = passed_socket(descriptor)
-        self._socket.set_inheritable(False)
+        self._socket = open_channel(descriptor)
         self._sending = threading.Lock()
-        threading.Thread(target=self._listen, name="alkstore-metrics", daemon=True).start()
+        start_listener(self._listen)
 
     def send(self) -> None:
         """Send the current values."""

@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import importlib.util
 import sys
+import threading
 from pathlib import Path
 from typing import TYPE_CHECKING
+
+from alkstore_core.support.native_threads import start_native_thread
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -20,14 +24,36 @@ async def watch_sources(spec: str, on_change: Callable[[str], None]) -> None:
     package = sys.modules[spec.partition(":")[0].partition(".")[0]]
     if package.__file__ and not Path(package.__file__).is_relative_to(roots[0]):
         roots.append(Path(package.__file__).parent)
-    # Keep `debounce` short: a busy SQLite file in the directory changes constantly, so every reload
-    # is delayed by the full `debounce`.
-    async for changes in watchfiles.awatch(
-        *roots, watch_filter=watchfiles.PythonFilter(), debounce=400, ignore_permission_denied=True
-    ):
-        for _, path in changes:
-            _discard_bytecode(path)
-        on_change(min(path for _, path in changes))
+    loop, stop = asyncio.get_running_loop(), threading.Event()
+    found: asyncio.Queue[list[str] | Exception] = asyncio.Queue()
+
+    def watch() -> None:
+        try:
+            # Keep `debounce` short: a busy SQLite file in the directory changes constantly, so
+            # every reload is delayed by the full `debounce`.
+            for changes in watchfiles.watch(
+                *roots,
+                watch_filter=watchfiles.PythonFilter(),
+                debounce=400,
+                stop_event=stop,
+                ignore_permission_denied=True,
+            ):
+                loop.call_soon_threadsafe(found.put_nowait, [path for _, path in changes])
+        except Exception as error:  # noqa: BLE001 - raised below.
+            loop.call_soon_threadsafe(found.put_nowait, error)
+
+    # Under gevent, the thread of `watchfiles.awatch` would be a greenlet that blocks the loop.
+    join = start_native_thread(watch, "alkstore-reload")
+    try:
+        while True:
+            if isinstance(paths := await found.get(), Exception):
+                raise paths
+            for path in paths:
+                _discard_bytecode(path)
+            on_change(min(paths))
+    finally:
+        stop.set()
+        join(None)
 
 
 def _discard_bytecode(path: str) -> None:

@@ -11,9 +11,10 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from alkstore_core._app.activity import Activity
 from alkstore_core._process.shutdown import cancelled_at
 from alkstore_core._supervisor.application import lifespan
+from alkstore_core.support.native_threads import SPAWN, spawner
 from alkstore_core.support.platforms import loop_factory
 from alkstore_core.support.spawning import start_task
-from alkstore_core.tasks._stores.stores import call
+from alkstore_core.tasks._stores.stores import call, is_local
 from alkstore_core.worker._loop.service import run_together
 
 if TYPE_CHECKING:
@@ -66,6 +67,8 @@ async def serve(
                 if child:
                     child.report(stopping=True, refunded=activity.refunded())
 
+    if store.is_open and not is_local(store):
+        SPAWN.set(spawner())  # The workers of a `SyncStore` run in its thread, not the App's.
     if not stop.stopped:
         await (call(store, lambda _: work()) if store.is_open else work())
 

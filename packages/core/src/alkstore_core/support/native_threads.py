@@ -66,19 +66,19 @@ def adopt_locals() -> None:
         importlib.import_module("asgiref.sync")._restore_context(contextvars.copy_context())  # noqa: SLF001
 
 
-def is_patched() -> bool:
-    """Return whether gevent has replaced threads with greenlets."""
+def is_patched(module: str = "threading") -> bool:
+    """Return whether gevent has patched a module: by default, whether threads are greenlets."""
     monkey = sys.modules.get("gevent.monkey")
     # The attribute may be missing while another thread is still importing `gevent.monkey`.
     check = getattr(monkey, "is_module_patched", None)
-    return check is not None and bool(check("threading"))
+    return check is not None and bool(check(module))
 
 
-def native(name: str) -> Any:
-    """Return an attribute of `_thread` as it was before any patching."""
-    if is_patched():
-        return sys.modules["gevent.monkey"].get_original("_thread", name)
-    return getattr(sys.modules["_thread"], name)
+def native(name: str, module: str = "_thread") -> Any:
+    """Return an attribute of an imported module as it was before any patching."""
+    if is_patched(module):
+        return sys.modules["gevent.monkey"].get_original(module, name)
+    return getattr(sys.modules[module], name)
 
 
 def spawner() -> Spawn | None:
@@ -163,7 +163,7 @@ def new_event_loop() -> asyncio.AbstractEventLoop:
 
     def select_natively(timeout: float | None) -> Any:
         events = select(timeout)
-        if is_patched() and sys.modules["gevent.monkey"].is_module_patched("queue"):
+        if is_patched() and is_patched("queue"):
             _adapt_to_greenlets(loop)
             selector.select = select_cooperatively
         return events

@@ -13,7 +13,6 @@ import signal
 import socket
 import subprocess
 import sys
-import threading
 from typing import TYPE_CHECKING, Any, Final
 from urllib.parse import quote, unquote, urlsplit
 
@@ -246,8 +245,9 @@ else:
 
     def signal_main_thread(number: int) -> None:
         """Interrupt the main thread with a signal."""
-        if (main := threading.main_thread().ident) is not None:
-            signal.pthread_kill(main, number)
+        # The kernel prefers the main thread. `pthread_kill` could crash under gevent, where that
+        # thread's `ident` is the address of a greenlet.
+        os.kill(os.getpid(), number)
 
     def signal_child(pid: int, _channel: socket.socket, number: int) -> None:
         """Signal a child, unless it has exited."""

@@ -161,6 +161,16 @@ async def test_sigterm_ends_a_start_up_that_blocks(site):
 
 
 @pytest.mark.slow
+def test_a_blocked_start_up_can_be_signalled_under_gevent():
+    """The signal that ends a blocked start-up arrives although gevent has replaced thread ids."""
+    program = (
+        "from gevent import monkey; monkey.patch_all(); "
+        "from alkstore_core.support.platforms import signal_main_thread; signal_main_thread(15)"
+    )
+    assert subprocess.call([sys.executable, "-c", program]) == -signal.SIGTERM
+
+
+@pytest.mark.slow
 async def test_only_a_second_sigterm_interrupts_the_clean_up(site):
     """A worker started with `--burst` has run out of jobs, and is in the clean-up code of the App's
     lifespan. It keeps running after one SIGTERM. Another SIGTERM, sent after a short pause,

@@ -15,6 +15,7 @@ import subprocess
 import sys
 from http.client import HTTPConnection
 from pathlib import Path
+from unittest.mock import Mock
 
 import psutil
 import pytest
@@ -22,6 +23,7 @@ from prometheus_client.parser import text_string_to_metric_families
 
 from alkstore_core import QueueOpts, open_store
 from alkstore_core._process.os_signals import DUPLICATE_S
+from alkstore_core._supervisor.reloading import watch_sources
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import App
 
@@ -371,6 +373,69 @@ async def test_reload_runs_new_code_and_survives_a_syntax_error(site):
     await site.seen("v2")
     site.process.terminate()
     assert await site.status() == 0
+
+
+async def test_reload_reports_a_watcher_that_fails(monkeypatch):
+    """An error in the thread that watches the files is raised, instead of ending reloads unseen."""
+    monkeypatch.setattr("watchfiles.watch", Mock(side_effect=OSError("watch limit reached")))
+    with pytest.raises(OSError, match="watch limit"):
+        await watch_sources("json:app", print)
+
+
+GEVENT = "from gevent import monkey\nmonkey.patch_all()\n"
+
+
+@on("sqlite")
+async def test_an_application_that_patches_with_gevent_is_supervised(site):
+    """The App's module applies gevent's patches. Its process runs a job, reports metrics and is
+    reloaded. After SIGTERM, the running job finishes and the supervisor exits normally.
+    """
+    site.source.write_text(text := GEVENT + site.source.read_text() + MEASURED)
+    await site.task("sell").enqueue("one")
+    site.start("--reload", "--health-port=0")
+    await site.scrape(sold_total=2)
+    site.source.write_text(text.replace('"v1"', '"v2"'))
+    await site.seen("v2")
+    await site.store.queue("plain").enqueue("wait")
+    await site.seen("wait")
+    site.process.terminate()
+    await site.logged("SIGTERM: shutting down")
+    (site.path / "go").touch()
+    assert await site.status() == 0
+    assert site.pids("wait-done") == site.pids("v2")
+    assert not re.search("Traceback|ERROR", site.log())
+
+
+SPINNING = """
+import os
+from gevent import monkey
+from alkstore_core import App, open_store
+from alkstore_core.sync import SyncStore
+
+app = App(SyncStore(open_store(os.environ["APP_URL"])))
+
+@app.handler("spin")
+def spin() -> None:
+    os.write(2, b"spinning")
+    while True:
+        monkey.get_original("time", "sleep")(0.01)
+"""
+
+
+@on("sqlite")
+@pytest.mark.realtime
+async def test_a_process_that_starts_patched_notices_the_death_of_its_supervisor(site):
+    """`sitecustomize` applies gevent's patches before alkstore is imported. A job on a
+    `SyncStore` then blocks all greenlets. The process still logs that its supervisor died.
+    """
+    (site.path / "sitecustomize.py").write_text(GEVENT)
+    site.source.write_text(SPINNING)
+    await site.store.queue("spin").enqueue(None)
+    site.start("--processes=1", PYTHONPATH=os.pathsep.join([str(site.path), *sys.path]))
+    await site.logged("spinning")
+    assert "supervisor has died" not in site.log()
+    site.process.kill()
+    await site.logged("supervisor has died")
 
 
 @on("sqlite")
