@@ -36,9 +36,10 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
 
     from sqlalchemy import Connection
+    from sqlalchemy.ext.asyncio import AsyncConnection
 
     from alkstore_core import Clock, Finding
-    from alkstore_core.spi import Topic, TxSession
+    from alkstore_core.spi import Session, Topic, TxSession
     from alkstore_core.sql.joining.adapters import Adapter
     from alkstore_core.sql.older_schemas import RecordsGate
     from alkstore_core.sql.op import Driver
@@ -181,6 +182,11 @@ class SqliteEngine(SqlEngine, WritesDirectly):
         """
         self._identity.check()
         return self._for_schema(await self._transactions.begin())
+
+    def connection_of(self, session: Session) -> AsyncConnection:
+        """Return `tx.connection`, and note that the application uses it."""
+        self._transactions.foreign_keys.is_connection_used = True
+        return super().connection_of(session)
 
     def check_joinable(self, connection: Connection) -> None:
         """Reject a connection that is unprepared, in autocommit mode or on another file."""

@@ -22,6 +22,7 @@ from alkstore_core.sql.session import SqlTxSession
 from alkstore_core.support.failed_writes import not_written
 from alkstore_core.support.spawning import start_task
 from alkstore_sqlite._connections import BusyRetry, classify
+from alkstore_sqlite._foreign_keys import ForeignKeys
 from alkstore_sqlite._prepare import BEGIN, in_transaction, no_transaction, watch_connections
 
 if TYPE_CHECKING:
@@ -80,6 +81,8 @@ class Transactions:
             connect_args={"timeout": 0},
         )
         watch_connections(self._engine.sync_engine, opts.synchronous)
+        self.foreign_keys = ForeignKeys(path, enforced=opts.foreign_keys)
+        event.listen(self._engine.sync_engine, "connect", self.foreign_keys.on_connect)
         event.listen(self._engine.sync_engine, "invalidate", self._on_invalidate)
         event.listen(self._engine.sync_engine, "after_execute", _note_stream, named=True)
         for name in ("commit", "rollback"):
@@ -186,6 +189,7 @@ class Transactions:
                     if committed is not None and committed == own.total_changes:
                         return
                 raise no_transaction()  # noqa: TRY301 - it needs the clean-up below
+            await self.foreign_keys.warn_if_ignored(own)
             await _adopt(connection)
             await connection.commit()
         except (exc.SQLAlchemyError, sqlite3.Error) as error:

@@ -26,6 +26,7 @@ _HARMLESS: Final = frozenset(
 )
 _EXTENSIONS: Final = (".db", ".sqlite", ".sqlite3")
 _TRUE: Final = frozenset({"1", "on", "t", "true", "y", "yes"})
+_FALSE: Final = frozenset({"0", "off", "f", "false", "n", "no"})
 
 _log = logging.getLogger(__name__)
 
@@ -76,19 +77,30 @@ def _parse(url: str) -> tuple[str, SqliteOpts]:
         raise InvalidArgument(
             "an in-memory SQLite database cannot hold a store: name a file, or use the URL mem:"
         )
+    foreign_keys = _foreign_keys(options.pop("foreign_keys", None))
     for name, value in options.items():
         if name not in _DRIVER_OPTIONS and (name, value.lower()) not in _HARMLESS:
             raise InvalidArgument(
                 f"the SQLite URL parameter {quoted(name)} is not supported; remove it"
             )
     if "timeout" not in options:
-        return path, SqliteOpts()
+        return path, SqliteOpts(foreign_keys=foreign_keys)
     try:
-        return path, SqliteOpts(busy_timeout=float(options["timeout"]))
+        return path, SqliteOpts(busy_timeout=float(options["timeout"]), foreign_keys=foreign_keys)
     except ValueError:
         raise InvalidArgument(
             f"timeout in a SQLite URL must be seconds above 0, not {quoted(options['timeout'])}"
         ) from None
+
+
+def _foreign_keys(value: str | None) -> bool | None:
+    if value is None:
+        return None
+    if value.lower() not in _TRUE | _FALSE:
+        raise InvalidArgument(
+            f"foreign_keys in a SQLite URL must be true or false, not {quoted(value)}"
+        )
+    return value.lower() in _TRUE
 
 
 def _warn_of_second_file(rest: str) -> None:

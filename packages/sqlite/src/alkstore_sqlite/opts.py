@@ -67,3 +67,12 @@ class SqliteOpts:
 
     migrate: bool = attrs.field(default=True, validator=_flag)
     """Whether opening the store creates or upgrades its tables."""
+
+    foreign_keys: bool | None = attrs.field(
+        default=None, validator=attrs.validators.optional(_flag)
+    )
+    """Whether `tx.connection` enforces foreign keys and runs their cascades.
+
+    `None` keeps SQLite's default, which is off. The store then logs one warning if you use that
+    connection in a file that declares foreign keys.
+    """

@@ -111,7 +111,7 @@ def test_settings_are_applied_and_checked(run):
     called for the project's jobs, and its schedules use that time zone. An invalid value, such as
     an unknown time zone, makes a Django system check fail.
     """
-    assert "Ran 7 tests" in run("django", "test", "shop.settings_cases")
+    assert "Ran 8 tests" in run("django", "test", "shop.settings_cases")
 
 
 @pytest.mark.repeat  # `django6` runs it on SQLite.

@@ -11,9 +11,11 @@ from django.utils.log import AdminEmailHandler
 
 from alkstore_core import ManualClock
 from alkstore_core.django import app
-from alkstore_core.django._settings import database_url
+from alkstore_core.django._settings import _sqlite_url, database_url
 from alkstore_core.worker import current_job
 from alkstore_mem.testing import drain
+from alkstore_sqlite import SqliteOpts
+from alkstore_sqlite._urls import parse
 from shop import hooks, jobs, tasks
 from shop.models import notes
 
@@ -98,6 +100,12 @@ class Options(SimpleTestCase):
         """
         for url in database_url(), database_url("default"):
             assert url.startswith("postgres") == ("pool_size=3" in url)
+
+    def test_foreign_keys(self):
+        """`foreign_keys` in `OPTIONS` reaches a SQLite store, whatever the name of its file."""
+        for name, value in ("/a.db", True), ("/a.db", False), ("/%41.db", True), ("/a?.db", True):
+            url = _sqlite_url({"NAME": name, "OPTIONS": {"timeout": 9}}, {"foreign_keys": value})
+            assert parse(url) == (name, SqliteOpts(busy_timeout=9, foreign_keys=value))
 
 
 @override_settings(TIME_ZONE="Asia/Tokyo")
