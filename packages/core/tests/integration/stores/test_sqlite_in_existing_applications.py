@@ -29,12 +29,33 @@ async def test_a_file_that_is_mounted_alone_is_reported(
     (folder := tmp_path.resolve() / "my data").mkdir()
     escaped = str(folder).replace(" ", "\\040")
     monkeypatch.setattr(sqlite_mounts, "MOUNTS", table := tmp_path / "mountinfo")
-    table.write_text("".join(f"7 1 8:1 /a {escaped}{m} rw - ext4 /dev/a rw\n" for m in mounted))
+    table.write_text("".join(f"{n} 9 8:1 /a {escaped}{m} rw\n" for n, m in enumerate(mounted)))
     async with open_store(f"sqlite:///{folder}/app.db") as store:
         assert await store.queue("mail").enqueue(1)
         findings = [(each.code, each.severity) for each in await store.diagnose()]
     assert findings == [("sqlite.file.mounted", "error")] * is_unsafe
     assert caplog.text.count("mount the directory") == is_unsafe
+
+
+@not_on_windows
+@pytest.mark.parametrize(
+    ("mounts", "is_unsafe"),
+    [
+        (["2 1 8:1 /a/app.db /a/app.db"], False),
+        (["2 1 8:2 /a/app.db /a/app.db"], True),
+        (["2 1 8:1 /b/app.db /a/app.db"], True),
+        (["2 1 8:2 /my\\040data /a", "3 2 8:2 /my\\040data/app.db /a/app.db"], False),
+        (["2 1 0:9 / /a", "3 2 8:1 /a/app.db /a/app.db"], True),
+        (["2 1 8:1 /a/app.db /a/app.db", "3 2 8:1 /a/app.db /a/app.db"], False),
+        (["2 1 8:2 /app.db /a/app.db", "3 2 8:2 /app.db /a/app.db"], True),
+        (["2 1 8:1 /a/app.db /a/app.db", "3 2 8:2 /app.db /a/app.db"], True),
+    ],
+)
+def test_a_file_that_is_mounted_onto_itself_is_safe(tmp_path, monkeypatch, mounts, is_unsafe):
+    """A mounted file is reported unless the directory around it is the one that it comes from."""
+    monkeypatch.setattr(sqlite_mounts, "MOUNTS", table := tmp_path / "mountinfo")
+    table.write_text("".join(f"{each} rw - ext4 /dev/a rw\n" for each in ["1 1 8:1 / /", *mounts]))
+    assert bool(sqlite_mounts.mount_problem("/a/app.db")) == is_unsafe
 
 
 @pytest.mark.parametrize("scheme", ["sqlite", "sqlite+aiosqlite"])
