@@ -2,12 +2,18 @@
 
 import asyncio
 import contextlib
+import itertools
+import math
+import threading
+from types import SimpleNamespace
 
 import asyncpg
 import pytest
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
 
 from alkstore_core import InvalidArgument, open_store
+from alkstore_core.support.background import in_thread
+from alkstore_core.tasks._stores import blocked_loop
 from alkstore_core.worker import App, DeadJob, current_job
 from alkstore_mem.testing import assert_enqueued, drain
 
@@ -99,6 +105,73 @@ async def test_an_asyncpg_connection_of_another_loop_is_refused(postgres_url):
                 await task.enqueue()
         assert await connection.fetchval("SELECT 1") == 1
     await app.close()
+
+
+def routes(task):
+    """Return an async and a plain route that enqueue, as a test client's thread would call them."""
+
+    async def route():
+        await task.enqueue()
+
+    return [lambda: asyncio.run(route()), task.enqueue_sync]
+
+
+async def check_blocking_client(app, joined):
+    """Check that routes fail and write nothing while this loop waits for them, and then work."""
+    task = app.task(lambda: None, name="task")
+    with app.use_store(joined):
+        for route in routes(task):
+            with pytest.MonkeyPatch.context() as patch:
+                patch.setattr(blocked_loop, "CHECK_S", 0)
+                patch.setattr(blocked_loop, "IDLE_CPU_S", math.inf)
+                with pytest.raises(InvalidArgument, match=r"blocked.*AsyncClient"):
+                    in_thread(route, "client").result(30)
+            await asyncio.to_thread(route)
+        with pytest.raises(InvalidArgument, match="would block"):
+            task.enqueue_sync()
+        await assert_enqueued(task, count=2)
+
+
+@pytest.mark.parametrize("kind", ["driver", "connection", "session"])
+async def test_a_client_that_blocks_the_loop_of_the_connection_gets_an_error(postgres_url, kind):
+    """A test blocks the loop of its joined connection. Calls from other threads do not hang."""
+    app = App(postgres_url)
+    async with asyncpg_transaction(postgres_url, kind) as transaction:
+        await check_blocking_client(app, app.store.join(transaction))
+    await app.close()
+
+
+async def test_a_client_that_blocks_the_loop_of_a_joined_store_gets_an_error(path):
+    """With a driver that works on any loop, calls need the loop that opened the store instead."""
+    engine = create_async_engine(url := f"sqlite+aiosqlite:///{path}")
+    async with open_store(url) as store, AsyncSession(engine) as session:
+        await check_blocking_client(App(), store.join(session))
+    await engine.dispose()
+
+
+async def test_a_call_waits_for_a_loop_that_is_computing(monkeypatch):
+    """While the process uses the CPU, a loop may stay silent for any number of checks."""
+    seconds, long_enough = itertools.count(), threading.Event()
+
+    def process_time():
+        if (used := next(seconds)) > 10 * blocked_loop.IDLE_CHECKS:
+            long_enough.set()
+        return used
+
+    monkeypatch.setattr(blocked_loop, "CHECK_S", 0)
+    monkeypatch.setattr(blocked_loop, "time", SimpleNamespace(process_time=process_time))
+    loop = asyncio.get_running_loop()
+    waiting = in_thread(lambda: blocked_loop.wait_for_loop_sync(loop), "caller")
+    waiting.add_done_callback(lambda _: long_enough.set())
+    long_enough.wait()
+    await asyncio.wrap_future(waiting)
+
+
+async def test_only_a_joined_store_limits_the_wait_for_its_loop(sqlite_store, monkeypatch):
+    """Calls on an ordinary store, as in production, never fail because its loop is slow."""
+    monkeypatch.setattr(blocked_loop, "_checks", None)
+    for route in routes(App(sqlite_store).task(lambda: None, name="task").using(unique_key=1)):
+        await asyncio.to_thread(route)
 
 
 async def test_async_tasks_use_the_tests_loop(url):
