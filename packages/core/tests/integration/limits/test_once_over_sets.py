@@ -17,6 +17,10 @@ from alkstore_core.worker._tasks.workflows.engine import set_arguments
 from alkstore_mem.testing import drain
 
 SALT = [0]
+READ_LOCKS = """
+SELECT count(*) FROM pg_locks JOIN pg_class ON oid = relation
+WHERE mode = 'SIReadLock' AND pid = pg_backend_pid() AND relname LIKE '%records%'
+"""
 
 
 @dataclass(frozen=True)
@@ -214,6 +218,7 @@ async def test_concurrent_transactions_do_not_conflict(postgres_store, postgres_
             async with one.transaction(isolation=level), two.transaction(isolation=level):
                 assert await current_job().once(one, f"a{number}")
                 assert await asyncio.wait_for(current_job().once(two, f"b{number}"), 20)
+                assert not await one.fetchval(READ_LOCKS)
         return await copies(postgres_store)
 
     try:
@@ -222,3 +227,41 @@ async def test_concurrent_transactions_do_not_conflict(postgres_store, postgres_
         assert await ref.result() == 2
     finally:
         await asyncio.gather(one.close(), two.close())
+
+
+@pytest.mark.slow
+async def test_a_retry_in_a_tests_transaction_does_not_start_over(postgres_store, postgres_url):
+    """Both attempts use one transaction, which never commits. The second finds the first marker."""
+    app, own, results = App(postgres_store), await asyncpg.connect(postgres_url), []
+
+    @app.task
+    async def credit(_items: set[Account]) -> None:
+        results.append(await current_job().once(own))
+        if len(results) == 1:
+            move()
+
+    try:
+        await own.transaction().start()
+        await credit.enqueue(accounts())
+        await asyncio.wait_for(drain(app), 20)
+    finally:
+        await own.close()
+    assert results == [True, False]
+
+
+@on_memory
+async def test_a_change_that_keeps_the_size_is_noticed(store):
+    """A job replaces all items of its set between two calls of `once`. Its retry has that order."""
+    app, orders = App(store), []
+
+    @app.task
+    async def credit(items: set[Account]) -> None:
+        await once("before")
+        items ^= accounts() | accounts(prefix="new")
+        orders.append(list(items))
+        if await once("after"):
+            move()
+
+    await credit.enqueue(accounts())
+    await drain(app, advance=True)
+    assert orders[0] == orders[1]

@@ -1,5 +1,6 @@
 """Steps that leave a SQLAlchemy session open, on a driver that alkstore does not know."""
 
+import asyncio
 import contextlib
 import json
 
@@ -8,7 +9,7 @@ from flow_rig import redrive, settle
 from sqlalchemy import create_engine, make_url, text
 from sqlalchemy.exc import DBAPIError
 from sqlalchemy.orm import Session
-from task_rig import url_for
+from task_rig import reaches, running, url_for
 
 from alkstore_core._state.flows import layout
 from alkstore_core._store.records import Records, record
@@ -125,6 +126,7 @@ LATER = {
     "commit statement": ([book, "COMMIT"], 1),
     "two steps": ([book, book, Session.commit], 2),
     "later savepoint": ([book, _undone, Session.commit], 1),
+    "handled error": ([book, "SAVEPOINT a", _rejected, "ROLLBACK TO a", Session.commit], 1),
     "later failure": ([book, Session.commit, _failed_commit], 1),
     "nothing": ([book], 0),
     "rollback": ([book, Session.rollback, READ, Session.commit], 0),
@@ -252,3 +254,22 @@ async def test_a_crash_before_the_commit_fails_the_job(store, engine, kind):
     await redrive(store, before)
     await settle(app)
     assert ((await before.status()).state, booked(engine)) == ("succeeded", 1)
+
+
+async def test_a_cancel_before_the_commit_is_no_failure(store, engine):
+    """A job with a middleware is cancelled between its step and the commit. It does not die."""
+    app, has_booked = App(store), asyncio.Event()
+
+    @app.task(keep_result="1d", middlewares=[lambda _job, call_next: call_next()])
+    async def order() -> None:
+        with Session(engine) as session:
+            await book(session)
+            has_booked.set()
+            await asyncio.Event().wait()
+
+    ref = await order.enqueue()
+    async with running(app):
+        await has_booked.wait()
+        await ref.cancel()
+        await reaches(ref, state="cancelled")
+    assert booked(engine) == 0
