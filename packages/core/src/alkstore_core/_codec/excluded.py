@@ -11,7 +11,6 @@ from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from alkstore_core._codec.fields import is_model, is_pydantic_dataclass, pydantic_fields
-from alkstore_core.support.logs import event
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -49,5 +48,5 @@ def warn_once_of_stored(kind: type, name: str) -> None:
         "%s.%s has exclude=True, but is stored in a payload because its value would be lost; if "
         "readers must not see it, send a class without that field",
         *(kind.__name__, name),
-        extra=event("payload.excluded_field"),
+        extra={"event_name": "alkstore.payload.excluded_field"},  # `support.logs` is a layer above.
     )
