@@ -7,6 +7,7 @@ from pathlib import Path
 from prometheus_client import CollectorRegistry
 
 import alkstore_core
+import alkstore_sqlite
 from alkstore_core.prometheus import WorkerMetrics, metrics_text
 from alkstore_core.worker import Outcome
 from alkstore_mem import MemStore
@@ -15,6 +16,7 @@ from wheelhouse import ROOT
 PAGE = (ROOT / "docs/reference/log-events.md").read_text(encoding="utf-8")
 METRICS = (ROOT / "docs/reference/metrics-and-spans.md").read_text(encoding="utf-8")
 CORE = Path(inspect.getfile(alkstore_core)).parent
+SQLITE = Path(inspect.getfile(alkstore_sqlite)).parent
 
 
 def first_column(page, heading):
@@ -28,11 +30,13 @@ def first_column(page, heading):
 
 
 def test_the_log_events_page_lists_every_event():
-    """The reference page of log events lists exactly the event names that alkstore-core's
-    source code logs.
+    """The reference page of log events lists exactly the event names that the source code of core
+    and of the SQLite engine logs.
     """
-    source = "\n".join(path.read_text(encoding="utf-8") for path in CORE.rglob("*.py"))
+    paths = [*CORE.rglob("*.py"), *SQLITE.rglob("*.py")]
+    source = "\n".join(path.read_text(encoding="utf-8") for path in paths)
     logged = set(re.findall(r'(?:events?|\bwarn|\.warn_once)\(\s*f?"([a-z_.{}]+)"', source))
+    logged.update(re.findall(r'"event_name": "alkstore\.([a-z_.]+)"', source))
     logged.remove("queue.{change}")
     logged |= {"queue.paused", "queue.resumed"}
 
