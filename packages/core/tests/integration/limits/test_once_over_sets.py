@@ -13,7 +13,7 @@ from alkstore_core import App, Retry, current_job
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._store.records import Records, record
-from alkstore_core.worker._tasks.workflows.engine import set_arguments
+from alkstore_core.worker._tasks.workflows.engine import once_orders, set_arguments
 from alkstore_mem.testing import drain
 
 SALT = [0]
@@ -139,7 +139,7 @@ async def test_each_item_is_credited_once(store, monkeypatch, change, loop, firs
 @on_memory
 async def test_changes_that_cannot_be_followed_are_reported(store, caplog):
     """A job adds to its set before each of many `once` calls, and then pops two items at a time.
-    It saves a limited number of orders, and each of its two attempts warns once.
+    It saves a limited number of orders, and only its retry warns.
     """
     app, saved = App(store), []
 
@@ -152,6 +152,7 @@ async def test_changes_that_cannot_be_followed_are_reported(store, caplog):
         await once(len([items.pop(), items.pop()]) + 100)
         saved.append(await copies(store))
         if len(saved) == 1:
+            assert "another order" not in caplog.text
             move()
 
     await crawl.enqueue(accounts())
@@ -265,3 +266,69 @@ async def test_a_change_that_keeps_the_size_is_noticed(store):
     await credit.enqueue(accounts())
     await drain(app, advance=True)
     assert orders[0] == orders[1]
+
+
+@on_memory
+@pytest.mark.parametrize("seed", range(8))
+async def test_each_item_of_a_work_list_is_credited_once(store, seed):
+    """A job pops an item for each `once`, and adds others, so that earlier sizes come back."""
+    app, random, paid = App(store), Random(seed), []
+    found = {name: random.randrange(3) for name in names(accounts(6))}
+    SALT[0], failures = 10 * seed, random.sample(range(7), 2)
+
+    @app.task
+    async def credit(items: set[Account]) -> None:
+        await once("first")
+        items.add(Account("fee"))
+        for number, item in enumerate(popped(items)):
+            if await once(number):
+                paid.append(item.name)
+                if number in failures:
+                    move()
+            items.update(accounts(found.get(item.name, 0), item.name))
+
+    await credit.enqueue(accounts(6))
+    await drain(app, advance=True)
+    assert len(paid) == len(set(paid)) == 7 + sum(found.values())
+
+
+@on_memory
+async def test_a_retry_with_the_same_hashes_keeps_built_in_sets(store):
+    """A retry in the same process gets a built-in set, as in 0.7, until another has committed."""
+    app, salts, built_in = App(store), [0, 1, 0], []
+
+    @app.task(max_attempts=4)
+    async def credit(items: set[Account]) -> None:
+        built_in.append(type(items) is set)
+        await once(len(salts))
+        if salts:
+            SALT[0] = salts.pop(0)
+            raise Retry(delay=0)
+
+    await credit.enqueue(accounts())
+    await drain(app, advance=True)
+    assert built_in == [True, True, False, False]
+
+
+@pytest.mark.slow
+async def test_a_serializable_transaction_reads_only_after_many_copies(
+    postgres_store, postgres_url, monkeypatch
+):
+    """One transaction has many `once` calls. It takes no read lock until its copies are large."""
+    monkeypatch.setattr(once_orders, "SPARE_BYTES", 120)
+    app, own, locks = App(postgres_store), await asyncpg.connect(postgres_url), []
+
+    @app.task(keep_result=60)
+    async def credit(items: set[Account]) -> int:
+        async with own.transaction(isolation="serializable"):
+            for item in items:
+                await current_job().once(own, item.name)
+                locks.append(await own.fetchval(READ_LOCKS))
+        return await copies(postgres_store)
+
+    try:
+        ref = await credit.enqueue(accounts())
+        await drain(app)
+    finally:
+        await own.close()
+    assert 1 < locks.count(0) == await ref.result() < 12

@@ -98,3 +98,14 @@ class TestQuotedClasses(OnMemory):
         deployed.task(after, name="walk")
         await drain(deployed)
         assert got == [Link()]
+
+    async def test_variadic_parameters_take_dictionaries(self, app):
+        """Dictionaries arrive unchanged in `*args` and `**kwargs`."""
+
+        @app.task(keep_result=600)
+        def walk(*nodes: Node, **named: Node) -> str:
+            return repr((nodes, named))
+
+        ref = await walk.enqueue({"children": []}, root={})
+        await drain(app)
+        assert await ref.result() == walk({"children": []}, root={})

@@ -121,6 +121,11 @@ def _failed_commit(session):
         session.commit()
 
 
+def _rolled_back_by_the_server(session):
+    with contextlib.suppress(DBAPIError):
+        session.connection().exec_driver_sql("ABORT; SELECT 1 / 0")
+
+
 LATER = {
     "commit": ([book, Session.commit], 1),
     "commit statement": ([book, "COMMIT"], 1),
@@ -133,6 +138,7 @@ LATER = {
     "step after a rollback": ([book, Session.rollback, book, Session.commit], 0),
     "earlier savepoint": (["SAVEPOINT a", book, "ROLLBACK TO a", Session.commit], 0),
     "failed commit": ([book, _failed_commit], 0),
+    "as after a deadlock on MySQL": ([book, _rolled_back_by_the_server, READ, Session.commit], 0),
     "aborted": ([book, _rejected, Session.commit], 0),
 }
 
@@ -273,3 +279,35 @@ async def test_a_cancel_before_the_commit_is_no_failure(store, engine):
         await ref.cancel()
         await reaches(ref, state="cancelled")
     assert booked(engine) == 0
+
+
+async def test_a_cancel_that_the_job_ignores_excuses_no_lost_write(store, engine):
+    """A plain function gets a cancel request, and returns without a commit. It does not succeed."""
+    app = App(store)
+
+    @app.task(keep_result="1d")
+    def order() -> None:
+        with Session(engine) as session:
+            current_job().step_sync("book", lambda: session.execute(text(BOOK)).rowcount)
+            current_job()._context.cancel()
+
+    ref = await order.enqueue()
+    await settle(app)
+    assert (await ref.status()).state == "cancelled"
+
+
+async def test_the_error_names_a_hold_that_prevented_the_commit(store, engine):
+    """A workflow breaks a rule before its commit. It is dead, and its error has both reasons."""
+    app = App(store)
+
+    @app.workflow(keep_result="1d")
+    async def order() -> None:
+        with Session(engine) as session:
+            await book(session)
+            await order.enqueue()
+
+    ref = await order.enqueue()
+    await settle(app)
+    error = (await ref.status()).last_error
+    assert "transaction still open" in error
+    assert "every replay would enqueue" in error

@@ -202,6 +202,9 @@ class _Container(ValueCodec):
             self._built_for = item
         return self._type
 
+    def _json_instead(self, value: object) -> Any:
+        return super()._json_instead(list(value) if type(value) is tuple else value)
+
 
 def codec_of(annotation: Any) -> ValueCodec:
     """Return the codec of an annotation."""

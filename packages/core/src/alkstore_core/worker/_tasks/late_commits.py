@@ -9,7 +9,7 @@ from __future__ import annotations
 import weakref
 from typing import Any, Final
 
-from alkstore_core.worker._tasks.pending_writes import effect_of
+from alkstore_core.worker._tasks.pending_writes import effect_of, needs_commit
 
 _watched: Final[weakref.WeakKeyDictionary[Any, weakref.WeakSet[LateCommit]]] = (
     weakref.WeakKeyDictionary()
@@ -60,10 +60,16 @@ def _executed(connection: Any, _cursor: object, statement: str, *_: object) -> N
         each.effect = effect_of(statement, connection, each.savepoints)
 
 
-def note_error(connection: Any) -> None:
-    """Note that a statement or a commit has failed."""
-    for each in _open_on(connection):
-        if each.is_committing:
+def note_error(error: Any) -> None:
+    """Note that a statement or a commit has failed, given SQLAlchemy's `ExceptionContext`."""
+    for each in _open_on(connection := error.connection):
+        # A database may roll back by itself, as MySQL does after a deadlock.
+        if (
+            each.is_committing
+            or error.is_disconnect
+            or connection.invalidated
+            or not needs_commit(connection.dialect, connection.connection.dbapi_connection)
+        ):
             each.effect = "rollback"
 
 

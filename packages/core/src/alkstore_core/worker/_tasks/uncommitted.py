@@ -189,7 +189,7 @@ def _listen_to_statements() -> None:
                 changes.pending.add(context, transaction, has_count=bool(write["verb"]))
 
     def failed(error: Any) -> None:
-        note_error(error.connection)
+        note_error(error)
         if (changes := _current.get()) is not None:
             changes.pending.fail(error.connection, error.execution_context)
 

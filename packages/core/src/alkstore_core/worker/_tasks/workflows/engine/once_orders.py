@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import json
 from operator import methodcaller
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from alkstore_core._state.flows import layout
 from alkstore_core._store.records import new_id, record
@@ -21,6 +21,10 @@ if TYPE_CHECKING:
     from alkstore_core.tasks._running.once import Transaction
     from alkstore_core.worker._tasks.workflows.engine.set_arguments import Orders, SetArguments
 
+ONCE_COPY: Final = f"{SETS_PART}once-"
+SPARE_BYTES: Final = 2**20
+"""How much a run writes in copies rather than risk a serialization conflict by looking for one."""
+
 
 class OnceOrders:
     """The `once` calls of a run that has built-in sets. `markers` were there when it began."""
@@ -31,6 +35,7 @@ class OnceOrders:
         self._written: set[str] = set()
         """The key prefixes under which a transaction has added a copy."""
         self._committed: set[str] = set()
+        self._bytes = 0
         self._is_overtaken = False
 
     async def add(self, context: JobContext, tx: Transaction, marker: RecordWrite) -> bool:
@@ -39,8 +44,8 @@ class OnceOrders:
             context.start_over()
         is_known = marker.key in self._known
         self._known.add(marker.key)
-        states, orders = self._sets.enter_once(context)
-        if await tx.add(marker._replace(value=json.dumps(states))):
+        value, orders = self._sets.enter_once(context)
+        if await tx.add(marker._replace(value=json.dumps(value))):
             if orders:
                 await self._save(context.ref, tx, marker, orders)
             return True
@@ -56,14 +61,16 @@ class OnceOrders:
 
     async def _save(self, ref: str, tx: Transaction, marker: RecordWrite, orders: Orders) -> None:
         # A run only adds orders, so their number identifies them.
-        prefix = f"{layout.steps(ref)}{SETS_PART}once-{self._run}-{len(orders)}-"
+        prefix = f"{layout.steps(ref)}{ONCE_COPY}{self._run}-{len(orders)}-"
         if not (prefix in self._written and await self._is_visible(tx, prefix)):
             self._written.add(prefix)
             copy = record(prefix + new_id(), orders, marker.ttl, ref)
+            self._bytes += len(copy.value)
             await tx.run(lambda session: session.add_records((copy,)))
 
     async def _is_visible(self, tx: Transaction, prefix: str) -> bool:
         find = methodcaller("scan_previews", prefix, "", 1, 1)
         if prefix not in self._committed and tx.has_snapshot and await tx.ask_outside(find):
             self._committed.add(prefix)
-        return prefix in self._committed or bool(await tx.run(find))
+        may_read = not tx.has_snapshot or self._bytes > SPARE_BYTES
+        return prefix in self._committed or (may_read and bool(await tx.run(find)))

@@ -5,13 +5,17 @@ If no order was saved, as under `App.workflow` or in release 0.6, the order is s
 
 from __future__ import annotations
 
+import functools
 import json
+import logging
 import math
 import os
+import re
 from typing import TYPE_CHECKING, Any
 
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
+from alkstore_core.support.logs import job_event
 from alkstore_core.support.stored_names import SETS_PART, WAIT_PART
 from alkstore_core.tasks._definition.nested_sets import replace_sets
 from alkstore_core.tasks._definition.stable_sets import (
@@ -20,11 +24,12 @@ from alkstore_core.tasks._definition.stable_sets import (
     in_sorted_order,
     is_unstable,
 )
+from alkstore_core.worker._tasks.workflows.engine.once_orders import ONCE_COPY
 from alkstore_core.worker._tasks.workflows.engine.set_arguments import (
+    LOST_TRACK,
     REMEDY,
     Checksums,
     next_position,
-    warn_of_order,
 )
 
 if TYPE_CHECKING:
@@ -34,6 +39,8 @@ if TYPE_CHECKING:
     from alkstore_core.tasks._running.job_context import JobContext
     from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
     from alkstore_core.worker._tasks.workflows.engine.set_arguments import Orders
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
 
 
 class SavedSets:
@@ -45,9 +52,10 @@ class SavedSets:
         self.orders: Orders = {}
         self.sums: dict[int, dict[str, int]] = {}
         """The checksums of the sets at each checkpoint, by its position."""
-        self.markers: set[str] = set()
-        self.once_sums: dict[tuple[str, int], set[int]] = {}
-        """The checksums that the calls of `once` have seen, by a set's path and size."""
+        self.markers: dict[str, dict[str, Any]] = {}
+        """The value of each `once` marker, which is empty unless its run had built-in sets."""
+        self.once_sums: dict[str, dict[int, dict[int, int]]] = {}
+        """The checksums that `once` has seen, by a set's path, its size and the call's number."""
 
     async def read(self, records: Records) -> None:
         """Read the job's records."""
@@ -63,15 +71,17 @@ class SavedSets:
 
     async def _read_markers(self, records: Records, prefix: str) -> None:
         async for stored in records.scan(prefix):
-            self.markers.add(stored.key)
-            for path, (size, checksum) in (json.loads(stored.value) or {}).items():
-                self.once_sums.setdefault((path, size), set()).add(checksum)
+            value = self.markers[stored.key] = json.loads(stored.value) or {}
+            for path, (size, checksum) in value.get("sets", {}).items():
+                self.once_sums.setdefault(path, {}).setdefault(size, {})[value["n"]] = checksum
 
     async def _read_steps(self, records: Records, prefix: str) -> None:
         async for stored in records.scan(prefix):
             part = stored.key.removeprefix(prefix)
             if part.startswith(SETS_PART):
                 self.orders |= json.loads(stored.value)
+                if part.startswith(ONCE_COPY):
+                    continue
             elif "." in part and not part.endswith(".signal"):
                 if '"sets": ' in stored.value and "sets" in (fields := json.loads(stored.value)):
                     self.sums[fields["n"]] = fields["sets"]
@@ -79,17 +89,41 @@ class SavedSets:
                 continue  # A job without checkpoints can have signals and failed attempts.
             self.has_checkpoints = True
 
-    def needs_stable_sets(self) -> bool:
-        """Return whether an earlier run has done work that may depend on the order of a set."""
-        if self.has_checkpoints or not self.markers:
-            return self.has_checkpoints
-        warn_of_order(
-            self.context,
+    def needs_stable_sets(self, own_hash: int) -> bool:
+        """Return whether built-in sets, with this `SetArguments.hash`, could contradict a run."""
+        markers = self.markers.values()
+        if not self.has_checkpoints and all(each.get("hash") == own_hash for each in markers):
+            return False
+        if any(each.get("lost") for each in markers):
+            self.warn(LOST_TRACK)
+        if self.has_checkpoints or self.orders:
+            return True
+        self.warn(
             "an earlier release has committed its once() calls without the order of its set "
             "argument; if it numbers them in a loop over that set, check which items they cover",
         )
         # Release 0.6 sorted the set. The order of the others comes back only with a fixed seed.
         return not os.environ.get("PYTHONHASHSEED", "").isdigit()
+
+    def warn(self, problem: str) -> None:
+        """Log that this run may not have the order of an earlier one."""
+        job = self.context.job
+        _log.warning("job %d: %s", job.id, problem, extra=job_event("workflow.set_order", job))
+
+    def last_once(self) -> int:
+        """Return the number that the first run gave this run's latest call of `once`, or 0."""
+        for name in list(self.context.once_names)[-1:]:
+            return int(self.markers.get(keys.once(self.context.ref, name), {}).get("n", 0))
+        return 0
+
+    @functools.cached_property
+    def later_orders(self) -> dict[str, dict[int, dict[int, list[int]]]]:
+        """The orders after a change, by path, checksum and the checkpoint that saw them."""
+        found: dict[str, dict[int, dict[int, list[int]]]] = {}
+        for key, order in self.orders.items():
+            if parts := re.fullmatch(r"(.*) (\d+) (\d+)", key):
+                found.setdefault(parts[1], {}).setdefault(int(parts[2]), {})[int(parts[3])] = order
+        return found
 
     def apply(self, name: str, value: Any) -> Any:
         """Return an argument that has just been decoded, with stable sets."""
@@ -122,14 +156,10 @@ class ReplayedSet(StableSet):
         self._first = _arranged(items, saved.orders[path])
         super().__init__(items, self._first)
         self._path, self._saved, self._checksums = path, saved, Checksums()
-        self._later: dict[int, dict[int, list[int]]] = {}
-        """The orders after a change, by checksum and then by the checkpoint that saw them."""
-        for key, order in saved.orders.items():
-            if key.startswith(f"{path} "):
-                checksum, position = map(int, key.split()[-2:])
-                self._later.setdefault(checksum, {})[position] = order
-        sizes = (size for each, size in saved.once_sums if each == path)
-        self._least_size = min(sizes, default=math.inf)
+        self._later = saved.later_orders.get(path, {})
+        self._once_sums = saved.once_sums.get(path, {})
+        self._least_size = min(self._once_sums, default=math.inf)
+        self._last_once = 0
         self._lost_at = 0
         """The latest position at which the first run's `pop` could not be worked out."""
 
@@ -146,22 +176,26 @@ class ReplayedSet(StableSet):
         saved, path = self._saved, self._path
         position = next_position(saved.context)
         after = None if position == self._lost_at else saved.sums.get(position, {}).get(path)
-        for sums in (() if after is None else (after,), saved.once_sums.get((path, len(self) - 1))):
-            if sums and (found := self._items_that_leave(sums)):
+        if seen := self._once_sums.get(len(self) - 1, {}):
+            self._last_once = max(self._last_once, saved.last_once())
+        ahead = sorted(each for each in seen.items() if each[0] > self._last_once)
+        for number, checksum in [(self._last_once, after), *ahead[:1]]:
+            if checksum is not None and (found := self._items_that_leave(checksum)):
+                self._last_once = number
                 self.remove(found[0])
                 return found[0]
         if after is not None or len(self) - 1 > self._least_size:
             # The first run has changed more than one item before its next checkpoint or `once`.
             if not self._lost_at and (self._later or self.difference(self._first)):
                 problem = f"its replay may pop from the changed set {path!r} in another order"
-                warn_of_order(saved.context, f"{problem}; {REMEDY}")
+                saved.warn(f"{problem}; {REMEDY}")
             self._lost_at = position
         return super().pop()
 
-    def _items_that_leave(self, sums: Collection[int]) -> list[Any]:
-        """Return the items without which the set has one of these checksums."""
-        total = self._checksums.of(items := self.copy())
-        return in_sorted_order(item for item in items if total - self._checksums[item] in sums)
+    def _items_that_leave(self, checksum: int) -> list[Any]:
+        """Return the items without which the set has this checksum."""
+        missing = self._checksums.of(items := self.copy()) - checksum
+        return [item for item in items if self._checksums[item] == missing]
 
 
 def _arranged(items: Collection[Any], positions: list[int]) -> list[Any]:

@@ -12,14 +12,12 @@ and repeat its code, even if it never needs a replay.
 from __future__ import annotations
 
 import json
-import logging
 from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
 from alkstore_core._attempts.exceptions import Snooze
 from alkstore_core._state.flows import layout
 from alkstore_core._state.keys import digest
 from alkstore_core._store.records import record
-from alkstore_core.support.logs import job_event
 from alkstore_core.support.stored_names import SETS_PART
 from alkstore_core.tasks._definition.comparing import text_of
 from alkstore_core.tasks._definition.nested_sets import replace_sets
@@ -46,17 +44,7 @@ LARGE_SET: Final = 1000
 """Above this size, `once` examines a set only if its size suggests that its order has changed."""
 
 REMEDY: Final = "use @app.workflow, which keeps the order"
-_LOST_TRACK: Final = (
-    f"it keeps changing a set argument, so a replay may get another order; {REMEDY}"
-)
-
-_log = logging.getLogger("alkstore_core.worker.tasks")
-
-
-def warn_of_order(context: JobContext, problem: str) -> None:
-    """Log that the runs of a job may not agree on the order of a set."""
-    extra = job_event("workflow.set_order", context.job)
-    _log.warning("job %d: %s", context.job.id, problem, extra=extra)
+LOST_TRACK: Final = f"it keeps changing a set argument, so a replay may get another order; {REMEDY}"
 
 
 def next_position(context: JobContext) -> int:
@@ -118,8 +106,10 @@ class SetArguments:
         self._once_sets: dict[str, _Watched] = {}
         """The same sets. A checkpoint must also notice a change that `once` has not saved."""
         self._saved: set[str] = set()
-        self._records = self._once_orders = 0
-        self._has_warned = False
+        self._records = self._once_orders = self._once_calls = 0
+        self._has_lost_track = False
+        self.hash = 0
+        """Equal in two runs whose items have the same hashes, so that their sets behave alike."""
 
     def note(self, name: str, value: Any) -> Any:
         """Note the order of the sets in an argument that has just been decoded, and return it."""
@@ -137,6 +127,7 @@ class SetArguments:
                 self._sets[path], self._once_sets[path] = _Watched(items), _Watched(items)
         else:
             items = frozenset(copy)
+        self.hash = hash((self.hash, *items))
         # Rank the items now, because the function may change one.
         self.orders[path] = _positions(list(items))
         return items
@@ -149,34 +140,34 @@ class SetArguments:
                 order = watched.unexpected_order()
             except Exception:  # noqa: BLE001 - the job may have changed an item, and so its hash.
                 self._sets.pop(path, None)
-                point.workflow.warn_once("workflow.set_order", _LOST_TRACK)
+                point.workflow.warn_once("workflow.set_order", LOST_TRACK)
                 continue
             sums[path] = watched.checksum
             if order is not None and self._records <= MAX_RECORDS:
                 self.orders[f"{path} {watched.checksum} {position}"] = order
 
     def enter_once(self, context: JobContext) -> tuple[dict[str, Any], Orders]:
-        """Like `enter`. Return the size and checksum of each set, and the orders to save."""
-        states, is_lost = {}, False
+        """Like `enter`. Return the value of the call's marker, and the orders to save."""
+        self._once_calls += 1
+        states: dict[str, Any] = {}
+        value = {"n": self._once_calls, "hash": self.hash, "sets": states}
         for path, watched in self._once_sets.items():
             if not watched.needs_check():
                 continue
             try:
                 order = watched.unexpected_order()
             except Exception:  # noqa: BLE001 - as in `enter`.
-                is_lost = True
+                self._has_lost_track = True
                 continue
             states[path] = watched.size, watched.checksum
             if order is not None and self._once_orders < MAX_RECORDS:
                 self._once_orders += 1
                 self.orders.setdefault(f"{path} {watched.checksum} {next_position(context)}", order)
             elif order is not None:
-                is_lost = True
-        if is_lost and not self._has_warned:
-            self._has_warned = True
-            warn_of_order(context, _LOST_TRACK)
+                self._has_lost_track = True
+        value["lost"] = self._has_lost_track
         orders = self.orders.copy()
-        return states, {} if orders.keys() <= self._saved else orders
+        return value, {} if orders.keys() <= self._saved else orders
 
     async def save(self, point: Checkpoint) -> None:
         """Store the orders that have been noted, before a checkpoint has an effect."""
@@ -185,7 +176,7 @@ class SetArguments:
 
     async def _store(self, point: Checkpoint, number: int, new: Orders) -> None:
         if number == MAX_RECORDS:
-            point.workflow.warn_once("workflow.set_order", _LOST_TRACK)
+            point.workflow.warn_once("workflow.set_order", LOST_TRACK)
         else:
             key = f"{layout.steps(point.ref)}{SETS_PART}{number}"
             write = record(key, new, point.workflow.task.status_ttl, point.ref)

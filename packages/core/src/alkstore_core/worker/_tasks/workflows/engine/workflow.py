@@ -154,9 +154,11 @@ class Workflow(RunState):
 
     def check_commits(self, *, may_commit: bool = False) -> None:
         """Fail the job, however it would have ended, if the writes of a step are not committed."""
-        if not self.open_steps or self.run.cause or self.context.cancel_requested:
+        if not self.open_steps or self.run.cause or self.context.cancel_seen:
             return  # After an interruption, the next run finds the flag.
         if failure := self.open_steps.failure(may_commit=may_commit):
+            if self.waits.hold is not None:
+                failure = Fail(f"{failure}; it was stopped because {self.waits.hold.reason}")
             self.ending, self.waits.hold, self.run.counts_as = Fail(), None, None
             raise failure
 
