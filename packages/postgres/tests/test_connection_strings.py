@@ -39,6 +39,7 @@ def test_a_connection_string_is_read_as_libpq_reads_it(text):
         ("password=a MARK=b", "unknown keyword"),
         ("dbname= password=MARK", "password in its dbname"),
         ("host=a;password=MARK", "password in its host"),
+        ("user=a;pwd=MARK", "password in its user"),
         ("dbname=postgres://me:MARK@a", "password in its dbname"),
     ],
 )

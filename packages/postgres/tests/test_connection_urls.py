@@ -299,3 +299,11 @@ async def test_no_password_in_errors(url):
         assert "hush" not in f"{error!r} {error}"
         assert "hu:sh" not in f"{error!r} {error}"
         error = error.__cause__ or error.__context__
+
+
+@pytest.mark.parametrize("query", ["", "?service=shop"])
+def test_an_ignored_service_variable_is_logged(monkeypatch, caplog, query):
+    """The driver ignores PGSERVICE, so the store warns unless the URL names a service."""
+    monkeypatch.setenv("PGSERVICE", "shop")
+    PostgresStore(UNOPENED + query)
+    assert ("PGSERVICE has no effect" in caplog.text) == (not query)

@@ -134,3 +134,12 @@ async def test_a_check_that_fails_does_not_fail_the_commit(path, monkeypatch):
     async with SqliteStore(path) as store:
         await execute(store, "DELETE FROM cards")
     assert outside(path) == 0
+
+
+async def test_a_commit_on_the_connection_gets_the_warning_too(path, caplog):
+    """The application commits `tx.connection` itself, and skips a cascade."""
+    outside(path, TABLES)
+    async with SqliteStore(path) as store, store.transaction() as tx:
+        await tx.connection.execute(text(DELETE))
+        await tx.connection.commit()
+    assert (outside(path), warnings(caplog)) == (1, 1)

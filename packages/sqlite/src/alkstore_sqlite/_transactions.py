@@ -187,6 +187,7 @@ class Transactions:
             if not in_transaction(own):
                 with contextlib.suppress(ValueError):  # The driver's connection may be closed.
                     if committed is not None and committed == own.total_changes:
+                        await self.foreign_keys.warn_if_ignored(own)
                         return
                 raise no_transaction()  # noqa: TRY301 - it needs the clean-up below
             await self.foreign_keys.warn_if_ignored(own)

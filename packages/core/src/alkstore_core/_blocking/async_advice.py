@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final
 
 from alkstore_core.errors import DatabaseError
 from alkstore_core.support.logs import event
+from alkstore_core.support.native_threads import runs_here
 
 if TYPE_CHECKING:
     from alkstore_core.store import Store
@@ -30,7 +31,7 @@ _warned: weakref.WeakSet[Store] = weakref.WeakSet()
 
 def warn_if_on_loop(store: Store) -> None:
     """Warn about the first synchronous call to a SQLite store that blocks an event loop."""
-    if (loop := asyncio._get_running_loop()) is None:
+    if (loop := asyncio._get_running_loop()) is None or not runs_here(loop):
         return
     if (runtime := getattr(store, "_runtime", None)) is None:  # A test may have mocked the store.
         return

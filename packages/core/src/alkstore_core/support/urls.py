@@ -21,7 +21,8 @@ SECRET_PARAMETERS: Final = frozenset({"listen_url", "password", "sslpassword"})
 _PUBLIC_PARAMETERS: Final = frozenset(
     {"application_name", "dbname", "host", "hostaddr", "port", "role", "schema", "service", "user"}
     | {"connect_timeout", "pgbouncer", "poll_interval", "pool_size", "timeout", "vacuum"}
-    | {"channel_binding", "mode", "sslmode", "sslrootcert", "target_session_attrs", "uri"}
+    | {"channel_binding", "mode", "sslmode", "sslrootcert", "target_session_attrs"}
+    | {"foreign_keys", "uri"}
 )
 _KNOWN_PARAMETERS: Final = _PUBLIC_PARAMETERS | SECRET_PARAMETERS
 
@@ -29,7 +30,7 @@ _URL: Final = re.compile(r"([\w.+-]+)://(?:([^/?]*)@)?([^/?]*)([^?]*)\??(.*)", r
 _HOST: Final = re.compile(r"(\[[^\]]*\]|[^:=]*)(:\d*)?")
 _MAY_BE_SECRET: Final = re.compile(r"=|:.*@", re.DOTALL)
 
-_KEYWORD: Final = r"(?i:pass(?:word|wd|phrase)|(?<![a-z])pass|listen_url)\s*="
+_KEYWORD: Final = r"(?i:pass(?:word|wd|phrase)|(?<![a-z])pass|;\s?pwd|listen_url)\s*="
 _WEB_ADDRESS: Final = r"https?://[^\s:/@]*(?::\d+)?(?:[/?\s]|$)"  # One without credentials.
 # An unescaped password can contain any character, so it may reach to the line's last @.
 _URL_IN_TEXT: Final = r"\b[\w.+-]{1,64}://(?:[^\s:/]*:.*@)?\S*(?<![)'\",;:.])"

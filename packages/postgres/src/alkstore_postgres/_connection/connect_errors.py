@@ -50,7 +50,7 @@ def explaining_errors(parameters: Parameters) -> Generator[None]:
         is_old = asyncpg.__version__.startswith(("0.30.", "0.31."))
         if is_old and settings.get("sslnegotiation") == "direct":
             raise ConnectionError(
-                f"{reason(error) or 'connection reset'}; sslnegotiation=direct needs asyncpg 0.32 "
+                f"{reason(error)}; sslnegotiation=direct needs asyncpg 0.32 "
                 f"or newer, not {asyncpg.__version__}: upgrade asyncpg or remove the setting"
             ) from error
         raise

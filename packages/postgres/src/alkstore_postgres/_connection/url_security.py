@@ -126,6 +126,8 @@ def warn_if_ineffective(parameters: Mapping[str, str]) -> None:
     Unsupported settings in the environment or the service file cause only a warning, because they
     may be meant for other programs.
     """
+    if os.environ.get("PGSERVICE") and "service" not in parameters:
+        _log.warning("PGSERVICE has no effect, nor have its TLS settings: add service= to the URL")
     inherited = inherited_settings(parameters)
     for name, value in inherited.items():
         if name not in parameters and (problem := _problem(name, value)):

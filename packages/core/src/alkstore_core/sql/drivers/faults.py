@@ -70,6 +70,8 @@ def refused(database: str, cause: BaseException | None) -> DatabaseError:
 def reason(error: BaseException | None) -> str:
     """Return the driver's message, without the statement and parameters that SQLAlchemy adds."""
     text = str(getattr(error, "orig", None) or error)
+    if isinstance(error, ConnectionResetError):
+        return text or "connection reset"
     return text or ("timed out" if isinstance(error, TimeoutError) else "")
 
 

@@ -11,7 +11,7 @@ from django.utils.log import AdminEmailHandler
 
 from alkstore_core import ManualClock
 from alkstore_core.django import app
-from alkstore_core.django._settings import _sqlite_url, database_url
+from alkstore_core.django._settings import _postgres_url, _sqlite_url, database_url
 from alkstore_core.worker import current_job
 from alkstore_mem.testing import drain
 from alkstore_sqlite import SqliteOpts
@@ -102,10 +102,12 @@ class Options(SimpleTestCase):
             assert url.startswith("postgres") == ("pool_size=3" in url)
 
     def test_foreign_keys(self):
-        """`foreign_keys` in `OPTIONS` reaches a SQLite store, whatever the name of its file."""
+        """`foreign_keys` in `OPTIONS` reaches SQLite, whatever the file's name, but not Postgres."""
         for name, value in ("/a.db", True), ("/a.db", False), ("/%41.db", True), ("/a?.db", True):
             url = _sqlite_url({"NAME": name, "OPTIONS": {"timeout": 9}}, {"foreign_keys": value})
             assert parse(url) == (name, SqliteOpts(busy_timeout=9, foreign_keys=value))
+        postgres = dict.fromkeys(("NAME", "USER", "PASSWORD", "HOST", "PORT"), "") | {"OPTIONS": {}}
+        assert "foreign_keys" not in _postgres_url(postgres, {"foreign_keys": True})
 
 
 @override_settings(TIME_ZONE="Asia/Tokyo")
