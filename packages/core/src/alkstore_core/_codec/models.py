@@ -11,6 +11,7 @@ from collections.abc import Mapping
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
+from alkstore_core._codec.excluded import hidden_fields
 from alkstore_core._codec.fields import (
     SCALARS,
     class_of,
@@ -68,7 +69,10 @@ def encode_model(model: Any, declared: Any, decode: Callable[[Any, Any], Any]) -
                 forms.append((len(unread), tree))
     if forms:
         return min(forms, key=lambda form: form[0])[1]
-    raise CodecError(f"{problem}; declare a field type that keeps the value")
+    remedy = "declare a field type that keeps the value"
+    if hidden_fields(model.__class__):
+        remedy = f"if that field has exclude=True, send a class without it, and otherwise {remedy}"
+    raise CodecError(f"{problem}; {remedy}")
 
 
 def both_forms(encode: Callable[..., T], *args: Any) -> tuple[T, T]:

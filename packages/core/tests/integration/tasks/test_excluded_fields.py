@@ -71,7 +71,7 @@ async def test_an_excluded_field_is_in_no_payload_or_header(store, value):
 def test_another_value_than_the_default_is_not_dropped(caplog):
     """A model is rejected. A pydantic dataclass keeps the field, as it always has, and warns."""
     other = {"token": "other"}
-    with pytest.raises(CodecError, match="token"):
+    with pytest.raises(CodecError, match=r"token.*exclude=True"):
         encode_payload(Sync(**other))
     assert {encode_payload(Login(**other)) for _ in range(2)} == {b'{"token":"other"}'}
     assert caplog.text.count("Login.token has exclude=True") == 1

@@ -102,7 +102,7 @@ class Options(SimpleTestCase):
             assert url.startswith("postgres") == ("pool_size=3" in url)
 
     def test_foreign_keys(self):
-        """`foreign_keys` in `OPTIONS` reaches SQLite, whatever the file's name, but not Postgres."""
+        """`foreign_keys` in `OPTIONS` reaches SQLite, with any file name, but not Postgres."""
         for name, value in ("/a.db", True), ("/a.db", False), ("/%41.db", True), ("/a?.db", True):
             url = _sqlite_url({"NAME": name, "OPTIONS": {"timeout": 9}}, {"foreign_keys": value})
             assert parse(url) == (name, SqliteOpts(busy_timeout=9, foreign_keys=value))
