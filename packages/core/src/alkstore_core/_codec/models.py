@@ -69,10 +69,14 @@ def encode_model(model: Any, declared: Any, decode: Callable[[Any, Any], Any]) -
                 forms.append((len(unread), tree))
     if forms:
         return min(forms, key=lambda form: form[0])[1]
+    raise CodecError(f"{problem}; {_remedy(model)}")
+
+
+def _remedy(model: Any) -> str:
     remedy = "declare a field type that keeps the value"
     if hidden_fields(model.__class__):
-        remedy = f"if that field has exclude=True, send a class without it, and otherwise {remedy}"
-    raise CodecError(f"{problem}; {remedy}")
+        return f"if that field has exclude=True, send a class without it, and otherwise {remedy}"
+    return remedy
 
 
 def both_forms(encode: Callable[..., T], *args: Any) -> tuple[T, T]:

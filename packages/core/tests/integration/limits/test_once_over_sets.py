@@ -332,3 +332,54 @@ async def test_a_serializable_transaction_reads_only_after_many_copies(
     finally:
         await own.close()
     assert 1 < locks.count(0) == await ref.result() < 12
+
+
+@on_memory
+@pytest.mark.parametrize("shape", ["put back", "in steps", "repeated"])
+async def test_a_retry_pops_the_same_items_beside_steps_and_rollbacks(store, shape):
+    """A work list has `once` calls before a step, inside some steps, or repeated after a rollback.
+    Its second attempt is in the same process, and its third pops the same items in another.
+    """
+    app, runs = App(store), []
+
+    @app.task
+    async def credit(items: set[Account]) -> None:
+        runs.append(run := [])
+        for number in range(min(6 * len(runs), 12)):
+            run.append(item := items.pop())
+            if shape == "repeated" and len(runs) == 1:
+                await once(number, commits=False)
+            is_step = shape == "in steps" and number % 2
+            await (current_job().step(str(number), once, number) if is_step else once(number))
+            if shape != "put back":
+                items.add(Account(f"{item.name}+"))
+            elif number % 2:
+                items.add(run[-2])
+                await current_job().step(str(number), int)
+        if len(runs) < 3:
+            SALT[0] += len(runs) - 1
+            raise Retry(delay=0)
+
+    for _ in range(6):
+        runs.clear()
+        await credit.enqueue(accounts(8))
+        await drain(app, advance=True)
+        assert (runs[0], runs[1]) == (runs[2][:6], runs[2])
+
+
+@on_memory
+async def test_a_retry_that_another_delivery_overtakes_starts_over(store):
+    """A retry meets a marker that is newer than its read, and so reads the markers again."""
+    app, attempts = App(store), []
+
+    @app.task
+    async def credit(_items: set[Account]) -> None:
+        attempts.append((job := current_job()).job.attempts)
+        if await once(0):
+            move()
+        await put(store, record(keys.once(job.id, "1"), None, 60, job.id))
+        await once(1)
+
+    await credit.enqueue(accounts())
+    await drain(app, advance=True)
+    assert attempts == [1, 2, 2]

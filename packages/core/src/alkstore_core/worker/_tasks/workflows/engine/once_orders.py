@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import json
 from operator import methodcaller
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._state.flows import layout
 from alkstore_core._store.records import new_id, record
@@ -27,9 +27,9 @@ SPARE_BYTES: Final = 2**20
 
 
 class OnceOrders:
-    """The `once` calls of a run that has built-in sets. `markers` were there when it began."""
+    """The `once` calls of a run that began with `markers`. With stable sets, it has no `sets`."""
 
-    def __init__(self, sets: SetArguments, markers: set[str]) -> None:
+    def __init__(self, sets: SetArguments | None, markers: dict[str, dict[str, Any]]) -> None:
         self._sets, self._known = sets, markers
         self._run = new_id()
         self._written: set[str] = set()
@@ -43,8 +43,8 @@ class OnceOrders:
         if self._is_overtaken:
             context.start_over()
         is_known = marker.key in self._known
-        self._known.add(marker.key)
-        value, orders = self._sets.enter_once(context)
+        earlier = self._known.setdefault(marker.key, {}).get("n", 0)
+        value, orders = self._sets.enter_once(context, earlier) if self._sets else (None, {})
         if await tx.add(marker._replace(value=json.dumps(value))):
             if orders:
                 await self._save(context.ref, tx, marker, orders)

@@ -54,6 +54,8 @@ class SavedSets:
         """The checksums of the sets at each checkpoint, by its position."""
         self.markers: dict[str, dict[str, Any]] = {}
         """The value of each `once` marker, which is empty unless its run had built-in sets."""
+        self.once_at: dict[int, int] = {}
+        """The position of the checkpoint that followed each call of `once`, by its number."""
         self.once_sums: dict[str, dict[int, dict[int, int]]] = {}
         """The checksums that `once` has seen, by a set's path, its size and the call's number."""
 
@@ -74,6 +76,7 @@ class SavedSets:
             value = self.markers[stored.key] = json.loads(stored.value) or {}
             for path, (size, checksum) in value.get("sets", {}).items():
                 self.once_sums.setdefault(path, {}).setdefault(size, {})[value["n"]] = checksum
+                self.once_at[value["n"]] = value["at"]
 
     async def _read_steps(self, records: Records, prefix: str) -> None:
         async for stored in records.scan(prefix):
@@ -179,7 +182,10 @@ class ReplayedSet(StableSet):
         if seen := self._once_sums.get(len(self) - 1, {}):
             self._last_once = max(self._last_once, saved.last_once())
         ahead = sorted(each for each in seen.items() if each[0] > self._last_once)
-        for number, checksum in [(self._last_once, after), *ahead[:1]]:
+        clues = [(self._last_once, after), *ahead[:1]]
+        if ahead and (saved.once_at[ahead[0][0]] <= position or ahead[0][1] == after):
+            clues.reverse()  # The `once` came before the checkpoint, or saw the same.
+        for number, checksum in clues:
             if checksum is not None and (found := self._items_that_leave(checksum)):
                 self._last_once = number
                 self.remove(found[0])

@@ -146,9 +146,12 @@ class SetArguments:
             if order is not None and self._records <= MAX_RECORDS:
                 self.orders[f"{path} {watched.checksum} {position}"] = order
 
-    def enter_once(self, context: JobContext) -> tuple[dict[str, Any], Orders]:
-        """Like `enter`. Return the value of the call's marker, and the orders to save."""
-        self._once_calls += 1
+    def enter_once(self, context: JobContext, number: int) -> tuple[dict[str, Any], Orders]:
+        """Like `enter`. Return the value of the call's marker, and the orders to save.
+
+        `number` is the one that an earlier run has given this call, or 0.
+        """
+        self._once_calls = max(self._once_calls + 1, number)
         states: dict[str, Any] = {}
         value = {"n": self._once_calls, "hash": self.hash, "sets": states}
         for path, watched in self._once_sets.items():
@@ -165,6 +168,7 @@ class SetArguments:
                 self.orders.setdefault(f"{path} {watched.checksum} {next_position(context)}", order)
             elif order is not None:
                 self._has_lost_track = True
+        value["at"] = next_position(context)
         value["lost"] = self._has_lost_track
         orders = self.orders.copy()
         return value, {} if orders.keys() <= self._saved else orders
