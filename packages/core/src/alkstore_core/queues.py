@@ -5,9 +5,10 @@ from __future__ import annotations
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any, Final, Protocol, cast, final
 
-from alkstore_core._job_records.cancellation import Cancellation
+from alkstore_core._job_records.cancellation import Cancellation, precise_now
 from alkstore_core._job_records.ids import ref_of
 from alkstore_core._job_records.schedule_runs import cancel_run, is_open, redrive_run
+from alkstore_core._job_records.stop_requests import has_requests
 from alkstore_core._job_records.watches import delete, group_of, redrive
 from alkstore_core._runtime.claim import claim
 from alkstore_core._runtime.transaction import atomically
@@ -208,7 +209,9 @@ class JobSource:
             await self._runtime.wait_to_write("cancel")
         if job is not None and ref_of(job):
             cancellation = await Cancellation.prepare(self._runtime, (job,))
-            return await atomically(self._runtime, lambda tx: delete(tx, job, cancellation))
+            end = job.claim_expires_at
+            left = end - int(await precise_now(self._runtime)) if end else 0
+            return await atomically(self._runtime, lambda tx: delete(tx, job, cancellation, left))
         if job is not None and await is_open(self._runtime.session(), job):
             return await atomically(self._runtime, lambda session: cancel_run(session, job))
         return await self._runtime.session().delete_job(self._name, number)
@@ -278,7 +281,7 @@ class JobSource:
         job = await self._runtime.session().get_job(self._name, number)
         if self._runtime.slot.taken:
             await self._runtime.wait_to_write("redrive")
-        if job is not None and group_of(job.headers):
+        if job and (group_of(job.headers) or await has_requests(self._runtime.session(), job)):
             return await atomically(self._runtime, lambda session: redrive(session, job))
         if job is not None and not ref_of(job) and await is_open(self._runtime.session(), job):
             return await atomically(self._runtime, lambda session: redrive_run(session, job))

@@ -171,6 +171,8 @@ class Activity:
 async def _has_work(worker: Loop) -> bool:
     records = Records(worker.store)
     if isinstance(worker, TaskWorker):
+        if worker.expects_clean_up():
+            return True
         await worker.discovery.search(full=False)
     if await _has_jobs(records, worker.snapshot()):
         return True

@@ -1,46 +1,44 @@
-"""The records of a workflow's inbox, published values and clean-up, as a cancel needs them."""
+"""The records of a chain's inbox and published values, and what a cancel does with them."""
 
 from __future__ import annotations
 
 import json
 from typing import TYPE_CHECKING, Final
 
-from attrs import asdict
-
+from alkstore_core._job_records.clean_ups import clean_up_jobs, clean_up_key
 from alkstore_core._job_records.history import fields_of
-from alkstore_core._job_records.ids import digest, new_id, ref_of
-from alkstore_core.headers import is_ref
-from alkstore_core.jobspec import JobSpec
+from alkstore_core._job_records.ids import digest, inbox_of, new_id, ref_of
 from alkstore_core.spi import FollowUp, RecordWrite, Topic
 from alkstore_core.support.stored_names import (
-    INBOX_HEADER,
     INBOX_PREFIX,
-    ON_CANCEL_PART,
+    PASSED_PREFIX,
     PUBLISHED_PART,
     STEP_PREFIX,
 )
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import AsyncIterator, Sequence
 
     from alkstore_core.spi import Session, StoredRecord
     from alkstore_core.values import Job
 
-NO_REF: Final = "0" * 32
-"""Stands for the ref of a stored clean-up, so that every run stores the same text."""
-
 _PAGE: Final = 500
-
-
-def inbox_of(job: Job) -> str:
-    """Return the id of a job's inbox, which it shares with its predecessors and successors."""
-    inherited = (job.headers or {}).get(INBOX_HEADER, "")
-    return inherited if is_ref(inherited) else ref_of(job)
+_POINTER_TTL: Final = 3600
+"""The least time for which a chain's last job is found. A cancel stores its outcome that long."""
 
 
 def messages_prefix(inbox: str, topic: str | None = None) -> str:
     """Return the key prefix of the unread messages of an inbox, or of one of its topics."""
     return f"{INBOX_PREFIX}{inbox}/" + ("" if topic is None else f"{digest(topic)}/")
+
+
+def pointer(inbox: str, ref: str, queues: Sequence[str], ttl: int) -> RecordWrite:
+    """Build the record that says which successor has an inbox now; see `_state/chains.py`.
+
+    The last job's end must write it again, so that `ttl` counts from then.
+    """
+    value = json.dumps({"ttl": (ttl := max(ttl, _POINTER_TTL)), "queues": queues})
+    return RecordWrite(INBOX_PREFIX + inbox, value, ref, ttl, ref)
 
 
 def published_prefix(ref: str) -> str:
@@ -53,29 +51,15 @@ def published_key(ref: str, name: str) -> str:
     return published_prefix(ref) + digest(name)
 
 
+def passed_key(inbox: str, key: str) -> str:
+    """Return the key of the chain's copy of the published value with `key`."""
+    return f"{PASSED_PREFIX}{inbox}/{key.rpartition(PUBLISHED_PART)[2]}"
+
+
 def renewed(published: StoredRecord | RecordWrite) -> RecordWrite:
     """Return the write that makes a published value's time to live count from the job's end."""
     ttl = fields_of(published.value)["ttl"]
     return RecordWrite(published.key, published.value, new_id(), ttl, published.owner)
-
-
-def clean_up_key(ref: str) -> str:
-    """Return the key of the record with the job to enqueue if this one is cancelled."""
-    return f"{STEP_PREFIX}{ref}/{ON_CANCEL_PART}"
-
-
-def encode_clean_up(job: FollowUp | None) -> str:
-    """Return the JSON for the field `value` of that record."""
-    return json.dumps(job and [job.queue, job.payload.decode(), asdict(job.spec)])
-
-
-def clean_up_jobs(stored: StoredRecord | RecordWrite) -> list[FollowUp]:
-    """Return the job that such a record describes, if any, with a new ref."""
-    if (value := json.loads(stored.value)["value"]) is None:
-        return []
-    queue, payload, spec = value
-    spec["headers"] = spec["headers"].replace(NO_REF, new_id(), 1)
-    return [FollowUp(queue, payload.encode(), JobSpec(**spec))]
 
 
 async def end_conversations(session: Session, cancelled: Sequence[Job]) -> list[str]:
@@ -87,16 +71,31 @@ async def end_conversations(session: Session, cancelled: Sequence[Job]) -> list[
     prefixes += [published_prefix(ref_of(job)) for job in cancelled]
     prefixes += [messages_prefix(inbox_of(job)) for job in cancelled]
     found = dict(zip(prefixes, await session.scan_prefixes(prefixes, 1), strict=True))
-    clean_ups, subjects = [], []
-    for job in cancelled:
-        for stored in found[clean_up_key(ref_of(job))]:
-            clean_ups += clean_up_jobs(stored)
-        page = found[prefix := published_prefix(ref_of(job))]
+
+    async def pages(prefix: str) -> AsyncIterator[list[StoredRecord]]:
+        page = found[prefix]
         while page:
-            await session.put_records([renewed(each) for each in page])
+            yield page
             page = await session.scan_records(prefix, page[-1].key, _PAGE)
+
+    clean_ups, subjects = list[FollowUp](), list[str]()
+    for job in cancelled:
+        async for page in pages(clean_up_key(ref_of(job))):
+            clean_ups += clean_up_jobs(job, page)
+        async for page in pages(published_prefix(ref_of(job))):
+            await session.put_records([renewed(each) for each in page])
         if found[messages_prefix(inbox_of(job))]:
             subjects.append(INBOX_PREFIX + inbox_of(job))
     if queues := sorted({job.queue for job in clean_ups}):
         await session.insert_many(clean_ups, wake=[Topic("queue", queue) for queue in queues])
+    await _renew_pointers(session, cancelled)
     return subjects
+
+
+async def _renew_pointers(session: Session, ended: Sequence[Job]) -> None:
+    keys = [INBOX_PREFIX + inbox_of(job) for job in ended if inbox_of(job) != ref_of(job)]
+    if keys and (found := await session.get_records(keys)):
+        ttls = (fields_of(each.value).get("ttl", _POINTER_TTL) for each in found)
+        await session.put_records(
+            [RecordWrite(*each[:3], ttl, each.owner) for each, ttl in zip(found, ttls, strict=True)]
+        )

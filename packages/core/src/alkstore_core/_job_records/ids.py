@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 from alkstore_core.headers import is_ref
 from alkstore_core.spi import Topic
 from alkstore_core.support.names import RESERVED_PREFIX
-from alkstore_core.support.stored_names import REF_HEADER
+from alkstore_core.support.stored_names import INBOX_HEADER, PARENT_HEADER, REF_HEADER
 
 if TYPE_CHECKING:
     from alkstore_core.values import Job
@@ -28,6 +28,18 @@ def ref_of(job: Job) -> str:
     """Return a job's ref (the stable id in its headers), or an empty string if it has none."""
     ref = job.headers.get(REF_HEADER, "") if job.headers else ""
     return ref if is_ref(ref) else ""
+
+
+def inbox_of(job: Job) -> str:
+    """Return the ref of the first job in a job's chain. It names the inbox that they all share."""
+    inherited = (job.headers or {}).get(INBOX_HEADER, "")
+    return inherited if is_ref(inherited) else ref_of(job)
+
+
+def parent_of(job: Job) -> str | None:
+    """Return the ref of the workflow that started a job."""
+    ref = job.headers.get(PARENT_HEADER) if job.headers else None
+    return ref if ref and is_ref(ref) else None
 
 
 def digest(text: str) -> str:

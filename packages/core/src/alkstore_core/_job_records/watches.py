@@ -9,17 +9,17 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._job_records.clean_ups import busy_child, claim_leases
 from alkstore_core._job_records.conversations import end_conversations
-from alkstore_core._job_records.ids import channel, digest, new_id, ref_of
+from alkstore_core._job_records.ids import channel, digest, new_id, parent_of, ref_of
 from alkstore_core._job_records.schedule_runs import save_endings
-from alkstore_core.headers import is_ref
+from alkstore_core._job_records.stop_requests import request_keys
 from alkstore_core.spi import RecordWrite, Topic
 from alkstore_core.spi.compat.adapter import optional
 from alkstore_core.support.stored_names import (
     ACTIVE_PREFIX,
     GROUP_HEADER,
     LINE_PREFIX,
-    PARENT_HEADER,
     WATCH_PREFIX,
 )
 
@@ -44,12 +44,6 @@ def group_of(headers: Mapping[str, str] | None) -> str | None:
     """Return `group/DIGEST` for the group that these headers name, or `None` if there is none."""
     name = headers.get(GROUP_HEADER) if headers else None
     return None if name is None else GROUP + digest(name)
-
-
-def parent_of(job: Job) -> str | None:
-    """Return the ref of the workflow that started a job."""
-    ref = job.headers.get(PARENT_HEADER) if job.headers else None
-    return ref if ref and is_ref(ref) else None
 
 
 def subjects_of(job: Job) -> list[str]:
@@ -114,21 +108,34 @@ async def announce_deleted(session: Session, jobs: Sequence[Job]) -> None:
     await save_endings(session, jobs, "cancelled")
     refs = [ref_of(job) for job in jobs]
     found = await session.scan_prefixes([fan_outs(ref) for ref in refs], 1)
-    subjects = [JOB + ref for ref, children in zip(refs, found, strict=True) if children]
-    subjects += await end_conversations(session, jobs)
-    await announce(session, subjects + [subject for job in jobs for subject in subjects_of(job)])
+    parents = [job for job, children in zip(jobs, found, strict=True) if children]
+    subjects = [JOB + ref_of(job) for job in parents] + await end_conversations(session, jobs)
+    subjects += [subject for job in jobs for subject in subjects_of(job)]
+    await announce(session, subjects, busy_children(parents))
 
 
-async def delete(session: Session, job: Job, cancellation: Cancellation) -> bool:
-    """Delete a task's live job in a transaction, and let the jobs that depend on it continue."""
+def busy_children(jobs: Iterable[Job]) -> list[RecordWrite]:
+    """Build the records that make the clean-ups of their parents wait for cancelled jobs."""
+    return [busy_child(parent, ref_of(job)) for job in jobs if (parent := parent_of(job))]
+
+
+async def delete(session: Session, job: Job, cancellation: Cancellation, claim_s: int) -> bool:
+    """Delete a task's live job in a transaction, and let the jobs that depend on it continue.
+
+    `claim_s` is the rest of its claim, during which its worker may go on with it.
+    """
     if deleted := await cancellation.delete(session, (job,), running=True):
         await announce_deleted(optional(session), deleted)
+        if claim_s > 0:
+            await optional(session).put_records(claim_leases(job, claim_s))
     return bool(deleted)
 
 
 async def redrive(session: Session, job: Job) -> int | None:
     """Redrive a dead job in a transaction, and add it to the end of its group. Return its id."""
     job_id = await session.redrive(job.queue, job.id, wake=(Topic("queue", job.queue),))
+    for key in request_keys(job) if job_id is not None else ():
+        await optional(session).delete_record(key, None)  # It was meant for the earlier run.
     if job_id is not None and (group := group_of(job.headers)) and (ref := ref_of(job)):
         await announce(optional(session), (group,), (place(group, ref, job_id),))
         await _leave_copied_place(optional(session), group, job)

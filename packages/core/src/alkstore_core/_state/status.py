@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal
 
 from alkstore_core._job_records.cancellation import Cancellation
+from alkstore_core._job_records.ids import inbox_of
 from alkstore_core._job_records.watches import announce_deleted
 from alkstore_core._state import keys
 from alkstore_core._state.flows.cancelling import cancel_descendants, record_cancelled, request_stop
@@ -283,5 +284,5 @@ async def _cancel(
         same = [each for each in current if each.id == job.id or is_sent(job)]
         if not stop or all(each.state is JobState.DEAD for each in same):
             return None
-        await request_stop(session, (ref,))
+        await request_stop(session, (ref,), inbox_of(job))
         return False

@@ -28,7 +28,9 @@ if TYPE_CHECKING:
     from alkstore_core.spi import RecordWrite, StoredRecord
     from alkstore_core.values import Job
 
-Reason = Literal["lock", "unique_key", "group", "signal", "children", "sleep", "retry", "held"]
+Reason = Literal[
+    "lock", "unique_key", "group", "signal", "children", "sleep", "retry", "held", "cancelled_work"
+]
 
 PLACEHOLDERS: Final = {"lock": 86_400, "unique_key": 86_400, "group": 20 * layout.FOREVER_S}
 """The delay in seconds for each reason that keeps a job from starting. Release 0.3 expects these.

@@ -161,6 +161,14 @@ class Records:
                 return found
             after = page[-1].record.key
 
+    async def filled_prefixes(self, prefixes: Iterable[str]) -> set[str]:
+        """Return those of the key prefixes that have a record."""
+        wanted, found = sorted(set(prefixes)), set[str]()
+        for start in range(0, len(wanted), PAGE):
+            firsts = await self.reader().scan_prefixes(some := wanted[start : start + PAGE], 1)
+            found.update(prefix for prefix, first in zip(some, firsts, strict=True) if first)
+        return found
+
     async def replace(self, old: StoredRecord | None, new: RecordWrite) -> bool:
         """Write `new` unless the record has changed since `old` was read. Return true if written.
 

@@ -7,10 +7,12 @@ from typing import TYPE_CHECKING
 import click
 
 from alkstore_core._display.states import state_label
-from alkstore_core._store.records import ref_of
+from alkstore_core._state.chains import later_job
+from alkstore_core._store.records import Records, ref_of
 from alkstore_core.cli._errors import Refused
 from alkstore_core.cli._open_store import selected
 from alkstore_core.cli._params import I64, JOB_IDS
+from alkstore_core.cli._target import ref_id
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._access import stored_ref
 from alkstore_core.fleet._reading import is_selected
@@ -77,7 +79,8 @@ async def job_key(store: Store, jobs: Selection, given: int | str) -> tuple[int,
     if details.kept and details.kept.state == "failed":
         return details.kept.id, details.ref
     if details.job is None:
-        raise Refused(f"job {given} has ended: {state_label(details.status.state)}")
+        state = state_label(details.status.state)
+        raise Refused(f"job {given} has ended: {state}{await _about_chain(store, given)}")
     return details.job.id, ""
 
 
@@ -85,7 +88,17 @@ async def task_job(store: Store, jobs: Selection, ref: str) -> JobDetails:
     """Return the live, dead or finished job with a `TaskRef.id`, if it is among `jobs`."""
     details = await Fleet(store).task_job(ref)
     if details is None:
-        raise Refused(f"{jobs.name!r} has no job {ref}; it may have finished")
+        why = await _about_chain(store, ref) or "; it may have finished"
+        raise Refused(f"{jobs.name!r} has no job {ref}{why}")
     if not (is_selected(details, jobs) or f".{details.task}".endswith(f".{jobs.name}")):
         raise Refused(f"job {ref} belongs to {details.queue!r}, not {jobs.name!r}")
     return details
+
+
+async def _about_chain(store: Store, given: str) -> str:
+    """Return the end of an error that names the latest job, if a finished job has continued."""
+    if (latest := await later_job(Records(store), stored_ref(given))) is None:
+        return ""
+    verb = "goes on as" if latest.goes_on else "has ended with"
+    where = f" of {latest.queue!r}" if latest.queue else ""
+    return f"; its chain {verb} job {ref_id(latest.ref)}{where}"

@@ -12,7 +12,7 @@ from alkstore_core._display.formatting import age, some
 from alkstore_core._state.flows.holds import COUNTED, PREFIX, list_held
 from alkstore_core._state.waits import locate_waits, read_waits
 from alkstore_core._store.records import PAGE, OptionalRecords, Records, ref_of
-from alkstore_core.fleet._blocked import longest_blocked
+from alkstore_core.fleet._blocked import longest_blocked, longest_waiting_clean_ups
 from alkstore_core.fleet._causes import Cause, Causes
 from alkstore_core.fleet._findings import Attention, Subject, operand, worst_first
 from alkstore_core.fleet._latest_deaths import Death, commonest, latest_deaths
@@ -83,7 +83,7 @@ async def check_queues(store: Store, seen: Overview, max_age: int) -> list[Atten
         if stats.dead:
             found.append(_check_dead(subject, deaths[name], stats.dead))
     active = {name for name, queue in parts if not queue.paused}
-    blocked = (await longest_blocked(store)).values()
+    blocked = [*(await longest_blocked(store)).values(), *await longest_waiting_clean_ups(store)]
     stuck = [(job, waited) for job, waited in blocked if waited > max_age and job.queue in active]
     reasons = await explain(store, [job for job, _ in stuck])
     for (job, waited), reason in zip(stuck, reasons, strict=True):

@@ -1,4 +1,4 @@
-"""Find the jobs that have waited longest for a lock or for their group."""
+"""Find the jobs that have waited longest for a lock, their group or cancelled work."""
 
 from __future__ import annotations
 
@@ -6,8 +6,9 @@ from typing import TYPE_CHECKING, Literal
 
 from alkstore_core._state.exclusion import first_waits
 from alkstore_core._state.flows import layout
-from alkstore_core._state.waits import PLACEHOLDERS
-from alkstore_core._store.records import Records
+from alkstore_core._state.waits import PLACEHOLDERS, locate_waits
+from alkstore_core._store.records import PAGE, OptionalRecords, Records
+from alkstore_core.support.stored_names import WAITING_CLEAN_UP_PREFIX
 
 if TYPE_CHECKING:
     from alkstore_core.store import Store
@@ -29,6 +30,20 @@ async def longest_blocked(store: Store) -> dict[Blocked, tuple[Job, int]]:
             if layout.group_of(job.headers):
                 found[job.queue, "group"] = job, max(now - job.created_at, 0)
     return found
+
+
+async def longest_waiting_clean_ups(store: Store) -> list[tuple[Job, int]]:
+    """Return each queue's clean-up that has waited longest for cancelled work, and for how long."""
+    records = OptionalRecords(store)
+    # Refs sort by time, so the first page has the oldest.
+    if not (page := await records.reader().scan_records(WAITING_CLEAN_UP_PREFIX, "", PAGE)):
+        return []
+    found: dict[str, tuple[Job, int]] = {}
+    now = page[0].read_at
+    for _, each in sorted((await locate_waits(records, (e.version for e in page))).items()):
+        if (wait := each.wait(now)) and wait.reason == "cancelled_work":
+            found.setdefault(each.job.queue, (each.job, now - wait.since))
+    return list(found.values())
 
 
 async def blocked_ages(store: Store) -> dict[Blocked, int]:

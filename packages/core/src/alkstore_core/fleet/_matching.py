@@ -28,6 +28,7 @@ _PLAIN: Final = re.compile(r"[A-Za-z0-9_.@-]{1,100}")
 
 WAIT_STATES: Final = {
     **dict.fromkeys(("signal", "children", "sleep", "lock", "unique_key", "group"), "suspended"),
+    "cancelled_work": "suspended",
     "held": "held",
 }
 """The state by which a filter selects each reason for a wait."""

@@ -4,8 +4,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._job_records.conversations import inbox_of, messages_prefix, published_prefix
+from attrs import evolve
+
+from alkstore_core._job_records.conversations import messages_prefix, published_prefix
 from alkstore_core._job_records.history import READ, fields_of
+from alkstore_core._job_records.ids import inbox_of
 from alkstore_core._state.flows.unread import unread_prefix
 from alkstore_core.fleet._values import TimelineEvent
 from alkstore_core.fleet._workflows import preview_of
@@ -22,7 +25,7 @@ PUBLISHED: Final = 100
 
 
 async def message_events(records: Records, ref: str, job: Job | None) -> list[TimelineEvent]:
-    """Return the first messages that were set aside, and those in a live or dead job's inbox."""
+    """Return the first messages and signals that were set aside, and the job's unread ones."""
     events = await _read(records, unread_prefix(ref))
     return events + (await _read(records, messages_prefix(inbox_of(job))) if job else [])
 
@@ -46,7 +49,9 @@ async def _read(records: Records, prefix: str) -> list[TimelineEvent]:
             return [*events, _more("other topics")]
         topic = page[0].record.key.rpartition("/")[0]
         own = [_event(stored) for stored, _ in page if stored.key.startswith(topic)]
-        events += own[:PER_TOPIC] + [_more(each.name) for each in own[PER_TOPIC:]]
+        events += own[:PER_TOPIC] + [
+            evolve(_more(each.name), kind=each.kind) for each in own[PER_TOPIC:]
+        ]
         after = f"{topic}/~"  # This sorts after every position.
     return events
 
@@ -54,7 +59,7 @@ async def _read(records: Records, prefix: str) -> list[TimelineEvent]:
 def _event(stored: StoredRecord) -> TimelineEvent:
     fields = fields_of(stored.value[:READ])
     return TimelineEvent(
-        kind="message",
+        kind=fields.get("kind", "message"),
         name=fields["topic"],
         state=fields.get("state", "unread"),
         started_at=fields["at"],

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from attrs import evolve
 
 from alkstore_core._job_records.finished import as_job
+from alkstore_core._state.chains import find_latest
 from alkstore_core._state.frameworks import call_in, canvas_of
 from alkstore_core._state.statistics.failures import failures_of
 from alkstore_core._state.statistics.history import Totals
@@ -131,6 +132,7 @@ async def task_details(records: Records, ref: str, job: Job | None) -> JobDetail
     retries, deliveries = kept_counts(kept) if kept and task_id else (None, None)
     message = as_job(kept).payload if kept and task_id else b""
     successors = () if job or task_id else await read_successors(records, (ref,))
+    latest = (await find_latest(records.reader(), ref)).ref if successors else None
     return JobDetails(
         chord_body=canvas_of(message).chord_body if call_in(message) else None,
         retries=retries,
@@ -145,6 +147,7 @@ async def task_details(records: Records, ref: str, job: Job | None) -> JobDetail
         result=outcome.get("result"),
         kept=kept and _kept_job(kept),
         successor=next(iter(successors), None),
+        latest=latest,
         waiting_for=(await explain(records.store, (job,)))[0] if job else None,
     )
 

@@ -10,12 +10,14 @@ from typing import TYPE_CHECKING, Any, Final, Literal
 from attrs import evolve, frozen
 
 from alkstore_core._display.states import COUNTS, state_label
+from alkstore_core._job_records.clean_ups import undone_by
 from alkstore_core._state import keys
 from alkstore_core._state.exclusion import lock_of
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.group_options import concurrency_of, rate_of
 from alkstore_core._state.flows.holds import held_among
 from alkstore_core._state.flows.releasing import locate, released_in
+from alkstore_core._state.flows.unstopped import Search, find_unstopped
 from alkstore_core._state.frameworks import call_in, envelope
 from alkstore_core._state.limits import next_start
 from alkstore_core._state.messages import revoked_key
@@ -138,6 +140,7 @@ class _Facts:
         """The refs of the `others` that are held."""
         self.messages: set[str] = set()
         """The versions of the messages that have caused holds, unless they were discarded."""
+        self.unstopped = Search({}, [])
 
     async def read(self, records: Records, jobs: Sequence[Job]) -> None:
         async def load(wanted: Iterable[str]) -> None:
@@ -179,6 +182,8 @@ class _Facts:
             self.in_way[ref] = [other for other in refs if other != ref]
         self.others = await locate(records, (r for refs in self.in_way.values() for r in refs))
         self.held = await held_among(records, self.others.values(), self.now)
+        undone = (r for ref in self.waits for r in undone_by(delayed[ref]))
+        self.unstopped = await find_unstopped(records, undone)
         claimed = (job for job in (*jobs, *self.others.values()) if job.worker_id)
         await load(CANCEL_PREFIX + ref_of(job) for job in claimed)
 
@@ -258,6 +263,8 @@ class _Facts:
                 text = f"the start of Celery's retry {call.retries}"
             kind: Any = "retry" if is_retry else "delay"
             return WaitReason(kind=kind, text=text, since=since, until=job.run_at, can_run_now=True)
+        if wait.reason == "cancelled_work":
+            return self._clean_up(job, wait)
         other, kind, until, can_run_now = self._blocker(job), wait.reason, None, False
         if kind == "lock":
             text = self._lock(job, other)
@@ -288,6 +295,14 @@ class _Facts:
             blocker=ref_of(other) if other else None,
             can_run_now=can_run_now,
         )
+
+    def _clean_up(self, job: Job, wait: Wait) -> WaitReason:
+        text, work = "a worker to start it", self.unstopped.first_of(undone_by(job))
+        if work is not None:
+            text = f"{work.text}, before it cleans up"
+            text += "; if that hangs, restart that worker" if work.seconds is not None else ""
+        child = work.child if work else None
+        return WaitReason(kind="cancelled_work", text=text, since=wait.since, blocker=child)
 
     def _lock(self, job: Job, holder: Job | None) -> str:
         text = f"its lock {(job.headers or {}).get(LOCK_HEADER)!r}"

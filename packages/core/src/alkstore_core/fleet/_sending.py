@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import json
 from typing import TYPE_CHECKING, Literal
 
-from alkstore_core._state.status import read_successors
+from alkstore_core._state.chains import later_job
+from alkstore_core._state.flows import layout
+from alkstore_core._state.waits import locate_waits
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.tasks._refs.messages import Message
 
@@ -58,6 +61,16 @@ async def send_message(
     if is_accepted:
         return "dead" if job and job.died_at is not None else "sent"
     why = f"has closed topic {topic!r}" if job else "has finished or does not exist"
-    if successors := await read_successors(records, (ref,)):
-        why = f"has continued as job {ref_id(successors.pop())}"
+    if not job and (latest := await later_job(records, ref)):
+        why = f"has continued as job {ref_id(latest.ref)}"
     raise MessageRefusedError(f"the job {why}")
+
+
+async def awaited_topics(records: Records, ref: str) -> list[str]:
+    """Return the topics on which a job is waiting for a message now."""
+    located = (await locate_waits(records, (ref,))).get(ref)
+    if located is None or (listed := await records.get(layout.wait(ref))) is None:
+        return []
+    wait = located.wait(listed.read_at, listed)
+    topics: list[str] = json.loads(listed.value).get("topics", [])
+    return topics if wait and wait.reason == "signal" else []

@@ -120,17 +120,28 @@ class TimelineEvent:
     """
 
     kind: Literal[
-        "attempt", "step", "wait", "child", "map", "parallel", "race", "branch", "change", "message"
+        "attempt",
+        "step",
+        "wait",
+        "child",
+        "map",
+        "parallel",
+        "race",
+        "branch",
+        "change",
+        "message",
+        "signal",
     ]
     """A `change` is a mismatch with an earlier run, which its `error` describes.
 
     Its state is `excused` if `job.changed` has named the checkpoint, and otherwise `undeclared`.
 
     A `message` is `unread` or `discarded`, and starts in the second in which it was sent. One with
-    the state `more not shown` stands for those beyond the timeline's limit.
+    the state `more not shown` stands for those beyond the timeline's limit. A `signal` is
+    one that the job had not read when it continued.
     """
     name: str
-    """`attempt N`, the name of the checkpoint, the child's task, or the message's topic."""
+    """`attempt N`, the checkpoint's name, the child's task, the topic, or the signal's name."""
     state: str
     """As in `WorkflowStep` and `ChildJob`, or `cancelled` for a wait that a cancellation ended.
 
@@ -181,6 +192,8 @@ class JobDetails:
     """The task id of the body of a Celery task's chord, unless its message is pickled."""
     successor: str | None = None
     """The ref of the job that this one has enqueued with `continue_with`."""
+    latest: str | None = None
+    """The ref of the latest job in its chain, if it has a successor."""
 
 
 @frozen(kw_only=True)

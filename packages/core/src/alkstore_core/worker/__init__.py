@@ -26,6 +26,7 @@ from alkstore_core.tasks._api.task import Task
 from alkstore_core.tasks._definition.definition import TaskOptions, validate_cron
 from alkstore_core.tasks._definition.hooks import DeadJob
 from alkstore_core.tasks._enqueuing.producer import CallOptions
+from alkstore_core.tasks._refs.chains import Chain
 from alkstore_core.tasks._refs.refs import TaskRef
 from alkstore_core.tasks._running.context import CurrentJob, current_job
 from alkstore_core.tasks._schedules.schedules import TaskSchedule
@@ -66,6 +67,7 @@ __all__ = [
     "Call",
     "CallNext",
     "CallOptions",
+    "Chain",
     "ClaimLost",
     "Consumer",
     "CurrentJob",

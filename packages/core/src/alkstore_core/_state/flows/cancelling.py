@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._job_records.cancellation import Cancellation
-from alkstore_core._job_records.watches import announce_deleted
+from alkstore_core._job_records.watches import announce_deleted, busy_children
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._store.records import PAGE, record, ref_of
@@ -23,6 +23,8 @@ if TYPE_CHECKING:
 
 BATCH: Final = 100
 """The most children that one transaction cancels."""
+REQUEST_TTL: Final = 86_400
+"""A request must outlast its job until a worker has looked for a successor, and deletes it."""
 
 
 async def cancel_descendants(records: Records, refs: Sequence[str]) -> set[str]:
@@ -109,6 +111,7 @@ async def _cancel(session: Session, jobs: Sequence[Job], cancellation: Cancellat
         running = [job for job in await session.locate_jobs(others) if job.died_at is None]
         if running:
             await request_stop(session, [ref_of(job) for job in running])
+            await session.put_records(busy_children(running))
     return deleted
 
 
@@ -125,12 +128,17 @@ async def record_cancelled(session: Session, jobs: Sequence[Job], ttl: int) -> i
     return added
 
 
-async def request_stop(session: Session, refs: Sequence[str]) -> None:
+async def request_stop(session: Session, refs: Sequence[str], chain: str | None = None) -> None:
     """Store a cancellation request for each running job, and notify the workers.
 
     Each job stays claimed until its handler ends, so it still counts against its locks and limits.
+
+    A job may continue before its worker sees the request, and quick successors would outrun one
+    request after another. So the request for a chain's first job, `chain`, applies to all of them.
     """
-    await session.put_records([record(CANCEL_PREFIX + r, None, keys.SHORT_TTL, r) for r in refs])
+    values = dict.fromkeys(refs, chain) | ({chain: None} if chain else {})
+    writes = (record(CANCEL_PREFIX + ref, value, REQUEST_TTL, ref) for ref, value in values.items())
+    await session.put_records(sorted(writes))
     await session.signal((keys.CANCEL_CHANNEL,))
 
 

@@ -27,7 +27,7 @@ MAX_CONCURRENCY: Final = 1000
 """The highest `group_concurrency`. One record lists a group's running jobs and must stay small."""
 
 
-def group_headers(options: Mapping[str, Any]) -> dict[str, str]:
+def group_headers(options: Mapping[str, Any], *, may_delay: bool = False) -> dict[str, str]:
     """Validate the options of a call, and return the headers for its group.
 
     Raises:
@@ -42,7 +42,7 @@ def group_headers(options: Mapping[str, Any]) -> dict[str, str]:
         return {}
     if not isinstance(group, (str, int, UUID)) or isinstance(group, bool):
         raise InvalidArgument(f"group must be a string, an integer or a UUID, not {group!r}")
-    for name in ("delay", "run_at"):
+    for name in () if may_delay else ("delay", "run_at"):
         if options.get(name):
             raise InvalidArgument(
                 f"{name}={options[name]!r} would stall group {group!r}; remove it, or delay a "

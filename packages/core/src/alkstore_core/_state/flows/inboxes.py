@@ -14,7 +14,8 @@ import json
 import time
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
-from alkstore_core._job_records.conversations import inbox_of, messages_prefix
+from alkstore_core._job_records.conversations import messages_prefix
+from alkstore_core._job_records.ids import inbox_of
 from alkstore_core._job_records.watches import signal_watch
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
@@ -25,9 +26,6 @@ from alkstore_core.support.stored_names import CLOSED_PART, INBOX_PREFIX, TOPIC_
 from alkstore_core.values import JobState
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from alkstore_core._store.records import Records
     from alkstore_core.spi import Session, StoredRecord
     from alkstore_core.values import Job
 
@@ -64,30 +62,30 @@ def closed_key(ref: str, topic: str) -> str:
     return f"{layout.steps(ref)}{CLOSED_PART}{keys.digest(topic)}"
 
 
-def inherited_by(inbox: str, ref: str) -> RecordWrite:
-    """Build the record that says which successor has an inbox now."""
-    return RecordWrite(INBOX_PREFIX + inbox, "null", ref, keys.SHORT_TTL, ref)
+async def add_message(
+    session: Session, inbox: str, job: Job | None, topic: str, text: str
+) -> Answer:
+    """Add a message in the session's transaction. `text` is the JSON of its value.
 
-
-async def add_message(session: Session, job: Job, topic: str, text: str) -> Answer:
-    """Add a message in the session's transaction. `text` is the JSON of its value."""
-    inbox, closed = inbox_of(job), closed_key(ref_of(job), topic)
+    `job` has the inbox now. It is `None` if the chain continues too quickly to be read.
+    """
     head, prefix = _head(inbox, topic), messages_prefix(inbox, topic)
     await session.add_or_lock_records((head,))
-    wait = layout.wait(ref_of(job))
+    ref = ref_of(job) if job else inbox
+    closed, wait = closed_key(ref, topic), layout.wait(ref)
     read = {each.key: each for each in await session.get_records((head.key, closed, wait))}
-    if closed in read and await _is_closed(session, read[closed]):
+    if job and closed in read and await _is_closed(session, read[closed]):
         return "refused"
-    if wait in read and await _is_overdue(session, job, topic, read[wait]):
+    if job and wait in read and await _is_overdue(session, job, topic, read[wait]):
         return "refused"
     if (position := await _advance(session, read[head.key], prefix, len(text.encode()))) is None:
         return "full"
     fields = {"topic": topic, "at": read[head.key].read_at, "wall": time.time()}
-    fields["dead"] = job.state is JobState.DEAD
+    fields["dead"] = job is not None and job.state is JobState.DEAD
     key = f"{prefix}{position.number:019d}-{position.offset}"
     message = RecordWrite(key, f'{json.dumps(fields)[:-1]}, "value": {text}}}', new_id())
     # The inbox's watch also finds a successor. Release 0.6 understands only that of the job.
-    watches = layout.watch(INBOX_PREFIX + inbox), signal_watch(job)
+    watches = layout.watch(INBOX_PREFIX + inbox), *([signal_watch(job)] if job else ())
     await session.put_records((message, *watches))
     await session.signal((layout.WATCH_CHANNEL,))
     return "accepted"
@@ -102,15 +100,6 @@ async def lock_if_empty(session: Session, inbox: str, topic: str) -> bool:
     # A sender with an older snapshot cannot see that the topic is closed, so it must conflict.
     await session.put_records((head,))
     return True
-
-
-async def with_messages(records: Records, prefixes: Iterable[str]) -> set[str]:
-    """Return those of the prefixes from `messages_prefix` that have an unread message."""
-    wanted, found = sorted(set(prefixes)), set[str]()
-    for start in range(0, len(wanted), PAGE):
-        firsts = await records.reader().scan_prefixes(some := wanted[start : start + PAGE], 1)
-        found.update(prefix for prefix, first in zip(some, firsts, strict=True) if first)
-    return found
 
 
 async def _is_closed(session: Session, mark: StoredRecord) -> bool:

@@ -5,12 +5,13 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_core._job_records.conversations import inbox_of, messages_prefix
+from alkstore_core._job_records.conversations import messages_prefix
+from alkstore_core._job_records.ids import inbox_of
 from alkstore_core._job_records.watches import SIGNALLED_AT
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.cancelling import cancel_children
-from alkstore_core._state.flows.inboxes import with_messages
 from alkstore_core._state.flows.releasing import locate
+from alkstore_core._state.flows.unread import report_signals
 from alkstore_core._state.limits import RECHECK_S
 from alkstore_core._state.waits import end_waits, locate_waits
 from alkstore_core._store.records import PAGE, ref_of
@@ -76,7 +77,8 @@ async def resume(
                 layout.JOB + ref, map(running.__getitem__, event["children"]), now
             )
     busy = await end_waits(records, [waiting[ref] for ref in due])
-    gone = await cancel_children(records, [ref for ref in refs if ref not in found], busy)
+    await report_signals(records, ended := [ref for ref in refs if ref not in found])
+    gone = await cancel_children(records, ended, busy)
     progress.again.update(layout.JOB + ref for ref in gone)
     now = now or (await records.store.now() if busy else 0)
     for ref in busy:
@@ -93,7 +95,7 @@ async def _can_receive(records: Records, waits: Sequence[tuple[Job, dict[str, An
     held = {tuple(wait["message"]): ref_of(job) for job, wait in waits if "message" in wait}
     for stored, _ in await records.reader().get_previews([k for k, _ in held], 1) if held else ():
         held.pop((stored.key, stored.version), None)
-    return {topics[prefix] for prefix in await with_messages(records, topics)} | {*held.values()}
+    return {topics[prefix] for prefix in await records.filled_prefixes(topics)} | {*held.values()}
 
 
 async def unfinished(

@@ -1,4 +1,4 @@
-"""Set aside the messages that no job is going to receive, where the timeline shows them."""
+"""Set aside the messages and signals that no job will receive, where the timeline shows them."""
 
 from __future__ import annotations
 
@@ -9,13 +9,14 @@ from typing import TYPE_CHECKING, Final, Literal
 
 from alkstore_core._job_records.conversations import messages_prefix
 from alkstore_core._job_records.history import READ, fields_of
+from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.releasing import locate
-from alkstore_core._store.records import PAGE, ref_of
+from alkstore_core._store.records import PAGE, record, ref_of
 from alkstore_core.spi import RecordWrite
 from alkstore_core.support.logs import event
 from alkstore_core.support.shards import active_shard, public_id
-from alkstore_core.support.stored_names import INBOX_PREFIX, UNREAD_PREFIX
+from alkstore_core.support.stored_names import INBOX_PREFIX, SUCCESSOR_PART, UNREAD_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Sequence
@@ -54,6 +55,46 @@ async def check_inboxes(records: Records, inboxes: Sequence[str], progress: Prog
         if await _readers(records, (inbox,)) == {inbox: ref}:  # Or else it has just continued.
             await _report(records, inbox, ref)
     return set(jobs)
+
+
+async def report_signals(records: Records, ended: Sequence[str]) -> None:
+    """Report the signals that jobs which have continued did not read.
+
+    A successor does not inherit them, because a signal could approve the wrong round.
+    """
+    links = {keys.job(ref, SUCCESSOR_PART): ref for ref in ended}
+    found = {links[e.key]: json.loads(e.value) async for e in records.get_many(list(links))}
+    read = {layout.steps(ref): link["signals"] for ref, link in found.items() if "signals" in link}
+    for prefix in await records.filled_prefixes(read):
+        used, after, unread = {f"{prefix}{each}.signal" for each in read[prefix]}, "", list[str]()
+        while page := await records.reader().scan_previews(prefix, after, PAGE, 1):
+            unread += (e.key for e, _ in page if e.key.endswith(".signal") and e.key not in used)
+            after = page[-1].record.key
+            if len(page) < PAGE:
+                break
+        for signal in [each async for each in records.get_many(unread)]:
+            await _report_signal(records, signal)
+
+
+async def _report_signal(records: Records, signal: StoredRecord) -> None:
+    ref, sent = signal.owner or "", json.loads(signal.value)
+    if "value" not in sent:
+        return  # It marks a timeout.
+    # Release 0.7 shows it as a message.
+    fields = {"state": "unread", "kind": "signal", "topic": sent["name"]}
+    fields |= {"at": sent.get("at", signal.read_at), "value": sent["value"]}
+    copy = record(f"{unread_prefix(ref)}signals/{signal.version}", fields, KEEP_S, ref)
+    async with records.transaction() as session:
+        if not await session.delete_record(signal.key, signal.version):
+            return
+        await session.put_records((copy,))
+    ref = public_id(active_shard.get(), ref)
+    _log.warning(
+        "job %s has continued without reading signal %r, and its successor does not get it; in a "
+        "loop of jobs, send a message instead",
+        *(ref, sent["name"]),
+        extra=event("workflow.unread_signal", ref=ref, signal=sent["name"]),
+    )
 
 
 async def discard_message(records: Records, job: Job, expected: str | None = None) -> bool:

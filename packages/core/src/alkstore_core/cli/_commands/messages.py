@@ -20,7 +20,7 @@ from alkstore_core.cli._render.escaping import shown
 from alkstore_core.cli._render.output import emit
 from alkstore_core.cli._target import ref_id
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet._sending import MessageRefusedError, send_message
+from alkstore_core.fleet._sending import MessageRefusedError, awaited_topics, send_message
 from alkstore_core.support.names import split_task_queue
 from alkstore_core.tasks._refs.published import Lookup
 
@@ -97,6 +97,7 @@ async def _send(
 ) -> str:
     async with opened(url) as store:
         records, ref = Records(store), await find_ref(store, queue, job)
+        awaited = await awaited_topics(records, ref)
         try:
             outcome = await send_message(records, ref, topic, data, ref_id=ref_id)
         except InvalidArgument as error:
@@ -105,6 +106,9 @@ async def _send(
             raise Refused(f"the message was not sent to job {job}: {error}") from None
         if outcome == "dead":
             say(f"job {job} is dead, and gets the message only after a redrive")
+        elif awaited and topic not in awaited:
+            topics = " or ".join(map(repr, awaited))
+            say(f"the job keeps the message for later; it now waits on topic {topics}")
     return ref
 
 

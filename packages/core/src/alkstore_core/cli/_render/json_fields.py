@@ -25,7 +25,9 @@ if TYPE_CHECKING:
     from alkstore_core.fleet._reasons import WaitReason
     from alkstore_core.overview import Overview, QueueOverview, StreamOverview
 
-_EVENTS: Final = frozenset({"lock", "unique_key", "group", "signal", "children", "held"})
+_EVENTS: Final = frozenset(
+    {"lock", "unique_key", "group", "signal", "children", "held", "cancelled_work"}
+)
 
 
 def job_fields(

@@ -53,6 +53,7 @@ def finished_json(details: JobDetails) -> dict[str, Any]:
         fields.update(deliveries=details.deliveries, retries=details.retries)
     if details.successor:
         fields["successor"] = ref_id(details.successor)
+        fields["latest"] = ref_id(details.latest or details.successor)
     return fields | ({"result": details.result} if details.has_result else {})
 
 
@@ -68,6 +69,8 @@ def finished_fields(details: JobDetails, now: int) -> Iterator[tuple[str, str]]:
     yield "state", state_label(status.state)
     if details.successor:
         yield "successor", shown(ref_id(details.successor))
+    if details.latest and details.latest != details.successor:
+        yield "latest job", shown(ref_id(details.latest))
     if details.retries is None:
         yield "attempts", str(status.attempts)
     else:

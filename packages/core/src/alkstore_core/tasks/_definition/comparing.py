@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import contextlib
 import functools
+from contextvars import ContextVar
 from datetime import date, time, timedelta
 from decimal import Decimal
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 from uuid import UUID
 
 from alkstore_core._codec.fields import SCALARS, has_fields, state_of
@@ -17,6 +18,10 @@ from alkstore_core.payload import check_decodable, to_json
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
 
+_EMPTY: Final[dict[Any, Any]] = {}
+_LAZY: Final = range, slice, type(_EMPTY.keys()), type(_EMPTY.values()), type(_EMPTY.items())
+_shows_lazy: Final = ContextVar("shows_lazy", default=False)
+
 
 def text_of(value: object) -> str:
     """Return a text that equal values share. An object that is not data gives only its class."""
@@ -24,6 +29,21 @@ def text_of(value: object) -> str:
         return _text(value)
     except (RecursionError, RuntimeError, ValueError):  # It may contain itself, or be changing.
         return type(value).__name__
+
+
+def with_lazy_values(text: str, describe: Callable[[], str]) -> str | None:
+    """Describe a value again with the content of its ranges, slices and dictionary views.
+
+    `text` is the usual result of `describe`, which has only their classes, because stored digests
+    and orders depend on it. Return `None` if the value has none of them.
+    """
+    if not ("range" in text or "slice" in text or "dict_" in text):
+        return None
+    token = _shows_lazy.set(True)
+    try:
+        return None if (whole := describe()) == text else whole
+    finally:
+        _shows_lazy.reset(token)
 
 
 def _text(value: object) -> str:
@@ -43,8 +63,17 @@ def _writer(kind: Any) -> Callable[[Any], str]:
     if issubclass(kind, str | int | float | Decimal | UUID | date | time | timedelta):
         return _scalar
     if not is_encodable(kind):
-        return lambda _: kind.__name__
+        return _lazy if issubclass(kind, _LAZY) else lambda _: kind.__name__
     return _record if has_fields(kind) else _encoded
+
+
+def _lazy(value: Any) -> str:
+    if not _shows_lazy.get():
+        return type(value).__name__
+    if isinstance(value, range | slice):
+        return f"{type(value).__name__}{_text([value.start, value.stop, value.step])}"
+    # Like that of the dictionary itself, the order does not count.
+    return f"[{','.join(sorted(map(_text, value)))}]"
 
 
 def _record(record: object) -> str:

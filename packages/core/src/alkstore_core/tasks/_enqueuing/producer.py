@@ -26,11 +26,13 @@ from alkstore_core.support.stored_names import (
     KEEP_HEADER,
     KEY_HEADER,
     LOCK_HEADER,
+    ORIGIN_HEADER,
     PARENT_HEADER,
     REF_HEADER,
     SQL_HEADER,
     TIMEOUT_HEADER,
     TIMES_HEADER,
+    UNDOES_HEADER,
     UNIQUE_HEADER,
 )
 from alkstore_core.support.times import checked_time
@@ -63,6 +65,8 @@ _NOT_COPIED: Final = layout.HEADERS | {
     TIMES_HEADER,
     KEEP_HEADER,
     INBOX_HEADER,
+    ORIGIN_HEADER,
+    UNDOES_HEADER,
 }
 """Internal headers to drop from `headers=`, in case the caller copied them from another job."""
 
@@ -152,8 +156,8 @@ class NewJob:
     is logged and the job is still enqueued.
 
     `clock` is the engine's injected clock, which decides how `delay` and `expires` are rounded.
-    `parent` is the ref of the workflow that starts this job as its child, and `inbox` is the inbox
-    that a successor inherits.
+    `parent` is the ref of the workflow that starts this job as its child. `follows` marks a
+    successor or a clean-up, and has the headers that link it to its chain.
     """
 
     __slots__ = (
@@ -178,7 +182,7 @@ class NewJob:
         *,
         hooks: Literal["raise", "log", "skip"] = "raise",
         parent: str | None = None,
-        inbox: str | None = None,
+        follows: dict[str, str] | None = None,
     ) -> None:
         if task.hooks.on_enqueue and hooks != "skip":
             headers = hooked_headers(task, options.get("headers") or {}, unattended=hooks == "log")
@@ -189,17 +193,25 @@ class NewJob:
         self._payload = payload
         self._unique: str | None = None
         self._until_started = self._replace = False
-        if parent is inbox is None and _WITHOUT_SPEC.issuperset(options):
+        if parent is None and follows is None and _WITHOUT_SPEC.issuperset(options):
             text = encode_ref(self.ref)
             if task.keep_finished is not None:
                 text = f'{text[:-1]},"{KEEP_HEADER}":"{task.keep_finished}"}}'
             self._spec = task.resolver.resolve_ready(task.priority, text)
         else:
-            links = {PARENT_HEADER: parent} if parent else {INBOX_HEADER: inbox} if inbox else {}
-            self._spec = self._resolve(task, options, clock, links)
+            links = {PARENT_HEADER: parent} if parent else follows or {}
+            self._spec = self._resolve(
+                task, options, clock, links, is_follow_up=follows is not None
+            )
 
     def _resolve(
-        self, task: Definition, options: CallOptions, clock: Clock | None, links: dict[str, str]
+        self,
+        task: Definition,
+        options: CallOptions,
+        clock: Clock | None,
+        links: dict[str, str],
+        *,
+        is_follow_up: bool,
     ) -> JobSpec:
         if options.get("replace"):
             check_replace(task.name, options)
@@ -211,7 +223,8 @@ class NewJob:
         headers = {**(options.get("headers") or {}), REF_HEADER: self.ref}
         for name in _NOT_COPIED.intersection(headers):
             del headers[name]
-        headers.update(group_headers(options))
+        # A follow-up joins its group only when it is due, so its delay holds up no other job.
+        headers.update(group_headers(options, may_delay=is_follow_up))
         self._group = layout.group_of(headers)
         if task.keep_finished is not None:
             headers[KEEP_HEADER] = str(task.keep_finished)

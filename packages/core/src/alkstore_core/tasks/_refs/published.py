@@ -5,13 +5,15 @@ from __future__ import annotations
 import contextlib
 import json
 import time
-from typing import TYPE_CHECKING, Any
+from datetime import timedelta
+from typing import TYPE_CHECKING, Any, TypeAlias
 
 from alkstore_core._attempts.exceptions import ResultUnavailable
 from alkstore_core._codec.unset import restore_unset
-from alkstore_core._job_records.conversations import published_key
+from alkstore_core._job_records.conversations import passed_key, published_key
+from alkstore_core._state.chains import find_for_task
 from alkstore_core._state.flows.layout import MAX_NAME
-from alkstore_core._state.status import read_successors
+from alkstore_core._state.status import read_queue, read_successors
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.headers import is_ref
 from alkstore_core.support.durations import check_duration_text, optional_seconds
@@ -21,9 +23,11 @@ from alkstore_core.tasks._refs.waiters import wait_for_outcome
 
 if TYPE_CHECKING:
     from collections.abc import Callable
-    from datetime import timedelta
 
     from alkstore_core._store.records import Records
+    from alkstore_core.values import Job
+
+Timeout: TypeAlias = float | timedelta | str | None
 
 
 def check_value_name(name: object) -> None:
@@ -51,12 +55,13 @@ class Lookup:
         ref: str,
         task: str | None,
         name: str,
-        timeout: float | timedelta | str | None,
+        timeout: Timeout,
         task_of: Callable[[str], str],
     ) -> None:
         check_value_name(name)
         check_duration_text("timeout", timeout)
         self._ref, self._expected, self._name, self._task_of = ref, task, name, task_of
+        self._start = ref
         self._seconds, self._began = optional_seconds(timeout), time.monotonic()
         self._found: dict[str, Any] | None = None
         self.task = ""
@@ -83,19 +88,14 @@ class Lookup:
                 self._found = fields
                 return
             if job is not None:
-                now = await records.store.now() if job.expires_at else 0
-                if (standing := job.standing(now)) in {"dead", "expired"}:
-                    raise ResultUnavailable(f"{self._missing()}, and is {standing}")
+                await self._check_live(records, job)
                 self.task = self._task_of(job.queue)
                 return
             # The successor has inherited the unread requests, so it publishes their replies.
             if not (successors := await read_successors(records, (self._ref,), self._expected)):
                 break
             self._ref, self._expected = successors.pop(), None
-        raise ResultUnavailable(
-            f"job {self._ref!r} is unknown, has ended without publishing {self._name!r}, or the "
-            "value has expired"
-        )
+        raise self._unavailable()
 
     async def wait(self, records: Records) -> None:
         """Wait for the value until the timeout or the job's end. Call `read` afterwards."""
@@ -112,6 +112,17 @@ class Lookup:
             raise TimeoutError(f"{self._missing()} yet")
         return restore_unset(codec_of(kind).decode(self._found["value"]), self._found.get("unset"))
 
+    async def _check_live(self, records: Records, job: Job) -> None:
+        now = await records.store.now() if job.expires_at else 0
+        if (standing := job.standing(now)) in {"dead", "expired"}:
+            raise ResultUnavailable(f"{self._missing()}, and is {standing}")
+
+    def _unavailable(self) -> ResultUnavailable:
+        return ResultUnavailable(
+            f"job {self._ref!r} is unknown, has ended without publishing {self._name!r}, or the "
+            "value has expired"
+        )
+
     def _is_expected(self, queue: str) -> bool:
         return self._expected is None or is_queue_of(self._expected, queue)
 
@@ -122,3 +133,28 @@ class Lookup:
         if self._seconds is None:
             return None
         return max(0, self._began + self._seconds - time.monotonic())
+
+
+class ChainLookup(Lookup):
+    """One call of `Chain.get`. A job that continues leaves copies of its values for this."""
+
+    async def read(self, records: Records) -> None:
+        if self._found is not None:
+            return
+        latest, task = await find_for_task(records.reader(), self._start, self._expected)
+        self._ref, is_there = latest.ref, latest.job or latest.is_moving
+        # A copy can outlast the last job's newer value, but not that job's status.
+        queue: str | None = latest.queue
+        if not is_there and is_ref(latest.ref):
+            queue = await read_queue(records, latest.ref)
+        if not queue or (task and not is_queue_of(task, queue)):
+            raise self._unavailable()
+        key = published_key(latest.ref, self._name)
+        found = {e.key: e async for e in records.get_many([key, passed_key(latest.first, key)])}
+        if stored := found.get(key) or next(iter(found.values()), None):
+            self._found = json.loads(stored.value)
+        elif not is_there:
+            raise self._unavailable()
+        elif latest.job is not None:
+            await self._check_live(records, latest.job)
+        self.task = self._task_of(queue)

@@ -4,8 +4,7 @@
 from __future__ import annotations
 
 import functools
-from datetime import timedelta
-from typing import TYPE_CHECKING, Any, Generic, TypeAlias, TypeVar, overload
+from typing import TYPE_CHECKING, Any, Generic, TypeVar, overload
 
 from attrs import field, frozen
 
@@ -25,8 +24,9 @@ from alkstore_core.support.durations import check_duration_text, optional_second
 from alkstore_core.support.names import is_queue_of, split_task_queue
 from alkstore_core.support.shards import split_id
 from alkstore_core.support.stored_names import ON_CANCEL_PART, STEP_PREFIX
+from alkstore_core.tasks._refs.chains import Chain
 from alkstore_core.tasks._refs.messages import Message
-from alkstore_core.tasks._refs.published import Lookup
+from alkstore_core.tasks._refs.published import Lookup, Timeout
 from alkstore_core.tasks._refs.signals import Signal
 from alkstore_core.tasks._refs.waiters import wait_for_outcome
 from alkstore_core.tasks._running.context import check_enqueue, waiting_for
@@ -34,6 +34,9 @@ from alkstore_core.tasks._stores import destination
 from alkstore_core.tasks._stores.stores import call, call_sync
 
 if TYPE_CHECKING:
+    from collections.abc import Callable, Coroutine
+    from datetime import timedelta
+
     from alkstore_core._store.records import Records
     from alkstore_core.tasks._definition.catalog import Catalog
     from alkstore_core.tasks._definition.definition import Definition
@@ -42,7 +45,6 @@ if TYPE_CHECKING:
 
 R_co = TypeVar("R_co", covariant=True)
 T = TypeVar("T")
-Timeout: TypeAlias = float | timedelta | str | None
 
 
 @frozen
@@ -59,6 +61,11 @@ class TaskRef(Generic[R_co]):
     """The job's id, including its shard. Retries, redrive and `alkstore copy` do not change it."""
     duplicate: bool = field(default=False, eq=False)
     """Whether the enqueue found or replaced this job by its `unique_key`, and created none."""
+
+    @property
+    def chain(self) -> Chain:
+        """This job and its successors as one. The ref's own methods address only this job."""
+        return Chain(self)
 
     async def status(self) -> TaskStatus:
         """Return the job's state, attempts, progress and errors."""
@@ -113,19 +120,11 @@ class TaskRef(Generic[R_co]):
             InvalidArgument: This ref came from one task, but the job belongs to a different task.
 
         """
-        is_cancelled = await call(store := await self._home.open(), self._cancel)
-        if is_cancelled and self._mode.is_eager and await call(store, _has_clean_ups):
-            async with self._mode.writing(self._home, await self._home.target(None), [self._ref]):
-                pass  # Leaving the block runs the clean-up.
-        return is_cancelled
+        return await self._cancel_with(self._cancel)
 
     def cancel_sync(self) -> bool:
         """Call `cancel` from synchronous code."""
-        is_cancelled = call_sync(store := self._home.open_sync(), self._cancel)
-        if is_cancelled and self._mode.is_eager and call_sync(store, _has_clean_ups):
-            with self._mode.writing_sync(self._home, self._home.target_sync(None), [self._ref]):
-                pass
-        return is_cancelled
+        return self._cancel_with_sync(self._cancel)
 
     async def signal(self, name: str, value: object = None, *, tx: object = None) -> bool:
         """Send a value to the job's `CurrentJob.wait_for`, even if the job is not waiting yet.
@@ -175,27 +174,11 @@ class TaskRef(Generic[R_co]):
             InvalidArgument: The value exceeds 1 MiB, or the topic has too many unread messages.
 
         """
-        message = self._message(topic, value)
-        source = await destination.choose(self._source, tx, self._home.name)
-        target = await destination.find(source, tx)
-        async with self._mode.writing(source, target, refs := list[str]()):
-            refs.append(self._ref)
-            if (answer := await destination.write(target, message.write)) is None:
-                await call(await self._home.open(), message.find_job)
-                answer = await destination.write(target, message.write)
-        return message.is_accepted(answer)
+        return await self._send(Message, topic, value, tx)
 
     def send_sync(self, topic: str, value: object = None, *, tx: object = None) -> bool:
         """Call `send` from synchronous code."""
-        message = self._message(topic, value)
-        source = destination.choose_sync(self._source, tx, self._home.name)
-        target = destination.find_sync(source, tx)
-        with self._mode.writing_sync(source, target, refs := list[str]()):
-            refs.append(self._ref)
-            if (answer := destination.write_sync(target, message.write)) is None:
-                call_sync(self._home.open_sync(), message.find_job)
-                answer = destination.write_sync(target, message.write)
-        return message.is_accepted(answer)
+        return self._send_sync(Message, topic, value, tx)
 
     @overload
     async def get(self, name: str, kind: type[T], /, timeout: Timeout = 0) -> T: ...
@@ -213,14 +196,7 @@ class TaskRef(Generic[R_co]):
             CodecError: The value does not match `kind`.
 
         """
-        lookup, store = self._lookup(name, timeout), await self._home.open()
-        has_workers = await self._mode.before_get(self)
-        await call(store, lookup.read)
-        if has_workers and lookup.may_wait:
-            with waiting_for(lookup.task):
-                await call(store.original if isinstance(store, JoinedStore) else store, lookup.wait)
-            await call(store, lookup.read)
-        return lookup.value(kind)
+        return await self._get(self._lookup(Lookup, name, timeout), kind)
 
     @overload
     def get_sync(self, name: str, kind: type[T], /, timeout: Timeout = 0) -> T: ...
@@ -228,8 +204,60 @@ class TaskRef(Generic[R_co]):
     def get_sync(self, name: str, kind: Any = ..., /, timeout: Timeout = 0) -> Any: ...
     def get_sync(self, name: str, kind: Any = Any, /, timeout: Timeout = 0) -> Any:
         """Call `get` from synchronous code."""
-        lookup, store = self._lookup(name, timeout), self._home.open_sync()
-        has_workers = self._mode.before_get_sync(self)
+        return self._get_sync(self._lookup(Lookup, name, timeout), kind)
+
+    async def _cancel_with(self, work: Callable[[Records], Coroutine[Any, Any, bool]]) -> bool:
+        is_cancelled = await call(store := await self._home.open(), work)
+        if is_cancelled and self._mode.is_eager and await call(store, _has_clean_ups):
+            async with self._mode.writing(self._home, await self._home.target(None), [self._ref]):
+                pass  # Leaving the block runs the clean-up.
+        return is_cancelled
+
+    def _cancel_with_sync(self, work: Callable[[Records], Coroutine[Any, Any, bool]]) -> bool:
+        is_cancelled = call_sync(store := self._home.open_sync(), work)
+        if is_cancelled and self._mode.is_eager and call_sync(store, _has_clean_ups):
+            with self._mode.writing_sync(self._home, self._home.target_sync(None), [self._ref]):
+                pass
+        return is_cancelled
+
+    async def _send(self, kind: type[Message], topic: str, value: object, tx: object) -> bool:
+        check_enqueue()
+        message = kind(self._ref, self._expected, topic, value)
+        source = await destination.choose(self._source, tx, self._home.name)
+        target = await destination.find(source, tx)
+        async with self._mode.writing(source, target, refs := list[str]()):
+            if (answer := await destination.write(target, message.write)) is None:
+                await call(await self._home.open(), message.find_job)
+                answer = await destination.write(target, message.write)
+            refs.append(message.ref)
+        return message.is_accepted(answer)
+
+    def _send_sync(self, kind: type[Message], topic: str, value: object, tx: object) -> bool:
+        check_enqueue()
+        message = kind(self._ref, self._expected, topic, value)
+        source = destination.choose_sync(self._source, tx, self._home.name)
+        target = destination.find_sync(source, tx)
+        with self._mode.writing_sync(source, target, refs := list[str]()):
+            if (answer := destination.write_sync(target, message.write)) is None:
+                call_sync(self._home.open_sync(), message.find_job)
+                answer = destination.write_sync(target, message.write)
+            refs.append(message.ref)
+        return message.is_accepted(answer)
+
+    def _lookup(self, kind: type[Lookup], name: str, timeout: Timeout) -> Lookup:
+        return kind(self._ref, self._expected, name, timeout, lambda queue: self._owner(queue)[0])
+
+    async def _get(self, lookup: Lookup, kind: Any) -> Any:
+        store, has_workers = await self._home.open(), await self._mode.before_get(self)
+        await call(store, lookup.read)
+        if has_workers and lookup.may_wait:
+            with waiting_for(lookup.task):
+                await call(store.original if isinstance(store, JoinedStore) else store, lookup.wait)
+            await call(store, lookup.read)
+        return lookup.value(kind)
+
+    def _get_sync(self, lookup: Lookup, kind: Any) -> Any:
+        store, has_workers = self._home.open_sync(), self._mode.before_get_sync(self)
         call_sync(store, lookup.read)
         if has_workers and lookup.may_wait:
             with waiting_for(lookup.task):
@@ -237,13 +265,10 @@ class TaskRef(Generic[R_co]):
             call_sync(store, lookup.read)
         return lookup.value(kind)
 
-    def _message(self, topic: str, value: object) -> Message:
-        check_enqueue()
-        return Message(self._ref, self._task.name if self._task else None, topic, value)
-
-    def _lookup(self, name: str, timeout: Timeout) -> Lookup:
-        task = self._task.name if self._task else None
-        return Lookup(self._ref, task, name, timeout, lambda queue: self._owner(queue)[0])
+    @property
+    def _expected(self) -> str | None:
+        """The name of the task to which the job must belong, if any."""
+        return self._task.name if self._task else None
 
     @property
     def _source(self) -> StoreSource:
@@ -276,8 +301,7 @@ class TaskRef(Generic[R_co]):
         # An id may come from a URL or a form, so treat a malformed one as an unknown job.
         if not is_ref(self._ref):
             return TaskStatus(state="unknown")
-        task = self._task.name if self._task else None
-        return (await read_status(records, self._ref, task, with_result=False))[0]
+        return (await read_status(records, self._ref, self._expected, with_result=False))[0]
 
     async def _cancel(self, records: Records) -> bool:
         job = await records.locate_job(self._ref) if is_ref(self._ref) else None
@@ -309,10 +333,8 @@ class TaskRef(Generic[R_co]):
         return name, tasks.get(name)
 
     async def _result(self, name: str, limit: float | timedelta | None, records: Records) -> R_co:
-        task = self._task or self._app._tasks.get(name)  # noqa: SLF001
         label = f"job {self.id!r} of task {name!r}"
-        if task is not None and task.keep_result is None:
-            raise ResultUnavailable(f"task {name!r} keeps no result; set its keep_result")
+        self._check_keeps_result(name)
         if not is_ref(self._ref):
             raise ResultUnavailable(f"there is no {label}")
         check_duration_text("timeout", limit)
@@ -323,11 +345,23 @@ class TaskRef(Generic[R_co]):
             outcome = await wait_for_outcome(records, name, self._ref, seconds)
         if outcome is None:
             raise TimeoutError(f"{label} is not finished after {seconds} s")
+        return self._unpack(name, outcome)
+
+    def _check_keeps_result(self, name: str) -> None:
+        task = self._task or self._app._tasks.get(name)  # noqa: SLF001
+        if task is not None and task.keep_result is None:
+            raise ResultUnavailable(f"task {name!r} keeps no result; set its keep_result")
+
+    def _unpack(self, name: str, outcome: dict[str, Any]) -> R_co:
+        """Return the result in the outcome of a job of task `name`, or raise its failure."""
+        task = self._task or self._app._tasks.get(name)  # noqa: SLF001
+        label = f"job {self.id!r} of task {name!r}"
         if outcome.get("state") == "failed":
             raise TaskFailed(f"{label} failed: {outcome['error']}")
         if outcome.get("state") == "cancelled":
             raise TaskCancelled(f"{label} was cancelled")
         if "result" not in outcome:
+            self._check_keeps_result(name)
             if task is None:
                 raise ResultUnavailable(f"{label} has no stored result; check its keep_result")
             raise ResultUnavailable(f"{label} is not committed, or its result has expired")
@@ -339,4 +373,4 @@ class TaskRef(Generic[R_co]):
 async def _has_clean_ups(records: Records) -> bool:
     """Return whether a test uses `on_cancel`. In other tests, a cancel must run no job."""
     keys = [each.key async for each in records.scan(STEP_PREFIX)]
-    return any(key.endswith(ON_CANCEL_PART) for key in keys)
+    return any(ON_CANCEL_PART in key for key in keys)

@@ -9,6 +9,8 @@ from alkstore_core.support.coroutines import run_blocking
 from alkstore_core.tasks._running.checkpoints import Checkpoints
 
 if TYPE_CHECKING:
+    from uuid import UUID
+
     from alkstore_core.tasks._running.job_context import Child, When
 
 R = TypeVar("R")
@@ -78,20 +80,27 @@ class Conversing(Checkpoints):
         if self._context is not None:
             self._context.publish(name, value)
 
-    def on_cancel(self, call: Child[Any] | None) -> None:
+    def on_cancel(self, call: Child[Any] | None, *, name: str | int | UUID | None = None) -> None:
         """Have `call` enqueued if this job is cancelled, in the transaction that ends the job.
 
-        Call it before the step that `call` undoes. A later call, or `None`, replaces it. Success,
-        death and expiry do not enqueue it.
+        Call it before the step that `call` undoes. It starts only once the job's steps and
+        children have stopped. Success, death and expiry do not enqueue it.
+
+        Args:
+            call: The clean-up, or `None` to remove it.
+            name: The job keeps the latest clean-up for each name, and one without a name. Give
+                each branch its own.
+
         """
         if self._context is not None:
-            self._context.on_cancel(call)
+            self._context.on_cancel(call, name)
 
     def continue_with(self, call: Child[Any]) -> None:
         """Have `call` enqueued in the transaction in which this job succeeds.
 
-        The successor has a new id, and inherits the unique key and the unread messages. The
-        function goes on after this call, so return from it. A child cannot continue.
+        The successor has a new id, and inherits the unique key and the unread messages, but
+        neither signals nor `expires`. `TaskRef.chain` leads to it. The function goes on after this
+        call, so return from it. A child cannot continue.
         """
         if self._context is None:
             raise RuntimeError(

@@ -12,7 +12,7 @@ from alkstore_core._store.records import Records, record
 from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._access import stored_ref
-from alkstore_core.fleet._sending import MessageRefusedError, send_message
+from alkstore_core.fleet._sending import MessageRefusedError, awaited_topics, send_message
 from alkstore_core.payload import decode_payload
 from alkstore_core.support.stored_names import USED_FORM_PREFIX
 from alkstore_core.web import _params as reading
@@ -30,6 +30,8 @@ if TYPE_CHECKING:
     from alkstore_core.web._views.jobs import JobPages
 
 _SENT_TTL: Final = 7 * 86_400
+_NAMED: Final = 3
+"""How many awaited topics the notice names. They travel in its URL."""
 
 
 class Conversations:
@@ -71,8 +73,11 @@ class Conversations:
         key = USED_FORM_PREFIX + digest(json.dumps([once, ref, topic, value]))
         used = record(key, None, _SENT_TTL) if once else None
         try:
-            data = _decoded(value)
-            fate = await send_message(Records(self._store), ref, topic, data, ref_id=str, once=used)
+            data, records = _decoded(value), Records(self._store)
+            awaited = await awaited_topics(records, ref)
+            fate: str = await send_message(records, ref, topic, data, ref_id=str, once=used)
+            if fate == "sent" and awaited and topic not in awaited:
+                fate = "kept:" + " or ".join(map(repr, awaited[:_NAMED]))
             return see_other(url("job", ref=ref, done=self._access.sign(f"message:{fate}")))
         except MessageRefusedError as error:
             status, problem = 409, str(error)

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 from starlette.exceptions import HTTPException
 
 from alkstore_core._display.states import state_label
+from alkstore_core._state.chains import later_job
 from alkstore_core._state.flows.holds import list_held
 from alkstore_core._state.frameworks import call_in
 from alkstore_core._state.messages import Activity, dead_job, uncounted_failures
@@ -14,6 +15,7 @@ from alkstore_core._state.selection import Selection, total
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import OptionalRecords, Records
 from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._access import stored_ref
 from alkstore_core.fleet._outline import count_states
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.fleet._summaries import summarize
@@ -113,13 +115,20 @@ class JobPages:
                 # The job has finished since the action that led here. Still show its result.
                 return see_other(shown.url("jobs", done=request.query_params["done"]))
             fleet, ref = Fleet(self._store), request.query_params.get("ref", "")
-            if await fleet.task_job(ref) or not (messages := await fleet.timeline(ref)):
+            if await fleet.task_job(ref):
+                raise
+            messages = await fleet.timeline(ref)
+            latest = await later_job(Records(self._store), stored_ref(ref))
+            if not (messages or latest):
                 raise
             return self._pages.page(
                 "left_messages.html",
                 status=error.status_code,
                 heading="The job has ended",
-                detail="Only the messages that it did not receive are left.",
+                detail="Only the messages that it did not receive are left."
+                if messages
+                else _GONE + ".",
+                latest=latest and latest.ref,
                 messages=messages,
             )
 

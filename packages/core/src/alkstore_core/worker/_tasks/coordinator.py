@@ -6,12 +6,16 @@ import contextlib
 import logging
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._job_records.ids import parent_of
 from alkstore_core._process.timers import Retrier
 from alkstore_core._state import keys
+from alkstore_core._state.chains import find_latest
 from alkstore_core._state.exclusion import has_waiters, promote_waiters
-from alkstore_core._state.status import cancel, read_successors
+from alkstore_core._state.flows.cancelling import request_stop
+from alkstore_core._state.flows.releasing import locate
+from alkstore_core._state.status import cancel
 from alkstore_core._state.task_names import DAY, declare_tasks
-from alkstore_core._store.records import Records, ref_of
+from alkstore_core._store.records import Records
 from alkstore_core.errors import NotSupported
 from alkstore_core.queues import CHUNK
 from alkstore_core.spi import Fired
@@ -28,6 +32,7 @@ from alkstore_core.worker._tasks.scheduling.firing import ScheduleRunner
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Generator, Sequence
 
+    from alkstore_core.spi import StoredRecord
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.worker._tasks.worker import TaskWorker
 
@@ -135,21 +140,34 @@ class Coordinator(Runner):
     async def _finish_cancellations(self, refs: frozenset[str]) -> None:
         """Finish cancelling the jobs whose attempt ended before the worker saw the request."""
         records, now = self._records, await self._store.now()
-        tasks = self._worker.tasks()
-        jobs = await records.reader().locate_jobs(list(refs))
-        for job in jobs:
-            if job.died_at is not None:
-                # Delete the cancellation request, or it would cancel the job after a redrive.
-                await (await records.writer()).delete_record(CANCEL_PREFIX + ref_of(job), None)
-            elif job.queue in tasks and job.standing(now) != "processing":
-                await cancel(records, job, tasks[job.queue].status_ttl, tasks[job.queue].keep)
-        # A job may have continued just before the request came, and its loop must still end.
-        ended = set(refs) - {*map(ref_of, jobs)}
-        while successors := await read_successors(records, ended) - refs:
-            ended = set()
-            for ref in successors:
-                if not ((later := await records.locate_job(ref)) and await cancel(records, later)):
-                    ended.add(ref)
+        tasks, obsolete = self._worker.tasks(), []
+        requests = [each async for each in records.get_many([CANCEL_PREFIX + r for r in refs])]
+        jobs = await locate(records, refs)
+        for request in requests:
+            job = jobs.get(request.owner or "")
+            if job is None or job.died_at is not None:
+                if job or not await self._cancel_successor(request, refs):
+                    obsolete.append((request.key, request.version))
+            elif job.standing(now) != "processing":
+                if task := tasks.get(job.queue):
+                    await cancel(records, job, task.status_ttl, task.keep)
+                elif parent_of(job):  # Its worker may be gone, and its parent's clean-up waits.
+                    await cancel(records, job)
+        async for batch in records.batches(obsolete):
+            await (await records.writer()).discard_records(batch)
+
+    async def _cancel_successor(self, request: StoredRecord, refs: frozenset[str]) -> bool:
+        """End the chain of a job that may have continued. Return whether it has yet to end."""
+        if request.value != "null":
+            return False  # Its chain has a request of its own.
+        records = self._records
+        latest = await find_latest(records.reader(), request.owner or "")
+        if latest.goes_on and latest.first not in refs:  # Release 0.7 has made the request.
+            await request_stop(await records.writer(), (latest.first,))
+            return False
+        if latest.job and latest.goes_on and latest.ref not in refs:
+            await cancel(records, latest.job)
+        return latest.goes_on
 
     async def _recover_locks(self) -> int:
         """Wake the jobs that are waiting for a lock which a killed worker never released."""

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import contextlib
+import logging
 import math
 import time
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core.clock import SystemClock
 from alkstore_core.errors import DatabaseError
+from alkstore_core.support.logs import job_event
 from alkstore_core.support.shards import active_shard
 from alkstore_core.worker._tasks.thread_limit import ThreadLimit
 
@@ -21,9 +23,12 @@ if TYPE_CHECKING:
     from alkstore_core.worker._loop.state import Run
     from alkstore_core.worker._loop.threads import Threads
     from alkstore_core.worker._tasks.receivers import Receivers
+    from alkstore_core.worker._tasks.strays import Strays
 
 CLOCK_S: Final = 60
 """The seconds after which a busy worker compares its clock with the engine's again."""
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
 
 
 class Host:
@@ -62,12 +67,23 @@ class Host:
         """Adds the release of a group's next job to an acknowledgement; see `Lookahead`."""
         self.receivers: Receivers | None = None
         """Lets a `receive` wait in the worker. Tests with `drain` or a manual clock have none."""
+        self.strays: Strays | None = None
+        """Stores which threads outlast their claims. `drain` has none, as it ends before them."""
         self.replays: bool | None = False
         """The `replay` option of `drain`. A worker makes no extra replays."""
-        self.warned: set[tuple[str, str]] = set()
+        self.warned: set[tuple[str | None, str]] = set()
         """The task and the event of each warning that is logged only once."""
         self.cancelled: frozenset[str] = frozenset()
         """The refs of the jobs that were cancelled while they were claimed."""
+
+    def warn_once(self, run: Run, event: str, text: str) -> None:
+        """Log a warning about a task's code, unless this worker already has for another run."""
+        executor, job = run.route.executor, run.job
+        if (executor.task_name, event) not in self.warned:
+            self.warned.add((executor.task_name, event))
+            _log.warning(
+                "%s: job %d: %s", executor.label, job.id, text, extra=job_event(event, job)
+            )
 
     def now(self) -> float:
         """Return the engine's time with its fraction of a second, without a query."""

@@ -9,6 +9,7 @@ from collections import deque
 from functools import partial
 from typing import TYPE_CHECKING, Final, cast
 
+from alkstore_core._attempts.decision import Cause
 from alkstore_core._job_records.schedule_runs import replacement_records
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core._state import keys
@@ -39,6 +40,7 @@ from alkstore_core.support.stored_names import (
     SCHEDULED_HEADER,
     SENT_HEADER,
     SQL_HEADER,
+    UNDOES_HEADER,
     UNIQUE_HEADER,
 )
 from alkstore_core.tasks._definition.naming import enqueued_as
@@ -46,6 +48,7 @@ from alkstore_core.tasks._enqueuing.on_enqueue import late_headers
 from alkstore_core.values import EnqueueOpts
 from alkstore_core.worker._loop.jobs.admission import Admission
 from alkstore_core.worker._tasks.admission.blocked_keys import BlockedKeys
+from alkstore_core.worker._tasks.admission.clean_up_gate import CleanUpGate
 from alkstore_core.worker._tasks.admission.group_gate import GroupRates, not_released
 from alkstore_core.worker._tasks.workflows.watcher import Watcher
 
@@ -66,7 +69,7 @@ if TYPE_CHECKING:
     Check = tuple[Callable[[list[Run]], Awaitable[Rejected]], list[Run]]
 
 _CHECKED_HEADERS: Final = frozenset(
-    {KEY_HEADER, UNIQUE_HEADER, LOCK_HEADER, SENT_HEADER, GROUP_HEADER}
+    {KEY_HEADER, UNIQUE_HEADER, LOCK_HEADER, SENT_HEADER, GROUP_HEADER, UNDOES_HEADER}
 )
 
 UNCONTENDED_S: Final = 0.02
@@ -106,6 +109,9 @@ class TaskAdmission(Admission):
         """Wakes the loop, and adds its argument to `Slots.refills`."""
         self.limiters: dict[Executor, Limiter] = {}
         self.blocked_keys = BlockedKeys(records)
+        self.clean_ups = CleanUpGate(records)
+        self.on_lost: Callable[[Run], None] = lambda _: None
+        """Called for each attempt that has ended, if its job may have been deleted meanwhile."""
         self.watcher = Watcher(records, rates=group_rates, has_backlog=has_backlog)
         self._limits_groups = group_rates
         self._group_rates = GroupRates(records)
@@ -134,8 +140,8 @@ class TaskAdmission(Admission):
     def to_check(self, runs: list[Run]) -> list[Run]:
         """Return the jobs that must pass `admit` before they start.
 
-        A job is returned if it has a rate or concurrency limit, a group, a lock or a unique key, or
-        if it was enqueued without its task's options.
+        A job is returned if it has a rate or concurrency limit, a group, a lock or a unique key, if
+        it is a clean-up, or if it was enqueued without its task's options.
         """
         return [
             run
@@ -168,6 +174,7 @@ class TaskAdmission(Admission):
         limited = [run for run in runs if run.route.executor in self.limiters]
         checks: list[Check] = [
             (in_order, having(GROUP_HEADER)),
+            (self.clean_ups.too_early, having(UNDOES_HEADER)),
             (self._confirm_keys, having(KEY_HEADER)),
             (self._lock, having(LOCK_HEADER)),
             (partial(self._limit, prefetched=prefetched), limited),
@@ -225,6 +232,8 @@ class TaskAdmission(Admission):
         self._note_series(batch)
         for run in batch.runs:
             headers = run.job.headers
+            if batch.late or run.cause is Cause.LOST:
+                self.on_lost(run)
             if headers and LOCK_HEADER in headers and (lock := lock_of(run.job)):
                 # Check whether the lock is free even if this job never held it and was only delayed
                 # to wait for it. The holder may have finished just before that delay was committed,

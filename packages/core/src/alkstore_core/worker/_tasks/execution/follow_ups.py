@@ -6,16 +6,25 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from typing import TYPE_CHECKING, Any, Final
+from uuid import UUID
 
 from alkstore_core._attempts.exceptions import Fail
-from alkstore_core._job_records.conversations import NO_REF, inbox_of
+from alkstore_core._job_records.clean_ups import NO_REF
+from alkstore_core._job_records.conversations import pointer
+from alkstore_core._job_records.ids import inbox_of
 from alkstore_core._state import keys
+from alkstore_core._state.chains import queues_of
 from alkstore_core._state.flows import layout
-from alkstore_core._state.flows.inboxes import inherited_by
 from alkstore_core._state.unique import busy_keys, find_holder, held_by
 from alkstore_core._store.records import Records, record
 from alkstore_core.errors import DatabaseError, InvalidArgument
-from alkstore_core.support.stored_names import ALERT_HEADER, KEY_HEADER, SUCCESSOR_PART
+from alkstore_core.support.stored_names import (
+    ALERT_HEADER,
+    INBOX_HEADER,
+    KEY_HEADER,
+    ORIGIN_HEADER,
+    SUCCESSOR_PART,
+)
 from alkstore_core.tasks._api.calls import Call
 from alkstore_core.tasks._definition.naming import enqueued_as
 from alkstore_core.tasks._enqueuing.on_enqueue import hooked_headers
@@ -24,7 +33,7 @@ from alkstore_core.tasks._enqueuing.stored_options import headers_to_copy, optio
 from alkstore_core.tasks._stores import stores
 
 if TYPE_CHECKING:
-    from collections.abc import Collection
+    from collections.abc import Collection, Iterable
 
     from alkstore_core.spi import FollowUp, Settlement
     from alkstore_core.tasks._definition.definition import Definition
@@ -39,7 +48,15 @@ def clean_up_job(context: JobContext, call: Any) -> FollowUp:
     options: Any = _options(context, call, ("tx", "replace", "unique_key"))
     layout.check_size(call._payload.decode())
     clock = stores.clock_of(context.store)
-    return NewJob(call._task, call._payload, options, clock, NO_REF, hooks="skip").follow_up()
+    job = NewJob(call._task, call._payload, options, clock, NO_REF, hooks="skip", follows={})
+    return job.follow_up()
+
+
+def clean_up_name(name: object) -> str | None:
+    """Return the `name` of a clean-up as a text."""
+    if name is not None and (isinstance(name, bool) or not isinstance(name, str | int | UUID)):
+        raise TypeError(f"name must be a string, an integer or a UUID, not {name!r:.100}")
+    return None if name is None else str(name)
 
 
 class Successor:
@@ -58,17 +75,26 @@ class Successor:
             inherited |= {k: v for k, v in options_in_headers(job).items() if k in names}
         merged: Any = inherited | options
         clock, inbox = stores.clock_of(context.store), inbox_of(job)
-        new = NewJob(call._task, call._payload, merged, clock, hooks="skip", inbox=inbox)
-        self.ref, self.is_workflow = new.ref, call._task.is_workflow
+        origin, links = queues_of(job)[0], {INBOX_HEADER: inbox}
+        if not is_same_task or ORIGIN_HEADER in (job.headers or ()):
+            links[ORIGIN_HEADER] = origin
+        new = NewJob(call._task, call._payload, merged, clock, hooks="skip", follows=links)
+        self.ref, self.is_workflow, self.is_same_task = (
+            new.ref,
+            call._task.is_workflow,
+            is_same_task,
+        )
+        self.drops_deadline = job.expires_at is not None and "expires" not in options
         self._job, self._key = new.follow_up(), new._unique
         if is_same_task and "queue" not in options:
             self._job = self._job._replace(queue=job.queue)
             self._key = self._key and keys.unique(own_name, self._key.rpartition("/")[2])
         self._has_own_key = bool(digest and self._key == keys.unique(own_name, digest))
-        link = {"task": job.queue, "ref": new.ref}
+        self._link = {"task": job.queue, "ref": new.ref, "inbox": inbox}
+        self._link_key, self._link_ttl = keys.job(context.ref, SUCCESSOR_PART), task.published_ttl
         self._records = [
-            record(keys.job(context.ref, SUCCESSOR_PART), link, task.published_ttl),
-            inherited_by(inbox, new.ref),
+            pointer(inbox, new.ref, (origin, self._job.queue), call._task.published_ttl),
+            layout.watch(layout.JOB + context.ref),  # It finds the unread signals.
             *([held_by(self._key, new.ref)] if self._key else ()),
         ]
 
@@ -86,9 +112,10 @@ class Successor:
                 "once that one has ended"
             )
 
-    def added_to(self, success: Settlement) -> Settlement:
+    def added_to(self, success: Settlement, read_signals: Iterable[str]) -> Settlement:
         """Add the successor, its unique key and its inbox to the job's acknowledgement."""
-        records = (*success.records, *self._records)
+        link = {**self._link, "signals": sorted(map(keys.digest, read_signals))}
+        records = (*success.records, record(self._link_key, link, self._link_ttl), *self._records)
         return success._replace(jobs=(*success.jobs, self._job), records=records)
 
 

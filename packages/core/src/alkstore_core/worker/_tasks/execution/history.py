@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from alkstore_core._attempts.outcomes import Outcome
 from alkstore_core._job_records.history import history_to_keep, parse_history
+from alkstore_core._job_records.ids import digest
 from alkstore_core._state.statistics.failures import attempt_record
 
 if TYPE_CHECKING:
@@ -36,4 +37,9 @@ def timeline_of(context: TaskAttempt | None) -> History | None:
     history = context.history or {}
     if (flow := context.workflow) is not None:
         history |= parse_history({**flow.saved, **flow.deferred, **flow.times}.values())
+        if context.successor is not None:  # Its unread signals must not look received.
+            read = {f"{digest(name)}.signal" for name in flow.read_signals}
+            unread = (p for p, each in history.items() if p.endswith(".signal") and "value" in each)
+            for part in set(unread) - read:
+                del history[part]
     return history_to_keep(history)

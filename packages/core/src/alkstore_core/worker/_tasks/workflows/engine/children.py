@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._attempts.exceptions import ClaimLost, TaskCancelled, TaskFailed
 from alkstore_core._codec.unset import restore_unset
-from alkstore_core._job_records.conversations import clean_up_jobs, clean_up_key
+from alkstore_core._job_records.clean_ups import clean_up_key, is_set
 from alkstore_core._job_records.watches import redrive
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
@@ -212,7 +212,7 @@ async def _restart(
         found = await session.locate_jobs((ref,))
         if await session.get_previews((CHILD_PREFIX + ref,), 1):
             continue
-        if not found and any(map(clean_up_jobs, await session.get_records((clean_up_key(ref),)))):
+        if not found and await _has_clean_up(session, ref):
             continue  # Its clean-up has undone the steps that a replay would take as done.
         if found and (job := found[0]).state is JobState.DEAD:
             await redrive(session, job)
@@ -227,6 +227,15 @@ async def _restart(
             await session.forget_finished((ref,))
             await write_many(session, (jobs[index],))
             await _restart_descendants(session, ref)
+
+
+async def _has_clean_up(session: Session, ref: str) -> bool:
+    after = ""
+    while page := await session.scan_records(clean_up_key(ref), after, PAGE):
+        if any(map(is_set, page)):
+            return True
+        after = page[-1].key
+    return False
 
 
 async def _restart_descendants(session: Session, ref: str) -> None:

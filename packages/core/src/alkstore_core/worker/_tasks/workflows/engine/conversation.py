@@ -1,4 +1,4 @@
-"""Store what a workflow shows to other processes: its published values and its clean-up.
+"""Store what a workflow shows to other processes: its published values and its clean-ups.
 
 A replay repeats every earlier `publish` and `on_cancel`, so it passes through older values. Each
 value is therefore only *staged*. It is stored if this run has set it more often than the run that
@@ -17,15 +17,15 @@ from collections import Counter, deque
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from alkstore_core._attempts.exceptions import ClaimLost, Parked
+from alkstore_core._job_records.clean_ups import clean_up_jobs, clean_up_key
 from alkstore_core._job_records.conversations import (
-    clean_up_jobs,
-    clean_up_key,
-    inbox_of,
+    passed_key,
     published_key,
     published_prefix,
     renewed,
 )
 from alkstore_core._job_records.history import READ, fields_of
+from alkstore_core._job_records.ids import inbox_of
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.inboxes import heads_prefix
@@ -35,19 +35,36 @@ from alkstore_core.spi import RecordWrite
 from alkstore_core.support.stored_names import INBOX_PREFIX
 from alkstore_core.tasks._refs.published import check_value_name
 from alkstore_core.tasks._refs.signals import encode_value
+from alkstore_core.worker._tasks.workflows.engine.clean_ups import CleanUps
 from alkstore_core.worker._tasks.workflows.engine.error_chains import wraps
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
+    from collections.abc import Awaitable, Callable, Mapping
 
     from alkstore_core._store.records import Records
-    from alkstore_core.spi import Session, Settlement
+    from alkstore_core.spi import Session, Settlement, StoredRecord
     from alkstore_core.worker._tasks.workflows.engine.rules import Checkpoint, Rules
 
 T = TypeVar("T")
 
 MAX_NAMES: Final = 10_000
 MAX_BYTES: Final = 16 * 2**20
+
+
+class _Room:
+    """The size of the latest text for each name."""
+
+    def __init__(self) -> None:
+        self.sizes: dict[str, int] = {}
+        self._total = 0
+
+    def take(self, name: str, text: str) -> bool:
+        """Count a text, unless it would exceed a limit. Return whether it fits."""
+        total = self._total - self.sizes.get(name, 0) + (size := len(text.encode()))
+        if total > MAX_BYTES or (name not in self.sizes and len(self.sizes) >= MAX_NAMES):
+            return False
+        self._total, self.sizes[name] = total, size
+        return True
 
 
 class Conversation:
@@ -63,11 +80,8 @@ class Conversation:
         """When the job took its last two messages, by the engine's clock."""
         self._staged: dict[str, str] = {}
         self._counts: Counter[str] = Counter()
-        self._sizes: dict[str, int] = {}
-        self._size = 0
-        self._clean_up: str | None = None
-        self._set_at: int | None = None
-        """How many checkpoints preceded the last `on_cancel`, if that followed `continue_with`."""
+        self._value_room, self._clean_up_room = _Room(), _Room()
+        self._clean_ups = CleanUps(self._workflow)
         self._error: BaseException | None = None
         self._before_error: dict[str, tuple[str | None, int]] = {}
         """The values and counts that the function has replaced while `_error` was being raised."""
@@ -77,7 +91,7 @@ class Conversation:
     def has_begun(self) -> bool:
         """Return whether the job is known to have messages or published values."""
         context = self._workflow.context
-        if self.receives or self._sizes or inbox_of(context.job) != context.ref:
+        if self.receives or self._value_room.sizes or inbox_of(context.job) != context.ref:
             return True
         prefixes = heads_prefix(context.ref), published_prefix(context.ref)
         return any(key.startswith(prefixes) for key in list(self._workflow.saved))
@@ -86,42 +100,24 @@ class Conversation:
         """Stage a value for clients."""
         check_value_name(name)
         context, text = self._workflow.context, encode_value(value)
-        total = self._size - self._sizes.get(name, 0) + (size := len(text.encode()))
-        if total > MAX_BYTES or (name not in self._sizes and len(self._sizes) >= MAX_NAMES):
+        if not self._value_room.take(name, text):
             raise InvalidArgument(
                 f"cannot publish {name!r}: a job can have {MAX_NAMES} values with {MAX_BYTES} "
                 "bytes in all; reuse names, publish ids, or go on in a new job with continue_with"
             )
-        self._size, self._sizes[name] = total, size
         self._stage(published_key(context.ref, name), text, name=name, task=context.job.queue)
 
-    def set_clean_up(self, text: str) -> None:
-        """Stage the job to enqueue after a cancel."""
+    def set_clean_up(self, name: str | None, text: str) -> None:
+        """Stage a job to enqueue after a cancel."""
         workflow = self._workflow
-        self._clean_up = text
-        self._set_at = len(workflow.entered) if workflow.context.successor else None
-        self._stage(clean_up_key(workflow.context.ref), text)
-
-    def _pass_on_clean_up(self) -> list[RecordWrite]:
-        """Give the successor a clean-up that the job has set for it, after `continue_with`.
-
-        An earlier one may undo this job's own work, which its success has made final.
-        """
-        workflow, successor = self._workflow, self._workflow.context.successor
-        has_none = (
-            self._clean_up is None and clean_up_key(workflow.context.ref) not in workflow.saved
-        )
-        if has_none or self._clean_up == "null" or not (successor and successor.is_workflow):
-            return []
-        if self._set_at == len(workflow.entered):
-            ref, value = successor.ref, f'{{"count": 0, "value": {self._clean_up}}}'
-            return [RecordWrite(clean_up_key(ref), value, new_id(), keys.STATUS_TTL, ref)]
-        workflow.warn_once(
-            "workflow.clean_up_gap",
-            "its clean-up ends with it, so a cancel before its successor starts runs none; after "
-            "continue_with, call on_cancel with the successor's clean-up, or with None",
-        )
-        return []
+        key = clean_up_key(workflow.context.ref, name)
+        if not self._clean_up_room.take(key, text):
+            raise InvalidArgument(
+                f"a job can have {MAX_NAMES} clean-ups with {MAX_BYTES} bytes in all; reuse names"
+            )
+        if self._is_going_on():
+            self._clean_ups.note(key, text)
+        self._stage(key, text)
 
     def catch_up(self) -> None:
         """Note that the run is about to work or wait, and that none of its branches replays."""
@@ -186,25 +182,38 @@ class Conversation:
             self.catch_up()
         writes = {each.key: each for each in self._writes()}
         latest, jobs = workflow.saved | writes, []
-        if has_ended and context.cancel_seen and (stored := latest.get(clean_up_key(context.ref))):
-            jobs = clean_up_jobs(stored)
+        if has_ended and context.cancel_seen:
+            prefix = clean_up_key(context.ref)
+            jobs = clean_up_jobs(context.job, (latest[k] for k in latest if k.startswith(prefix)))
         if has_ended and not context.cancel_seen:
-            writes |= {each.key: each for each in self._pass_on_clean_up()}
+            writes |= {each.key: each for each in self._clean_ups.for_successor()}
         if not (writes or jobs or (settlement.action in {"ack", "dead"} and self.has_begun())):
             return settlement
         workflow.run.wake = keys.result_channel(workflow.task.name)
         records = [*settlement.records]
         if has_ended:
-            prefix = published_prefix(context.ref)
-            writes |= {key: renewed(each) for key, each in latest.items() if key.startswith(prefix)}
+            writes |= {each.key: each for each in self._last_values(latest)}
             records.append(layout.watch(INBOX_PREFIX + inbox_of(context.job)))
         records += writes.values()
         return settlement._replace(records=records, jobs=(*settlement.jobs, *jobs))
 
+    def _last_values(self, saved: Mapping[str, StoredRecord | RecordWrite]) -> list[RecordWrite]:
+        """Renew the published values of a job that ends, and copy them for its chain."""
+        context, prefix = self._workflow.context, published_prefix(self._workflow.context.ref)
+        values = [renewed(each) for key, each in saved.items() if key.startswith(prefix)]
+        if context.successor and not context.cancel_seen:
+            inbox, owner = inbox_of(context.job), context.successor.ref
+            values += [e._replace(key=passed_key(inbox, e.key), owner=owner) for e in values]
+        return values
+
+    def _is_going_on(self) -> bool:
+        # A wait or a cancel unwinds the function through `finally` blocks that it has not reached.
+        workflow = self._workflow
+        return workflow.ending is None and not (workflow.context.cancel_seen or workflow.run.cause)
+
     def _stage(self, key: str, text: str, **fields: str) -> None:
         workflow = self._workflow
-        # A wait or a cancel unwinds the function through `finally` blocks that it has not reached.
-        if workflow.ending is None and not (workflow.context.cancel_seen or workflow.run.cause):
+        if self._is_going_on():
             if not wraps(error := sys.exception(), self._error):
                 self._error, self._before_error = error, {}
             if error is not None:

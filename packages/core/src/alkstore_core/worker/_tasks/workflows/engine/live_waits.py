@@ -9,7 +9,6 @@ import math
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._state.flows import layout
-from alkstore_core._state.flows.inboxes import with_messages
 from alkstore_core._state.flows.rechecks import CHECK_S
 from alkstore_core._state.flows.resuming import unfinished
 from alkstore_core._store.joined import JoinedStore
@@ -83,7 +82,7 @@ class LiveWaits:
 
         async def read(records: Records) -> set[str]:
             workflow.remember([each async for each in records.get_many(signals)])
-            filled.update(await with_messages(records, topics))
+            filled.update(await records.filled_prefixes(topics))
             if counts:
                 workflow.checked_at = await records.store.now()
             return await unfinished(records, counts, workflow.checked_at, self._hints)
@@ -104,6 +103,10 @@ class LiveWaits:
             self._woke_at = now
             await ended[0].flush()
         return ended
+
+    def count_as_ended(self) -> None:
+        """Note that a checkpoint has not had to wait, because its message was already there."""
+        self._woke_at = self._store.mark()
 
     def extend_timeout(self, busy_since: Iterable[float]) -> None:
         """Restart the task's timeout after a wait, as a new run would, except for older work."""

@@ -12,13 +12,15 @@ from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._attempts.exceptions import Fail, Suspended
 from alkstore_core._codec.unset import restore_unset, unset_fields
-from alkstore_core._job_records.conversations import inbox_of, messages_prefix
+from alkstore_core._job_records.conversations import messages_prefix
+from alkstore_core._job_records.ids import inbox_of
 from alkstore_core._state.flows import inboxes, layout
 from alkstore_core.errors import CodecError
 from alkstore_core.payload import encode_stored
 from alkstore_core.tasks._definition.annotations import codec_of
 from alkstore_core.worker._tasks.receivers import WAIT_S
 from alkstore_core.worker._tasks.workflows.engine.forks.checkpoints import ask_to_leave
+from alkstore_core.worker._tasks.workflows.engine.signal_defaults import warn_if_unstable
 from alkstore_core.worker._tasks.workflows.engine.waits import SENDER_S, note_time, seconds_left
 
 if TYPE_CHECKING:
@@ -184,6 +186,12 @@ async def _take(point: Checkpoint, message: StoredRecord, kind: Any) -> None:
         return []
 
     workflow.remember(await workflow.conversation.commit(point, take) or ())
+    # Without a backlog, the job would have waited for this message, and had a new run for it.
+    if point.strand is None:
+        _restart_timeout(workflow.run, point.store.mark())
+    else:
+        point.strand.board.waits.count_as_ended()
+        point.strand.board.extend_timeout()
 
 
 async def _close(point: Checkpoint, topic: str) -> None:
@@ -212,11 +220,6 @@ def _with_defaults(point: Checkpoint, sent: dict[str, Any], kind: Any) -> tuple[
     value = restore_unset(codec.decode(sent["value"]), sent.get("unset"))
     try:
         return codec.to_json(value), unset_fields(value)
-    except CodecError as error:  # The type cannot read its own output, as with a `SecretStr`.
-        if codec.decode(sent["value"]) != codec.decode(sent["value"]):
-            point.workflow.warn_once(
-                "workflow.unstable_message",
-                f"{point} gives another value in every replay; send all the fields that have a "
-                f"default factory, because they cannot be saved: {error}",
-            )
+    except CodecError as error:
+        warn_if_unstable(point, codec, sent["value"], error)
         return sent["value"], sent.get("unset")

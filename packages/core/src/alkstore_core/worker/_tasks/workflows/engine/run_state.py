@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import logging
 from collections import Counter
 from typing import TYPE_CHECKING, Any, Final, NoReturn
 
@@ -11,7 +10,6 @@ from alkstore_core._attempts.exceptions import Held, Parked, Suspended, Workflow
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.holds import PREFIX, Hold
-from alkstore_core.support.logs import job_event
 from alkstore_core.worker._tasks.workflows.deploy_checks import check_in
 from alkstore_core.worker._tasks.workflows.engine.conversation import Conversation
 from alkstore_core.worker._tasks.workflows.engine.open_steps import OpenSteps
@@ -20,6 +18,7 @@ from alkstore_core.worker._tasks.workflows.engine.suspension import Waits
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
+    from concurrent.futures import Future
 
     from alkstore_core.spi import RecordWrite, StoredRecord
     from alkstore_core.tasks._definition.definition import Definition
@@ -29,8 +28,6 @@ if TYPE_CHECKING:
 
 PARTS: Final = (".value", ".tries", ".until", ".children", ".items")
 """The records that only a run which has entered their checkpoint writes."""
-
-_log = logging.getLogger("alkstore_core.worker.tasks")
 
 
 class RunState(Rules):
@@ -69,6 +66,10 @@ class RunState(Rules):
         """Whether this run has begun a step or children, or has ended one of the job's waits."""
         self.checked_waits: list[list[str]] = []
         """In a deploy check, the kind and name of each checkpoint at which the job was waiting."""
+        self.read_signals: set[str] = set()
+        """The names of the signals whose values the function has got."""
+        self.strays: list[Future[None]] = []
+        """For each thread that the run has stopped waiting for, the result of `Strays.add`."""
         self.waits = Waits()
         self.open_steps = OpenSteps()
         self.conversation = Conversation(self)
@@ -128,10 +129,7 @@ class RunState(Rules):
 
     def warn_once(self, event: str, text: str) -> None:
         """Log a warning about the task's code, unless this worker already has for another run."""
-        if (self.task.name, event) not in self.host.warned:
-            self.host.warned.add((self.task.name, event))
-            label, job = self.run.route.executor.label, self.run.job
-            _log.warning("%s: job %d: %s", label, job.id, text, extra=job_event(event, job))
+        self.host.warn_once(self.run, event, text)
 
     def hold(self, reason: str, *, ends_with_deploy: bool = True) -> None:
         """End the attempt without using it, and keep the job pending; see `flows/holds.py`."""

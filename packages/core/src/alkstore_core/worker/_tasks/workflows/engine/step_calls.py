@@ -8,6 +8,8 @@ import inspect
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any
 
+from alkstore_core.worker._tasks.strays import may_be_undone
+
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Awaitable, Callable
 
@@ -83,6 +85,8 @@ async def _run(workflow: RunState, call: Callable[[], Any]) -> Any:
     except asyncio.CancelledError:
         if returned.cancel():  # It has not started, and now never will.
             raise
+        if host.strays and may_be_undone(workflow.task, run.job):
+            workflow.strays.append(host.strays.add(run.job, returned))
         if run.route.executor.keeps_claim(run):
             if not workflow.is_interrupted():
                 # This was the step's own timeout. The worker's cancellation must wait as well.

@@ -9,7 +9,6 @@ import math
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_core._codec.unset import restore_unset
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.layout import MAX_NAME
 from alkstore_core.errors import CodecError
@@ -18,6 +17,7 @@ from alkstore_core.support.durations import duration_problem, to_seconds
 from alkstore_core.support.quoting import quoted
 from alkstore_core.support.times import parse_time
 from alkstore_core.tasks._definition.annotations import codec_of
+from alkstore_core.worker._tasks.workflows.engine.signal_defaults import with_defaults
 
 if TYPE_CHECKING:
     from alkstore_core._store.records import Records
@@ -80,12 +80,12 @@ async def wait_for(point: Checkpoint, kind: Any, limit: When | None, signal: Any
     if "value" not in saved:
         point.note_wait(is_over=True)
         point.raise_failure(TimeoutError(f"signal {name!r} did not arrive in time"), part, "until")
-    return _decoded(point, kind, saved)
+    return await _decoded(point, kind, saved)
 
 
-def _decoded(point: Checkpoint, kind: Any, saved: dict[str, Any]) -> Any:
+async def _decoded(point: Checkpoint, kind: Any, saved: dict[str, Any]) -> Any:
     try:
-        value = restore_unset(codec_of(kind).decode_checkpoint(saved["value"]), saved.get("unset"))
+        value = await with_defaults(point, codec_of(kind), saved)
     except CodecError as error:
         point.note_wait(is_over=True, had_value=True)
         point.is_mistyped, failure = True, CodecError(f"signal {point.signal!r}: {error}")

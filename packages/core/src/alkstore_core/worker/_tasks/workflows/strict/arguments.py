@@ -17,7 +17,7 @@ from alkstore_core._codec.quoted_classes import ignoring_quoted
 from alkstore_core._state.keys import digest
 from alkstore_core.errors import CodecError
 from alkstore_core.support.stored_names import MISMATCHES_PART
-from alkstore_core.tasks._definition.comparing import text_of
+from alkstore_core.tasks._definition.comparing import text_of, with_lazy_values
 from alkstore_core.worker._tasks.workflows.engine.children import has_other_tasks
 from alkstore_core.worker._tasks.workflows.strict.outlines import differs_only_in_fields, outline_of
 from alkstore_core.worker._tasks.workflows.strict.past import ANONYMOUS, declaration
@@ -50,7 +50,12 @@ class Arguments:
     def check_call(self, point: Checkpoint, call: Callable[..., Any]) -> None:
         """Note the call of a step or transaction, and compare it with the saved one."""
         if "call" not in point.fields:
-            self._compare(point, lambda: call_digest(call), lambda: outline_of(_parts(call)))
+            text = _call_text(call)
+            if lazy := with_lazy_values(text, lambda: _call_text(call)):
+                point.fields["lazy"] = digest(lazy)[:_LENGTH]
+            self._compare(
+                point, _digest_of(text), lambda: call_digest(call), lambda: outline_of(_parts(call))
+            )
             if self._is_rehearsed and not point.has("value"):
                 self._running[point.name] = call
 
@@ -64,9 +69,8 @@ class Arguments:
         # Release 0.6 computes only their digest, which can change with the defaults of a model.
         if (payloads := [call._payload for call in calls]) != compared:
             point.fields["payloads"] = _children_digest(calls, payloads)
-        self._compare(
-            point, lambda: _children_digest(calls, compared), lambda: _children_outline(calls)
-        )
+        identify = functools.partial(_children_digest, calls, compared)
+        self._compare(point, identify(), identify, lambda: _children_outline(calls))
 
     def check_unchanged(self, point: Checkpoint) -> None:
         """In a test, hold the job if a step that has just run has changed its arguments."""
@@ -78,13 +82,20 @@ class Arguments:
             )
 
     def _compare(
-        self, point: Checkpoint, identify: Callable[[], str], outline: Callable[[], str | None]
+        self,
+        point: Checkpoint,
+        given: str,
+        identify: Callable[[], str],
+        outline: Callable[[], str | None],
     ) -> None:
-        point.fields["call"] = given = identify()
+        point.fields["call"] = given
         # The results of a `gather` belong to the calls that started it, whichever run saved them.
         peek = point.workflow.peek
         record = peek(point.prefix + "children") or peek(point.prefix + "value")
         saved = record.get("call")
+        if saved == given and "lazy" in record and record["lazy"] != point.fields.get("lazy"):
+            # Release 0.7 ignores these values, so only a workflow that asks for it is held.
+            self._report(point, is_held=point.workflow.task.check_arguments)
         if saved == given or record.get("payloads", saved) == point.fields.get("payloads", given):
             return
         if saved is not None and saved == ignoring_quoted(identify):
@@ -96,17 +107,18 @@ class Arguments:
         if saved is not None:
             if not saved.startswith(ANONYMOUS):
                 self._replaced[saved] = point.name
-            self._report(point)
+            forks = point.strand.path if point.strand else ()
+            is_positional = point.kind == "gather" or any(f.point.kind == "parallel" for f in forks)
+            is_checked = self._is_rehearsed or point.workflow.task.check_arguments
+            self._report(point, is_held=is_positional or is_checked)
         elif not record and (text := outline()):
             point.fields["outline"] = text
 
-    def _report(self, point: Checkpoint) -> None:
+    def _report(self, point: Checkpoint, *, is_held: bool) -> None:
         """Hold the job of a finished checkpoint that has other arguments, or only note that."""
-        forks = point.strand.path if point.strand else ()
-        is_positional = point.kind == "gather" or any(f.point.kind == "parallel" for f in forks)
         if self._past.is_declared(point.name):
             self._past.differs(point, _DIFFER)
-        elif is_positional or self._is_rehearsed or point.workflow.task.check_arguments:
+        elif is_held:
             point.mismatch(
                 f"{_DIFFER}, so going on could skip or repeat work; if a deploy has changed them, "
                 "roll it back, and otherwise read what they depend on in a step; only if it is "
@@ -132,10 +144,18 @@ def _parts(call: Callable[..., Any]) -> tuple[str, tuple[Any, ...], dict[str, An
 
 def call_digest(call: Callable[..., Any]) -> str:
     """Identify a function by its name and the arguments that are bound to it."""
+    return _digest_of(_call_text(call))
+
+
+def _call_text(call: Callable[..., Any]) -> str:
     name, args, keywords = _parts(call)
-    is_anonymous = name.endswith(" <lambda>") and not (args or keywords)
-    values = " ".join([*map(text_of, args), text_of(keywords) if keywords else "{}"])
-    return ANONYMOUS * is_anonymous + digest(f"{name} {values}")[:_LENGTH]
+    return " ".join([name, *map(text_of, args), text_of(keywords) if keywords else "{}"])
+
+
+def _digest_of(text: str) -> str:
+    # The name has two words, so this is a lambda without arguments.
+    is_anonymous = text.partition(" ")[2] == "<lambda> {}"
+    return ANONYMOUS * is_anonymous + digest(text)[:_LENGTH]
 
 
 # ruff: noqa: SLF001 - internal to core.

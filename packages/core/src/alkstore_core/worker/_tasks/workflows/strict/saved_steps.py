@@ -39,7 +39,7 @@ class SavedSteps:
             return None
         saved, token = workflow.take(key), inside.set(self._stand_in)
         try:
-            if saved.get("call") != call_digest(call):
+            if "lazy" in saved or saved.get("call") != call_digest(call):
                 return None
             value = values.decode(call, saved, workflow.task)
         except CodecError:

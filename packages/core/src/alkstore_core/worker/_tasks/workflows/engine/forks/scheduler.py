@@ -140,8 +140,7 @@ class Scheduler:
             await self._end_waits()
         if not board.turns.is_replaying() and races.requests(board):
             seconds = await self._answer_requests()
-        busy = (board.states[state] for state in WORKING)
-        board.waits.extend_timeout(each.resumed_at for strands in busy for each in strands)
+        board.extend_timeout()
         if board.has(*WORKING):
             board.waits.arm()
             if workflow.deferred:

@@ -87,6 +87,11 @@ class Board:
         """Return whether a strand is in one of these states."""
         return any(self.states[state] for state in states)
 
+    def extend_timeout(self) -> None:
+        """Restart the task's timeout if a wait has ended, except for the running steps."""
+        busy = (self.states[state] for state in WORKING)
+        self.waits.extend_timeout(each.resumed_at for strands in busy for each in strands)
+
 
 class Fork:
     """One call of `map`, `parallel` or `race`, with a function for each key."""

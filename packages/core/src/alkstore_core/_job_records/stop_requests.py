@@ -1,0 +1,23 @@
+"""The records that ask workers to stop a running job."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from alkstore_core._job_records.ids import inbox_of, ref_of
+from alkstore_core.spi.compat.adapter import optional
+from alkstore_core.support.stored_names import CANCEL_PREFIX
+
+if TYPE_CHECKING:
+    from alkstore_core.spi import Session
+    from alkstore_core.values import Job
+
+
+def request_keys(job: Job) -> list[str]:
+    """Return the keys of the requests that apply to a job: its own, and that of its chain."""
+    return sorted({CANCEL_PREFIX + ref_of(job), CANCEL_PREFIX + inbox_of(job)})
+
+
+async def has_requests(session: Session, job: Job) -> bool:
+    """Return whether a job or its chain has been asked to stop."""
+    return bool(ref_of(job) and await optional(session).get_records(request_keys(job)))

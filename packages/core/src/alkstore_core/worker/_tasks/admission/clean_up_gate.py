@@ -1,0 +1,124 @@
+"""Delay a claimed clean-up while the work that it undoes may still be running.
+
+The worker that delays a clean-up polls that work, and makes the job ready once it has stopped. The
+delay itself is short, so that another worker takes over if this one stops.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import logging
+from typing import TYPE_CHECKING, Final
+
+from attrs import define
+
+from alkstore_core._job_records.clean_ups import undone_by
+from alkstore_core._state.flows.unstopped import find_unstopped
+from alkstore_core._state.waits import end_waits, locate_waits
+from alkstore_core._store.records import PAGE
+from alkstore_core.errors import DatabaseError
+from alkstore_core.spi import NewWait, RecordWrite, Settlement
+from alkstore_core.support.logs import job_event
+from alkstore_core.support.stored_names import WAITING_CLEAN_UP_PREFIX
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from alkstore_core._state.flows.unstopped import Unstopped
+    from alkstore_core._store.records import Records
+    from alkstore_core.worker._loop.state import Run
+
+DELAY_S: Final = 15
+"""The longest delay, after which any worker claims the clean-up and checks again."""
+FIRST_POLL_S: Final = 0.02
+LAST_POLL_S: Final = 1.0
+"""The real seconds between polls grow from the first to the last of these."""
+LONG_S: Final = 60
+"""After a wait of this many seconds, a worker logs a warning, and a burst may end."""
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
+
+
+@define
+class _Waiting:
+    undone: list[str]
+    since: float
+    """The event loop's time when this worker first delayed it."""
+    is_logged: bool = False
+
+
+class CleanUpGate:
+    """The clean-ups that one worker has delayed."""
+
+    def __init__(self, records: Records) -> None:
+        self._records = records
+        self._waiting: dict[str, _Waiting] = {}
+        self._added = asyncio.Event()
+        self._pause = FIRST_POLL_S
+
+    def expects_job(self) -> bool:
+        """Return whether a clean-up has been delayed so recently that it may soon be ready."""
+        now = asyncio.get_running_loop().time()
+        return any(now - each.since < LONG_S for each in self._waiting.values())
+
+    async def too_early(self, runs: Sequence[Run]) -> dict[Run, Settlement]:
+        """Return a settlement that delays each clean-up which may not start yet."""
+        search = await find_unstopped(self._records, (r for e in runs for r in undone_by(e.job)))
+        delayed = {}
+        for run in runs:
+            if work := search.first_of(undone_by(run.job)):
+                delayed[run] = self._delay(run, work)
+            else:
+                self._waiting.pop(run.ref, None)
+        return delayed
+
+    async def run(self) -> None:
+        """Make the delayed clean-ups ready as their jobs' work stops, until cancelled."""
+        while await self._added.wait():
+            await asyncio.sleep(self._pause)
+            self._pause = min(1.5 * self._pause, LAST_POLL_S)
+            with contextlib.suppress(DatabaseError):  # The delay runs out in any case.
+                await self._poll()
+            if not self._waiting:
+                self._added.clear()
+
+    def _delay(self, run: Run, work: Unstopped) -> Settlement:
+        job, ref = run.job, run.ref
+        if ref not in self._waiting:
+            # `drain` on a blocking connection has no event loop, and does not poll.
+            loop = asyncio._get_running_loop()  # noqa: SLF001 - documented, and does not raise.
+            self._waiting[ref] = _Waiting(undone_by(job), loop.time() if loop else 0)
+            self._pause = FIRST_POLL_S
+            self._added.set()
+        if (job.claimed_at or 0) - job.created_at >= LONG_S and not self._waiting[ref].is_logged:
+            self._waiting[ref].is_logged = True
+            _log.warning(
+                "%s: job %d is a clean-up, and still waits for %s; if that hangs, restart its "
+                "worker",
+                *(run.route.executor.label, job.id, work.text),
+                extra=job_event("workflow.clean_up_waits", job),
+            )
+        delay = work.seconds if work.seconds and 0 < work.seconds < DELAY_S else DELAY_S
+        # With the shortest TTL, the record is pruned soon after its job is gone.
+        listed = RecordWrite(WAITING_CLEAN_UP_PREFIX + ref, "null", ref, 1, ref)
+        wait = NewWait("cancelled_work", job.created_at)
+        return Settlement(
+            job.queue, run.handle.claim, "release", delay, records=(listed,), wait=wait
+        )
+
+    async def _poll(self) -> None:
+        records, waiting = self._records, dict(self._waiting)
+        search = await find_unstopped(records, (r for e in waiting.values() for r in e.undone))
+        async for batch in records.batches(search.obsolete, 4 * PAGE):
+            await (await records.writer()).discard_records(batch)
+        located, now, ready = await locate_waits(records, waiting), await records.store.now(), []
+        for ref, each in waiting.items():
+            found = located.get(ref)
+            if found and found.job.standing(now) in {"ready", "processing"}:
+                continue  # Its delay has run out, or is not committed yet.
+            if not (found and (wait := found.wait(now)) and wait.reason == "cancelled_work"):
+                self._waiting.pop(ref, None)
+            elif search.first_of(each.undone) is None:
+                ready.append((found.job, wait))
+        await end_waits(records, ready)

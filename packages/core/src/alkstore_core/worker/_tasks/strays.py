@@ -1,0 +1,133 @@
+"""Store that a job's thread runs on without its claim, so that a clean-up waits for it.
+
+Python cannot stop a thread. After a timeout or a cancel, the job therefore goes on, waits or ends
+while the thread may still have its effect. Keeping the claim instead would delay the job's retry.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import logging
+import math
+from concurrent.futures import Future
+from typing import TYPE_CHECKING
+
+from attrs import Factory, define
+
+from alkstore_core._job_records.clean_ups import claim_leases, leases
+from alkstore_core._job_records.ids import inbox_of, new_id
+from alkstore_core._process.timers import Alarm, Retrier
+from alkstore_core._state.flows import layout
+from alkstore_core.errors import Closed, DatabaseError
+from alkstore_core.support.logs import event
+from alkstore_core.support.outages import OutageLog
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from alkstore_core._store.records import Records
+    from alkstore_core.spi import RecordWrite
+    from alkstore_core.tasks._definition.definition import Definition
+    from alkstore_core.values import Job
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
+
+
+def may_be_undone(task: Definition, job: Job) -> bool:
+    """Return whether a clean-up, of the job or of an ancestor, could have to wait for its code."""
+    return task.is_workflow or layout.parent_of(job) is not None
+
+
+@define(eq=False)
+class _Stray:
+    job: Job
+    returned: Future[None]
+    known: Future[None] = Factory(Future)
+    """Done once its leases are stored, or the thread has returned."""
+    leases: list[RecordWrite] = Factory(list)
+    renew_at: float = -math.inf
+
+
+class Strays:
+    """Keeps the leases of one worker's stray threads. `call_soon` hands a call to its loop."""
+
+    def __init__(self, records: Records, call_soon: Callable[[Callable[[], None]], None]) -> None:
+        self._records = records
+        self._call_soon = call_soon
+        self._alarm = Alarm(records.store)
+        self._strays: list[_Stray] = []
+        self._obsolete: set[RecordWrite] = set()
+
+    def add(self, job: Job, returned: Future[None]) -> Future[None]:
+        """Keep leases until `returned` is done. Any thread may call this.
+
+        The job must not give up its claim before the returned future is done.
+        """
+        stray = _Stray(job, returned)
+        stray.known.set_running_or_notify_cancel()  # A waiter cannot cancel it.
+
+        def begin() -> None:
+            self._strays.append(stray)
+            self._alarm.ring()
+
+        def end() -> None:
+            _set(stray.known)
+            self._alarm.ring()
+
+        self._call_soon(begin)
+        returned.add_done_callback(lambda _: self._call_soon(end))
+        return stray.known
+
+    def end_claim(self, job: Job) -> None:
+        """Note the end of an attempt whose job `Queue.cancel` may have deleted."""
+        self._obsolete.update(claim_leases(job, 1))
+        self._alarm.ring()
+
+    async def run(self) -> None:
+        """Write, renew and delete the leases until cancelled."""
+        outages, text = self._records.runtime.outages, "cannot report running threads, retrying: %s"
+        retrier = Retrier(OutageLog(outages, _log, event("tasks.refused"), text))
+        while True:
+            await self._alarm.wait(min((each.renew_at for each in self._strays), default=None))
+            await retrier.call(self._update)
+
+    async def close(self) -> None:
+        """Update the leases once more. Those of threads that are still running will expire."""
+        with contextlib.suppress(DatabaseError, Closed):
+            await self._update()
+
+    async def _update(self) -> None:
+        # The leases of a job's threads must be stored before those of its claim are deleted.
+        records, obsolete = self._records, set(self._obsolete)
+        ended = {each for each in self._strays if each.returned.done()}
+        for stray in list(self._strays):
+            if stray not in ended and stray.renew_at <= (mark := records.store.mark()):
+                seconds = stray.job.visibility_timeout_s
+                if not stray.leases:
+                    owners = await _owners(records, stray.job)
+                    stray.leases = leases(stray.job, owners, f"thread-{new_id()}", seconds)
+                await (await records.writer()).put_records(stray.leases)
+                stray.renew_at = mark + seconds / 3
+                _set(stray.known)
+        writes = [*obsolete, *(lease for each in ended for lease in each.leases)]
+        async for batch in records.batches(sorted({(each.key, each.version) for each in writes})):
+            await (await records.writer()).discard_records(batch)
+        self._strays = [each for each in self._strays if each not in ended]
+        self._obsolete -= obsolete
+
+
+def _set(known: Future[None]) -> None:
+    if not known.done():
+        known.set_result(None)
+
+
+async def _owners(records: Records, job: Job | None) -> list[str]:
+    """Return the refs under which the clean-ups of a job and its ancestors look for leases."""
+    owners: set[str] = set()
+    while job is not None:
+        owners.add(inbox_of(job))
+        if (parent := layout.parent_of(job)) is None or parent in owners:
+            break
+        owners.add(parent)
+        job = await records.locate_job(parent)
+    return sorted(owners)

@@ -1,0 +1,80 @@
+"""Save the fields that the sender of a signal has left out, so that every replay gets the same.
+
+A default factory, such as one for an id, would otherwise run again in each. The sender's own record
+stays as it is, because other waits can read it with other types.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from typing import TYPE_CHECKING, Any
+
+from alkstore_core._codec.fields import difference
+from alkstore_core._codec.unset import restore_unset, unset_fields
+from alkstore_core.errors import CodecError
+from alkstore_core.payload import encode_stored
+
+if TYPE_CHECKING:
+    from alkstore_core.tasks._definition.annotations import ValueCodec
+    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+
+
+async def with_defaults(point: Checkpoint, codec: ValueCodec, sent: dict[str, Any]) -> Any:
+    """Decode the outcome of a wait for a signal.
+
+    Raises:
+        CodecError: The value that was sent does not fit the type.
+
+    """
+    value, saved = _decoded(codec, sent), point.get("completed")
+    # A corrected signal has replaced the one that the record may be for.
+    if saved is None or saved["of"] != point.token:
+        if (data := _completed(point, codec, sent["value"], value)) is None:
+            return value
+        text = encode_stored(data).decode()
+        write = point.write("completed", text, of=point.token, unset=unset_fields(value))
+        await (point.add(write) if saved is None else point.put([write]))
+        saved = point.get("completed") or sent
+    with contextlib.suppress(CodecError):  # A deploy may have changed the type.
+        return _decoded(codec, saved)
+    return value
+
+
+def _decoded(codec: ValueCodec, saved: dict[str, Any]) -> Any:
+    return restore_unset(codec.decode_checkpoint(saved["value"]), saved.get("unset"))
+
+
+def _completed(point: Checkpoint, codec: ValueCodec, sent: Any, value: Any) -> Any:
+    """Return the data of `value` if `sent` lacks some of its fields, and otherwise `None`."""
+    if not codec.is_annotated or not isinstance(sent, dict | list):
+        return None
+    try:
+        whole = codec.to_json(value)
+    except CodecError as error:
+        warn_if_unstable(point, codec, sent, error)
+        return None
+    if (merged := _merged(sent, whole)) == sent:
+        return None
+    # Keep what the type ignores, because a later deploy may read it. An alias can rule that out.
+    with contextlib.suppress(CodecError):
+        if difference(codec.decode(whole), codec.decode(merged)) is None:
+            return merged
+    return whole
+
+
+def _merged(sent: Any, whole: Any) -> Any:
+    if isinstance(sent, dict) and isinstance(whole, dict):
+        return whole | {key: _merged(each, whole.get(key)) for key, each in sent.items()}
+    if isinstance(sent, list) and isinstance(whole, list) and len(sent) == len(whole):
+        return list(map(_merged, sent, whole))
+    return sent
+
+
+def warn_if_unstable(point: Checkpoint, codec: ValueCodec, sent: Any, error: CodecError) -> None:
+    """Warn if a type that cannot read its own output, as with a `SecretStr`, has a new default."""
+    if codec.decode(sent) != codec.decode(sent):
+        point.workflow.warn_once(
+            "workflow.unstable_message",
+            f"{point} gives another value in every replay; send all the fields that have a "
+            f"default factory, because they cannot be saved: {error}",
+        )
