@@ -18,6 +18,7 @@ from alkstore_core.jobspec import JobSpec
 from alkstore_core.spi import FollowUp, RecordWrite
 from alkstore_core.support.stored_names import (
     BUSY_PREFIX,
+    NAMED_ON_CANCEL_PART,
     ON_CANCEL_PART,
     STEP_PREFIX,
     UNDOES_HEADER,
@@ -38,7 +39,8 @@ BUSY_CHILD_TTL: Final = 7 * 86_400
 
 def clean_up_key(ref: str, name: str | None = None) -> str:
     """Return the key of one of a job's clean-ups. That of the unnamed one is a prefix of all."""
-    return f"{STEP_PREFIX}{ref}/{ON_CANCEL_PART}" + ("" if name is None else f"-{digest(name)}")
+    part = ON_CANCEL_PART if name is None else NAMED_ON_CANCEL_PART + digest(name)
+    return f"{STEP_PREFIX}{ref}/{part}"
 
 
 def encode_clean_up(job: FollowUp | None) -> str:

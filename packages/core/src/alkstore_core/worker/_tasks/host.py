@@ -76,7 +76,7 @@ class Host:
         self.cancelled: frozenset[str] = frozenset()
         """The refs of the jobs that were cancelled while they were claimed."""
 
-    def warn_once(self, run: Run, event: str, text: str) -> None:
+    def warn_once(self, event: str, text: str, run: Run) -> None:
         """Log a warning about a task's code, unless this worker already has for another run."""
         executor, job = run.route.executor, run.job
         if (executor.task_name, event) not in self.warned:

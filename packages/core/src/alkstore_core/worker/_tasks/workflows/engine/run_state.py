@@ -129,7 +129,7 @@ class RunState(Rules):
 
     def warn_once(self, event: str, text: str) -> None:
         """Log a warning about the task's code, unless this worker already has for another run."""
-        self.host.warn_once(self.run, event, text)
+        self.host.warn_once(event, text, self.run)
 
     def hold(self, reason: str, *, ends_with_deploy: bool = True) -> None:
         """End the attempt without using it, and keep the job pending; see `flows/holds.py`."""
