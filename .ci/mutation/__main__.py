@@ -1,6 +1,7 @@
 """Plant random one-line bugs in a copy of the source, and report those that no test catches.
 
     .venv/bin/tox run -e mutation -- --seed 1 --size 50
+    .venv/bin/python .ci/mutation --since HEAD~5 --tests packages/core/tests/cli
     .venv/bin/python .ci/mutation --work /tmp/mutation alkstore_core/support/sizes.py:25:1
 
 mutmut supplies the changes. Its own runner cannot run several suites, and skips properties and
@@ -12,6 +13,7 @@ import compileall
 import contextlib
 import itertools
 import os
+import re
 import secrets
 import shutil
 import sys
@@ -19,15 +21,16 @@ import tempfile
 from pathlib import Path
 
 import mutants
+from changed import SOURCES, lines_since
 from covering import Covering
-from suites import Suite
+from suites import ROOT, Suite
 
-ROOT = Path(__file__).resolve().parents[2]
 QUICK = "not (alone or repeat or slow)"
 SLOW = "slow and not (alone or repeat)"
 BOTH = "not (alone or repeat)"
 FEATURES = "fleet limits schedules shards stores tasks testing transactions workers workflows"
-# Each suite's folder, markers and paths. Most tests of joining need a driver, and are slow.
+# The tests of the areas: each suite's folder, markers and paths.
+# Most tests of joining need a driver, and are slow.
 SUITES = [
     ("core/tests", QUICK, "messaging sql stores sync tasks workers"),
     ("core/tests/integration", QUICK, FEATURES),
@@ -36,27 +39,77 @@ SUITES = [
     ("postgres/tests", BOTH, "test_join* test_*_url* test_*_routes.py test_*_tls.py *standby.py"),
     ("sqlite/tests", BOTH, "test_join* test_urls.py test_prepare* test_file* test_batching_w*"),
 ]
+# The suite that a test's path belongs to.
+SUITE = re.compile(r".*/tests(/(browser|compat|integration|windows)\b)?")
 
 
 def copy_source(source: Path) -> None:
     """Copy the packages, and make every process that we start import the copy."""
-    if not source.exists():
-        for package in ROOT.glob("packages/*/src"):
-            ignored = shutil.ignore_patterns("__pycache__")
-            shutil.copytree(package, source, ignore=ignored, dirs_exist_ok=True)
-        compileall.compile_dir(source, quiet=1)
+    shutil.rmtree(source, ignore_errors=True)
+    for package in mutants.matching(ROOT, SOURCES):
+        ignored = shutil.ignore_patterns("__pycache__")
+        shutil.copytree(package, source, ignore=ignored, dirs_exist_ok=True)
     sys.path.insert(0, str(source))
     # Bytecode of one mutant could pass for that of the next, if their size and second are equal.
     os.environ.update(PYTHONPATH=str(source), PYTHONDONTWRITEBYTECODE="1")
 
 
-def start(folder: str, marks: str, patterns: str) -> Suite:
-    """Collect one of the `SUITES`."""
-    tests = ROOT / "packages" / folder
-    paths = [str(path) for pattern in patterns.split() for path in sorted(tests.glob(pattern))]
+def choose_mutants(
+    source: Path, options: argparse.Namespace
+) -> tuple[list[mutants.Mutant], set[Path]]:
+    """Return the mutants to try, and the files that they were chosen from."""
+    if options.names:
+        chosen = [mutants.named(source, name) for name in options.names]
+        return chosen, {mutant.path for mutant in chosen}
+    if options.since or options.files:
+        pool = mutants.files(source, options.files or ["*"])
+        if options.since:
+            changed = lines_since(ROOT, options.since)
+            pool = {source / file: changed[file] for file in changed if source / file in pool}
+            if not pool:
+                sys.exit(f"No line of the selected source is new or changed since {options.since}.")
+        pools = {f"{len(pool)} files": pool}
+    else:
+        pools = {area: mutants.files(source, paths) for area, paths in mutants.AREAS.items()}
+    print(f"Seed {options.seed}")
+    if not (chosen := mutants.sample(source, pools, options.seed, options.size)):
+        sys.exit("The selected lines have no mutants. Only code inside functions is mutated.")
+    return chosen, set().union(*pools.values())
+
+
+def choose_tests(
+    source: Path, files: set[Path], options: argparse.Namespace
+) -> list[tuple[str, list[Path]]]:
+    """Return the markers and paths of each suite that tests the mutated files."""
+    if options.tests:
+        by_suite = {}
+        for path in mutants.matching(ROOT, options.tests):
+            if not (suite := SUITE.match(str(path.relative_to(ROOT)))):
+                sys.exit(f"--tests needs paths in a package's `tests` folder, not {path}.")
+            by_suite.setdefault(suite[0], []).append(path)
+        return [(options.markers, paths) for paths in by_suite.values()]
+    of_areas = [
+        (marks, mutants.matching(ROOT / "packages" / folder, patterns.split()))
+        for folder, marks, patterns in SUITES
+    ]
+    if not (options.names or options.since or options.files):
+        return of_areas
+    packages = {path.relative_to(source).parts[0] for path in files}
+    sources = mutants.matching(ROOT, SOURCES)
+    folders = [src.with_name("tests") for src in sources for p in packages if (src / p).exists()]
+    if "alkstore_core" in packages:
+        folders.append(ROOT / "packages/core/tests/integration")
+    elif files.isdisjoint(mutants.files(source, itertools.chain(*mutants.AREAS.values()))):
+        of_areas = []
+    return [(options.markers, [folder]) for folder in folders] + of_areas
+
+
+def start(marks: str, paths: list[Path]) -> Suite:
+    """Collect the tests of one suite."""
     options = ["-q", "--tb=line", "-m", marks, f"--config-file={ROOT / 'pyproject.toml'}"]
     plugins = ["-o", f"pythonpath={ROOT / '.ci'}", "-p", "frozen_heap"]
-    return Suite([*options, *plugins, *paths])
+    # The tox environment does not install the fuzzer.
+    return Suite([*options, *plugins, "--ignore-glob=*/test_fuzz.py", *map(str, paths)])
 
 
 def catcher(
@@ -99,22 +152,27 @@ def main() -> int:
     """Try a sample of mutants, or the named ones."""
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("names", nargs="*", help="mutants to try instead of a sample")
+    parser.add_argument("--since", metavar="COMMIT", help="mutate only lines changed since then")
+    parser.add_argument("--files", nargs="+", metavar="GLOB", help="to mutate, relative to `src`")
+    parser.add_argument("--tests", nargs="+", metavar="GLOB", help="relative to the repository")
+    parser.add_argument("--markers", default=QUICK, help="of the tests, as for `pytest -m`")
     parser.add_argument("--seed", type=int, default=secrets.randbelow(10**6))
     parser.add_argument("--size", type=int, default=200, help="the number of mutants")
     parser.add_argument("--seconds", type=float, default=30, help="of tests for each mutant")
     parser.add_argument("--at-least", type=float, default=0, metavar="SHARE")
-    parser.add_argument("--work", type=Path, help="a folder that keeps the copy and its coverage")
+    parser.add_argument("--work", type=Path, help="a folder that keeps the coverage")
     options = parser.parse_args()
     with contextlib.ExitStack() as stack:
         work = Path(options.work or stack.enter_context(tempfile.TemporaryDirectory())).resolve()
-        copy_source(work / "src")
-        suites = [stack.enter_context(contextlib.closing(start(*suite))) for suite in SUITES]
-        covering = Covering(work, suites)
-        if options.names:
-            chosen = [mutants.named(work / "src", name) for name in options.names]
-        else:
-            print(f"Seed {options.seed}")
-            chosen = mutants.sample(work / "src", options.seed, options.size)
+        source = work / "mutated-source"
+        copy_source(source)
+        chosen, files = choose_mutants(source, options)
+        tests = choose_tests(source, {mutant.path for mutant in chosen}, options)
+        compileall.compile_dir(source, quiet=1)
+        suites = [stack.enter_context(contextlib.closing(start(*suite))) for suite in tests]
+        if not any(suite.tests for suite in suites):
+            sys.exit(f"No selected test has the markers {options.markers!r}. Change --markers.")
+        covering = Covering(source, files, suites)
         caught = sum(is_caught(mutant, suites, covering, options.seconds) for mutant in chosen)
     print(f"The tests caught {caught} of {len(chosen)} mutants.")
     return 0 if caught >= options.at_least * len(chosen) else 1

@@ -1,23 +1,27 @@
 """Record which tests run each line, and rank them for a mutant."""
 
+import hashlib
 import json
 import tempfile
 from collections import defaultdict
 from pathlib import Path
 
 import coverage
-from mutants import AREAS, Mutant, files
-from suites import Suite
+from mutants import Mutant
+from suites import ROOT, Suite
 
 # A process that a test starts finds the test's name in its environment.
+# The contract suite's tests run copies of it, in folders named `kit` and a number.
 SETTINGS = """
 [run]
 parallel = true
 data_file = {folder}/lines
-context = ${{PYTEST_CURRENT_TEST}}
+context = ${{MUTATION_TEST}}
 concurrency = greenlet,thread
 disable_warnings = no-data-collected,trace-changed
 include = {files}
+[paths]
+copies = {source}/alkstore_contract,*/kit*/alkstore_contract
 """
 LIMIT_S = 120
 
@@ -25,16 +29,30 @@ LIMIT_S = 120
 class Covering:
     """The duration and the lines of each test that passes without a mutant.
 
-    They are saved in the working folder, so a later run there measures only new tests.
+    They are saved in the working folder. A later run there measures only the tests in changed
+    files, unless the source has changed or the run needs a file that was not measured.
     """
 
-    def __init__(self, work: Path, suites: list[Suite]) -> None:
-        self._source = work / "src"
-        saved = work / "tests.json"
-        known = json.loads(saved.read_text()) if saved.exists() else {}
+    def __init__(self, source: Path, files: set[Path], suites: list[Suite]) -> None:
+        self._source = source
+        path = source.with_suffix(".json")
+        saved = json.loads(path.read_text()) if path.exists() else {}
+        digest = _digest(source, "**/*.py")
+        if saved.get("source") != digest or not files <= set(map(Path, saved["files"])):
+            if saved:
+                print("Measuring again, because the source or the choice of files has changed.")
+            saved = {"source": digest, "files": sorted(map(str, files)), "tests": {}}
+        self._files = saved["files"]
+        digests = {t: _digest(ROOT, t.partition("::")[0]) for s in suites for t in s.tests}
+        known = saved["tests"]
         for suite in suites:
-            known |= self._measure(suite, [test for test in suite.tests if test not in known])
-            saved.write_text(json.dumps(known))
+            stale = [t for t in suite.tests if known.get(t, {}).get("digest") != digests[t]]
+            print(f"Measuring {len(stale)} of a suite's {len(suite.tests)} tests", flush=True)
+            for test in stale:
+                known.pop(test, None)
+            for test, result in self._measure(suite, stale).items():
+                known[test] = result | {"digest": digests[test]}
+            path.write_text(json.dumps(saved))
         self.seconds = {t: known[t]["seconds"] for s in suites for t in s.tests if t in known}
         self._tests = defaultdict(lambda: defaultdict(set))
         for test in self.seconds:
@@ -58,8 +76,9 @@ class Covering:
         found = {}
         with tempfile.TemporaryDirectory() as folder:
             settings = Path(folder, "settings")
-            paths = ",".join(str(path) for area in AREAS for path in files(self._source, area))
-            settings.write_text(SETTINGS.format(folder=folder, files=paths))
+            copies = [path.replace(str(self._source), "*/kit*") for path in self._files]
+            paths = ",".join(self._files + copies)
+            settings.write_text(SETTINGS.format(folder=folder, files=paths, source=self._source))
             while tests:
                 passed = suite.run(dict.fromkeys(tests, LIMIT_S), measure=settings)
                 found |= {test: {"seconds": passed[test], "lines": {}} for test in passed}
@@ -71,8 +90,11 @@ class Covering:
             data = measured.get_data()
             for path in data.measured_files():
                 for line, contexts in data.contexts_by_lineno(path).items():
-                    for context in contexts:
-                        test = context if context in found else context.rpartition(" (")[0]
-                        if test in found:
-                            found[test]["lines"].setdefault(path, []).append(line)
+                    for test in found.keys() & contexts:
+                        found[test]["lines"].setdefault(path, []).append(line)
         return found
+
+
+def _digest(root: Path, pattern: str) -> str:
+    files = sorted(root.glob(pattern))
+    return hashlib.sha256(b"".join(bytes(path) + path.read_bytes() for path in files)).hexdigest()

@@ -8,7 +8,8 @@ import contextlib
 import difflib
 import itertools
 import random
-from collections.abc import Iterator
+import sys
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -44,6 +45,8 @@ AREAS = {
 REDUNDANT = {"string.lower", "string.upper"}
 LOGGER = matchers.Name(matchers.MatchRegex("_?log(ger)?"))
 LOG_CALL = matchers.Call(func=matchers.Attribute(value=LOGGER))
+# Files to draw mutants from, each with the lines that may change, or None for all.
+Pool = dict[Path, set[int] | None]
 
 
 @dataclass(frozen=True)
@@ -77,9 +80,9 @@ class Mutant:
 
 
 class Changes:
-    """The possible changes to one file, by name."""
+    """The possible changes to one file, or to some of its lines, by name."""
 
-    def __init__(self, root: Path, path: Path) -> None:
+    def __init__(self, root: Path, path: Path, lines: set[int] | None = None) -> None:
         self._path = path
         self._module = cst.parse_module(path.read_text())
         wrapper = MetadataWrapper(self._module, unsafe_skip_copy=True)
@@ -93,7 +96,8 @@ class Changes:
                         line = self._positions[node].start.line
                         numbers[line] = numbers.get(line, 0) + 1
                         key = f"{path.relative_to(root)}:{line}:{numbers[line]}"
-                        self.found[key] = node, changed, parents
+                        if lines is None or lines.intersection(self._lines(node, node)):
+                            self.found[key] = node, changed, parents
 
     def mutant(self, name: str) -> Mutant:
         """Make one of the changes."""
@@ -126,23 +130,31 @@ def _mutable(node: cst.CSTNode, parents: tuple) -> Iterator[tuple[cst.CSTNode, t
         yield from _mutable(child, (*parents, node))
 
 
-def files(root: Path, area: str) -> list[Path]:
-    """Return the files of an area."""
-    found = [sorted(root.glob(pattern)) for pattern in AREAS[area]]
-    if not all(found):
-        raise LookupError(f"a pattern of the area {area!r} matches no file: update AREAS")
-    return list(itertools.chain(*found))
+def matching(root: Path, patterns: Iterable[str]) -> list[Path]:
+    """Return the paths that match glob patterns, and exit if a pattern matches none."""
+    found = []
+    for pattern in patterns:
+        if Path(pattern).is_absolute() or not (paths := sorted(root.glob(pattern))):
+            sys.exit(f"The pattern {pattern!r} must match a path relative to {root}.")
+        found += paths
+    return found
 
 
-def sample(root: Path, seed: int, size: int) -> list[Mutant]:
-    """Draw mutants at random, from each area in turn."""
+def files(root: Path, patterns: Iterable[str]) -> Pool:
+    """Return the Python files that match glob patterns, or are in a folder that does."""
+    paths = (sorted(p.rglob("*")) if p.is_dir() else [p] for p in matching(root, patterns))
+    return {path: None for path in itertools.chain(*paths) if path.suffix == ".py"}
+
+
+def sample(root: Path, pools: dict[str, Pool], seed: int, size: int) -> list[Mutant]:
+    """Draw mutants at random, from each pool in turn."""
     generator = random.Random(seed)  # noqa: S311 - not a secret
     shuffled = []
-    for area in AREAS:
-        changes = [Changes(root, path) for path in files(root, area)]
+    for title, pool in pools.items():
+        changes = [Changes(root, path, lines) for path, lines in pool.items()]
         names = [(file, name) for file in changes for name in file.found]
         generator.shuffle(names)
-        print(f"{area}: {len(names)} possible mutants")
+        print(f"{title}: {len(names)} possible mutants")
         shuffled.append(names)
     in_turn = filter(None, itertools.chain(*itertools.zip_longest(*shuffled)))
     return [file.mutant(name) for file, name in itertools.islice(in_turn, size)]
@@ -150,4 +162,7 @@ def sample(root: Path, seed: int, size: int) -> list[Mutant]:
 
 def named(root: Path, name: str) -> Mutant:
     """Return the mutant that an earlier run printed."""
-    return Changes(root, root / name.partition(":")[0]).mutant(name)
+    path = root / name.partition(":")[0]
+    if not path.is_file() or name not in (changes := Changes(root, path)).found:
+        sys.exit(f"There is no mutant {name!r}. A name is valid only until its file changes.")
+    return changes.mutant(name)

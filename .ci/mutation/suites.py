@@ -21,6 +21,8 @@ import psutil
 import pytest
 from mutants import Mutant
 
+ROOT = Path(__file__).resolve().parents[2]
+
 
 class Suite:
     """A process that has collected the tests that these pytest arguments select."""
@@ -126,6 +128,7 @@ class _Server:
         items = [self._items[test] for test in tests]
         for item, following in zip(items, [*items[1:], None], strict=True):
             if measuring:
+                os.environ["MUTATION_TEST"] = item.nodeid
                 measuring.start()  # For each test, because some replace the trace function.
                 measuring.switch_context(item.nodeid)
             started = time.monotonic()
