@@ -14,7 +14,7 @@ from waiting import until
 from alkstore_core import ManualClock
 from alkstore_core._state.flows import inboxes
 from alkstore_core.cli._root import root
-from alkstore_core.fleet import _messages
+from alkstore_core.fleet import Fleet, _messages
 from alkstore_core.tasks._refs import waiters
 from alkstore_core.web import status_app
 from alkstore_core.worker import App, Fail, current_job
@@ -263,3 +263,56 @@ async def test_commands_explain_their_failures(app, start, cli, clock, monkeypat
         ("not held", 1, "discard-message", "1"),
     ]:
         assert text in await cli(*words, status=status)
+
+
+@on_sqlite
+async def test_a_message_to_another_topic_names_the_awaited_one(start, cli, store):
+    """The command and the form say so, but not for the right topic or a job that is ready."""
+    ref = await start()
+    assert "it now waits on topic 'bids'" in await cli("send", ref.id, "Bids", "1")
+    async with browser(store) as client:
+        for topic in ("a:<b>", "bids"):
+            form = {"topic": topic, "value": "1"}
+            page = html.unescape((await client.post(f"send-message?ref={ref.id}", data=form)).text)
+            assert ("it was waiting on topic 'bids'." in page) == (topic != "bids")
+    assert "waits" not in await cli("send", ref.id, "bids", "1")
+    assert "now waits" in await cli("send", ref.id, "other")
+    await Fleet(store).run_now("auction", 1)
+    assert "waits" not in await cli("send", ref.id, "other")
+
+
+@on_sqlite
+@pytest.mark.parametrize("is_kept", [True, False])
+async def test_the_tools_name_the_latest_job_of_a_chain(start, cli, store, clock, is_kept):
+    """The first job has continued three times. Its id leads on even after its records are gone."""
+    ref = await start(0, 0, 0)
+    latest = (await store.queue("auction").jobs())[0].headers["alkstore-ref"]
+    if is_kept:
+        assert (await cli("jobs", "auction", "--id", ref.id, "--json"))["latest"] == latest
+        assert re.search(f"latest job +{latest}", await cli("jobs", "auction", "--id", ref.id))
+    else:
+        await clock.advance(10 * 86_400)
+        await store._runtime.session().prune_records(1000)
+        await store._runtime.session().prune_finished(1000)
+    refusal = await cli("cancel", "auction", ref.id, status=1)
+    assert f"its chain goes on as job {latest} of 'auction'" in refusal
+    assert f"has continued as job {latest}" in await cli("send", ref.id, "bids", status=1)
+    async with browser(store) as client:
+        page = await client.get(f"/job?ref={ref.id}")
+    assert f'href="job?ref={latest}" id="latest"' in page.text
+    assert page.status_code == (200 if is_kept else 404)
+    await cli("cancel", "auction", latest)
+    assert f"has ended with job {latest}" in await cli("cancel", "auction", ref.id, status=1)
+
+
+@in_memory
+async def test_the_page_shows_an_unread_signal(app, start, store):
+    """Its name and value stay text."""
+    ref = await start()
+    assert await ref.signal("<i>stop", "<b>now")
+    assert await ref.send("bids", 0)
+    await drain(app)
+    async with browser(store) as client:
+        page = (await client.get(f"/job?ref={ref.id}")).text
+    assert ("Unread signals" in page, "<i>" in page, "<b>" in page) == (True, False, False)
+    assert re.search(r"Signal &lt;i&gt;stop.*unread.*&lt;b&gt;now", page)

@@ -1,12 +1,16 @@
 """A workflow is held if a replay gives its branches, steps or children different work."""
 
 import functools
+import json
 
 import pytest
 from deployment_rig import assert_held
 from flow_rig import on_memory
 
 from alkstore_core import App
+from alkstore_core._state.flows import layout
+from alkstore_core._state.keys import digest
+from alkstore_core._store.records import Records, record
 from alkstore_core.fleet import Fleet
 from alkstore_mem.testing import drain
 
@@ -196,3 +200,68 @@ class TestCheckArguments:
             app.workflow(name="a", check_arguments="no")(lambda: None)
         with pytest.raises(TypeError, match="unknown option"):
             app.task(name="a", check_arguments=True)(lambda: None)
+
+
+LAZY = {
+    "range": range,
+    "step": lambda n: range(0, 9, n),
+    "nested slice": lambda n: {"rows": [slice(n, None)]},
+    "keys": lambda n: {n: 0}.keys(),
+    "values": lambda n: {0: n}.values(),
+    "items": lambda n: {0: n}.items(),
+}
+
+
+def _with_argument(value):
+    async def body(job):
+        await job.step("mail", bool, value)
+        await job.wait_for("go")
+
+    return body
+
+
+@on_memory
+class TestRangesAndViews:
+    """A finished step gets another range, slice or dictionary view."""
+
+    @pytest.mark.parametrize("make", LAZY.values(), ids=LAZY)
+    async def test_another_one_holds_the_job(self, site, make):
+        """The rollback ends the hold."""
+        await site.start(_with_argument(make(2)), check_arguments=True)
+        assert_held(await site.redeploy(_with_argument(make(4)), check_arguments=True), "differ")
+        await site.redeploy(_with_argument(make(2)), check_arguments=True)
+        assert (await site.go()).state == "succeeded"
+
+    async def test_the_order_of_a_view_does_not_count(self, site):
+        """It can come from a set, whose order differs between processes."""
+        await site.start(_with_argument({1: 1, 2: 2}.items()), check_arguments=True)
+        await site.redeploy(_with_argument({2: 2, 1: 1}.items()), check_arguments=True)
+        assert (await site.go()).state == "succeeded"
+
+    async def test_without_the_option_it_only_warns(self, site, caplog):
+        """Even in `parallel`, where release 0.7 lets such a job go on."""
+
+        def flow(users):
+            async def body(job):
+                await job.parallel("all", lambda: job.step("mail", bool, users))
+                await job.wait_for("go")
+
+            return body
+
+        await site.start(flow(range(2)))
+        await site.redeploy(flow(range(4)))
+        assert ((await site.go()).state, "may belong to other" in caplog.text) == (
+            "succeeded",
+            True,
+        )
+
+    async def test_a_step_that_release_0_7_has_saved_is_not_held(self, site, store):
+        """Both releases store the same `call`, which has only the class of a range."""
+        await site.start(_with_argument(range(2)), check_arguments=True)
+        records = Records(store)
+        stored = await records.get(layout.step(site.ref.id, "mail", "value"))
+        saved = json.loads(stored.value)
+        assert saved.pop("lazy") != saved["call"] == digest("NoneType bool range {}")[:16]
+        assert await records.replace(stored, record(stored.key, saved, 60, site.ref.id))
+        await site.redeploy(_with_argument(range(2)), check_arguments=True)
+        assert (await site.go()).state == "succeeded"

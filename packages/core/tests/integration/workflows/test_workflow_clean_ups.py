@@ -1,16 +1,18 @@
 """Clean-ups: `job.on_cancel`."""
 
 import asyncio
+import uuid
 
 import pytest
-from flow_rig import on_memory, redrive, stored_job
-from task_rig import running
+from flow_rig import engine_independent, on_memory, redrive, stored_job
+from task_rig import reaches, running
 from waiting import until
 
 from alkstore_core import Fail, Snooze
 from alkstore_core._state.flows.cancelling import request_stop
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
+from alkstore_core.worker._tasks.workflows.engine import conversation
 from alkstore_mem.testing import drain, eager
 
 
@@ -187,3 +189,177 @@ async def test_a_successor_starts_with_the_clean_up_set_for_it(site, caplog, las
     await drain(site.app)
     assert site.effects == (["release"] if last_call == "release" else [])
     assert ("its clean-up ends with it" in caplog.text) == (last_call == "missing")
+
+
+@on_memory
+async def test_a_clean_up_before_a_later_step_does_not_pass_on(site, caplog):
+    """It follows `continue_with`, but undoes a step of this job, whose success is final."""
+
+    def body(job):
+        job.continue_with(site.flow.using(delay="30d").bind())
+        job.on_cancel(site.child.bind("refund"))
+        job.step_sync("charge", int)
+
+    site.deploy(body)
+    ref = await site.flow.enqueue()
+    await drain(site.app)
+    assert await ref.chain.cancel()
+    await drain(site.app)
+    assert (site.effects, "its clean-up ends with it" in caplog.text) == ([], True)
+
+
+def servers(site, names, name_of=str, ending=lambda job: job.wait_for("go")):
+    """Return a workflow in which each branch sets the clean-up of its own server."""
+
+    async def body(job):
+        async def create(server):
+            job.on_cancel(site.child.bind(f"old {server}"), name=name_of(server))
+            job.on_cancel(site.child.bind(f"delete {server}"), name=name_of(server))
+            await job.step("create", int)
+
+        await job.map("servers", create, names)
+        await ending(job)
+
+    return body
+
+
+@pytest.mark.parametrize("is_running", [False, True])
+async def test_each_name_keeps_its_latest_clean_up(site, caplog, is_running):
+    """Names of any usual type and the unnamed clean-up stand side by side. `None` removes one."""
+    key = uuid.uuid4()
+
+    async def work():
+        site.do("working")
+        if is_running:
+            await asyncio.Event().wait()
+
+    async def ending(job):
+        job.on_cancel(site.child.bind("unnamed"))
+        job.on_cancel(None, name="2")
+        await job.step("work", work)
+        await job.wait_for("go")
+
+    site.deploy(servers(site, "abcd", {"a": "", "b": 2, "c": key, "d": "d/é"}.get, ending))
+    async with running(site.app):
+        ref = await site.flow.enqueue()
+        await until(lambda: site.effects)
+        await reaches(ref, state="running" if is_running else "pending")
+        site.effects.clear()
+        assert await ref.cancel()
+        await reaches(ref, state="cancelled")
+    await drain(site.app)
+    assert sorted(site.effects) == ["delete a", "delete c", "delete d", "unnamed"]
+    assert "on_cancel" not in caplog.text
+
+
+@engine_independent
+async def test_a_cancel_enqueues_more_clean_ups_than_one_page(site, store):
+    """A job has 1,200 names."""
+
+    async def body(job):
+        for number in range(1200):
+            job.on_cancel(site.child.bind(f"{number}"), name=number)
+        await job.wait_for("go")
+
+    await site.start(body)
+    assert await site.ref.cancel()
+    assert len({job.payload for job in await store.queue("child").jobs(limit=2000)}) == 1200
+
+
+@on_memory
+async def test_unnamed_clean_ups_of_two_branches_warn_once(site, caplog):
+    """Only the last one runs."""
+    await site.start(servers(site, "abc", lambda _: None))
+    assert await site.ref.cancel()
+    await site.run()
+    assert site.effects == ["delete c"]
+    assert caplog.text.count("'servers/1' replaces the clean-up of branch 'servers/0'") == 1
+    assert caplog.text.count("name=...") == 1
+
+
+@on_memory
+@pytest.mark.parametrize("how", ["same name", "same call", "removed", "one branch"])
+async def test_harmless_replacements_do_not_warn(site, caplog, how):
+    """No branch loses an unnamed clean-up to another."""
+
+    async def body(job):
+        async def branch(item):
+            call = site.child.bind("undo" if how == "same call" else item)
+            if how != "one branch" or item == "a":
+                job.on_cancel(call, name="all" if how == "same name" else None)
+            if how == "removed":
+                job.on_cancel(None)
+            await job.step("work", int)
+
+        job.on_cancel(site.child.bind("before"))
+        await job.map("all", branch, ["a", "b"])
+        job.on_cancel(site.child.bind("after"))
+
+    assert (await site.start(body)).state == "succeeded"
+    assert "on_cancel" not in caplog.text
+
+
+@on_memory
+@pytest.mark.parametrize(
+    ("names", "error"),
+    [([True], "name must be"), ([1.5], "name must be"), ([1, 2, 1, 3], "can have 2 clean-ups")],
+)
+async def test_a_bad_name_or_too_many_fail_the_job(site, monkeypatch, names, error):
+    """No retry could correct these."""
+    monkeypatch.setattr(conversation, "MAX_NAMES", 2)
+
+    def body(job):
+        for name in names:
+            job.on_cancel(site.child.bind("undo"), name=name)
+            site.do(name)
+
+    status = await site.start(body)
+    assert (status.state, site.effects) == ("failed", [*names[:-1], "on_dead"])
+    assert error in status.last_error
+
+
+@on_memory
+async def test_named_clean_ups_pass_on_one_by_one(site, caplog):
+    """A successor inherits two names. It passes one on, and is warned that the other ends."""
+    rounds = iter([("a", "b"), ("a",)])
+
+    def body(job):
+        job.continue_with(site.flow.using(delay=60).bind())
+        for name in next(rounds):
+            job.on_cancel(site.child.bind(name), name=name)
+
+    site.deploy(body)
+    ref = await site.flow.enqueue()
+    await drain(site.app, replay=False)
+    assert "ends with it" not in caplog.text
+    await drain(site.app, advance=60, replay=False)
+    assert await ref.chain.cancel()
+    await drain(site.app)
+    assert (site.effects, "its clean-up ends with it" in caplog.text) == (["a"], True)
+
+
+@on_memory
+async def test_a_child_with_a_named_clean_up_is_not_restarted(site, store):
+    """Its unnamed clean-up has been removed, so only the named one shows that it was undone."""
+
+    async def ending(job):
+        job.on_cancel(None)
+        await job.wait_for("go")
+
+    site.deploy(servers(site, "a", ending=ending))
+    site.ref = await site.parent.enqueue()
+    await site.run()
+    (child,) = await store.queue("flow").jobs("pending")
+    assert await Fleet(store).cancel("flow", child.id)
+    await site.run()
+    await redrive(store, site.ref)
+    assert ((await site.run()).state, site.effects) == ("failed", ["delete a"])
+
+
+@on_memory
+async def test_eager_mode_runs_named_clean_ups(site):
+    """They have run when `cancel` returns."""
+    site.deploy(servers(site, "ab"))
+    async with eager(site.app):
+        assert await (await site.flow.enqueue()).chain.cancel()
+        assert sorted(site.effects) == ["delete a", "delete b"]

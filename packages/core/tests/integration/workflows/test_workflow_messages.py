@@ -2,6 +2,8 @@
 
 import asyncio
 import contextlib
+import functools
+import queue
 import uuid
 from decimal import Decimal
 
@@ -9,12 +11,15 @@ import pydantic
 import pytest
 from deployment_rig import assert_held
 from flow_rig import on_memory, redrive, stored_job
-from task_rig import running
+from task_rig import reaches, running
+from waiting import until
 
 from alkstore_core import App, InvalidArgument, current_job
 from alkstore_core._state.flows import inboxes
 from alkstore_core._state.flows.unread import discard_message
 from alkstore_core._store.records import Records
+from alkstore_core.fleet import Fleet
+from alkstore_core.spi import Claim
 from alkstore_mem.testing import drain, eager
 
 
@@ -315,3 +320,94 @@ async def test_a_default_that_cannot_be_saved_is_reported(site, caplog):
     assert await site.result() == "hidden"
     assert "another value in every replay" in caplog.text
     assert "hidden" not in caplog.text
+
+
+@on_memory
+@pytest.mark.parametrize("how", ["plain", "async", "race", "parallel"])
+async def test_each_message_of_a_backlog_gets_the_whole_timeout(site, clock, how):
+    """Five messages take 6 s each, with a timeout of 10 s. A sixth that takes 11 s times out."""
+    may_end = queue.SimpleQueue()
+
+    def handle(number):
+        site.do(number)
+        may_end.get(timeout=30)
+
+    def plain(job):
+        for n in range(6):
+            job.step_sync(f"handle-{n}", handle, job.receive_sync("in"))
+
+    async def loop(job):
+        for n in range(6):
+            receive = functools.partial(job.receive, "in")
+            if how == "race":
+                _, number = await job.race(f"r{n}", a=receive, b=lambda: job.receive("other"))
+            else:
+                number = await receive()
+            await job.step(f"handle-{n}", handle, number)
+
+    async def in_branch(job):
+        await job.parallel("p", lambda: loop(job))
+
+    site.deploy({"plain": plain, "parallel": in_branch}.get(how, loop), timeout=10, max_attempts=1)
+    site.ref = await site.flow.enqueue()
+    await send(site, *range(6))
+    async with running(site.app):
+        for n in range(6):
+            await until(lambda n=n: n in site.effects)
+            await clock.advance(6 if n < 5 else 11)
+            await asyncio.sleep(0.01)  # The worker checks its timeouts.
+            may_end.put(None)
+        assert "timed out" in (await reaches(site.ref, state="failed")).last_error
+
+
+@on_memory
+async def test_a_backlog_gives_a_hung_branch_no_more_time(site, clock):
+    """One branch takes a message after another branch's step has run for most of the timeout."""
+    may_end = asyncio.Event()
+
+    async def hang():
+        site.do("hanging")
+        await asyncio.Event().wait()
+
+    async def receive(job):
+        await job.step("pause", may_end.wait)
+        await job.step("handle", site.do, await job.receive("in"))
+
+    async def body(job):
+        await job.parallel("p", lambda: job.step("hang", hang), lambda: receive(job))
+
+    site.deploy(body, timeout=10, max_attempts=1)
+    site.ref = await site.flow.enqueue()
+    await send(site, 1)
+    async with running(site.app):
+        await until(lambda: site.effects)
+        await clock.advance(8)
+        may_end.set()
+        await until(lambda: 1 in site.effects)
+        await clock.advance(3)
+        await reaches(site.ref, state="failed")
+
+
+@on_memory
+@pytest.mark.parametrize("action", ["receive", "publish"])
+async def test_a_worker_without_the_claim_takes_and_shows_nothing(site, store, action):
+    """Another worker has taken the job over, although this one's clock says that it is in time."""
+
+    async def lose_claim(job):
+        assert await (await Records(store).writer()).requeue("flow", Claim(job.id, 1), 0, None)
+        site.other = await store.queue("flow").claim_one("other")
+
+    async def body(job):
+        await job.step("stall", lose_claim, job.job)
+        job.publish("stale", True)
+        await (job.receive("in") if action == "receive" else job.step("work", site.do, "work"))
+
+    site.deploy(body)
+    site.ref = await site.flow.enqueue()
+    await send(site, 1)
+    await drain(site.app, collect_errors=True, replay=False)
+    assert (site.other.job.attempts, site.effects) == (2, [])
+    events = await Fleet(store).timeline(site.ref.id)
+    assert [(e.kind, e.state) for e in events if e.name.startswith("in")] == [("message", "unread")]
+    with pytest.raises(TimeoutError):
+        await site.ref.get("stale")

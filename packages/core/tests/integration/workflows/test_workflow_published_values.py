@@ -2,6 +2,7 @@
 
 import asyncio
 
+import pydantic
 import pytest
 from flow_rig import on_memory
 from task_rig import running
@@ -163,3 +164,20 @@ async def test_misplaced_calls_fail_at_once(site, decorator, body, error):
     status = await site.start(body, decorator)
     assert (status.state, status.attempts) == ("failed", 1)
     assert error in status.last_error
+
+
+@on_memory
+async def test_get_restores_the_unset_fields_of_a_model(site):
+    """A partial update must not look as if its defaults were given, also through the chain."""
+
+    class Patch(pydantic.BaseModel):
+        name: str = ""
+        email: str | None = None
+
+    def body(job):
+        job.publish("patch", Patch(name="new"))
+        job.continue_with(site.child.bind("next"))
+
+    await site.start(body)
+    for ref in (site.ref, site.ref.chain):
+        assert (await ref.get("patch", Patch)).model_dump(exclude_unset=True) == {"name": "new"}

@@ -1,12 +1,17 @@
 """Successors: `job.continue_with` and `task.find`."""
 
+import contextlib
+import re
+from datetime import timedelta
+
 import pytest
-from flow_rig import on_memory, stored_job
+from flow_rig import engine_independent, on_memory, stored_job
 from task_rig import reaches, running
 
-from alkstore_core import App, Fail, current_job
+from alkstore_core import App, CodecError, Fail, current_job
 from alkstore_core._state.flows.cancelling import request_stop
 from alkstore_core._store.records import Records
+from alkstore_core.fleet import Fleet
 from alkstore_mem import MemStore
 from alkstore_mem.testing import drain
 
@@ -160,3 +165,123 @@ async def test_a_loop_that_does_not_return_is_told_to(site, caplog):
     """Only the last `continue_with` counts, and the worker warns once."""
     await site.start(lambda job: [job.continue_with(site.child.bind(each)) for each in "abc"])
     assert (site.effects, caplog.text.count("so return after it")) == (["c"], 1)
+
+
+async def signals_of(store, ref):
+    """Return the events about signals in a job's timeline."""
+    events = await Fleet(store).timeline(ref.id)
+    return [(e.kind, e.name, e.state, e.preview) for e in events if e.kind in {"signal", "wait"}]
+
+
+@pytest.mark.parametrize("decorator", ["workflow", "task"])
+@pytest.mark.repeat_on("(sqlite|postgres)-task")
+async def test_the_hand_over_reports_each_unread_signal(site, store, clock, caplog, decorator):
+    """One comes early and one during the last step. Read ones and a timeout are not reported."""
+
+    async def charge():
+        assert await site.ref.signal("stop", {"by": "é"})
+
+    async def body(job):
+        await job.wait_for("round-1", signal="go")
+        with contextlib.suppress(CodecError):
+            await job.wait_for("mistyped", int)
+        with contextlib.suppress(TimeoutError):
+            await job.wait_for("never", timeout=0)
+        await job.step("charge", charge)
+        job.continue_with(site.child.bind("next"))
+
+    site.deploy(body, decorator, keep_finished="9d")
+    site.ref = await site.flow.enqueue()
+    for name in ("go", "mistyped", "early"):
+        assert await site.ref.signal(name, "x")
+    await site.run()
+    await clock.advance(86_400)
+    await Records(store).prune()
+    events = await signals_of(store, site.ref)
+    assert sorted(each for each in events if each[1] in {"early", "stop"} or "unread" in each) == [
+        ("signal", "early", "unread", '"x"'),
+        ("signal", "stop", "unread", '{"by": "é"}'),
+    ]
+    assert sorted(re.findall(r"without reading signal '(\w+)'", caplog.text)) == ["early", "stop"]
+
+
+@on_memory
+async def test_a_signal_that_loses_its_race_is_unread(site, clock, caplog):
+    """The stop comes after the due date, while no worker runs."""
+
+    async def body(job):
+        await job.race("r", stop=lambda: job.wait_for("stop"), due=lambda: job.sleep("due", 5))
+        job.continue_with(site.child.bind("next"))
+
+    site.deploy(body)
+    site.ref = await site.flow.enqueue()
+    await drain(site.app)
+    await clock.advance(10)
+    assert await site.ref.signal("stop")
+    await site.run()
+    assert caplog.text.count("without reading signal 'stop'") == 1
+
+
+@on_memory
+@pytest.mark.parametrize("continues", [False, True])
+async def test_only_a_hand_over_reports_signals(site, caplog, continues):
+    """A task without checkpoints gets a signal, which a worker checks before the job runs."""
+    site.deploy(lambda job: continues and job.continue_with(site.child.bind("next")), "task")
+    site.ref = await site.flow.using(delay=5).enqueue()
+    assert await site.ref.signal("stop")
+    await drain(site.app)
+    await site.run()
+    assert ("without reading signal" in caplog.text) == continues
+
+
+@on_memory
+@pytest.mark.parametrize("first", [None, 100])
+@pytest.mark.parametrize("options", [{}, {"expires": None}, {"expires": 50}])
+async def test_a_dropped_deadline_warns_once(site, caplog, first, options):
+    """The successor's call must say what becomes of the job's `expires`."""
+    site.deploy(lambda job: job.continue_with(site.child.using(**options).bind("next")), "task")
+    for _ in range(2):
+        await site.flow.using(expires=first).enqueue()
+    await drain(site.app)
+    assert site.effects == ["next"] * 2
+    assert caplog.text.count("`expires` does not pass") == bool(first and not options)
+
+
+@on_memory
+async def test_a_deadline_that_has_passed_expires_the_successor(site):
+    """The guide's way to pass a deadline on gives a negative duration."""
+    left = timedelta(seconds=-0.5)
+    site.deploy(lambda job: job.continue_with(site.child.using(expires=left).bind("next")))
+    site.ref = await site.flow.enqueue()
+    await drain(site.app)
+    assert (site.effects, (await site.ref.chain.status()).last_error) == ([], "expired")
+
+
+@engine_independent
+@pytest.mark.parametrize("how", ["delay", "run_at", "clean-up"])
+async def test_a_follow_up_in_a_group_can_have_a_delay(store, clock, how):
+    """It does not hold up the group meanwhile, and then waits for its turn."""
+    app, seen = App(store), []
+    later = {"run_at": clock.now() + 60} if how == "run_at" else {"delay": 60}
+
+    @app.workflow(name="poll")
+    def poll(label: str) -> None:
+        job = current_job()
+        if label == "first" and how == "clean-up":
+            job.on_cancel(poll.using(group="g", **later).bind("delayed"))
+            job.wait_for_sync("never")
+        elif label == "first":
+            job.continue_with(poll.using(**later).bind("delayed"))
+        else:
+            job.sleep_sync("work", 100 * (label == "other"))
+            job.step_sync("note", seen.append, label)
+
+    first = await poll.using(group="g").enqueue("first")
+    for label in ("quick", "other"):
+        await poll.using(group="g").enqueue(label)
+    await drain(app)
+    await first.cancel()
+    await drain(app)
+    assert seen == ["quick"]
+    await drain(app, advance=True)
+    assert seen == ["quick", "other", "delayed"]

@@ -138,7 +138,8 @@ class Chain:
             if latest.is_moving:
                 break
             status: TaskStatus = await ref._status(records)
-            if not (status.finished and latest.goes_on):  # Otherwise it may have just continued.
+            # A job that has gone since the search may have a successor.
+            if not (status.finished and latest.goes_on) or status.state == "failed":
                 return status
         return TaskStatus(state="running")
 

@@ -10,7 +10,7 @@ import contextlib
 import logging
 import math
 from concurrent.futures import Future
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from attrs import Factory, define
 
@@ -36,6 +36,16 @@ _log = logging.getLogger("alkstore_core.worker.tasks")
 def may_be_undone(task: Definition, job: Job) -> bool:
     """Return whether a clean-up, of the job or of an ancestor, could have to wait for its code."""
     return task.is_workflow or layout.parent_of(job) is not None
+
+
+def call_until(returned: Future[None], call: Callable[[], Any]) -> Any:
+    """Call a function unless `returned` is cancelled, and complete that future when it ends."""
+    if not returned.set_running_or_notify_cancel():
+        return None
+    try:
+        return call()
+    finally:
+        returned.set_result(None)
 
 
 @define(eq=False)

@@ -8,7 +8,7 @@ import inspect
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any
 
-from alkstore_core.worker._tasks.strays import may_be_undone
+from alkstore_core.worker._tasks.strays import call_until, may_be_undone
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Awaitable, Callable
@@ -71,17 +71,8 @@ async def _run(workflow: RunState, call: Callable[[], Any]) -> Any:
     """
     run, host = workflow.run, workflow.host
     returned: Future[None] = Future()
-
-    def work() -> Any:
-        if not returned.set_running_or_notify_cancel():
-            return None
-        try:
-            return call()
-        finally:
-            returned.set_result(None)
-
     try:
-        return await host.threads.run(work)
+        return await host.threads.run(call_until, returned, call)
     except asyncio.CancelledError:
         if returned.cancel():  # It has not started, and now never will.
             raise

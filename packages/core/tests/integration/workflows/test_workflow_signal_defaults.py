@@ -1,0 +1,112 @@
+"""The fields that the sender of a signal has left out are the same in every replay."""
+
+import dataclasses
+import uuid
+
+import pydantic
+import pytest
+from flow_rig import engine_independent, on_memory
+
+from alkstore_core._state.flows import layout
+from alkstore_core._store.records import Records, record
+
+
+class Payment(pydantic.BaseModel):
+    """A model with a default factory."""
+
+    cents: int
+    id: uuid.UUID = pydantic.Field(default_factory=uuid.uuid4)
+
+
+def noting(site, kind, note, how="plain"):
+    """Return a workflow that notes `note(value)` in each run, and then waits for `go`."""
+
+    async def body(job):
+        if how == "branch":
+            (value,) = await job.parallel("p", lambda: job.wait_for("pay", kind))
+        else:
+            value = await job.wait_for("w" if how == "named" else "pay", kind, **options)
+        site.do(note(value))
+        await job.wait_for("go")
+
+    options = {"signal": "pay"} if how == "named" else {}
+    return body
+
+
+async def twice(site, body, value, decorator="workflow"):
+    """Send the signal, and run the job until it has passed that wait twice."""
+    await site.start(body, decorator)
+    assert await site.ref.signal("pay", value)
+    await site.run()
+    assert (await site.go()).state == "succeeded"
+
+
+@engine_independent
+@pytest.mark.parametrize("decorator", ["workflow", "task"])
+@pytest.mark.parametrize("how", ["plain", "named", "branch"])
+@pytest.mark.repeat_on("sqlite|task")
+async def test_a_default_factory_gives_one_value(site, decorator, how):
+    """The field also stays unset."""
+    note = lambda each: (each[0].id, each[0].cents, *each[0].model_fields_set)  # noqa: E731
+    await twice(site, noting(site, list[Payment], note, how), [{"cents": 2}], decorator)
+    assert site.effects == [(site.effects[0][0], 2, "cents")] * 2
+
+
+@on_memory
+async def test_a_complete_value_needs_no_further_record(site, store):
+    """The sender has given every field, one of them in another form."""
+    await twice(site, noting(site, Payment, str), {"cents": "2", "id": uuid.uuid4().hex})
+    assert not [e async for e in Records(store).scan("step/") if e.key.endswith(".completed")]
+
+
+@on_memory
+async def test_an_alias_that_the_sender_has_not_used(site):
+    """The model writes the field under another name, and forbids both together."""
+
+    class Strict(Payment, extra="forbid", populate_by_name=True):
+        cents: int = pydantic.Field(validation_alias=pydantic.AliasChoices("cents", "amount"))
+
+    await twice(site, noting(site, Strict, lambda each: (each.id, each.cents)), {"amount": 2})
+    assert site.effects == [(site.effects[0][0], 2)] * 2
+
+
+@on_memory
+@pytest.mark.parametrize("id_type", [uuid.UUID, int])
+async def test_a_deploy_can_read_what_the_first_type_has_ignored(site, id_type):
+    """The new type has another field. If the saved default no longer fits, it is not used."""
+
+    @dataclasses.dataclass
+    class Later:
+        id: id_type = 7
+        note: str = ""
+
+    await site.start(noting(site, Payment, lambda each: each.id))
+    assert await site.ref.signal("pay", {"cents": 2, "note": "gift"})
+    await site.run()
+    await site.redeploy(noting(site, Later, dataclasses.astuple))
+    assert site.effects[1] == (7 if id_type is int else site.effects[0], "gift")
+
+
+@on_memory
+async def test_a_corrected_signal_gets_its_own_defaults(site, store):
+    """A crash has left the completed form of a value that was replaced later."""
+    await site.start(body := noting(site, Payment, lambda each: (each.cents, each.id)))
+    key = layout.step(site.ref.id, "pay", "completed")
+    stale = {"name": "pay", "kind": "wait_for", "of": "other", "value": {"cents": 1}}
+    await (await Records(store).writer()).put_records([record(key, stale, 60, site.ref.id)])
+    assert await site.ref.signal("pay", {"cents": 2})
+    await site.redeploy(body)
+    await site.go()
+    assert site.effects == [(2, site.effects[0][1])] * 2
+
+
+@on_memory
+async def test_a_default_that_cannot_be_saved_is_reported(site, caplog):
+    """The model cannot read its own output, so the signal is used as it was sent."""
+
+    class Login(Payment):
+        secret: pydantic.SecretStr
+
+    note = lambda each: each.secret.get_secret_value()  # noqa: E731
+    await twice(site, noting(site, Login, note), {"cents": 1, "secret": "s"})
+    assert (site.effects, "another value in every replay" in caplog.text) == (["s", "s"], True)
