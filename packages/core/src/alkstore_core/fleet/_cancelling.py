@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from alkstore_core._job_records.schedule_runs import save_endings
 from alkstore_core._state import status
+from alkstore_core._state.flows.unstopped import find_unstopped
 from alkstore_core._state.frameworks import call_in
 from alkstore_core._state.messages import (
     actual_job,
@@ -34,8 +35,10 @@ async def cancel_job(
         return await cancel_message(records, job, stop=stop)
     is_claimed = job.state is JobState.PROCESSING
     with contextlib.suppress(NotSupported):
-        if ref_of(job):
-            return await status.cancel(records, job, stop=stop)
+        if ref := ref_of(job):
+            result = await status.cancel(records, job, stop=stop)
+            has_work = result == "removed" and (await find_unstopped(records, (ref,))).found
+            return "requested" if has_work else result
         # The delete decides, because a worker may have claimed the job since it was read.
         async with records.transaction() as session:
             if await session.delete_unclaimed(job.queue, job.id):

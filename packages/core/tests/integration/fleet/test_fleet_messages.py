@@ -285,11 +285,12 @@ async def test_a_message_to_another_topic_names_the_awaited_one(start, cli, stor
 @pytest.mark.parametrize("is_kept", [True, False])
 async def test_the_tools_name_the_latest_job_of_a_chain(start, cli, store, clock, is_kept):
     """The first job has continued three times. Its id leads on even after its records are gone."""
-    ref = await start(0, 0, 0)
+    ref = await start(5, 0, 0, 0)
     latest = (await store.queue("auction").jobs())[0].headers["alkstore-ref"]
     if is_kept:
         assert (await cli("jobs", "auction", "--id", ref.id, "--json"))["latest"] == latest
         assert re.search(f"latest job +{latest}", await cli("jobs", "auction", "--id", ref.id))
+        assert f"job {latest} may have a newer value" in await cli("get", ref.id, "last")
     else:
         await clock.advance(10 * 86_400)
         await store._runtime.session().prune_records(1000)

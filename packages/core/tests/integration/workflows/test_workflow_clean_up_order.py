@@ -16,6 +16,7 @@ from alkstore_core._store.records import Records, ref_of
 from alkstore_core.errors import DatabaseError
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._attention import needs_attention
+from alkstore_core.fleet._cancelling import cancel_job
 from alkstore_core.overview import overview
 from alkstore_core.worker._tasks import strays
 from alkstore_core.worker._tasks.admission import clean_up_gate
@@ -149,7 +150,8 @@ async def test_it_waits_for_a_step_that_has_timed_out(hotel):
         ref = await trip.enqueue()
         await until(lambda: hotel.began)
         await reaches(ref, state="pending")
-        assert await ref.cancel()
+        records, job = Records(hotel.store), await stored_job(hotel.store, ref)
+        assert await cancel_job(records, hotel.store.queue("trip"), job.id) == "requested"
         await hotel.finish()
 
 

@@ -9,6 +9,7 @@ from typing import Any
 import click
 
 from alkstore_core import InvalidArgument
+from alkstore_core._state.chains import later_job
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import Records
 from alkstore_core.cli._errors import Refused, say
@@ -129,6 +130,8 @@ async def _get(
         await lookup.read(records)
         await lookup.wait(records)
         await lookup.read(records)
+        if latest := await later_job(records, ref):
+            say(f"job {job} has continued, and job {ref_id(latest.ref)} may have a newer value")
     try:
         return ref, lookup.value(Any)
     except TimeoutError as error:
