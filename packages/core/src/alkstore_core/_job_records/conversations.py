@@ -51,9 +51,14 @@ def published_key(ref: str, name: str) -> str:
     return published_prefix(ref) + digest(name)
 
 
+def passed_prefix(inbox: str) -> str:
+    """Return the key prefix of the values that a chain's earlier jobs have published."""
+    return f"{PASSED_PREFIX}{inbox}/"
+
+
 def passed_key(inbox: str, key: str) -> str:
     """Return the key of the chain's copy of the published value with `key`."""
-    return f"{PASSED_PREFIX}{inbox}/{key.rpartition(PUBLISHED_PART)[2]}"
+    return passed_prefix(inbox) + key.rpartition(PUBLISHED_PART)[2]
 
 
 def renewed(published: StoredRecord | RecordWrite) -> RecordWrite:

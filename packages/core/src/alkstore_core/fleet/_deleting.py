@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import json
 from typing import TYPE_CHECKING
 
+from alkstore_core._job_records.conversations import passed_prefix
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.unread import unread_prefix
@@ -14,6 +16,7 @@ from alkstore_core.support.stored_names import (
     ATTEMPT_PART,
     ERROR_PART,
     REDRIVE_PREFIX,
+    SUCCESSOR_PART,
 )
 
 if TYPE_CHECKING:
@@ -52,6 +55,7 @@ async def delete_dead(records: Records, targets: Sequence[Target]) -> int:
 async def delete_finished(records: Records, targets: Sequence[Target]) -> int:
     """Delete kept jobs, and first their errors, results, saved values and unread messages."""
     session, pacer = await records.writer(), records.runtime.pacer()
+    await _delete_copies(records, targets)
     owners = {prefix: target for target in targets for prefix in _prefixes(target)}
     for prefix, first in zip(owners, await session.scan_prefixes([*owners], 1), strict=True):
         after = ""
@@ -65,6 +69,19 @@ async def delete_finished(records: Records, targets: Sequence[Target]) -> int:
             after = page[-1].record.key
     async with records.transaction() as session:
         return await forget_kept(session, await _still_kept(session, targets))
+
+
+async def _delete_copies(records: Records, targets: Sequence[Target]) -> None:
+    """Delete the published values that jobs have left to their chains. Successors own these."""
+    found = records.get_many([keys.job(each.ref, SUCCESSOR_PART) for each in targets])
+    links = [json.loads(each.value) async for each in found]
+    successors, session = {link["ref"] for link in links}, await records.writer()
+    for inbox in {link["inbox"] for link in links if "inbox" in link}:
+        after = ""
+        while page := await session.scan_previews(passed_prefix(inbox), after, PAGE, 1):
+            if own := [(each.key, each.version) for each, _ in page if each.owner in successors]:
+                await session.discard_records(own)
+            after = page[-1].record.key
 
 
 async def _still_kept(session: Session, targets: Sequence[Target]) -> list[FinishedJob]:

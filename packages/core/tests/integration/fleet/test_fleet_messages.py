@@ -317,3 +317,18 @@ async def test_the_page_shows_an_unread_signal(app, start, store):
         page = (await client.get(f"/job?ref={ref.id}")).text
     assert ("Unread signals" in page, "<i>" in page, "<b>" in page) == (True, False, False)
     assert re.search(r"Signal &lt;i&gt;stop.*unread.*&lt;b&gt;now", page)
+
+
+@in_memory
+async def test_deleting_a_job_deletes_its_values_from_its_chain(app, start, fleet):
+    """The chain goes on, and keeps the value of a job that was not deleted."""
+    first = await start(5, 0)
+    await fleet.delete_finished(all=True)
+    with pytest.raises(TimeoutError):
+        await first.chain.get("last")
+    second = app.ref((await fleet.search(state="pending"))[0].ref)
+    for bid in (0, 7, 0):
+        assert await first.chain.send("bids", bid)
+    await drain(app)
+    assert (await fleet.delete_finished(ref=second.id)).done == 1
+    assert await first.chain.get("last") == {"bid": 7}

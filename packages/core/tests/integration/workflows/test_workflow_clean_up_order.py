@@ -20,6 +20,7 @@ from alkstore_core.fleet._cancelling import cancel_job
 from alkstore_core.overview import overview
 from alkstore_core.worker._tasks import strays
 from alkstore_core.worker._tasks.admission import clean_up_gate
+from alkstore_mem import MemStore
 from alkstore_mem.testing import drain
 
 CLAIM_S = 30
@@ -192,6 +193,48 @@ async def test_it_waits_for_a_plain_workflow_that_has_outlasted_its_claim(hotel,
             await until(lambda: _lasts(hotel))
         assert await ref.cancel()
         await hotel.finish()
+
+
+@on_memory
+async def test_it_waits_for_a_plain_workflow_that_a_middleware_has_given_up_on(hotel):
+    """The attempt fails and frees its claim, while its thread goes on."""
+    limits = []
+
+    async def limited(job, call_next):
+        async with asyncio.timeout(None) as limit:
+            limits.append(limit)
+            return await call_next()
+
+    def body(job):
+        job.step_sync("book", hotel.book)
+
+    trip = hotel.define("trip", body, plain=True, middlewares=[limited])
+    async with running(hotel.app):
+        ref = await trip.enqueue()
+        await until(lambda: hotel.began)
+        limits[0].reschedule(0)
+        await reaches(ref, state="pending")
+        assert await ref.cancel()
+        await hotel.finish()
+
+
+@pytest.mark.parametrize("plain", [False, True])
+def test_a_stray_thread_does_not_keep_the_event_loop_open(plain):
+    """`asyncio.run` cancels the worker and its attempts together."""
+    hotel = Hotel(MemStore())
+
+    def body(job):
+        return (job.step_sync if plain else job.step)("book", hotel.book)
+
+    async def main():
+        await hotel.store.open()
+        await hotel.define("trip", body, plain=plain).enqueue()
+        hotel.worker = asyncio.create_task(hotel.app.run(signals=False))
+        await until(lambda: hotel.began)
+
+    asyncio.run(main())
+    assert hotel.events == []
+    hotel.may_end.set()
 
 
 async def _lasts(hotel):

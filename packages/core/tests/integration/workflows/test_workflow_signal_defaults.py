@@ -2,6 +2,8 @@
 
 import dataclasses
 import uuid
+from decimal import Decimal
+from typing import Annotated
 
 import pydantic
 import pytest
@@ -110,3 +112,34 @@ async def test_a_default_that_cannot_be_saved_is_reported(site, caplog):
     note = lambda each: each.secret.get_secret_value()  # noqa: E731
     await twice(site, noting(site, Login, note), {"cents": 1, "secret": "s"})
     assert (site.effects, "another value in every replay" in caplog.text) == (["s", "s"], True)
+
+
+@on_memory
+@pytest.mark.parametrize("has_factory", [False, True])
+async def test_other_fields_arrive_as_they_were_sent_or_declared(site, has_factory):
+    """Constant defaults keep their types, and a field that was sent by name gains no alias."""
+
+    class Order(
+        Payment if has_factory else pydantic.BaseModel, extra="allow", populate_by_name=True
+    ):
+        price: Decimal = pydantic.Field(alias="Price")
+        share: float = 1
+
+    def note(orders):
+        return repr(orders[0].model_dump(exclude={"id"})), getattr(orders[0], "id", None)
+
+    sent = [{"cents": 2, "price": "1.50"}]
+    await twice(site, noting(site, list[Order], note), sent)
+    assert site.effects == [(note([Order(**sent[0])])[0], site.effects[0][1])] * 2
+
+
+@on_memory
+async def test_items_that_a_validator_reorders_keep_their_defaults(site):
+    """The defaults cannot be matched to the items by position."""
+
+    class Batch(pydantic.BaseModel):
+        items: Annotated[list[Payment], pydantic.AfterValidator(lambda v: sorted(v, key=repr))]
+
+    sent = {"items": [{"cents": 2}, {"cents": 1}]}
+    await twice(site, noting(site, Batch, lambda each: [(p.cents, p.id) for p in each.items]), sent)
+    assert site.effects[0] == site.effects[1] == sorted(site.effects[0])

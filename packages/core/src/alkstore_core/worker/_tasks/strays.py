@@ -53,7 +53,7 @@ class _Stray:
     job: Job
     returned: Future[None]
     known: Future[None] = Factory(Future)
-    """Done once its leases are stored, or the thread has returned."""
+    """Done once its leases are stored, the thread has returned, or the worker has stopped."""
     leases: list[RecordWrite] = Factory(list)
     renew_at: float = -math.inf
 
@@ -65,6 +65,7 @@ class Strays:
         self._records = records
         self._call_soon = call_soon
         self._alarm = Alarm(records.store)
+        self._is_stopped = False
         self._strays: list[_Stray] = []
         self._obsolete: set[RecordWrite] = set()
 
@@ -78,6 +79,8 @@ class Strays:
 
         def begin() -> None:
             self._strays.append(stray)
+            if self._is_stopped:
+                _set(stray.known)
             self._alarm.ring()
 
         def end() -> None:
@@ -97,9 +100,14 @@ class Strays:
         """Write, renew and delete the leases until cancelled."""
         outages, text = self._records.runtime.outages, "cannot report running threads, retrying: %s"
         retrier = Retrier(OutageLog(outages, _log, event("tasks.refused"), text))
-        while True:
-            await self._alarm.wait(min((each.renew_at for each in self._strays), default=None))
-            await retrier.call(self._update)
+        try:
+            while True:
+                await self._alarm.wait(min((each.renew_at for each in self._strays), default=None))
+                await retrier.call(self._update)
+        finally:
+            self._is_stopped = True
+            for stray in self._strays:  # Their attempts must not keep the event loop from closing.
+                _set(stray.known)
 
     async def close(self) -> None:
         """Update the leases once more. Those of threads that are still running will expire."""

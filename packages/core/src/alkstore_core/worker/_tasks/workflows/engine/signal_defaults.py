@@ -36,7 +36,14 @@ async def with_defaults(point: Checkpoint, codec: ValueCodec, sent: dict[str, An
         await (point.add(write) if saved is None else point.put([write]))
         saved = point.get("completed") or sent
     with contextlib.suppress(CodecError):  # A deploy may have changed the type.
-        return _decoded(codec, saved)
+        if difference(completed := _decoded(codec, saved), value) is None:
+            return value
+        # Leave constant defaults to the class, because JSON can change their types.
+        with contextlib.suppress(CodecError):
+            data = _merged(sent["value"], saved["value"], codec.to_json(value))
+            if difference(completed, least := _decoded(codec, saved | {"value": data})) is None:
+                return least
+        return completed
     return value
 
 
@@ -62,11 +69,15 @@ def _completed(point: Checkpoint, codec: ValueCodec, sent: Any, value: Any) -> A
     return whole
 
 
-def _merged(sent: Any, whole: Any) -> Any:
+def _merged(sent: Any, whole: Any, fresh: Any = None) -> Any:
+    """Add the fields of `whole` that `sent` lacks, unless `fresh` has them with the same value."""
     if isinstance(sent, dict) and isinstance(whole, dict):
-        return whole | {key: _merged(each, whole.get(key)) for key, each in sent.items()}
+        fresh = fresh if isinstance(fresh, dict) else {}
+        added = {key: each for key, each in whole.items() if (key, each) not in fresh.items()}
+        return added | {k: _merged(each, whole.get(k), fresh.get(k)) for k, each in sent.items()}
     if isinstance(sent, list) and isinstance(whole, list) and len(sent) == len(whole):
-        return list(map(_merged, sent, whole))
+        fresh = fresh if isinstance(fresh, list) and len(fresh) == len(sent) else [None] * len(sent)
+        return list(map(_merged, sent, whole, fresh))
     return sent
 
 
