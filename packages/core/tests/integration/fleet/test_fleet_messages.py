@@ -297,6 +297,7 @@ async def test_the_tools_name_the_latest_job_of_a_chain(start, cli, store, clock
         await store._runtime.session().prune_finished(1000)
     refusal = await cli("cancel", "auction", ref.id, status=1)
     assert f"its chain goes on as job {latest} of 'auction'" in refusal
+    assert ("has ended: succeeded;" in refusal) == is_kept
     assert f"has continued as job {latest}" in await cli("send", ref.id, "bids", status=1)
     async with browser(store) as client:
         page = await client.get(f"/job?ref={ref.id}")
@@ -332,3 +333,32 @@ async def test_deleting_a_job_deletes_its_values_from_its_chain(app, start, flee
     await drain(app)
     assert (await fleet.delete_finished(ref=second.id)).done == 1
     assert await first.chain.get("last") == {"bid": 7}
+
+
+@on_sqlite
+async def test_send_looks_only_in_the_given_queue(app, start, cli):
+    """The job belongs to another task."""
+    ref = await start()
+    await app.task(lambda: None, name="other").enqueue()
+    assert "not 'other'" in await cli("send", "--queue", "other", ref.id, "bids", "1", status=1)
+
+
+@in_memory
+async def test_the_signal_form_says_what_became_of_a_signal(app, store):
+    """One is awaited, one is kept, one is repeated, and one has no job."""
+    ref = await app.workflow(lambda: current_job().wait_for_sync("go"), name="flow").enqueue()
+    await drain(app)
+    async with browser(store) as client:
+
+        async def post(name, job=ref.id):
+            answer = await client.post(f"signal?ref={job}", data={"name": name, "value": "1"})
+            return (
+                answer.status_code,
+                "was not waiting" in answer.text,
+                "already has" in answer.text,
+            )
+
+        assert await post("go") == (200, False, False)
+        assert await post("other") == (200, True, False)
+        assert await post("go") == (409, False, True)
+        assert await post("go", "0" * 32) == (409, False, False)

@@ -405,3 +405,20 @@ async def test_a_request_of_release_0_7_ends_the_chain(account, store):
     await request_stop(await Records(store).writer(), [second.id])
     async with running(account.app):
         await reaches(first.chain, state="cancelled")
+
+
+@on_memory
+@pytest.mark.parametrize("is_from_0_7", [False, True])
+async def test_a_cancelled_chain_is_found_for_as_long_as_its_last_job(store, clock, is_from_0_7):
+    """The cancel renews the chain's record. One of release 0.7 has no time, and gets an hour."""
+    chain = (first := await Account(App(store), keep_result="9d").open(1)).chain
+    await age(store, clock, 30 * DAY)
+    records, key = Records(store), f"inbox/{first.id}"
+    if is_from_0_7:
+        old = await records.get(key)
+        assert await records.replace(old, RecordWrite(key, "null", old.version, 60, old.owner))
+    assert await chain.cancel()
+    await age(store, clock, 3000 if is_from_0_7 else 8 * DAY)
+    assert (await chain.status()).state == "cancelled"
+    await age(store, clock, 2 * DAY)
+    assert await records.get(key) is None

@@ -443,3 +443,17 @@ async def test_a_burst_stays_for_the_clean_up_unless_the_step_hangs(hotel, monke
         hotel.may_end.set()
     await asyncio.wait_for(burst, 20)
     assert hotel.events == ([] if hangs else ["booked", "released"])
+
+
+@on_memory
+async def test_a_burst_does_not_stay_for_a_clean_up_that_was_cancelled(hotel):
+    """The step still runs, but nothing waits for it any more."""
+    trip = hotel.define("trip", lambda job: job.step("book", hotel.book))
+    ref = await trip.enqueue()
+    burst = asyncio.create_task(hotel.app.run(burst=True, signals=False))
+    await until(lambda: hotel.began)
+    assert await ref.cancel()
+    await hotel.reason()
+    assert (await Fleet(hotel.store).cancel_matching(task="release")).done == 1
+    await asyncio.wait_for(burst, 20)
+    assert hotel.events == []

@@ -376,6 +376,27 @@ class TestOpenTransactions:
         await drain(app, replay=False)
         assert got == [7]
 
+    @pytest.mark.parametrize("level", ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"])
+    @pytest.mark.parametrize("is_in_snapshot", [False, True])
+    async def test_a_chain_gets_a_message_from_an_old_snapshot(self, sites, level, is_in_snapshot):
+        """The chain continues twice after the sender's transaction has begun."""
+        site = sites["postgres"]
+        app = App(site.store)
+
+        @app.workflow(name=secrets.token_hex(6), keep_result=600)
+        async def relay(left: int) -> int | None:
+            job = current_job()
+            return job.continue_with(relay.bind(left - 1)) if left else await job.receive("in")
+
+        ref = await relay.enqueue(2) if is_in_snapshot else None
+        async with connect("raw-asyncpg", site.address) as client, client.transaction():
+            await client.execute(f"SET TRANSACTION ISOLATION LEVEL {level}; SELECT 1")
+            ref = ref or await relay.enqueue(2)
+            await drain(app)
+            assert await ref.chain.send("in", 7, tx=client.subject)
+        await drain(app)
+        assert await ref.chain.result(0) == 7
+
     async def test_signal_reaches_a_job_that_is_newer_than_the_senders_snapshot(self, sites):
         """A REPEATABLE READ transaction starts on Postgres. Another connection then enqueues a job,
         which that transaction's snapshot does not include. A signal sent to the job from inside the

@@ -411,3 +411,32 @@ async def test_a_worker_without_the_claim_takes_and_shows_nothing(site, store, a
     assert [(e.kind, e.state) for e in events if e.name.startswith("in")] == [("message", "unread")]
     with pytest.raises(TimeoutError):
         await site.ref.get("stale")
+
+
+@on_memory
+async def test_a_topic_gets_only_its_own_messages(site):
+    """Whichever of two topics sorts first, a `receive` passes over the other's message."""
+
+    async def body(job):
+        return [await job.receive(topic) for topic in "abba"]
+
+    await site.start(body)
+    for value in ("b1", "a1", "a2", "b2"):
+        await send(site, value, topic=value[0])
+    await site.run()
+    assert await site.result() == ["a1", "b1", "b2", "a2"]
+
+
+@on_memory
+async def test_a_waiting_job_keeps_its_topics_and_discarded_messages(site, store, clock):
+    """Neither record expires during a long wait. A message can be discarded only once."""
+    await site.start(until_zero)
+    await send(site, "wrong")
+    await site.run()
+    records, job = Records(store), await stored_job(store, site.ref)
+    assert [await discard_message(records, job) for _ in range(2)] == [True, False]
+    await site.run()
+    await clock.advance(100 * 86_400)
+    await records.prune()
+    prefixes = inboxes.heads_prefix(site.ref.id), f"unread/{site.ref.id}/"
+    assert await records.filled_prefixes(prefixes) == set(prefixes)

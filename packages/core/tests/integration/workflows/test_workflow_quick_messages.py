@@ -138,6 +138,16 @@ class TestEndOfTheWait:
             await _suspended(store, ref)
         assert len(runs) == 1
 
+    @pytest.mark.parametrize(("around", "limit"), [([], -1), ([contextlib.nullcontext], 100)])
+    async def test_other_runs_do_wait(self, store, monkeypatch, around, limit):
+        """One is old but has no hook, and one is inside a hook but young."""
+        monkeypatch.setattr(messages, "WRAPPED_S", limit)
+        ref, runs = await _echo(app := App(store, around=around))
+        async with running(app):
+            await ref.get("1", timeout=30)
+            await ref.send("in", 7)
+            assert (await ref.get("2", timeout=30), len(runs)) == (7, 1)
+
     async def test_wait_does_not_count_against_the_timeout(self, store):
         """A message that comes after the task's timeout is handled in the same run."""
         ref, runs = await _echo(app := App(store), timeout=1)

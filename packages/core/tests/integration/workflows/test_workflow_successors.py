@@ -203,6 +203,9 @@ async def test_the_hand_over_reports_each_unread_signal(site, store, clock, capl
         ("signal", "stop", "unread", '{"by": "é"}'),
     ]
     assert sorted(re.findall(r"without reading signal '(\w+)'", caplog.text)) == ["early", "stop"]
+    await clock.advance(30 * 86_400)
+    await Records(store).prune()
+    assert not [each async for each in Records(store).scan("unread/")]
 
 
 @on_memory
@@ -285,3 +288,24 @@ async def test_a_follow_up_in_a_group_can_have_a_delay(store, clock, how):
     assert seen == ["quick"]
     await drain(app, advance=True)
     assert seen == ["quick", "other", "delayed"]
+
+
+@on_memory
+async def test_a_successors_own_queue_prevails(store):
+    """It calls the same task, and would otherwise stay in its predecessor's queue."""
+
+    @(app := App(store, queues={"slow": 1, "fast": 1})).task(name="poll")
+    def poll() -> None:
+        current_job().continue_with(poll.using(queue="fast", delay=60).bind())
+
+    await poll.using(queue="slow").enqueue()
+    await drain(app)
+    assert len(await store.queue("poll@fast").jobs()) == 1
+
+
+@on_memory
+async def test_a_successor_cannot_free_its_key_at_its_start(site):
+    """`find` would miss the chain."""
+    early = {"unique_key": "a", "unique_until": "started"}
+    status = await site.start(lambda job: job.continue_with(site.child.using(**early).bind("next")))
+    assert (status.state, "remove unique_until" in status.last_error) == ("failed", True)
