@@ -78,10 +78,10 @@ def test_generated_scenarios_keep_the_documented_guarantees(engine, seed, count,
 @pytest.mark.timeout(600)
 def test_planted_bugs_are_caught():
     """Bugs are planted that lose, repeat or reorder messages, show an older value, miss a job in a
-    hand-over, get a clean-up wrong, or reorder a group. For each, a seed fails with the bug and not
-    without it.
+    hand-over, get a clean-up wrong or start it at the wrong time, let a chain outlive its cancel,
+    or reorder a group. For each, a seed fails with the bug and not without it.
     """
-    assert simulate(module="simulator.conversations.planted").count("catches the bug") == 10
+    assert simulate(module="simulator.conversations.planted").count("catches the bug") == 23
 
 
 @pytest.mark.parametrize("takes", [2.5, 7])

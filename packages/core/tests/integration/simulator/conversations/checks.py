@@ -1,4 +1,4 @@
-"""Account for every message, clean-up and successor, once all jobs have ended."""
+"""Account for every message, signal, clean-up and successor, once all jobs have ended."""
 
 import itertools
 import json
@@ -9,7 +9,7 @@ from typing import NamedTuple
 from alkstore_core.support.stored_names import INBOX_PREFIX, STEP_PREFIX, UNREAD_PREFIX
 from simulator.check_logs import _BUGS
 
-from .program import CLEAN_UP, HAND_OVER, Talk, successors
+from .program import CLEAN_UP, HAND_OVER, Talk, chain_of, successors
 
 
 class Message(NamedTuple):
@@ -21,6 +21,8 @@ class Message(NamedTuple):
     is_accepted: bool
     earliest: float
     latest: float
+    is_chained: bool = False
+    """Whether it went through `ref.chain`, and so perhaps to a successor of `to`."""
 
     def __str__(self):
         return f"message {self.value!r} on {self.topic} to {self.to}"
@@ -52,14 +54,15 @@ def note_settled_values(talk):
             talk.must_show(run.value)
 
 
-def check_conversations(history, sent, records):
+def check_conversations(history, sent, clean_ups, records):
     """Run this module's checks."""
-    _pass_on_clean_ups(history)
+    _assign_clean_ups(history, clean_ups)
     yield from _fates(history, sent, records)
     yield from _set_aside(history, records)
     yield from _order(history, sent)
     for talk in history.jobs.values():
-        yield from _closing(talk, sent)
+        yield from _closing(history, talk, sent)
+        yield from _signals(history, talk, records)
         yield from _ending(history, talk)
     for claim in history.all_claims:
         if claim.is_held and "message has the wrong type" not in claim.settlement.error:
@@ -70,14 +73,15 @@ def check_conversations(history, sent, records):
                 yield f"log {record.event}", f"{worker} logged {record.exc_info[1]!r}"
 
 
-def _stored(history, records, prefix):
-    """Yield the owner and the fields of the records with a prefix."""
+def _stored(history, records, prefix, *, signals=False):
+    """Yield the owner and the fields of the records with a prefix: of signals, or the others."""
     for row in records:
         talk = history.jobs.get(row["owner"])
         if (
             talk
             and row["key"].startswith(prefix)
             and isinstance(v := json.loads(row["value"]), dict)
+            and (v.get("kind") == "signal") == signals
         ):
             yield talk, v
 
@@ -146,43 +150,59 @@ def _closed_at(talk, topic):
     return min(times, default=math.inf)
 
 
-def _closing(talk, sent):
+def _closing(history, talk, sent):
     """Check that a job that has not ended refuses messages if and only if the topic is closed."""
     for message in (each for each in sent if each.to is talk):
         may_be_closed = any(
             each.entered < message.latest and (not each.message or each.has_timed_out)
-            for each in _closers(talk, message.topic)
+            for job in (chain_of(history, talk.key) if message.is_chained else [talk])
+            for each in _closers(job, message.topic)
         )
         if not (message.is_accepted or may_be_closed):
             yield "refused", f"{message} was refused, but the topic is open"
-        if message.is_accepted and _closed_at(talk, message.topic) < message.earliest:
+        may_be_passed = message.is_chained and _successors_of(history, talk)
+        is_closed = _closed_at(talk, message.topic) < message.earliest and not may_be_passed
+        if message.is_accepted and is_closed:
             yield "closed", f"{message} was accepted, but the topic is closed"
+
+
+def _signals(history, talk, records):
+    """Check that each signal is reported once if its job has continued. No job reads one."""
+    sent = sorted(each.name for each in talk.signals if each.answer)
+    found = _stored(history, records, UNREAD_PREFIX, signals=True) if talk.signals else ()
+    reported = sorted(fields["topic"] for job, fields in found if job is talk)
+    if reported != (sent if _successors_of(history, talk) else []):
+        yield "unread signal", f"{talk} is {talk.state}, accepted {sent} and reports {reported}"
 
 
 def _successors_of(history, talk):
     return [t for t in history.jobs.values() if (t.key, t.number) == (talk.key, talk.number + 1)]
 
 
-def _pass_on_clean_ups(history):
-    """Count a clean-up that was set after `continue_with` as the successor's first."""
-    for talk in sorted(history.jobs.values(), key=lambda each: -each.number):
-        for successor in _successors_of(history, talk) if HAND_OVER in talk.named else ():
-            successor.named[0] = [0]
-            for ref in [ref for ref, at in talk.clean_ups.items() if at == HAND_OVER]:
-                del talk.clean_ups[ref]
-                successor.clean_ups[ref] = 0
+def _assign_clean_ups(history, clean_ups):
+    """Give each job its clean-ups. One set after `continue_with` is the successor's first."""
+    for talk in history.jobs.values():
+        for lane in [lane for lane, named in talk.named.items() if HAND_OVER in named]:
+            for successor in _successors_of(history, talk):
+                successor.named[lane][0] = [0]
+    for each in (each for each in clean_ups if each.lane):
+        talk = history.jobs[each.owner]
+        if each.position == HAND_OVER and (later := _successors_of(history, talk)):
+            later[0].clean_ups.append(each._replace(position=0))
+        else:
+            talk.clean_ups.append(each)
 
 
 def _ending(history, talk):
-    """Check that only success starts the successor, and only a cancel the latest clean-up."""
+    """Check that only success starts the successor, and only a cancel the latest clean-ups."""
     continues = talk.state == "succeeded" and talk.number < successors(history, talk)
     if (count := len(_successors_of(history, talk))) != continues:
         yield "successor", f"{talk} is {talk.state}, and has {count} successors"
-    allowed = [[]]
-    if talk.state == "cancelled":
-        floor = 0 if CLEAN_UP in talk.undone else talk.floors.get(CLEAN_UP, 0)
-        allowed = [each for at, each in talk.named.items() if at >= floor]
-    elif talk.state != "succeeded":
+    if talk.state not in {"succeeded", "cancelled"}:
         yield "ending", f"{talk} is {talk.state}"
-    if (ran := list(talk.clean_ups.values())) not in allowed:
-        yield "clean-up", f"{talk} is {talk.state}, with clean-ups {ran} and not one of {allowed}"
+    for lane, named in talk.named.items():
+        floor = 0 if CLEAN_UP + lane in talk.undone else talk.floors.get(CLEAN_UP + lane, 0)
+        allowed = [each for at, each in named.items() if at >= floor]
+        allowed = allowed if talk.state == "cancelled" else [[]]
+        if (ran := [each.position for each in talk.clean_ups if each.lane == lane]) not in allowed:
+            yield "clean-up", f"{talk} is {talk.state}, and {lane} ran {ran}, not one of {allowed}"

@@ -2,17 +2,27 @@
 
 # ruff: noqa: T201 - this is a command.
 import contextlib
+import functools
 import inspect
 import sys
 import textwrap
 
+from alkstore_core._job_records.clean_ups import clean_up_jobs
 from alkstore_core._job_records.conversations import end_conversations
+from alkstore_core._job_records.watches import busy_children, redrive
+from alkstore_core._state.flows.cancelling import request_stop
 from alkstore_core._state.flows.inboxes import add_message
 from alkstore_core._state.flows.lookahead import Lookahead
+from alkstore_core._state.flows.unread import report_signals
 from alkstore_core._state.unique import find_holder
+from alkstore_core.tasks._refs.chains import Chain
+from alkstore_core.worker._tasks.admission.clean_up_gate import CleanUpGate
+from alkstore_core.worker._tasks.execution.executor import TaskExecutor
 from alkstore_core.worker._tasks.receivers import Receivers
+from alkstore_core.worker._tasks.strays import Strays
 from alkstore_core.worker._tasks.workflows.engine.conversation import Conversation
 from alkstore_core.worker._tasks.workflows.engine.messages import _take
+from alkstore_core.worker._tasks.workflows.engine.step_calls import _run
 from simulator.databases import Memory
 from simulator.scenarios import generate_burst
 from simulator.simulation import simulate
@@ -21,18 +31,36 @@ from .generating import generate_conversations
 
 BUGS = [
     # A message overwrites the one before it.
-    ("lost message", 0, add_message, "{position.number:019d}-{position.offset}", "0-0"),
-    ("repeated message", 0, _take, "if await session.delete", "if True or await session.delete"),
-    ("reordered message", 0, add_message, "{position.number:", "{999 - position.number:"),
+    ("lost message", 16, add_message, "{position.number:019d}-{position.offset}", "0-0"),
+    ("repeated message", 58, _take, "if await session.delete", "if True or await session.delete"),
+    ("reordered message", 58, add_message, "{position.number:", "{999 - position.number:"),
     # A wait stores the value of a `finally` block.
-    ("older value", 12, Conversation._stage, "workflow.ending is None", "True"),
-    ("find", 2, find_holder, "while (stored", "if (stored"),
+    ("older value", 86, Conversation._is_going_on, "workflow.ending is None", "True"),
+    ("find", 16, find_holder, "while (stored", "if (stored"),
     # It runs twice for a waiting job, never for a running one, or with its first arguments.
-    ("clean-up", 13, end_conversations, "clean_ups +=", "clean_ups += clean_up_jobs(stored) +"),
-    ("clean-up", 35, Conversation.with_writes, "clean_up_jobs(stored)", "[]"),
-    ("clean-up", 15, Conversation._writes, "stored.value == value", "'name' not in value"),
+    ("clean-up", 34, end_conversations, "clean_ups +=", "clean_ups += clean_up_jobs(job, page) +"),
+    ("clean-up", 27, Conversation.with_writes, "jobs = clean_up_jobs", "clean_up_jobs"),
+    ("clean-up", 8, Conversation._writes, "stored.value == value", "'name' not in value"),
+    # All names share one clean-up.
+    ("clean-up", 34, Conversation.set_clean_up, ".ref, name)", ".ref)"),
+    # It does not wait: at all, for a step's thread, for a plain function, or for a running child.
+    ("early clean-up", 27, CleanUpGate.too_early, "if work :=", "if work := None and"),
+    ("early clean-up", 27, _run, "if host.strays", "if False"),
+    ("early clean-up", 240, TaskExecutor._plain, "if may_be_undone", "if False and may_be_undone"),
+    ("early clean-up", 153, busy_children, "in jobs", "in ()"),
+    # It does not wait for a predecessor's thread.
+    ("early clean-up", 330, clean_up_jobs, ", inbox_of(cancelled)", ""),
+    # The lease of a thread that has returned is left to expire.
+    ("late clean-up", 44, Strays._update, "in ended for", "in () for"),
+    # A cancel makes no request for the chain, or a successor does not look for it.
+    ("outlived cancel", 67, request_stop, "values =", "chain = None; values ="),
+    ("outlived cancel", 58, TaskExecutor._is_chain_cancelled, "request is not None or", ""),
+    ("chain cancel", 58, Chain._cancel, "return latest.goes_on", "return False"),
+    ("stale cancel", 80, redrive, "in request_keys(job)", "in ()"),
+    ("chain status", 0, Chain._status, "status.finished and latest.goes_on", "False"),
+    ("unread signal", 75, report_signals, "in ended", "in ()"),
     # A wait in the worker takes a message of another topic.
-    ("lost message", 16, Receivers.wait, "] = prefix", "] = prefix.rsplit('/', 2)[0]"),
+    ("lost message", 8, Receivers.wait, "] = prefix", "] = prefix.rsplit('/', 2)[0]"),
     # An acknowledgement releases the last job that the worker has read ahead.
     ("group order", 12, Lookahead.with_next, "in line if", "in line[::-1] if"),
 ]
@@ -51,18 +79,21 @@ def _changed(function, old, new):
         function.__code__ = code
 
 
-def _breaks(promise, seed):
-    draw = generate_burst if promise == "group order" else generate_conversations
+def _broken(seed, is_burst):
+    """Return the promises that a seed breaks."""
+    draw = generate_burst if is_burst else generate_conversations
     violations, _ = simulate(draw(seed, (), ["groups"]), Memory(None), cleans_up=False)
-    return promise in dict(violations)
+    return dict(violations)
 
 
 def main():
     """Return an error if the simulator misses a bug."""
+    without_bug = functools.cache(_broken)
     for promise, first, function, old, new in BUGS:
+        seeds, is_burst = range(first, first + 100), promise == "group order"
         with _changed(function, old, new):
-            seed = next((n for n in range(first, first + 100) if _breaks(promise, n)), None)
-        if seed is None or _breaks(promise, seed):
+            seed = next((n for n in seeds if promise in _broken(n, is_burst)), None)
+        if seed is None or promise in without_bug(seed, is_burst):
             return f"{promise}: no seed fails because of the bug in {function.__qualname__}"
         print(f"{promise}: seed {seed} catches the bug in {function.__qualname__}")
     return None

@@ -1,29 +1,31 @@
 """Interpret a scenario's workflow, and record what its runs do.
 
 Each branch publishes its position in the program under the name of its *lane*, so values only rise.
-A fork's first branch stays in its caller's lane, and only the main lane sets the clean-up. All
-branches publish the number of messages so far under one name.
+A fork's first branch stays in its caller's lane, and the other lanes give their clean-ups a name.
+All branches publish the number of messages so far under one name.
 """
 
 import asyncio
 import contextlib
 import functools
 import time
+from collections import defaultdict
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
 from alkstore_core._attempts.exceptions import Suspended
 from alkstore_core.worker import Fail, TaskCancelled, TaskFailed, current_job
 from simulator import source
-from simulator.facts import Job, Run
+from simulator.facts import Call, Job, Run
 from simulator.loop import PROCESS
 from simulator.model import walk
 
 from .generating import TALK
 
-CLEAN_UP = "clean-up"
-"""Stands for `on_cancel` among the names of published values."""
+CLEAN_UP = "clean-up of "
+"""With a lane, this stands for `on_cancel` among the names of published values."""
 HAND_OVER = 9999
-"""The position of the clean-up that a job passes to its successor."""
+"""The position of the clean-ups that a job passes to its successor."""
 
 _UNSAVED = {"publish", "on_cancel", "try"}
 _SOURCE = """
@@ -31,9 +33,19 @@ from simulator.conversations.program import Interpreter
 
 {}def talk(key: str, number: int = 0) -> None:
     {}Interpreter(key, number, version={}).{}()
-
-talk.is_strict = True
 """
+
+
+class CleanUp(NamedTuple):
+    """The first start of a clean-up job."""
+
+    key: str
+    owner: str
+    """The id of the job that has set it."""
+    lane: str | None
+    """It is `None` if the owner is an ancestor of the chain's only job."""
+    position: int
+    began: float
 
 
 @dataclass
@@ -59,10 +71,13 @@ class Talk(Job):
     """The least value that each name may show from now on."""
     undone: set[str] = field(default_factory=set)
     """The names that depend on a failure, which a redrive takes back."""
-    named: dict[int, list] = field(default_factory=lambda: {0: []})
-    """By the position of each `on_cancel` that it has reached, the clean-ups to expect."""
-    clean_ups: dict[str, int] = field(default_factory=dict)
-    """The argument of each clean-up job, by its id."""
+    named: dict[str, dict] = field(default_factory=lambda: defaultdict(lambda: {0: []}))
+    """By the lane and position of each `on_cancel` that it has reached, the clean-ups to expect."""
+    clean_ups: list[CleanUp] = field(default_factory=list)
+    """Those that its cancel has started."""
+    revived: float = 0
+    """When its last redrive began."""
+    overrun: set[int] = field(default_factory=set)
     retried: set[int] = field(default_factory=set)
 
     def __str__(self):
@@ -79,23 +94,39 @@ def talk_of(history, ref, key, number=0):
     return history.jobs.setdefault(ref, Talk(ref, key, TALK, number=number))
 
 
+def chain_of(history, key):
+    """Return the jobs of a chain that are known so far, in order."""
+    talks = (talk for talk in history.jobs.values() if talk.key == key)
+    return sorted(talks, key=lambda talk: talk.number)
+
+
 def function(world, name):
     """Return a task's function in the current version of the code."""
 
-    async def parent(key: str) -> None:
+    async def parent(key: str, ancestors: int) -> None:
+        job, tasks = current_job(), PROCESS.get().tasks
+        job.on_cancel(tasks["clean_up"].bind(key, job.id, None, ancestors))
+        child = tasks["parent"].bind(key, ancestors - 1) if ancestors > 1 else tasks[TALK].bind(key)
         with contextlib.suppress(TaskFailed, TaskCancelled):
-            await current_job().call("child", PROCESS.get().tasks[TALK].bind(key))
+            await job.call("child", child)
+        await job.sleep("rest", 3)  # A thread of the child may still be running.
 
-    async def clean_up(ref: str, position: int) -> None:
-        world.history.note(f"{PROCESS.get()} cleans up {world.history.jobs[ref]} at {position}")
-        world.history.jobs[ref].clean_ups[current_job().id] = position
+    async def clean_up(key: str, owner: str, lane: str | None, position: int) -> None:
+        history = world.history
+        what = f"{lane} of {history.jobs[owner]}" if lane else f"an ancestor of {key}"
+        history.note(f"{PROCESS.get()} cleans up {what} at {position}")
+        entry = CleanUp(key, owner, lane, position, history.now())
+        world.clean_ups.setdefault(current_job().id, entry)
 
     parent.is_strict = True
     if name != TALK:
         return {"parent": parent, "clean_up": clean_up}[name]
-    if world.scenario["tasks"][TALK].get("plain"):
-        return source.load(world.folder, TALK, _SOURCE.format("", "", world.version, "run_sync"))
-    return source.load(world.folder, TALK, _SOURCE.format("async ", "await ", world.version, "run"))
+    task, version = world.scenario["tasks"][TALK], world.version
+    words = (
+        ("", "", version, "run_sync") if task.get("plain") else ("async ", "await ", version, "run")
+    )
+    strict = "" if task.get("is_task") else "talk.is_strict = True\n"
+    return source.load(world.folder, TALK, _SOURCE.format(*words) + strict)
 
 
 class Interpreter:
@@ -135,8 +166,8 @@ class Interpreter:
                 _handle(await self._block(self._task.get("body", []), "main"))
             if talk.number < successors(self._history, talk):
                 self._job.continue_with(self._worker.tasks[TALK].bind(talk.key, talk.number + 1))
-                if self._task.get("passes_clean_up"):
-                    await self._on_cancel({}, HAND_OVER, "main")
+                for lane in ("main", "passed") if self._task.get("passes_clean_up") else ():
+                    await self._on_cancel({}, HAND_OVER, lane)
             run.ending = "returned"
             self._world.reach("end", run)
         except Suspended:
@@ -146,7 +177,7 @@ class Interpreter:
             talk.undone |= self._unwound
             for _, lane, entry in () if talk.redrives else self._timeouts:
                 entry.ended = None  # A redrive repeats the wait, although its error was caught.
-                talk.undone |= {lane, CLEAN_UP} if lane == "main" else {lane}
+                talk.undone |= {lane, CLEAN_UP + lane}
             raise
         finally:
             run.ended = self._history.now()
@@ -155,10 +186,10 @@ class Interpreter:
     def _note(self, text):
         self._history.note(f"{self._worker}: {self._talk} {text}")
 
-    async def _call(self, method, *args, **options):
+    async def _call(self, method, *args, job=None, **options):
         if self._run.is_plain:
-            return getattr(self._job, f"{method}_sync")(*args, **options)
-        return await getattr(self._job, method)(*args, **options)
+            return getattr(job or self._job, f"{method}_sync")(*args, **options)
+        return await getattr(job or self._job, method)(*args, **options)
 
     async def _block(self, nodes, lane):
         left = None
@@ -195,27 +226,46 @@ class Interpreter:
         return entry
 
     async def _step(self, node, at, lane):
-        talk, names = self._talk, {lane, *[CLEAN_UP] * (lane == "main")}
-        values = {name: value for name, value in self._run.value.items() if name in names}
+        talk, run, history = self._talk, self._run, self._history
+        values = {name: run.value[name] for name in (lane, CLEAN_UP + lane) if name in run.value}
+        applies = node.get("in_job", talk.number) == talk.number
 
-        def begin():
+        @contextlib.contextmanager
+        def effect():
             self._note(f"runs step {at}")
             talk.must_show(values)
-            self._world.reach("step", self._run)
-            if node.get("fails") and not talk.redrives:
+            self._world.reach("step", run)
+            seconds = node.get("takes", 0)
+            if applies and node.get("overruns") and at not in talk.overrun:
+                talk.overrun.add(at)
+                self._world.reach("overrun", run)
+                seconds = node["overruns"]
+            elif applies and node.get("fails") and not talk.redrives:
+                self._world.reach("failure", run)
                 raise Fail("scripted failure")
-            if node.get("retries") and at not in talk.retried:
+            elif node.get("retries") and at not in talk.retried:
                 talk.retried.add(at)
                 raise ConnectionError
-            return node.get("takes", 0)
+            run.calls.append(call := Call(f"step {at}", run, history.now(), history.wall()))
+            try:
+                yield seconds
+            finally:
+                call.ended = history.now()
+                self._note(f"ends step {at}")
 
         def work_sync() -> None:
-            time.sleep(begin())
+            with effect() as seconds:
+                time.sleep(seconds)
 
         async def work() -> None:
-            await asyncio.sleep(begin())
+            with effect() as seconds:
+                await asyncio.sleep(seconds)
 
-        await self._call("step", f"step{at}", work_sync if self._run.is_plain else work)
+        job = self._job
+        if node.get("is_timed") and not run.is_plain:
+            job = job.using(timeout=node.get("takes", 0) + 1)
+        is_plain = run.is_plain or node.get("thread")
+        await self._call("step", f"step{at}", work_sync if is_plain else work, job=job)
 
     async def _sleep(self, node, at, _lane):
         await self._call("sleep", f"sleep{at}", node.get("seconds", 1))
@@ -233,11 +283,12 @@ class Interpreter:
             self._show(lane, at)
 
     async def _on_cancel(self, node, at, lane):
-        call = self._worker.tasks["clean_up"].bind(self._talk.id, at)
-        for _ in self._repeats(node) if lane == "main" else ():
-            self._job.on_cancel(None if node.get("clears") else call)
-            self._talk.named[at] = [] if node.get("clears") else [at]
-            self._run.value[CLEAN_UP] = at
+        talk, name = self._talk, None if lane == "main" else lane
+        call = self._worker.tasks["clean_up"].bind(talk.key, talk.id, lane, at)
+        for _ in self._repeats(node):
+            self._job.on_cancel(None if node.get("clears") else call, name=name)
+        talk.named[lane][at] = [] if node.get("clears") else [at]
+        self._run.value[CLEAN_UP + lane] = at
 
     async def _try(self, node, at, lane):
         try:
@@ -278,5 +329,7 @@ def _handle(receive):
 
 def successors(history, talk):
     """Return how often a job's chain continues. A child cannot."""
-    is_child = {"do": "begin", "job": talk.key, "child": True} in history.scenario["events"]
+    is_child = any(
+        e.get("ancestors") for e in history.scenario["events"] if e.get("job") == talk.key
+    )
     return 0 if is_child else history.scenario["tasks"][TALK].get("successors", 0)

@@ -5,6 +5,7 @@ import contextlib
 import functools
 import itertools
 import json
+import math
 from collections import defaultdict
 
 from alkstore_core._state.flows.unread import discard_message
@@ -16,9 +17,10 @@ from simulator.ending import check_leftovers, read_outcomes
 from simulator.events import Events
 from simulator.loop import outside
 
+from .check_cancels import check_cancels
 from .checks import Message, check_conversations, is_in_inbox, note_settled_values
 from .generating import TALK
-from .program import CLEAN_UP, function, successors, talk_of
+from .program import CLEAN_UP, chain_of, function, successors, talk_of
 
 STALL_S = 90
 """How long the jobs may go without a run, once the faults are over."""
@@ -27,7 +29,7 @@ STALL_S = 90
 async def run_conversations(world, cleans_up):
     """Run a scenario and check its history."""
     history, events = world.history, _Events(world)
-    world.function = functools.partial(function, world)
+    world.function, world.clean_ups = functools.partial(function, world), {}
     # A workflow that starts an asyncio task itself is held.
     world.reach = lambda *args: world.loop.call_soon(events.reach, *args, context=outside())
     world.client = await world.new_client()
@@ -46,10 +48,12 @@ async def run_conversations(world, cleans_up):
     await events.add_unstarted_successors()
     await read_outcomes(world)
     for talk in history.jobs.values():
+        if talk.is_deleted and talk.state == "unknown":  # `Queue.cancel` stores no status.
+            talk.state = "cancelled"
         await events.read_values(talk)
-    history.violations += check_conversations(
-        history, events.sent, await world.stored_rows("records")
-    )
+    records, clean_ups = await world.stored_rows("records"), world.clean_ups
+    history.violations += check_conversations(history, events.sent, clean_ups.values(), records)
+    history.violations += check_cancels(history, clean_ups, events.cancels)
     await check_record_keys(world)
     if cleans_up and not history.violations:
         await check_leftovers(world)
@@ -59,6 +63,8 @@ class _Events(Events):
     def __init__(self, world):
         super().__init__(world)
         self.sent = []
+        self.cancels = []
+        """The name of each is the chain's key, and the value the number of its job afterwards."""
         self._values = itertools.count(1)
         self._parents = {}
         self._moments = defaultdict(list)
@@ -70,11 +76,11 @@ class _Events(Events):
             await super().apply(event)
 
     async def _apply_at_moment(self, event):
-        """Wait until the event's chain reaches a step, a new `receive` or the end of a job."""
+        """Wait until the event's chain reaches a step, a new `receive` or another such moment."""
         self._moments[event["moment"], event["job"]].append(reached := asyncio.Event())
         with contextlib.suppress(TimeoutError):
             await asyncio.wait_for(reached.wait(), 15)
-        await super().apply(event | {"after": 0})
+        await super().apply(event | {"after": event.get("lag", 0)})
 
     def reach(self, moment, run):
         """Start what waits for this moment of a run."""
@@ -92,11 +98,20 @@ class _Events(Events):
         }
 
     def _chain(self, key):
-        return [talk for talk in self._history.jobs.values() if talk.key == key]
+        return chain_of(self._history, key)
 
     def _job(self, event):
-        choose = min if event.get("stale") else max
-        return choose(self._chain(event["job"]), key=lambda talk: talk.number, default=None)
+        chain = self._chain(event["job"])
+        return chain[0 if event.get("stale") else -1] if chain else None
+
+    def _handle(self, key):
+        """Return `ref.chain` for the id of a chain's first job."""
+        return self._world.client.app.ref(self._chain(key)[0].id).chain
+
+    async def _live_since(self, key, began):
+        """Return the live job of a chain, unless a redrive may have revived it after `began`."""
+        live = next((talk for talk in await self._talks() if talk.key == key), None)
+        return None if any(at > began for t in self._chain(key) for at in t.redrives) else live
 
     # -- reading --------------------------------------------------------------------------
 
@@ -105,10 +120,9 @@ class _Events(Events):
         history, key = self._history, run.job.key
         for _ in range(100):
             began = history.now()
-            if (found := await self._world.client.tasks[TALK].find(key)) is None:
-                live = [talk for talk in await self._talks() if talk.key == key]
-                if live and not any(at > began for t in self._chain(key) for at in t.redrives):
-                    history.violate("find", f"find returned None, but {live[0]} is live")
+            found = await self._world.client.tasks[TALK].find(key)
+            if found is None and (live := await self._live_since(key, began)):
+                history.violate("find", f"find returned None, but {live} is live")
             if found is None or found.id != run.job.id:
                 return
 
@@ -117,13 +131,33 @@ class _Events(Events):
         while self._history.now() < self._history.ended:
             if (database := self._world.client.engine.database).has_changed:
                 database.has_changed = False
-                await asyncio.gather(*map(self.read_values, await self._talks()))
+                talks = await self._talks()
+                keys = [talk.key for talk in talks if successors(self._history, talk)]
+                await asyncio.gather(*map(self.read_values, talks), *map(self._read_chain, keys))
             await asyncio.sleep(0.047)
 
     async def read_values(self, talk):
         note_settled_values(talk)
         names = {name for run in talk.runs for name in run.value} | {"main"}
-        await asyncio.gather(*(self._read(talk, name) for name in sorted(names - {CLEAN_UP})))
+        names = sorted(name for name in names if not name.startswith(CLEAN_UP))
+        await asyncio.gather(*(self._read(talk, name) for name in names))
+
+    async def _read_chain(self, key):
+        """Check a chain's status, and that its value is no older than that of any of its jobs."""
+        history, began, value = self._history, self._history.now(), (0, 0)
+        status = await self._handle(key).status()
+        if status.finished and (live := await self._live_since(key, began)):
+            history.violate("chain status", f"the chain is {status.state}, but {live} is live")
+        floors = {t: (t.number, t.floors["main"]) for t in self._chain(key) if t.floors.get("main")}
+        with contextlib.suppress(TimeoutError, ResultUnavailable):
+            value = await self._handle(key).get("main", tuple[int, int])
+        if any(talk.is_deleted for talk in self._chain(key)):
+            return  # A chain's values are found only while its last job has a status.
+        for talk, floor in floors.items():
+            if value < floor and not (talk.redrives and "main" in talk.undone):
+                history.violate("older value", f"chain {key} shows {value} after {floor}")
+        for talk in self._chain(key):
+            talk.must_show({"main": value[1] * (talk.number == value[0])})
 
     async def _read(self, talk, name):
         floor, value = talk.floors.get(name, 0), 0
@@ -139,9 +173,10 @@ class _Events(Events):
     # -- events ---------------------------------------------------------------------------
 
     async def begin(self, event):
-        key, name = event["job"], "parent" if event.get("child") else TALK
+        key, ancestors = event["job"], event.get("ancestors")
+        name, args = ("parent", (key, ancestors)) if ancestors else (TALK, (key,))
         task = self._world.client.tasks[name].using(unique_key=key)
-        ref = (await self.request(f"enqueue {name} {key}", lambda: task.enqueue(key))).answer
+        ref = (await self.request(f"enqueue {name} {key}", lambda: task.enqueue(*args))).answer
         if name == TALK:
             talk_of(self._history, ref.id, key)
         else:
@@ -157,20 +192,28 @@ class _Events(Events):
             )
 
     async def _send(self, talk, values, event):
-        history, topic, times = self._history, event["target"], []
+        history, topic, times, is_chained = self._history, event["target"], [], "chain" in event
 
         async def work(tx):
             ref, began = self._world.client.app.ref(talk.id), history.now()
+            ref = self._handle(talk.key) if is_chained else ref
             answers = [await ref.send(topic, value, tx=tx) for value in values]
             times.append(history.now() + min(event.get("hold", 0), 3) if tx else began)
             return answers
 
-        text = f"send {values} on {topic} to {talk} {event.get('tx', '')}"
+        text = f"send {values} on {topic} to {talk}{' or later' * is_chained} {event.get('tx', '')}"
         done = await self.request(text, lambda: self._write(event, work))
         is_gone = not all(done.answer) and not await self._records.locate_job(talk.id)
+        if is_gone and is_chained:
+            is_gone = not await self._live_since(talk.key, done.began)
         for value, answer in zip(values, done.answer, strict=True):
             if event.get("tx") != "rollback" and (answer or not is_gone):
-                self.sent.append(Message(talk, topic, value, answer, times[-1], done.ended))
+                message = Message(talk, topic, value, answer, times[-1], done.ended, is_chained)
+                self.sent.append(message)
+
+    async def signal(self, event):
+        if talk := self._job(event):
+            await self.send_signal(talk, f"s{next(self._values)}", event)
 
     @property
     def _records(self):
@@ -184,27 +227,54 @@ class _Events(Events):
             fault = {"worker": self._world.workers.index(run.worker), "seconds": 12}
             await getattr(self, event["loses"])(fault)
             await asyncio.sleep(self._world.latency(8))
-        if how == "parent" and event["job"] in self._parents:
+        if is_failing := event.get("moment") == "failure" and run:
+            run.worker.freeze(0.5)  # The job dies before its worker has seen the request.
+        if how in {"bulk", "pending"}:
+            filters = {"task": TALK} | ({"state": how} if how == "pending" else {})
+            work = functools.partial(self._fleet.cancel_matching, **filters)
+            self.cancels.append(await self.request(f"cancel {filters}", work))
+        elif how == "parent" and event["job"] in self._parents:
             parent = self._world.client.app.ref(self._parents[event["job"]])
             done = await self.request(f"cancel the parent of {talk}", parent.cancel)
+            # The cancel may reach the child at any later time.
+            self.cancels.append(done._replace(name=event["job"], ended=math.inf))
             if talk:
                 talk.cancels.append(done)
-        elif how in {"bulk", "pending"}:
-            filters = {"task": TALK} | ({"state": how} if how == "pending" else {})
-            await self.request(f"cancel {filters}", lambda: self._fleet.cancel_matching(**filters))
+        elif talk:
+            await self._cancel_job(event)
+        for _ in range(100 if is_failing else 0):
+            await self.redrive({})
+            await asyncio.sleep(0.01)
+
+    async def _cancel_job(self, event):
+        history, key, how = self._history, event["job"], event["how"]
+        rows, talk = await self._talks(), self._job(event)
+        if how == "chain":
+            done = await self.request(f"cancel chain {key}", self._handle(key).cancel)
+            talk.cancels.append(done)
+            if not done.answer and (live := await self._live_since(key, done.began)):
+                history.violate("chain cancel", f"cancel returned false, but {live} is live")
+        elif how == "queue" and (row := rows.get(talk)):
+            work = functools.partial(self._world.client.store.queue(TALK).cancel, row["id"])
+            talk.is_deleted = True
+            talk.cancels.append(await self.request(f"delete {talk}", work))
         else:
             await super().cancel(event)
+        if (done := talk.cancels[-1]).answer:
+            await self._talks()  # This adds a new successor to the history.
+            self.cancels.append(done._replace(name=key, value=self._chain(key)[-1].number))
 
     async def redrive(self, _event):
         queue = self._world.client.store.queue(TALK)
         for talk, row in (await self._talks("dead_jobs")).items():
             if not any(text in row["last_error"] for text in ("scripted", "arrived in time")):
                 self._history.violate("death", f"{talk} is dead of {row['last_error']}")
-            talk.redrives.append(float("inf"))
+            talk.redrives.append(math.inf)
             done = await self.request(
                 f"redrive {talk}", functools.partial(queue.redrive, row["id"])
             )
             talk.redrives[-1] = done.ended
+            talk.revived = done.began if done.answer else talk.revived
 
     async def discard(self, _event):
         for talk in await self._talks():
@@ -232,8 +302,11 @@ class _Events(Events):
             runs = (run.began for talk in history.jobs.values() for run in talk.runs)
             if history.now() > min(max([began, *runs]) + STALL_S, began + 20 * STALL_S):
                 history.violate("stranded", ", ".join(str(history.jobs.get(r, r)) for r in left))
-        for _ in range(STALL_S):  # Let the workers report the unread messages.
-            if not any(is_in_inbox(row) for row in await world.stored_rows("records")):
+        for _ in range(STALL_S):  # Let the workers report the unread messages and signals.
+            rows = await world.stored_rows("records")
+            continued = {t.id for t in history.jobs.values() if t is not self._chain(t.key)[-1]}
+            signals = {row["owner"] for row in rows if row["key"].endswith(".signal")}
+            if not (any(map(is_in_inbox, rows)) or signals & continued):
                 break
             await asyncio.sleep(1)
 
