@@ -440,3 +440,17 @@ async def test_a_waiting_job_keeps_its_topics_and_discarded_messages(site, store
     await records.prune()
     prefixes = inboxes.heads_prefix(site.ref.id), f"unread/{site.ref.id}/"
     assert await records.filled_prefixes(prefixes) == set(prefixes)
+
+
+@on_memory
+async def test_a_message_keeps_the_unset_fields_of_its_model(site):
+    """A partial update must not look as if its defaults were given."""
+
+    class Patch(pydantic.BaseModel):
+        name: str = ""
+        email: str | None = None
+
+    await site.start(lambda job: job.receive_sync("in", Patch).model_dump(exclude_unset=True))
+    await send(site, Patch(name="new"))
+    await site.run()
+    assert await site.result() == {"name": "new"}

@@ -181,3 +181,16 @@ async def test_get_restores_the_unset_fields_of_a_model(site):
     await site.start(body)
     for ref in (site.ref, site.ref.chain):
         assert (await ref.get("patch", Patch)).model_dump(exclude_unset=True) == {"name": "new"}
+
+
+@on_memory
+async def test_a_retry_that_fails_sooner_shows_no_older_value(site):
+    """The first attempt has published twice before its error, and the second only once."""
+
+    def body(job):
+        for number in range(3 - job.attempt):
+            job.publish("number", number)
+        raise ConnectionError
+
+    assert (await site.start(body, max_attempts=2)).state == "failed"
+    assert await site.ref.get("number") == 1
