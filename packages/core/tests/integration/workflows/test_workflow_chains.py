@@ -25,6 +25,7 @@ from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
 from alkstore_core.spi import RecordWrite
 from alkstore_core.tasks._refs import waiters
+from alkstore_core.worker._tasks import coordinator
 from alkstore_mem import MemStore
 from alkstore_mem.testing import drain, eager
 
@@ -394,6 +395,32 @@ async def test_a_redrive_is_not_cancelled_by_an_earlier_request(purge, store):
     async with running(purge.app):
         await reaches(chain, state="succeeded")
     assert purge.rows == [0, 1, 1, 2, 3, 4]
+
+
+@on_memory
+@pytest.mark.parametrize("read", ["locate", "find_latest"])
+async def test_a_redrive_during_a_workers_check_is_not_cancelled(purge, store, monkeypatch, read):
+    """The worker has read the requests, and then finds the redriven job."""
+    purge.then, checked = "dies", asyncio.Event()
+    chain = (await purge.task.enqueue()).chain
+    await drain(purge.app, collect_errors=True)
+    await Fleet(store).pause("purge")
+    original, finish = getattr(coordinator, read), coordinator.Coordinator._finish_cancellations
+
+    async def redriving(*args):
+        for dead in await store.queue("purge").dead_jobs():
+            await redrive(store, dead.headers["alkstore-ref"])
+        return await original(*args)
+
+    async def finishing(*args):
+        await finish(*args)
+        checked.set()
+
+    monkeypatch.setattr(coordinator, read, redriving)
+    monkeypatch.setattr(coordinator.Coordinator, "_finish_cancellations", finishing)
+    async with running(purge.app):
+        await checked.wait()
+    assert (await chain.status()).state == "pending"
 
 
 @on_memory

@@ -18,8 +18,10 @@ from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._attention import needs_attention
 from alkstore_core.fleet._cancelling import cancel_job
 from alkstore_core.overview import overview
+from alkstore_core.worker._loop.state import Run
 from alkstore_core.worker._tasks import strays
 from alkstore_core.worker._tasks.admission import clean_up_gate
+from alkstore_core.worker._tasks.drain import handler_route
 from alkstore_mem import MemStore
 from alkstore_mem.testing import drain
 
@@ -399,6 +401,14 @@ async def test_it_waits_until_the_children_are_cancelled(hotel):
     assert (
         "be cancelled too" in (await unstopped.find_unstopped(records, [ref.id])).found[ref.id].text
     )
+    # A worker that claims the clean-up now may stop, so the delay is short.
+    handle = await hotel.store.queue("release").claim_one("worker")
+    route = handler_route(hotel.store.queue("release"), "release", None)
+    (delayed,) = (
+        await clean_up_gate.CleanUpGate(records).too_early([Run(handle, route, 0)])
+    ).values()
+    assert delayed.delay == 2
+    await handle.retry(None, 0)
     await drain(hotel.app)
     assert hotel.events == ["released"]
 

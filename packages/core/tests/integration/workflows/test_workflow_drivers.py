@@ -312,6 +312,7 @@ class TestOpenTransactions:
                 assert (await ref.status()).state == "pending"
                 if not commits:
                     raise KeyError
+        assert commits or not await ref.send("in", "late")
         await drain(app, advance=True)
         assert await ref.result() == ("bid" if commits else None)
 

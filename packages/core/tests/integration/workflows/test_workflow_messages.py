@@ -326,9 +326,10 @@ async def test_a_default_that_cannot_be_saved_is_reported(site, caplog):
 @pytest.mark.parametrize("how", ["plain", "async", "race", "parallel"])
 async def test_each_message_of_a_backlog_gets_the_whole_timeout(site, clock, how):
     """Five messages take 6 s each, with a timeout of 10 s. A sixth that takes 11 s times out."""
-    may_end = queue.SimpleQueue()
+    may_end, runs = queue.SimpleQueue(), []
 
     def handle(number):
+        runs.append(current_job()._context.run)
         site.do(number)
         may_end.get(timeout=30)
 
@@ -354,6 +355,8 @@ async def test_each_message_of_a_backlog_gets_the_whole_timeout(site, clock, how
     async with running(site.app):
         for n in range(6):
             await until(lambda n=n: n in site.effects)
+            # The supervisor counts the time for `finally` blocks from the postponed timeout.
+            assert runs[0].ends_at - runs[0].began_at - runs[0].postponed == pytest.approx(10)
             await clock.advance(6 if n < 5 else 11)
             await asyncio.sleep(0.01)  # The worker checks its timeouts.
             may_end.put(None)

@@ -1,7 +1,9 @@
 """The fields that the sender of a signal has left out are the same in every replay."""
 
 import dataclasses
+import itertools
 import uuid
+from collections.abc import Iterable
 from decimal import Decimal
 from typing import Annotated
 
@@ -143,3 +145,61 @@ async def test_items_that_a_validator_reorders_keep_their_defaults(site):
     sent = {"items": [{"cents": 2}, {"cents": 1}]}
     await twice(site, noting(site, Batch, lambda each: [(p.cents, p.id) for p in each.items]), sent)
     assert site.effects[0] == site.effects[1] == sorted(site.effects[0])
+
+
+@on_memory
+async def test_they_are_stored_before_the_next_effect_and_no_sooner(site, store):
+    """A write in the wait itself would let an asyncio rival overtake a signal that has come."""
+
+    async def stored():
+        return [e async for e in Records(store).scan("step/") if e.key.endswith(".completed")]
+
+    async def count() -> int:
+        return len(await stored())
+
+    async def body(job):
+        await job.wait_for("pay", Payment)
+        return [await count(), await job.step("charge", count)]
+
+    site.deploy(body, "task")
+    site.ref = await site.flow.enqueue()
+    assert await site.ref.signal("pay", {"cents": 2})
+    await site.run()
+    assert await site.result() == [0, 1]
+
+
+@on_memory
+async def test_the_first_run_gets_the_saved_form_of_a_factorys_value(site):
+    """JSON turns its integer into a float."""
+
+    class Share(pydantic.BaseModel):
+        part: float = pydantic.Field(default_factory=itertools.count().__next__)
+
+    await twice(site, noting(site, Share, lambda each: repr(each.part)), {})
+    assert site.effects[0] == site.effects[1]
+
+
+@on_memory
+@pytest.mark.parametrize("kind", ["iterator", "array", "large"])
+async def test_a_value_that_cannot_be_completed_arrives_as_it_was_sent(site, monkeypatch, kind):
+    """Trying to save it neither uses it up nor fails the job."""
+    container = Iterable if kind == "iterator" else list
+
+    class Rows(Payment):
+        rows: container[int]
+        note: str = "x" * 20_000
+
+    @dataclasses.dataclass
+    class Array:
+        rows: list[int]
+
+        def __post_init__(self):
+            self.rows = iter(self.rows)
+
+        def __ne__(self, other):
+            raise ValueError
+
+    monkeypatch.setattr(layout, "MAX_JOB_BYTES", 20_000)
+    body = noting(site, Array if kind == "array" else Rows, lambda each: list(each.rows))
+    await twice(site, body, {"rows": [1, 2]} | ({} if kind == "array" else {"cents": 1}))
+    assert site.effects == [[1, 2]] * 2

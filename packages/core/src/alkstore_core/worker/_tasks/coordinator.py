@@ -141,9 +141,11 @@ class Coordinator(Runner):
         """Finish cancelling the jobs whose attempt ended before the worker saw the request."""
         records, now = self._records, await self._store.now()
         tasks, obsolete = self._worker.tasks(), []
-        requests = [each async for each in records.get_many([CANCEL_PREFIX + r for r in refs])]
+        wanted = [CANCEL_PREFIX + ref for ref in refs]
+        before = {each.version async for each in records.get_many(wanted)}
         jobs = await locate(records, refs)
-        for request in requests:
+        # A redrive deletes requests, so only those that outlast that read apply to its jobs.
+        for request in [each async for each in records.get_many(wanted) if each.version in before]:
             job = jobs.get(request.owner or "")
             if job is None or job.died_at is not None:
                 if job or not await self._cancel_successor(request, refs):
@@ -162,6 +164,8 @@ class Coordinator(Runner):
             return False  # Its chain has a request of its own.
         records = self._records
         latest = await find_latest(records.reader(), request.owner or "")
+        if latest.goes_on and not await records.get(request.key):
+            return False  # A redrive has deleted it.
         if latest.goes_on and latest.first not in refs:  # Release 0.7 has made the request.
             await request_stop(await records.writer(), (latest.first,))
             return False

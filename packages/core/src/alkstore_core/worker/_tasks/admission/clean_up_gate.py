@@ -31,6 +31,8 @@ if TYPE_CHECKING:
 
 DELAY_S: Final = 15
 """The longest delay, after which any worker claims the clean-up and checks again."""
+SHORT_DELAY_S: Final = 2
+"""The delay for work that has no claim or lease, and only needs a worker to cancel it."""
 FIRST_POLL_S: Final = 0.02
 LAST_POLL_S: Final = 1.0
 """The real seconds between polls grow from the first to the last of these."""
@@ -99,7 +101,7 @@ class CleanUpGate:
                 *(run.route.executor.label, job.id, work.text),
                 extra=job_event("workflow.clean_up_waits", job),
             )
-        delay = work.seconds if work.seconds and 0 < work.seconds < DELAY_S else DELAY_S
+        delay = min(work.seconds, DELAY_S) if work.seconds and work.seconds > 0 else SHORT_DELAY_S
         # With the shortest TTL, the record is pruned soon after its job is gone.
         listed = RecordWrite(WAITING_CLEAN_UP_PREFIX + ref, "null", ref, 1, ref)
         wait = NewWait("cancelled_work", job.created_at)

@@ -184,6 +184,9 @@ class Checkpoint:
         self.workflow.has_advanced, self.original = True, None
         if self.strand is None:
             self.workflow.conversation.catch_up()
+        if defaults := [w for k, w in self.workflow.deferred.items() if k.endswith(".completed")]:
+            self.check_claim()
+            await self.put(defaults)  # The effect may use these defaults of signals.
         await self.workflow.conversation.flush(self)
 
     async def await_permission(self) -> None:

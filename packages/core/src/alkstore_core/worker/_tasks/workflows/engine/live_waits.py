@@ -113,6 +113,7 @@ class LiveWaits:
         run = self._workflow.run
         if run.timeout and not run.cause and run.ends_at < self._woke_at + run.timeout:
             run.ends_at = max(run.ends_at, min([self._woke_at, *busy_since]) + run.timeout)
+            run.postponed = run.ends_at - run.timeout - run.began_at
 
     def _expect(self, point: Checkpoint) -> None:
         self._due = min(self._due, point.wakes_at)

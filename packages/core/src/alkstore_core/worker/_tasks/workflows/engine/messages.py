@@ -207,6 +207,8 @@ async def _close(point: Checkpoint, topic: str) -> None:
 
     workflow.remember(await workflow.conversation.commit(point, close) or ())
     if not point.has("value"):
+        if point.strand is None:  # That sender may have been refused, so refuse later ones too.
+            workflow.waits.closes = topic, point.name, 0
         point.note_wait(is_over=False)
         point.park(SENDER_S, signal=topic)
 

@@ -7,19 +7,22 @@ stays as it is, because other waits can read it with other types.
 from __future__ import annotations
 
 import contextlib
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._codec.fields import difference
 from alkstore_core._codec.unset import restore_unset, unset_fields
 from alkstore_core.errors import CodecError
-from alkstore_core.payload import encode_stored
+from alkstore_core.payload import encode_payload
 
 if TYPE_CHECKING:
     from alkstore_core.tasks._definition.annotations import ValueCodec
     from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
 
+_HEAD: Final = 8192
+"""The room to leave for the other fields of a record."""
 
-async def with_defaults(point: Checkpoint, codec: ValueCodec, sent: dict[str, Any]) -> Any:
+
+def with_defaults(point: Checkpoint, codec: ValueCodec, sent: dict[str, Any]) -> Any:
     """Decode the outcome of a wait for a signal.
 
     Raises:
@@ -29,12 +32,9 @@ async def with_defaults(point: Checkpoint, codec: ValueCodec, sent: dict[str, An
     value, saved = _decoded(codec, sent), point.get("completed")
     # A corrected signal has replaced the one that the record may be for.
     if saved is None or saved["of"] != point.token:
-        if (data := _completed(point, codec, sent["value"], value)) is None:
-            return value
-        text = encode_stored(data).decode()
-        write = point.write("completed", text, of=point.token, unset=unset_fields(value))
-        await (point.add(write) if saved is None else point.put([write]))
-        saved = point.get("completed") or sent
+        saved = _save(point, codec, sent)
+    if saved is None:
+        return value
     with contextlib.suppress(CodecError):  # A deploy may have changed the type.
         if difference(completed := _decoded(codec, saved), value) is None:
             return value
@@ -51,15 +51,29 @@ def _decoded(codec: ValueCodec, saved: dict[str, Any]) -> Any:
     return restore_unset(codec.decode_checkpoint(saved["value"]), saved.get("unset"))
 
 
-def _completed(point: Checkpoint, codec: ValueCodec, sent: Any, value: Any) -> Any:
-    """Return the data of `value` if `sent` lacks some of its fields, and otherwise `None`."""
-    if not codec.is_annotated or not isinstance(sent, dict | list):
+def _save(point: Checkpoint, codec: ValueCodec, sent: dict[str, Any]) -> dict[str, Any] | None:
+    """Queue the record of a value that lacks some fields, and return its content."""
+    if not codec.is_annotated or not isinstance(sent["value"], dict | list):
         return None
+    value = _decoded(codec, sent)  # Encoding can use up an iterator, so this is a copy.
     try:
-        whole = codec.to_json(value)
+        data = _completed(codec, sent["value"], codec.to_json(value))
     except CodecError as error:
-        warn_if_unstable(point, codec, sent, error)
+        warn_if_unstable(point, codec, sent["value"], error)
         return None
+    if data is None:
+        return None
+    if point.workflow.size + len(text := encode_payload(data).decode()) + _HEAD > point.max_bytes:
+        warn_if_unstable(point, codec, sent["value"], "they are too large")
+        return None
+    # Writing now would let other branches overtake this one. `Checkpoint.begin` stores it.
+    point.defer(write := point.write("completed", text, of=point.token, unset=unset_fields(value)))
+    point.workflow.remember((write,))
+    return point.get("completed")
+
+
+def _completed(codec: ValueCodec, sent: Any, whole: Any) -> Any:
+    """Return the data to save if `sent` lacks some fields of `whole`, and otherwise `None`."""
     if (merged := _merged(sent, whole)) == sent:
         return None
     # Keep what the type ignores, because a later deploy may read it. An alias can rule that out.
@@ -81,9 +95,12 @@ def _merged(sent: Any, whole: Any, fresh: Any = None) -> Any:
     return sent
 
 
-def warn_if_unstable(point: Checkpoint, codec: ValueCodec, sent: Any, error: CodecError) -> None:
+def warn_if_unstable(point: Checkpoint, codec: ValueCodec, sent: Any, error: object) -> None:
     """Warn if a type that cannot read its own output, as with a `SecretStr`, has a new default."""
-    if codec.decode(sent) != codec.decode(sent):
+    is_unstable = False
+    with contextlib.suppress(Exception):  # An array cannot be compared.
+        is_unstable = bool(codec.decode(sent) != codec.decode(sent))
+    if is_unstable:
         point.workflow.warn_once(
             "workflow.unstable_message",
             f"{point} gives another value in every replay; send all the fields that have a "

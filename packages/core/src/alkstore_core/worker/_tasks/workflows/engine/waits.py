@@ -80,12 +80,12 @@ async def wait_for(point: Checkpoint, kind: Any, limit: When | None, signal: Any
     if "value" not in saved:
         point.note_wait(is_over=True)
         point.raise_failure(TimeoutError(f"signal {name!r} did not arrive in time"), part, "until")
-    return await _decoded(point, kind, saved)
+    return _decoded(point, kind, saved)
 
 
-async def _decoded(point: Checkpoint, kind: Any, saved: dict[str, Any]) -> Any:
+def _decoded(point: Checkpoint, kind: Any, saved: dict[str, Any]) -> Any:
     try:
-        value = await with_defaults(point, codec_of(kind), saved)
+        value = with_defaults(point, codec_of(kind), saved)
     except CodecError as error:
         point.note_wait(is_over=True, had_value=True)
         point.is_mistyped, failure = True, CodecError(f"signal {point.signal!r}: {error}")
