@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._job_records.clean_ups import busy_child, claim_leases
+from alkstore_core._job_records.clean_ups import busy_child, claim_leases, clean_up_key
 from alkstore_core._job_records.conversations import end_conversations
 from alkstore_core._job_records.ids import channel, digest, new_id, parent_of, ref_of
 from alkstore_core._job_records.schedule_runs import save_endings
@@ -126,9 +126,14 @@ async def delete(session: Session, job: Job, cancellation: Cancellation, claim_s
     """
     if deleted := await cancellation.delete(session, (job,), running=True):
         await announce_deleted(optional(session), deleted)
-        if claim_s > 0:
+        if claim_s > 0 and await _is_awaited(optional(session), job):
             await optional(session).put_records(claim_leases(job, claim_s))
     return bool(deleted)
+
+
+async def _is_awaited(session: Session, job: Job) -> bool:
+    """Return whether a clean-up, of the job or of an ancestor, may have to wait for it."""
+    return bool(parent_of(job) or await session.scan_previews(clean_up_key(ref_of(job)), "", 1, 1))
 
 
 async def redrive(session: Session, job: Job) -> int | None:

@@ -13,6 +13,8 @@ from flow_rig import engine_independent, on_memory
 
 from alkstore_core._state.flows import layout
 from alkstore_core._store.records import Records, record
+from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
 
 
 class Payment(pydantic.BaseModel):
@@ -203,3 +205,64 @@ async def test_a_value_that_cannot_be_completed_arrives_as_it_was_sent(site, mon
     body = noting(site, Array if kind == "array" else Rows, lambda each: list(each.rows))
     await twice(site, body, {"rows": [1, 2]} | ({} if kind == "array" else {"cents": 1}))
     assert site.effects == [[1, 2]] * 2
+
+
+@on_memory
+@pytest.mark.parametrize("is_for_this_signal", [True, False])
+async def test_the_first_delivery_to_store_them_decides(site, store, is_for_this_signal):
+    """Another delivery stores an id during this run. One for a replaced signal does not count."""
+    records, other = Records(store), uuid.uuid4()
+    key = lambda part: layout.step(site.ref.id, "pay", part)  # noqa: E731
+
+    async def body(job):
+        payment = await job.wait_for("pay", Payment)
+        if not await records.get(key("completed")):
+            of = (await records.get(key("signal"))).version if is_for_this_signal else "older"
+            value = {"name": "pay", "kind": "wait_for", "of": of}
+            value["value"] = {"cents": 2, "id": str(other)}
+            assert await records.replace(None, record(key("completed"), value, 60, site.ref.id))
+        await job.step("charge", site.do, payment.id)
+        await job.wait_for("go")
+        site.do(payment.id)
+
+    await twice(site, body, {"cents": 2}, "task")
+    assert (site.effects[1], other in site.effects) == (site.effects[0], is_for_this_signal)
+
+
+@on_memory
+@pytest.mark.parametrize("use", ["publish", "race"])
+async def test_they_are_stored_before_other_records_that_use_them(site, monkeypatch, use):
+    """A published value commits with a message, and a step in a race leaves a mark of its name."""
+    order, remember = [], RunState.remember
+
+    def noting_writes(workflow, records):
+        order.extend(each.key.rpartition("/")[2] for each in records)
+        remember(workflow, records)
+
+    async def storing(point, store_defaults=Checkpoint.store_defaults):
+        if any(key.endswith(".completed") for key in point.workflow.deferred):
+            order.append("defaults")
+        await store_defaults(point)
+
+    async def charge(job):
+        payment = await job.wait_for("pay", Payment)
+        if use == "race":
+            return await job.step(f"charge-{payment.id}", int)
+        job.publish("id", payment.id)
+        return await job.receive("in")
+
+    async def body(job):
+        if use == "race":
+            await job.race("r", charge=lambda: charge(job), never=lambda: job.wait_for("never"))
+        else:
+            await charge(job)
+
+    monkeypatch.setattr(RunState, "remember", noting_writes)
+    monkeypatch.setattr(Checkpoint, "store_defaults", storing)
+    site.deploy(body)
+    site.ref = await site.flow.enqueue()
+    assert await site.ref.signal("pay", {"cents": 2})
+    assert await site.ref.send("in")
+    assert (await site.run()).state == "succeeded"
+    uses = [n for n, key in enumerate(order) if key.startswith("published") or ".begun" in key]
+    assert order.index("defaults") < uses[0]

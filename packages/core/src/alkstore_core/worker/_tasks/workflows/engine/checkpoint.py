@@ -184,10 +184,29 @@ class Checkpoint:
         self.workflow.has_advanced, self.original = True, None
         if self.strand is None:
             self.workflow.conversation.catch_up()
-        if defaults := [w for k, w in self.workflow.deferred.items() if k.endswith(".completed")]:
-            self.check_claim()
-            await self.put(defaults)  # The effect may use these defaults of signals.
+        await self.store_defaults()
         await self.workflow.conversation.flush(self)
+
+    async def store_defaults(self) -> None:
+        """Store the deferred defaults of signals, because what follows may depend on them."""
+        deferred = self.workflow.deferred
+        # Copy it first, because another thread may change it.
+        if not (writes := {k: w for k, w in deferred.copy().items() if k.endswith(".completed")}):
+            return
+
+        async def add(records: Records) -> list[StoredRecord]:
+            session = await records.writer()
+            is_first = await session.add_records(list(writes.values())) == len(writes)
+            return [] if is_first else await session.get_records(list(writes))
+
+        self.check_claim()
+        others = [e for e in await self.on_store(add) if e.version != writes[e.key].version]
+        for key in writes:
+            deferred.pop(key, None)
+        if any(json.loads(e.value)["of"] == json.loads(writes[e.key].value)["of"] for e in others):
+            self.stop(Snooze(0))  # An overlapping delivery has chosen first, so replay with that.
+        if others:  # They belong to signals that have since been corrected.
+            await self.put([writes[each.key] for each in others])
 
     async def await_permission(self) -> None:
         """Wait until the other branches let the checkpoint begin."""

@@ -152,6 +152,7 @@ class Conversation:
                     await session.signal((keys.result_channel(workflow.task.name),))
                 return [await work(session) if work else None]
 
+        await point.store_defaults()
         # Branches take turns, or an older value could commit last.
         async with contextlib.nullcontext() if point.blocks else self._storing:
             if not (writes := self._writes()) and work is None:

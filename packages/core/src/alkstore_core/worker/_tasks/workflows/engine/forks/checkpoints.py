@@ -111,6 +111,7 @@ async def _begin(strand: Strand, point: Checkpoint) -> None:
             await check_success(fork, key)
         strand.note_begun(point)
         if in_race:
+            await point.store_defaults()  # The checkpoint's name may contain one.
             point.check_claim()
             write = point.write("begun", attempt=point.token)
             await (point.put([write]) if point.has("begun") else point.add(write))
