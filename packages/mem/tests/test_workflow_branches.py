@@ -158,7 +158,7 @@ async def test_expired_timeout_is_replayed(app, how):
                 elif how == "as_completed":
                     await next(asyncio.as_completed([work], timeout=0.02))
                 else:  # A replay does not wait for this timeout again.
-                    await asyncio.wait([work], timeout=3600 if late.is_set() else 0.001)
+                    await asyncio.wait([work], timeout=3600 if late.is_set() else 0.02)
             seen.append(work.done())
         late.set()
 
