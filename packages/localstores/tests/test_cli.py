@@ -71,6 +71,15 @@ def test_kv_get_and_scan_print_what_kv_put_stored(run, tmp_path, driver):
     assert changed == (0, b'{"applied": true}\n', "")
 
 
+def test_kv_purge_expired_prints_how_many_keys_it_deleted(run, tmp_path, driver):
+    """`kv purge-expired` prints the number of deleted keys, and succeeds even if that is 0."""
+    where = ("--data-dir", tmp_path, "--driver", driver)
+    run("kv", "put", *where, "live", "v")
+    run("kv", "put", *where, "--ttl", 0, "expired", "v")
+    assert run("kv", "purge-expired", *where) == (0, b"deleted  1\n", "")
+    assert run("kv", "purge-expired", *where, "--json") == (0, b'{"deleted": 0}\n', "")
+
+
 def test_a_missing_key_or_failed_condition_exits_with_1(run, tmp_path):
     """`kv get` of a missing key and `kv put --if-absent` of an existing one exit with 1 and explain
     why on stderr.

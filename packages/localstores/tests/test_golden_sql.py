@@ -76,6 +76,8 @@ def test_ddl_matches_its_golden_file(format_):
     [
         (kv_ops.PAGE, "SEARCH kv USING INDEX sqlite_autoindex_kv_1 (key>? AND key<?)"),
         (kv_ops.PAGE_AFTER, "SEARCH kv USING INDEX sqlite_autoindex_kv_1 (key>? AND key<?)"),
+        (kv_ops.NEXT_KEYS, "SEARCH kv USING COVERING INDEX sqlite_autoindex_kv_1 (key>?)"),
+        (kv_ops.PURGE, "SEARCH kv USING INDEX sqlite_autoindex_kv_1 (key>? AND key<?)"),
         (kv_ops.FIND, "SEARCH kv USING INDEX sqlite_autoindex_kv_1 (key=?)"),
         (kv_ops.FIND_EXPIRY, "SEARCH kv USING INDEX sqlite_autoindex_kv_1 (key=?)"),
         (kv_ops.DROP_EXPIRED, "SEARCH kv USING INDEX sqlite_autoindex_kv_1 (key=?)"),
@@ -88,7 +90,7 @@ def test_kv_statements_use_the_key_index(statement, expected):
     the index on the key instead of scanning the table.
     """
     names = {"name", "since", "until", "count", "now", "content", "expiry", "fresh", "expected"}
-    request = COMPILER.request(statement, dict.fromkeys(names, 1))
+    request = COMPILER.request(statement, dict.fromkeys({*names, "last"}, 1))
     with contextlib.closing(sqlite3.connect(":memory:", isolation_level=None)) as connection:
         make_tables(connection, KV)
         plan = connection.execute(f"EXPLAIN QUERY PLAN {request.sql}", request.arguments)

@@ -8,6 +8,7 @@ from sqlalchemy import text
 
 from alkstore_core.sql.op import Mode
 from alkstore_localstores import KvEntry, LocalKv, LocalStoreError
+from alkstore_localstores._kv import ops as kv_ops
 
 pytestmark = [pytest.mark.interpreter, pytest.mark.oldest]
 
@@ -217,6 +218,61 @@ async def test_clear_deletes_every_entry(kv):
     assert await kv.len() == 0
     await kv.put("k", b"v")
     assert await kv.keys() == ["k"]
+
+
+@pytest.mark.parametrize("batch", [1, 2, 3, 6, 500])
+async def test_a_purge_deletes_exactly_the_expired_rows(kv, clock, rows, monkeypatch, batch):
+    """`purge_expired` deletes and counts the rows that have expired, to the millisecond, wherever
+    its batches end.
+    """
+    monkeypatch.setattr(kv_ops, "PURGE_BATCH", batch)
+    assert await kv.purge_expired() == 0
+    for key, ttl in {"z": 1, "d": 0, "c": 1.001, "b": None, "a": 1, "-": 1}.items():
+        await kv.put(key, b"v", ttl=ttl)
+    live = [row for row in await rows() if row[0] in "bc"]
+    clock.now += 1000
+    assert await kv.purge_expired() == 4
+    assert await rows() == live
+
+
+@pytest.fixture
+def after_each_batch(kv, monkeypatch):
+    """A function that purges in batches of two keys, and awaits `action()` after each commit."""
+
+    async def purge(action):
+        async def write(op, *arguments):
+            result = await kv._file.run(Mode.WRITE, op, *arguments)
+            if op is kv_ops.purge_batch:
+                await action()
+            return result
+
+        monkeypatch.setattr(kv_ops, "PURGE_BATCH", 2)
+        monkeypatch.setattr(kv, "_write", write)
+        return await kv.purge_expired()
+
+    return purge
+
+
+async def test_a_purge_commits_in_bounded_batches(kv, rows, after_each_batch):
+    """Each transaction of `purge_expired` covers one batch of keys, whether they expired or not."""
+    for key in "abcdefg":
+        await kv.put(key, b"v", ttl=None if key in "cd" else 0)
+    left = []
+
+    async def note():
+        left.append("".join(key for key, *_ in await rows()))
+
+    await after_each_batch(note)
+    assert left == ["cdefg", "cdefg", "cdg", "cd"]
+
+
+async def test_a_purge_keeps_a_key_that_is_rewritten_meanwhile(kv, driver, clock, after_each_batch):
+    """An expired key that another store rewrites during `purge_expired` is not deleted."""
+    for key in "abcd":
+        await kv.put(key, b"old", ttl=0)
+    async with LocalKv(kv.data_dir, driver=driver, clock=clock) as other:
+        assert await after_each_batch(lambda: other.put("c", b"new", ttl=1)) == 3
+    assert (await kv.get("c")).value == b"new"
 
 
 async def test_an_expired_version_token_fails_without_a_query(tmp_path, driver, clock):

@@ -50,3 +50,12 @@ WHERE kv.expires_at IS NULL OR kv.expires_at > :now;
 SELECT kv."key"
 FROM kv
 WHERE kv.expires_at IS NULL OR kv.expires_at > :now ORDER BY kv."key";
+
+-- NEXT_KEYS
+SELECT kv."key"
+FROM kv
+WHERE kv."key" > :since ORDER BY kv."key"
+ LIMIT :count OFFSET 0;
+
+-- PURGE
+DELETE FROM kv WHERE kv."key" > :since AND kv."key" <= :last AND kv.expires_at IS NOT NULL AND kv.expires_at <= :now;

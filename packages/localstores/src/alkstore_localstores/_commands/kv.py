@@ -1,4 +1,4 @@
-"""`kv get`, `kv put` and `kv scan`."""
+"""`kv get`, `kv put`, `kv scan` and `kv purge-expired`."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import base64
 import sys
 from typing import TYPE_CHECKING, Any
 
-from alkstore_localstores._commands.output import show_json, show_table
+from alkstore_localstores._commands.output import show_fields, show_json, show_table
 from alkstore_localstores._kv.store import LocalKv
 from alkstore_localstores._kv.validation import VALUE_LIMIT
 from alkstore_localstores.errors import INVALID_INPUT, LocalStoreError
@@ -33,8 +33,9 @@ def add_commands(
     put.set_defaults(run=_put)
     scan = verbs.add_parser("scan", parents=[common], help="list the keys that begin with a prefix")
     scan.set_defaults(run=_scan)
-    rules = "1 to 512 of the characters A-Z a-z 0-9 - _ : ."
-    for verb, what in ((get, "key"), (put, "key"), (scan, "prefix")):
+    purge = verbs.add_parser("purge-expired", parents=[common], help="delete the expired keys")
+    purge.set_defaults(run=_purge_expired)
+    for verb in (get, put, scan, purge):
         verb.add_argument(
             "--data-dir",
             required=True,
@@ -46,7 +47,8 @@ def add_commands(
             default="sqlite3",
             help="database driver (default: %(default)s); turso requires the [turso] extra",
         )
-        verb.add_argument(what, help=rules)
+    for verb, what in ((get, "key"), (put, "key"), (scan, "prefix")):
+        verb.add_argument(what, help="1 to 512 of the characters A-Z a-z 0-9 - _ : .")
 
     put.add_argument("value", help="the value as text, or - to read raw bytes from standard input")
     put.add_argument("--ttl", type=float, help="seconds until the key expires")
@@ -103,6 +105,12 @@ async def _scan(options: argparse.Namespace) -> None:
         return
     rows = ((entry.key, len(entry.value), _start(entry.value)) for entry in entries)
     show_table(("key", "bytes", "value"), rows)
+
+
+async def _purge_expired(options: argparse.Namespace) -> None:
+    async with _store(options) as kv:
+        deleted = await kv.purge_expired()
+    show_fields({"deleted": deleted}, as_json=options.json)
 
 
 def _store(options: argparse.Namespace) -> LocalKv:

@@ -80,6 +80,20 @@ PAGE_AFTER = _page.where(kv.c.key > bindparam("since", type_=Text))
 COUNT = select(func.count()).select_from(kv).where(LIVE)
 KEYS = select(kv.c.key).where(LIVE).order_by(kv.c.key)
 
+PURGE_BATCH = 500
+"""How many rows, expired or not, one transaction of a purge examines."""
+
+# `expires_at` has no index, so a limit on expired rows could scan the whole table under the lock.
+_after = kv.c.key > bindparam("since", type_=Text)
+NEXT_KEYS = (
+    select(kv.c.key)
+    .where(_after)
+    .order_by(kv.c.key)
+    .limit(bindparam("count", type_=BigInteger))
+    .offset(literal_column("0"))
+)
+PURGE = delete(kv).where(_after, kv.c.key <= bindparam("last", type_=Text), EXPIRED)
+
 
 def find(key: str) -> Op[Row | None]:
     """Return a key's row, even if it has expired, or `None` if there is no row."""
@@ -129,6 +143,17 @@ def remove_if_version(key: str, version: str) -> Op[bool]:
 def clear() -> Op[None]:
     """Delete every row."""
     yield DELETE_ALL, {}
+
+
+def purge_batch(after: str) -> Op[tuple[int, str | None]]:
+    """Delete the expired rows among the next keys. Return their number and where to continue."""
+    rows = (yield NEXT_KEYS, {"since": after, "count": PURGE_BATCH}).rows
+    if not rows:
+        return 0, None
+    (last,) = rows[-1]
+    deleted = (yield PURGE, {"since": after, "last": last}).count
+    # Stop at a short batch, or a steady writer of ascending keys could keep the purge running.
+    return deleted, last if len(rows) == PURGE_BATCH else None
 
 
 def page(prefix: str, after: str | None, count: int) -> Op[list[Row]]:

@@ -66,7 +66,7 @@ class LocalKv:
     write is durable when it returns. Any number of stores and processes can share a directory if
     they use the same driver. If conditional writes race, exactly one succeeds.
 
-    An expired entry is treated as missing. It is deleted when `get` or `exists` finds it.
+    An expired entry is treated as missing. `get`, `exists` and `purge_expired` delete it.
     """
 
     def __init__(
@@ -290,6 +290,23 @@ class LocalKv:
 
         """
         await self._write(kv_ops.clear)
+
+    async def purge_expired(self) -> int:
+        """Delete the expired entries, and return how many were deleted.
+
+        Goes through all keys once, in short transactions, so the store can stay in use. An entry
+        that expires meanwhile may be left for the next call.
+
+        Raises:
+            LocalStoreError: `KV_OPERATION_FAILED` if a write fails. Earlier batches stay deleted.
+
+        """
+        total = 0
+        after: str | None = ""
+        while after is not None:
+            deleted, after = await self._write(kv_ops.purge_batch, after)
+            total += deleted
+        return total
 
     async def _read(self, op: Callable[..., Op[T]], *args: Any) -> T:
         return await self._file.run(Mode.READ, op, *args)
