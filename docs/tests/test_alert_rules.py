@@ -52,6 +52,8 @@ CASES = [
     ("TaskScheduleLate", SCHEDULED, NEXT_RUN, SCHEDULED, "600x30", "600x25 stale"),
     ("QueueScheduleLate", SCHEDULE, "alkstore_schedule_next_fire_timestamp_seconds", SCHEDULE,
      "600x30", ON_TIME),
+    ("ConsumerBlocked", CONSUMER, "alkstore_consumer_state", {**CONSUMER, "state": "stopped"},
+     "0x20 1x9", "0x27 1x2"),
     ("ConsumerBehind", CONSUMER, "alkstore_consumer_lag_events", CONSUMER, "0+500x30", "50x30"),
 ]
 # fmt: on

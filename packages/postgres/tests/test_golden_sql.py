@@ -28,6 +28,7 @@ MODULES = (
     "alkstore_core.sql.ops.queues",
     "alkstore_core.sql.ops.schedules",
     "alkstore_core.sql.ops.search",
+    "alkstore_core.sql.ops.stream_control",
     "alkstore_core.sql.ops.streams",
     "alkstore_core.sql.ops.transfer",
     "alkstore_core.sql.ops.upkeep",

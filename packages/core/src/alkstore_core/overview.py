@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections import defaultdict
 from typing import TYPE_CHECKING, Literal
 
-from attrs import evolve, frozen
+from attrs import evolve, field, frozen
 
+from alkstore_core._state.consumer_details import ConsumerDetails, read_details
 from alkstore_core._state.messages import Activity
 from alkstore_core._state.pauses import read_paused
 from alkstore_core._state.selection import pauses_of, total
@@ -40,7 +41,7 @@ class QueueOverview:
 class ConsumerOverview:
     """A consumer's saved offset, and as `lag` the number of events after it.
 
-    `lag` may be too high if the stream's offsets have gaps.
+    Up to 100,000 events are counted. Above that, `lag` may be too high.
     """
 
     name: str
@@ -55,6 +56,8 @@ class StreamOverview:
     name: str
     bounds: StreamBounds
     consumers: tuple[ConsumerOverview, ...]
+    details: tuple[ConsumerDetails, ...] = field(default=(), eq=False)
+    """The same consumers with their states."""
 
 
 @frozen(kw_only=True)
@@ -95,8 +98,8 @@ async def overview(store: Store, *, idle_tasks: bool = False) -> Overview:
                 name=name, kind="outbox", stats=stats, paused=bool(pauses), paused_by=pauses
             )
         )
-    streams = [await stream_overview(store, name) for name in await store.streams()]
     locks = await store.locks()
+    streams = [await _stream(store, name, locks) for name in await store.streams()]
     schedules = await store.schedules()
     return Overview(
         at=await store.now(),
@@ -169,21 +172,14 @@ async def stream_overview(store: Store, name: str) -> StreamOverview:
         InvalidName, ReservedName: The stream name is not valid.
 
     """
+    return await _stream(store, name, await store.locks())
+
+
+async def _stream(store: Store, name: str, locks: Sequence[LockInfo]) -> StreamOverview:
     stream = store.stream(name)
     # Read consumers first, so that a concurrent publish cannot make a lag negative.
     positions = await stream.consumers()
     bounds = await stream.bounds()
-    return StreamOverview(
-        name=name,
-        bounds=bounds,
-        consumers=tuple(
-            ConsumerOverview(
-                name=position.consumer, offset=position.offset, lag=_lag(position.offset, bounds)
-            )
-            for position in positions
-        ),
-    )
-
-
-def _lag(offset: int, bounds: StreamBounds) -> int:
-    return max(0, min(bounds.count, bounds.last - offset))
+    details = await read_details(store, positions, bounds, locks)
+    consumers = (ConsumerOverview(name=c.name, offset=c.offset, lag=c.lag) for c in details)
+    return StreamOverview(name=name, bounds=bounds, consumers=tuple(consumers), details=details)

@@ -6,6 +6,7 @@ import json
 import pytest
 
 from alkstore_core import DatabaseError
+from alkstore_core.cli._commands import consumers as commands
 from alkstore_core.cli._commands import streams
 from alkstore_core.spi import Session
 
@@ -18,8 +19,8 @@ def consumers(store, monkeypatch):
     async def opened(url):
         yield store
 
-    monkeypatch.setattr(streams, "opened", opened)
-    return lambda name: streams._consumers("", name, as_json=True)
+    monkeypatch.setattr(commands, "opened", opened)
+    return lambda name: commands._list("", name, as_json=True)
 
 
 @pytest.mark.parametrize("name", ["s", None])

@@ -61,7 +61,7 @@ async def test_stream_overview_reads_only_one_stream(store, engine):
 
     assert seen == await stream_overview(store, "s")
     # In this order, a concurrent publish can only increase a lag, and never makes it negative.
-    assert ["list_consumers", "bounds"] == engine.calls[:2]
+    assert ["list_locks", "list_consumers", "bounds"] == engine.calls[:3]
     assert "stats" not in engine.calls
     nothing = await stream_overview(store, "x")
     assert ((), 0) == (nothing.consumers, nothing.bounds.count)

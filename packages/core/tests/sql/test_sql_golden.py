@@ -34,6 +34,7 @@ NOUNS = (
     "search",
     "settling",
     "signals",
+    "stream_control",
     "streams",
     "transfer",
     "upkeep",

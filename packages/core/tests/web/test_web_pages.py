@@ -53,7 +53,7 @@ async def test_the_overview_lists_everything_in_the_store(look, store, dies, clo
         "mail 3 1 min 5 s 0 0 0 0 0",
         "hooks outbox 1 1 min 5 s 0 0 0 0 0",
         "digest for mail @every 15m none recorded in 13 min 55 s Run now",
-        "orders 5 1 5 billing 2 3",
+        "orders 5 1 5 billing 2 3 unknown",
         "import host-1 1 1 h",
     ] == rows((await look("/")).text)
 
@@ -283,7 +283,7 @@ async def test_a_stream_page_shows_consumers_and_latest_events(look, store, cloc
     await stream.save_offset("billing", 90)
     page = (await look("/stream", stream="s")).text
     shown = rows(page)
-    assert ["billing 90 10", "100 now 98"] == shown[:2]
+    assert ["billing 90 10 \N{EN DASH} unknown", "100 now 98"] == shown[:2]
     assert (51, "51") == (len(shown), shown[-1].split()[0])
     first = rows((await look("/stream", stream="s", after=0)).text)
     assert '1 1 min ago order-1 {"n":1}' == first[1]

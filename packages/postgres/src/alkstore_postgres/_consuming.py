@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from alkstore_core.sql.op import Mode
+from alkstore_core.sql.ops import stream_control
 from alkstore_core.sql.session import SqlSession
 from alkstore_postgres._ops import locks, streams
 from alkstore_postgres._ops import offsets as _offsets
@@ -19,10 +20,15 @@ if TYPE_CHECKING:
 
 CONSUMING_OPS: tuple[Callable[..., Op[Any]], ...] = (
     _offsets.has_lost,
+    _offsets.last_issued_offset,
     _offsets.save_progress,
     check_offsets,
     locks.release_lock_as,
     locks.renew_as,
+    stream_control.count_events,
+    stream_control.delete_consumer,
+    stream_control.first_offset_since,
+    stream_control.set_offset,
     streams.read,
     streams.read_from,
     streams.read_page,
@@ -63,6 +69,9 @@ class ConsumingSession(SqlSession):
 
     async def save_progress(self, progress: Progress, offset: int) -> bool:
         return await self._driver.run(Mode.WRITE, _offsets.save_progress, progress, offset)
+
+    async def last_issued_offset(self) -> int:
+        return await self._driver.run(Mode.READ, _offsets.last_issued_offset)
 
     async def renew_as(self, name: str, owner: str, token: int, ttl: int) -> bool:
         return await self._driver.run(Mode.URGENT, locks.renew_as, name, owner, token, ttl)

@@ -33,3 +33,7 @@ FROM checked
 WHERE checked.intact ON CONFLICT (stream, consumer) DO UPDATE SET "offset" = excluded."offset" WHERE alkstore.__alkstore_consumers."offset" < excluded."offset")
  SELECT checked.intact
 FROM checked;
+
+-- LAST_ISSUED
+SELECT CASE WHEN alkstore.__alkstore_events_offset_seq.is_called THEN alkstore.__alkstore_events_offset_seq.last_value ELSE 0 END AS anon_1
+FROM alkstore.__alkstore_events_offset_seq;

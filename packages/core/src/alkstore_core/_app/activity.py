@@ -7,8 +7,9 @@ import logging
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._app.shard_runner import ShardRunner, flattened
+from alkstore_core._state.consumers import ConsumerKeys, pause_in
 from alkstore_core._state.exclusion import promote_waiters
-from alkstore_core._store.records import Records
+from alkstore_core._store.records import OptionalRecords, Records
 from alkstore_core._store.scheduler import run_schedules
 from alkstore_core.errors import Closed, DatabaseError
 from alkstore_core.stop import StopToken
@@ -65,6 +66,16 @@ class Activity:
             coordinator.follows_schedules = False
         shards = {r.name: r.store for r in self._runners if isinstance(r, ShardRunner)}
         self._unfired = shards or {None: store}
+
+    def outlast_poisoned_events(self) -> None:
+        """Let a consumer stop alone at a poisoned event, while anything else is left to run."""
+        runners = [runner for _, runner in flattened(self._runners)]
+
+        def has_other_work() -> bool:
+            return not all(isinstance(each, Consumer) and each._is_poisoned for each in runners)  # noqa: SLF001
+
+        for consumer in self.consumers:
+            consumer._has_other_work = has_other_work  # noqa: SLF001 - internal to core.
 
     def worker_ids(self) -> list[str]:
         """Return the ids under which this process claims jobs."""
@@ -159,13 +170,20 @@ class Activity:
     async def _backlog(self) -> bool:
         # Check consumers before queues, because a consumer's handler may enqueue jobs.
         for consumer in self.consumers:
-            if await consumer.store.stream(consumer.stream).read_from_consumer(consumer.name, 1):
+            if await _has_events(consumer):
                 return True
         for worker, shard in self._workers.items():
             with in_shard(shard):
                 if await _has_work(worker):
                     return True
         return False
+
+
+async def _has_events(consumer: Consumer) -> bool:
+    if not await consumer.store.stream(consumer.stream).read_from_consumer(consumer.name, 1):
+        return False
+    key = ConsumerKeys(consumer.stream, consumer.name).control
+    return pause_in(await OptionalRecords(consumer.store).get(key)) is None
 
 
 async def _has_work(worker: Loop) -> bool:

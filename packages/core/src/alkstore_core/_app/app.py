@@ -248,6 +248,8 @@ class App(TaskRegistry):
         on_poison: Literal["stop", "skip"] = "stop",
         lease: int | timedelta = 30,
         middlewares: Iterable[Middleware[StreamEvent]] = (),
+        timeout: float | timedelta | str | None = None,
+        dead_letter: str | None = None,
     ) -> Callable[[H], H]:
         """Register the decorated function as a named consumer of a stream; see `Consumer`.
 
@@ -272,6 +274,8 @@ class App(TaskRegistry):
                 lease=lease,
                 grace=self._grace,
                 middlewares=around,
+                timeout=timeout,
+                dead_letter=dead_letter,
             )
 
         return self._registering(("consumer", name, "stream", stream), make)

@@ -111,7 +111,7 @@ class PoisonedEvent(AlkstoreError):
         return (
             f"consumer {self.consumer!r} of stream {self.stream!r} stopped at offset "
             f"{self.offset}, which its handler cannot process; fix the handler, or skip the "
-            "event with save_offset"
+            "event with `alkstore stream skip` or save_offset"
         )
 
 

@@ -52,7 +52,7 @@ async def record_trim(runtime: Runtime, stream: str, horizon: int) -> None:
             return
         consumers = await session.list_consumers(stream)
         lowest = min((each.offset for each in consumers), default=horizon)
-        last = await _last_offset(session, stream, lowest, horizon)
+        last = await last_offset(session, stream, lowest, horizon)
         behind = [each.consumer for each in consumers if each.offset < last]
         if not may_write:
             for name in behind:
@@ -101,7 +101,7 @@ class TrimCheck:
             await _put(self._runtime, [key], last, MISSED_TTL)
 
 
-async def _last_offset(session: Session, stream: str, low: int, high: int) -> int:
+async def last_offset(session: Session, stream: str, low: int, high: int) -> int:
     """Return the offset of the last event above `low` and up to `high`, or else `low`.
 
     Engines only read forwards, so this bisects. It tries `high` first, which is usually an event.

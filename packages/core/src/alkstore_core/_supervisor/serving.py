@@ -45,6 +45,8 @@ async def serve(
     Stop on a signal, at a limit such as `--max-jobs`, or with `--burst` when no job is ready.
     """
     stop, activity = shutdown.stop, Activity(runners, settings.max_jobs)
+    if not settings.burst:
+        activity.outlast_poisoned_events()
 
     async def work() -> None:
         async with contextlib.AsyncExitStack() as stack:

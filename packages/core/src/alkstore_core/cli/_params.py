@@ -18,7 +18,7 @@ from alkstore_core.cli._target import TARGET, choose
 from alkstore_core.support.durations import parse_duration, whole_seconds
 from alkstore_core.support.platforms import EXAMPLE_JSON
 from alkstore_core.support.quoting import quoted
-from alkstore_core.support.times import parse_past_time, parse_time
+from alkstore_core.support.times import datetime_of, parse_past_time, parse_time
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -60,6 +60,16 @@ def typed_payload(data: bytes) -> Any:
     except CodecError as error:
         hint = f"a payload must be JSON, quoted for the shell: {EXAMPLE_JSON}"
         raise CodecError(f"{error}; {hint}") from None
+
+
+class ListByDefault(click.Group):
+    """A group that runs its `list` command if no other is named."""
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        """Insert `list` before the options."""
+        if not args or (args[0].startswith("-") and args[0] not in ctx.help_option_names):
+            args = ["list", *args]
+        return super().parse_args(ctx, args)
 
 
 class Integer(IntParam):
@@ -163,6 +173,10 @@ class Cutoff:
     def at(self, now: int) -> int:
         """Return the Unix time, given the store's current time."""
         return now - self.seconds if self.ago else self.seconds
+
+    def as_datetime(self, now: int) -> datetime:
+        """Return the same time as a datetime."""
+        return datetime_of(self.at(now))
 
 
 class PastMoment(CutoffParam):

@@ -17,8 +17,9 @@ from alkstore_core.cli._commands.enqueue import enqueue
 from alkstore_core.cli._commands.fleet import cancel, pause, resume, run_now, workers
 from alkstore_core.cli._commands.jobs import jobs, sweep
 from alkstore_core.cli._commands.listen import listen
+from alkstore_core.cli._commands.locks import locks
 from alkstore_core.cli._commands.messages import discard_message, get, send
-from alkstore_core.cli._commands.schedules import locks, schedules
+from alkstore_core.cli._commands.schedules import schedules
 from alkstore_core.cli._commands.search import rerun, search
 from alkstore_core.cli._commands.signal import signal
 from alkstore_core.cli._commands.status import status

@@ -1,11 +1,14 @@
 """Watch and control the workers of a store."""
 
+from alkstore_core._state.consumer_details import ConsumerDetails
+from alkstore_core._state.consumers import ConsumerFailure
 from alkstore_core._state.last_runs import LastRun
 from alkstore_core.fleet._bulk import BulkResult
 from alkstore_core.fleet._filter import JobFilter
 from alkstore_core.fleet._fleet import Fleet
 from alkstore_core.fleet._reasons import WaitReason
 from alkstore_core.fleet._search import SearchTimeout
+from alkstore_core.fleet._streams_api import ConsumerMove, StreamTrim
 from alkstore_core.fleet._summaries import JobSummary
 from alkstore_core.fleet._task_summaries import TaskSummary
 from alkstore_core.fleet._values import (
@@ -25,6 +28,9 @@ from alkstore_core.fleet._values import (
 __all__ = [
     "BulkResult",
     "ChildJob",
+    "ConsumerDetails",
+    "ConsumerFailure",
+    "ConsumerMove",
     "Fleet",
     "HistoryPoint",
     "JobDetails",
@@ -35,6 +41,7 @@ __all__ = [
     "PeriodicTask",
     "RunningJob",
     "SearchTimeout",
+    "StreamTrim",
     "TaskSummary",
     "TimelineEvent",
     "WaitReason",

@@ -25,6 +25,7 @@ class Subject:
     name: str
     task: str | None = None
     named_queue: str | None = None
+    consumer: str | None = None
 
     def __str__(self) -> str:
         if self.task is None:

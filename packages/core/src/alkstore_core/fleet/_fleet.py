@@ -24,6 +24,7 @@ from alkstore_core.fleet._cancelling import cancel_job
 from alkstore_core.fleet._search import find_kept
 from alkstore_core.fleet._search_api import FleetSearch
 from alkstore_core.fleet._short_names import is_in_use
+from alkstore_core.fleet._streams_api import FleetStreams
 from alkstore_core.fleet._task_summaries import TaskSummary, summarize_tasks
 from alkstore_core.fleet._timeline import read_timeline
 from alkstore_core.fleet._workflows import COUNTED, describe, read_run
@@ -60,15 +61,15 @@ if TYPE_CHECKING:
 DAY: Final = 86_400
 
 
-class Fleet(FleetSearch, FleetAccess):
+class Fleet(FleetSearch, FleetStreams, FleetAccess):
     """Watches and controls every worker that uses a store's database.
 
     A `queue` argument is a name or a queue handle. A task's name covers its jobs in every queue,
     a named queue's name covers the jobs of all its tasks, and `TASK@QUEUE` covers one task in one
     named queue. For an outbox, pass `store.outbox(name).backing`; results use that handle's `name`.
 
-    If the engine or schema cannot store task state, only `stats`, `job`, `cancel` and
-    `run_schedule` work. The other methods raise `NotSupported`.
+    If the engine or schema cannot store task state, only `stats`, `job`, `cancel`, `run_schedule`,
+    `consumers` and `release_lock` are sure to work. The other methods raise `NotSupported`.
     """
 
     async def pause(self, queue: str | JobSource) -> bool:

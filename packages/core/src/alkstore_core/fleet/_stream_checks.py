@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import functools
 import json
-from typing import TYPE_CHECKING
+import shlex
+from typing import TYPE_CHECKING, Final
 
 from alkstore_core._display.formatting import some
+from alkstore_core._state.consumers import ConsumerKeys
 from alkstore_core._store.records import OptionalRecords
 from alkstore_core._store.trims import consumer_key
 from alkstore_core.fleet._findings import Attention, Subject
@@ -15,27 +18,78 @@ from alkstore_core.support.stored_names import (
 )
 
 if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from alkstore_core._state.consumer_details import ConsumerDetails
     from alkstore_core.overview import Overview
     from alkstore_core.store import Store
 
+FAILING_AFTER: Final = 3
+"""How many failed attempts at one event are reported. Fewer are probably a passing fault."""
+
 
 async def check_streams(store: Store, seen: Overview, max_lag: int) -> list[Attention]:
-    """Report consumers that lag by over `max_lag` events, or have missed events."""
-    lagging = [
-        Attention(
-            subject=Subject("stream", stream.name),
+    """Report consumers that are blocked or paused, lag by over `max_lag`, or miss events."""
+    consumers = [consumer for stream in seen.streams for consumer in stream.details]
+    found = [each for consumer in consumers for each in _check_consumer(consumer, max_lag)]
+    return found + await _check_trims(store, seen)
+
+
+def _check_consumer(consumer: ConsumerDetails, max_lag: int) -> Iterator[Attention]:
+    who = str(ConsumerKeys(consumer.stream, consumer.name))
+    subject = Subject("stream", consumer.stream, consumer=consumer.name)
+    finding = functools.partial(Attention, subject=subject, count=consumer.lag)
+    names = operands(consumer.stream, consumer.name)
+    failure, is_stopped = consumer.failure, consumer.state == "stopped"
+    if failure and (
+        is_stopped or (consumer.state == "failing" and failure.attempts >= FAILING_AFTER)
+    ):
+        problem = f"has {'stopped' if is_stopped else 'been failing'} at offset {failure.offset}"
+        yield finding(
+            code="consumer.stopped" if is_stopped else "consumer.failing",
+            # A function that raises `Retry` may be waiting for something on purpose.
+            severity="info" if failure.is_retry and not is_stopped else "warning",
+            text=f"{who} {problem} ({some(failure.attempts, 'attempt')}), with "
+            f"{some(consumer.lag, 'event')} unread: {failure.error}",
+            detail=failure.error,
+            since=failure.since,
+            advice="fix the function, or skip the event",
+            commands=(f"stream skip {names} {failure.offset}",),
+        )
+    if consumer.paused_at is not None:
+        problem = "is paused" if consumer.state == "paused" else "has not obeyed its pause yet"
+        yield finding(
+            code="consumer.paused",
+            severity="info",
+            text=f"{who} {problem}, with {some(consumer.lag, 'event')} unread",
+            detail=f"it {problem}",
+            since=consumer.paused_at,
+            commands=(f"stream resume {names}",),
+        )
+    if consumer.is_past_the_end:
+        problem = f"skips new events, because its saved offset {consumer.offset} is past the end"
+        yield finding(
+            code="consumer.ahead",
+            text=f"{who} {problem}",
+            detail=f"it {problem}",
+            count=1,
+            advice="pause it and move it to the last event that it has handled",
+            commands=(f"stream move --offset OFFSET {names}",),
+        )
+    if consumer.lag > max_lag:
+        yield finding(
+            subject=Subject("stream", consumer.stream),
             code="stream.lag",
-            text=f"consumer {consumer.name!r} of stream {stream.name!r} is "
-            f"{some(consumer.lag, 'event')} behind",
+            text=f"{who} is {some(consumer.lag, 'event')} behind",
             detail=f"consumer {consumer.name!r}",
-            count=consumer.lag,
             advice="check its process",
         )
-        for stream in seen.streams
-        for consumer in stream.consumers
-        if consumer.lag > max_lag
-    ]
-    return lagging + await _check_trims(store, seen)
+
+
+def operands(stream: str, consumer: str) -> str:
+    """Quote both names for the shell, adding `--` if one looks like an option."""
+    dashes = "-- " if stream.startswith("-") or consumer.startswith("-") else ""
+    return dashes + shlex.join((stream, consumer))
 
 
 async def _check_trims(store: Store, seen: Overview) -> list[Attention]:

@@ -6,9 +6,12 @@ from typing import TYPE_CHECKING, Final
 
 from prometheus_client.core import GaugeMetricFamily
 
+from alkstore_core._state.consumer_details import STATES as CONSUMER_STATES
+
 if TYPE_CHECKING:
     from prometheus_client.metrics_core import Metric
 
+    from alkstore_core._state.consumer_details import ConsumerDetails
     from alkstore_core.overview import ConsumerOverview, Overview, QueueOverview, StreamOverview
 
 STATES: Final = ("ready", "delayed", "processing", "lapsed", "expired", "dead")
@@ -22,12 +25,14 @@ def stored_queues(seen: Overview) -> tuple[QueueOverview, ...]:
 def families_of(seen: Overview, limit: int) -> list[Metric]:
     """Return the gauges for the first `limit` queues, streams, consumers and schedules."""
     consumers = [(stream.name, found) for stream in seen.streams for found in stream.consumers]
+    details = [found for stream in seen.streams for found in stream.details]
     queues = stored_queues(seen)
     families = [
         *_of_queues(queues[:limit]),
         *_of_named_queues(seen.named_queues[:limit]),
         *_of_streams(seen.streams[:limit]),
         *_of_consumers(consumers[:limit]),
+        *_of_consumer_states(details[:limit], seen.at),
     ]
     locks = GaugeMetricFamily("alkstore_locks", "Number of locks currently held.", len(seen.locks))
     next_fires = GaugeMetricFamily(
@@ -118,3 +123,43 @@ def _of_consumers(consumers: list[tuple[str, ConsumerOverview]]) -> list[Metric]
         offsets.add_metric((stream, consumer.name), consumer.offset)
         lags.add_metric((stream, consumer.name), consumer.lag)
     return [offsets, lags]
+
+
+def _of_consumer_states(consumers: list[ConsumerDetails], now: int) -> list[Metric]:
+    def gauge(name: str, text: str, *labels: str) -> GaugeMetricFamily:
+        return GaugeMetricFamily(name, text, labels=("stream", "consumer", *labels))
+
+    states = gauge("alkstore_consumer_state", "1 for a consumer's state, 0 for the rest.", "state")
+    oldest = gauge(
+        "alkstore_consumer_oldest_unread_age_seconds",
+        "Seconds since a consumer's first unread event was published; 0 if it has none.",
+    )
+    advanced = gauge(
+        "alkstore_consumer_last_advance_timestamp_seconds",
+        "When a consumer last finished an event, in Unix seconds; absent if unknown.",
+    )
+    attempts = gauge(
+        "alkstore_consumer_failed_attempts",
+        "Number of failed attempts at the event that blocks a consumer; 0 if none does.",
+    )
+    blocked_at = gauge(
+        "alkstore_consumer_blocking_offset",
+        "The offset of the event that blocks a consumer; absent if none does.",
+    )
+    since = gauge(
+        "alkstore_consumer_failing_since_timestamp_seconds",
+        "When that event first failed, in Unix seconds; absent if no event blocks the consumer.",
+    )
+    for each in consumers:
+        labels, failure = (each.stream, each.name), each.failure
+        for state in CONSUMER_STATES:
+            states.add_metric((*labels, state), int(each.state == state))
+        published = now if each.oldest_unread_at is None else each.oldest_unread_at
+        oldest.add_metric(labels, max(now - published, 0))
+        if each.advanced_at is not None:
+            advanced.add_metric(labels, each.advanced_at)
+        attempts.add_metric(labels, failure.attempts if failure else 0)
+        if failure:
+            blocked_at.add_metric(labels, failure.offset)
+            since.add_metric(labels, failure.since)
+    return [states, oldest, advanced, attempts, blocked_at, since]

@@ -33,7 +33,7 @@ from alkstore_core.spi._search import Position, Scan, SearchSession
 from alkstore_core.spi._session import Record, RecordKind, Scalar, Session, TxSession
 from alkstore_core.spi._settlements import FollowUp, Settlement
 from alkstore_core.spi._signals import Fired, Signals, Subscription, Topic, TopicKind
-from alkstore_core.spi._streams import Entry, Progress
+from alkstore_core.spi._streams import Entry, EventCount, Progress
 from alkstore_core.spi._upkeep import NameKind
 from alkstore_core.spi._waits import NewWait, Wait, WaitEnd
 from alkstore_core.spi.compat.spellings import CLAIM_BYTES, KeepingClaim, WaitDelay
@@ -51,6 +51,7 @@ __all__ = [
     "Claimed",
     "Engine",
     "Entry",
+    "EventCount",
     "FinishedJob",
     "Fired",
     "FollowUp",

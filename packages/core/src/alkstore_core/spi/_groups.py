@@ -31,6 +31,10 @@ OPTIONAL_GROUPS: Final[Mapping[str, tuple[str, ...]]] = {
         *("keep_finished", "get_finished", "scan_finished", "forget_finished", "prune_finished"),
         *("search_finished", "finished_tasks"),
     ),
+    "stream control": (
+        *("count_events", "first_offset_since", "last_issued_offset"),
+        *("set_offset", "delete_consumer"),
+    ),
     "large stores": (
         *("list_unreported", "mark_reported", "queues_to_sweep", "sweep_unclaimed", "count_ready"),
         *("read_page", "get_previews", "scan_previews", "locate_jobs", "list_deaths"),

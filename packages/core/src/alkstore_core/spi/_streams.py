@@ -6,6 +6,8 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from typing import TYPE_CHECKING, NamedTuple
 
+from alkstore_core.errors import NotSupported
+
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
@@ -35,6 +37,14 @@ class Entry(NamedTuple):
     payload: bytes
     key: str | None = None
     headers: str | None = None
+
+
+class EventCount(NamedTuple):
+    """How many events a range of offsets has."""
+
+    events: int
+    first_at: int | None
+    """The `created_at` of the event with the lowest offset, or `None` if there is no event."""
 
 
 class StreamSession(ABC):
@@ -114,3 +124,35 @@ class StreamSession(ABC):
         """
         await self.save_offset(progress.stream, progress.consumer, offset)
         return True
+
+    async def count_events(self, stream: str, after: int, until: int, limit: int) -> EventCount:
+        """Count up to `limit` (> 0) events with an offset above `after` and up to `until`.
+
+        Unlike `read`, this covers every committed event.
+        """
+        raise self._cannot_control("count_events")
+
+    async def first_offset_since(self, stream: str, since: int) -> int | None:
+        """Return the lowest offset among the events with a `created_at` of `since` or later.
+
+        A later offset can have an earlier time, as after the clock was set back.
+        """
+        raise self._cannot_control("first_offset_since")
+
+    async def last_issued_offset(self) -> int:
+        """Return an offset that no event has exceeded, in any stream, and that new events will."""
+        raise self._cannot_control("last_issued_offset")
+
+    async def set_offset(self, stream: str, consumer: str, offset: int) -> None:
+        """Create or replace a consumer's offset (>= 0), even with a lower one."""
+        raise self._cannot_control("set_offset")
+
+    async def delete_consumer(self, stream: str, consumer: str) -> bool:
+        """Delete a consumer's saved offset. Return whether it had one."""
+        raise self._cannot_control("delete_consumer")
+
+    def _cannot_control(self, method: str) -> NotSupported:
+        return NotSupported(
+            f"this feature needs Session.{method}() from contract 0.8, which "
+            f"{type(self).__name__} does not implement; upgrade the engine"
+        )

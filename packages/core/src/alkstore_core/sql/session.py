@@ -26,6 +26,7 @@ from alkstore_core.sql.ops import (
     search,
     settling,
     signals,
+    stream_control,
     streams,
     transfer,
     upkeep,
@@ -46,6 +47,7 @@ if TYPE_CHECKING:
         Claim,
         Claimed,
         Entry,
+        EventCount,
         FollowUp,
         NameKind,
         Position,
@@ -474,6 +476,22 @@ class SqlSession(SqlFinishedSession, Session, PurgesInBulk):
 
     async def bounds(self, stream: str) -> StreamBounds:
         return await self._reads.run(Mode.READ, streams.bounds, stream)
+
+    async def count_events(self, stream: str, after: int, until: int, limit: int) -> EventCount:
+        arguments = (stream, after, until, limit)
+        return await self._reads.run(Mode.READ, stream_control.count_events, *arguments)
+
+    async def first_offset_since(self, stream: str, since: int) -> int | None:
+        return await self._reads.run(Mode.READ, stream_control.first_offset_since, stream, since)
+
+    async def last_issued_offset(self) -> int:
+        return await self._reads.run(Mode.READ, stream_control.last_issued_offset)
+
+    async def set_offset(self, stream: str, consumer: str, offset: int) -> None:
+        await self._driver.run(Mode.WRITE, stream_control.set_offset, stream, consumer, offset)
+
+    async def delete_consumer(self, stream: str, consumer: str) -> bool:
+        return await self._driver.run(Mode.WRITE, stream_control.delete_consumer, stream, consumer)
 
     # -- locks ----------------------------------------------------------------------------
 

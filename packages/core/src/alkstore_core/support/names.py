@@ -9,7 +9,7 @@ from typing import Any, Literal
 from alkstore_core.errors import InvalidName, ReservedName
 
 NameKind = Literal["channel", "stream", "queue", "outbox", "lock", "schedule"]
-LabelKind = Literal["worker id", "owner", "consumer", "key"]
+LabelKind = Literal["worker id", "owner", "consumer", "key", "lock"]
 
 RESERVED_PREFIX = "__alkstore_"
 RECONNECTED = "__alkstore_listener_reconnected__"

@@ -162,6 +162,11 @@ def checked_time(what: str, value: float | datetime | str | None) -> float | dat
         raise InvalidArgument(f"{what} must be a time, not {quoted(value)}: {error}") from None
 
 
+def datetime_of(seconds: float) -> datetime:
+    """Convert Unix seconds to an aware datetime, limited to the years from 1970 to 9999."""
+    return _EPOCH + timedelta(seconds=min(max(seconds, 0), 253_402_300_799))
+
+
 def unix_time(what: str, value: int | datetime, *, round_up: bool) -> int:
     """Convert the argument named `what` to whole Unix seconds.
 

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from alkstore_core.sync._fleet_access import SyncFleetAccess
 from alkstore_core.sync._fleet_search import SyncFleetSearch
+from alkstore_core.sync._fleet_streams import SyncFleetStreams
 from alkstore_core.sync._queues import SyncJobSource
 
 if TYPE_CHECKING:
@@ -26,7 +27,7 @@ if TYPE_CHECKING:
     from alkstore_core.worker import TaskSchedule
 
 
-class SyncFleet(SyncFleetSearch, SyncFleetAccess):
+class SyncFleet(SyncFleetSearch, SyncFleetStreams, SyncFleetAccess):
     """The synchronous version of `Fleet`, for a `SyncStore`."""
 
     def pause(self, queue: str | SyncJobSource) -> bool:

@@ -19,6 +19,7 @@ from alkstore_core.web._login import LoginPages
 from alkstore_core.web._rendering import ASSETS, HEADERS, Pages
 from alkstore_core.web._views.actions import Actions, PartlyDone
 from alkstore_core.web._views.bulk import AlreadySent, BulkPages
+from alkstore_core.web._views.consumers import ConsumerPages
 from alkstore_core.web._views.control import Controls
 from alkstore_core.web._views.conversations import Conversations
 from alkstore_core.web._views.failures import FailurePages
@@ -66,6 +67,7 @@ def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> S
     failures = FailurePages(store, pages, single_flight)
     schedules = SchedulePages(store, pages, access)
     bulk = BulkPages(store, pages, access)
+    consumers = ConsumerPages(store, pages, access)
     found = SearchPages(store, pages, bulk)
 
     async def opened() -> Store:
@@ -81,6 +83,7 @@ def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> S
         get("/jobs", found.jobs),
         get("/search", found.search),
         get("/stream", seen.stream),
+        get("/consumer", consumers.consumer),
         get("/event", seen.event),
         get("/event-payload", seen.event_payload),
         get("/queue", jobs.queue),
@@ -122,6 +125,16 @@ def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> S
             post("/pause-schedule", schedules.pause),
             post("/resume-schedule", schedules.resume),
             post("/unschedule", schedules.delete),
+            post("/pause-consumer", consumers.pause),
+            post("/resume-consumer", consumers.resume),
+            get("/skip-event", consumers.confirm_skip),
+            post("/skip-event", consumers.skip),
+            get("/move-consumer", consumers.confirm_move),
+            post("/move-consumer", consumers.move),
+            get("/remove-consumer", consumers.confirm_removal),
+            post("/remove-consumer", consumers.remove),
+            get("/trim", consumers.confirm_trim),
+            post("/trim", consumers.trim),
         ]
     app = Starlette(routes=routes, exception_handlers=error_handlers(pages))
     # Answer a trailing slash with 404 instead of a redirect.

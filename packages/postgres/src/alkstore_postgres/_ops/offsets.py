@@ -74,6 +74,8 @@ _save = _insert.on_conflict_do_update(
 
 SAVE_IF_INTACT = select(_checked.c.intact).add_cte(_save.cte("saved"))
 
+LAST_ISSUED = select(last_offset)
+
 
 def lock_consumer(schema: str, stream: str, consumer: str) -> Op[None]:
     """Wait for other transactions that have read this consumer's offset.
@@ -106,6 +108,11 @@ def save_progress(progress: Progress, offset: int) -> Op[bool]:
     nothing and return false.
     """
     return bool((yield SAVE_IF_INTACT, {**_parameters(progress), "new_offset": offset}).rows[0][0])
+
+
+def last_issued_offset() -> Op[int]:
+    """Return the highest offset that a publisher has drawn, or 0."""
+    return int((yield LAST_ISSUED, {}).rows[0][0])
 
 
 def _parameters(progress: Progress) -> dict[str, Any]:

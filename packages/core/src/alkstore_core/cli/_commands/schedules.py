@@ -1,4 +1,4 @@
-"""`locks` and `schedules`."""
+"""The `schedules` commands."""
 
 from __future__ import annotations
 
@@ -17,6 +17,7 @@ from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._open_store import opened, run
 from alkstore_core.cli._params import (
     I64,
+    ListByDefault,
     Seconds,
     exact_option,
     header_option,
@@ -24,8 +25,8 @@ from alkstore_core.cli._params import (
     typed_payload,
     url_option,
 )
-from alkstore_core.cli._render.dashboard import LAST_RUN, locks_sheet, schedules_sheet
-from alkstore_core.cli._render.json_fields import lock_fields, schedule_fields
+from alkstore_core.cli._render.dashboard import LAST_RUN, schedules_sheet
+from alkstore_core.cli._render.json_fields import schedule_fields
 from alkstore_core.cli._render.numbers import iso_time, until
 from alkstore_core.cli._render.output import emit, show
 from alkstore_core.cli._render.tables import Column, Sheet
@@ -44,25 +45,7 @@ if TYPE_CHECKING:
 PAGE: Final = 100
 
 
-class _ListByDefault(click.Group):
-    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        if not args or (args[0].startswith("-") and args[0] not in ctx.help_option_names):
-            args = ["list", *args]
-        return super().parse_args(ctx, args)
-
-
-@click.command(short_help="List the locks that are held.")
-@json_option
-@url_option
-def locks(url: str | None, *, as_json: bool) -> None:
-    """List the locks that are held, including the scheduler's.
-
-    A task's `lock` is not listed. `alkstore jobs TASK` names the job that holds it.
-    """
-    run(_locks(url, as_json=as_json))
-
-
-@click.group(cls=_ListByDefault)
+@click.group(cls=ListByDefault)
 def schedules() -> None:
     """List, add, pause and remove schedules. The default is to list."""
 
@@ -172,17 +155,6 @@ async def _set_paused(url: str | None, name: str, *, paused: bool) -> None:
         click.echo("paused" if paused else "resumed")
     else:
         say(f"{name!r} is already paused" if paused else f"{name!r} is not paused")
-
-
-async def _locks(url: str | None, *, as_json: bool) -> None:
-    async with opened(url) as store:
-        held, now = await store.locks(), await store.now()
-    if as_json:
-        emit({"locks": [lock_fields(lock) for lock in held]})
-    elif held:
-        show(locks_sheet("", held, now))
-    else:
-        say("no locks are held")
 
 
 async def _list(

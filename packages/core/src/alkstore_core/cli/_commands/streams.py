@@ -1,4 +1,4 @@
-"""The `stream` commands: `read`, `trim` and `consumers`."""
+"""The `stream` commands: `read`, `trim`, and those about consumers."""
 
 from __future__ import annotations
 
@@ -7,14 +7,15 @@ import functools
 from typing import TYPE_CHECKING, Final
 
 import click
-from rich.text import Text
 
 from alkstore_core import DatabaseError
 from alkstore_core._runtime.checkpoint import Checkpoint
+from alkstore_core.cli._commands.consumers import COMMANDS
 from alkstore_core.cli._open_store import opened, run
 from alkstore_core.cli._params import (
     OFFSET,
     Integer,
+    PastMoment,
     json_option,
     url_option,
     yes_option,
@@ -22,25 +23,27 @@ from alkstore_core.cli._params import (
 from alkstore_core.cli._prompts import ask, mention_absence
 from alkstore_core.cli._render.escaping import payload_line, shown
 from alkstore_core.cli._render.json_fields import event_fields
-from alkstore_core.cli._render.numbers import count, some, until
+from alkstore_core.cli._render.numbers import some, until
 from alkstore_core.cli._render.output import emit, show
 from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.cli._shutdown import run_until_stopped
-from alkstore_core.overview import stream_overview
+from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._stream_plans import carry_out_trim, trim_question
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from alkstore_core import Store, StreamEvent
+    from alkstore_core.cli._params import Cutoff
 
 PAGE: Final = 100
 POLL_INTERVAL_S: Final = 0.25
 """How often `--follow` polls for new events. A read that finds none is cheap."""
 
 
-@click.group()
+@click.group(commands=COMMANDS)
 def stream() -> None:
-    """Read and trim streams, and list their consumers."""
+    """Read and trim streams, and control consumers."""
 
 
 @stream.command(short_help="Print the events of a stream.")
@@ -86,6 +89,12 @@ def read(
 @click.option(
     "--consumed", is_flag=True, help="Delete the events that every consumer has processed."
 )
+@click.option(
+    "--older-than",
+    type=PastMoment(),
+    help="Delete the events before an age such as 30d, or a time, but keep unread ones.",
+)
+@click.option("--include-unread", is_flag=True, help="With --older-than, delete unread events too.")
 @yes_option
 @json_option
 @url_option
@@ -93,24 +102,20 @@ def trim(
     name: str,
     url: str | None,
     horizon: int | None,
+    older_than: Cutoff | None,
     *,
     consumed: bool,
+    include_unread: bool,
     yes: bool,
     as_json: bool,
 ) -> None:
     """Permanently delete the oldest events of STREAM."""
-    if consumed == (horizon is not None):
-        raise click.UsageError("pass either --to OFFSET or --consumed")
-    run(_trim(url, name, horizon, yes=yes, as_json=as_json))
-
-
-@stream.command()
-@click.argument("name", metavar="STREAM", required=False)
-@json_option
-@url_option
-def consumers(name: str | None, url: str | None, *, as_json: bool) -> None:
-    """Show each consumer's offset and lag."""
-    run(_consumers(url, name, as_json=as_json))
+    if (consumed or older_than is not None) == (horizon is not None):
+        raise click.UsageError("pass either --to OFFSET or --consumed, or else --older-than AGE")
+    if include_unread and (consumed or older_than is None):
+        raise click.UsageError("--include-unread applies only to --older-than")
+    keep = horizon is None and not include_unread
+    run(_trim(url, name, horizon, older_than, keep_unread=keep, yes=yes, as_json=as_json))
 
 
 async def _read(
@@ -187,60 +192,34 @@ def _sheet(page: Sequence[StreamEvent], now: int) -> Sheet:
 
 
 async def _trim(
-    url: str | None, name: str, horizon: int | None, *, yes: bool, as_json: bool
+    url: str | None,
+    name: str,
+    horizon: int | None,
+    older_than: Cutoff | None,
+    *,
+    keep_unread: bool,
+    yes: bool,
+    as_json: bool,
 ) -> None:
     async with opened(url) as store:
         handle = store.stream(name)
-        positions = await handle.consumers()
-        bounds = await handle.bounds()
-        if not bounds.count:
+        if not (await handle.bounds()).count:
             await mention_absence(store, "stream", name)
-        if horizon is None:
-            if not positions:
+        if older_than is not None:
+            cutoff = older_than.as_datetime(await store.now())
+            found = await Fleet(store).trim_stream(
+                name, older_than=cutoff, keep_unread=keep_unread, dry_run=True
+            )
+            horizon = found.horizon
+        elif horizon is None:
+            if not (positions := await handle.consumers()):
                 raise click.UsageError(f"stream {name!r} has no consumer; use --to OFFSET")
             horizon = min(position.offset for position in positions)
         trimmed = 0
-        if bounds.count and horizon >= bounds.first:
-            unread = [p.consumer for p in positions if p.offset < min(horizon, bounds.last)]
-            ask(_question(name, horizon, unread), yes=yes)
-            trimmed = await handle.trim_to(horizon)
+        if question := await trim_question(store, name, horizon):
+            ask(shown(question), yes=yes)
+            trimmed = await carry_out_trim(store, name, horizon, keep_unread=keep_unread)
     if as_json:
         emit({"stream": name, "horizon": horizon, "trimmed": trimmed})
     else:
         click.echo(f"{some(trimmed, 'event')} deleted")
-
-
-def _question(name: str, horizon: int, unread: Sequence[str]) -> str:
-    loss = ""
-    if unread:
-        loss = f" {', '.join(map(repr, unread))} may not have read all of them."
-    return shown(f"Permanently delete all events of stream {name!r} up to offset {horizon}?{loss}")
-
-
-async def _consumers(url: str | None, name: str | None, *, as_json: bool) -> None:
-    async with opened(url) as store:
-        names = await store.streams() if name is None else [name]
-        streams = [await stream_overview(store, each) for each in names]
-        places = [(found, consumer) for found in streams for consumer in found.consumers]
-        absent = name and not places and await mention_absence(store, "stream", name)
-    if as_json:
-        rows = [
-            {"stream": s.name, "name": c.name, "offset": c.offset, "lag": c.lag} for s, c in places
-        ]
-        emit({"consumers": rows})
-    elif places:
-        columns = [
-            Column("stream", long=True, wrap=True),
-            Column("consumer", long=True, wrap=True),
-            Column("offset", right=True),
-            Column("lag", right=True),
-        ]
-        show(
-            Sheet(
-                "",
-                columns,
-                [(s.name, c.name, Text(str(c.offset)), count(c.lag, "yellow")) for s, c in places],
-            )
-        )
-    elif not absent:
-        click.echo("no consumer has saved an offset", err=True)

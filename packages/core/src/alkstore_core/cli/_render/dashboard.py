@@ -47,6 +47,7 @@ def board(snapshot: Snapshot, rates: Rates | None) -> Iterator[Sheet]:
                 Column("lag", right=True),
             ]
             columns += [Column("lag/s", right=True)] if rates is not None else []
+            columns.append(Column("state"))
             yield Sheet("Consumers", columns, consumers)
     if seen.locks:
         yield locks_sheet("Locks", seen.locks, seen.at)
@@ -148,12 +149,14 @@ def _streams(streams: Iterable[StreamOverview], rates: Rates | None) -> Sheet:
 
 def _consumers(streams: Iterable[StreamOverview], rates: Rates | None) -> Iterator[list[Text]]:
     for stream in streams:
+        states = {each.name: each.state for each in stream.details}
         for consumer in stream.consumers:
             row = [_name(consumer.name), Text(shown(stream.name)), Text(str(consumer.offset))]
             row.append(count(consumer.lag, "yellow"))
             if rates is not None:
                 row.append(rate(rates.lag(stream, consumer)))
-            yield row
+            state = states.get(consumer.name, "unknown")
+            yield [*row, Text(state, style="red" if state in {"failing", "stopped"} else "")]
 
 
 def _name(name: str) -> Text:

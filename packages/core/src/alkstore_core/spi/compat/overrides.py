@@ -33,6 +33,11 @@ _BUILT_ON: Final = {
     "mark_reported": ("list_dead", "list_deaths"),
     "get_previews": ("get_records",),
     "scan_previews": ("scan_records",),
+    "count_events": ("bounds",),
+    "first_offset_since": ("bounds",),
+    "last_issued_offset": ("bounds",),
+    "set_offset": ("save_offset",),
+    "delete_consumer": ("save_offset",),
 }
 """Maps each newer `Session` method to the older ones that its shared SQL would bypass."""
 

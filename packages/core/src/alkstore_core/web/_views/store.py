@@ -129,6 +129,7 @@ class StorePages:
             events=events,
             after=after,
             more=after is not None and len(events) == PAGE,
+            done=self._pages.outcome(request),
         )
 
     async def event(self, request: Request, visit: Visit) -> Response:

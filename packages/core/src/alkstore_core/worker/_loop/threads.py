@@ -46,6 +46,7 @@ class Threads:
         self._started = 0
         self._busy: set[asyncio.Future[Any]] = set()
         """The futures of the running calls. Unlike a counter, a set needs no lock."""
+        self._abandoned: set[asyncio.Future[Any]] = set()
         self._loop: asyncio.AbstractEventLoop | None = None
         """The first loop to make a call, which is the worker's. It gets its answers in batches."""
         self._answers: deque[_Answer] = deque()
@@ -53,8 +54,12 @@ class Threads:
 
     @property
     def busy(self) -> int:
-        """The number of calls that have not returned, including abandoned ones."""
-        return len(self._busy)
+        """The number of calls that have not returned, even if cancelled, since `abandon`."""
+        return len(self._busy - self._abandoned) if self._abandoned else len(self._busy)
+
+    def abandon(self) -> None:
+        """Stop counting the calls that are running now as `busy`."""
+        self._abandoned = set(self._busy)
 
     async def run(self, function: Callable[..., T], *args: Any, **kwargs: Any) -> T:
         """Call a function in a thread, with the caller's context variables.

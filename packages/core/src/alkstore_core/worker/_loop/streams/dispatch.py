@@ -2,21 +2,27 @@
 
 from __future__ import annotations
 
+import asyncio
 from typing import TYPE_CHECKING
 
+from alkstore_core._attempts.exceptions import ClaimLost
 from alkstore_core._attempts.validation import checked_middlewares
+from alkstore_core._store import requests
+from alkstore_core._store.records import Records
+from alkstore_core.support.spawning import start_task
 from alkstore_core.transactions import TxHandle
 from alkstore_core.values import StreamEvent
 from alkstore_core.worker._loop.handlers import Callee, wrapped
+from alkstore_core.worker._loop.streams.offsets import MovedError
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable
 
     from alkstore_core._attempts.handler_types import Handler, Middleware
     from alkstore_core._runtime.checkpoint import Checkpoint
-    from alkstore_core.store import Store
-    from alkstore_core.streams import StreamHandle
-    from alkstore_core.worker._loop.threads import Threads
+    from alkstore_core._state.consumers import ConsumerFailure
+    from alkstore_core.spi import Session
+    from alkstore_core.worker._loop.streams.context import ConsumerContext
 
 
 class EventCalls:
@@ -31,32 +37,25 @@ class EventCalls:
 
     def __init__(
         self,
-        store: Store,
-        stream: StreamHandle,
-        name: str,
+        context: ConsumerContext,
         handler: Handler,
-        threads: Threads,
         middlewares: Iterable[Middleware[StreamEvent]],
-        returned: Callable[[], None],
+        timeout: float | None,
     ) -> None:
-        """Prepare the calls.
-
-        `returned` is called each time the handler returns. If it raises, the handler call fails.
-        """
-        self._store = store
-        self._stream = stream.name
-        self._name = name
+        self._context = context
+        self._store = context.store
+        self._timeout = timeout
+        self._limit: asyncio.Timeout | None = None
         self._tx: TxHandle | None = None
         callee = Callee(
             handler,
-            store,
+            context.store,
             {StreamEvent: lambda event: event, TxHandle: lambda _: self._tx},
             lambda event: event,
         )
         self._call: Callable[[StreamEvent], Awaitable[object]] = wrapped(
-            callee.call(threads), checked_middlewares(middlewares)
+            callee.call(context.threads), checked_middlewares(middlewares)
         )
-        self._returned = returned
         self.in_tx: bool = TxHandle in callee.asked
         self.called: bool = False
         """Whether the last call reached the handler.
@@ -64,35 +63,104 @@ class EventCalls:
         False if the transaction failed before that, or if the event no longer needed handling.
         """
 
-    async def __call__(self, checkpoint: Checkpoint, event: StreamEvent) -> None:
-        """Call the handler, and commit if it runs in a transaction."""
-        self.called = not self.in_tx
-        await (self._call_in_tx(checkpoint, event) if self.in_tx else self._call_to_the_end(event))
+    @property
+    def has_timed_out(self) -> bool:
+        """Whether the handler's last call has exceeded the timeout."""
+        return self._limit is not None and self._limit.expired()
 
-    async def _call_to_the_end(self, event: StreamEvent) -> None:
-        await self._call(event)
-        self._returned()
+    async def __call__(self, checkpoint: Checkpoint, event: StreamEvent) -> bool:
+        """Call the handler, and commit if it runs in a transaction.
+
+        Return `False` without calling it if the consumer may have been moved.
+        """
+        self.called = not self.in_tx
+        try:
+            await (self._call_in_tx(checkpoint, event) if self.in_tx else self._call_once(event))
+        except MovedError:
+            return False
+        return True
+
+    async def dead_letter(
+        self, checkpoint: Checkpoint, event: StreamEvent, queue: str, failure: ConsumerFailure
+    ) -> bool:
+        """Enqueue an event and save its offset atomically. Return whether that was still needed."""
+        origin = {
+            "stream": event.stream,
+            "consumer": self._context.keys.name,
+            "offset": event.offset,
+            "key": event.key,
+            "headers": event.headers,
+            "created_at": event.created_at,
+            "attempts": failure.attempts,
+            "error": failure.error,
+            "traceback": failure.traceback,
+        }
+        records = Records(self._store)
+        name, (start,), spec, wake = requests.enqueue(queue, origin, None, records.runtime)
+        # Insert the stored bytes, because the payload may be what could not be decoded.
+        payload = b'%b,"payload":%b}' % (start.removesuffix(b"}"), event.payload)
+        try:
+            async with records.transaction() as session:
+                if is_new := await self._advance(session, checkpoint, event):
+                    await session.insert_jobs(name, (payload,), spec, wake=wake)
+        except MovedError:
+            return False
+        if is_new:
+            checkpoint.committed(event)
+        return is_new
+
+    async def _advance(self, session: Session, checkpoint: Checkpoint, event: StreamEvent) -> bool:
+        """Save an event's offset. Return `False` if it is saved already or the event is lost."""
+        if await self._context.offsets.lock(session) >= event.offset:
+            checkpoint.committed(event)
+            return False
+        return await checkpoint.save_in(session, event)
+
+    async def _call_once(self, event: StreamEvent) -> None:
+        await (self._call(event) if self._timeout is None else self._call_in_time(event))
+        if self._context.is_cut:  # Its work may be incomplete.
+            raise ClaimLost(f"the handler of {self._context.label} returned after it was cancelled")
+
+    async def _call_in_time(self, event: StreamEvent) -> None:
+        """Call the handler. Raise `TimeoutError` if it exceeds the timeout, even if it returns."""
+        limit = self._limit = asyncio.timeout(None)
+        seconds = self._timeout or 0
+        until, cause = self._store.mark() + seconds, None
+
+        async def expire() -> None:
+            await self._store.sleep_until(until)  # The store may have a clock of its own.
+            limit.reschedule(0)
+
+        try:
+            async with limit:
+                timer = start_task(expire())
+                try:
+                    await self._call(event)
+                finally:
+                    timer.cancel()
+        except Exception as error:
+            if not limit.expired():
+                raise
+            # The traceback of the cancellation shows where an async handler was waiting.
+            cause = (error.__cause__ or error) if type(error) is TimeoutError else error
+        if limit.expired():
+            raise TimeoutError(f"the handler timed out after {seconds:g} s") from cause
 
     async def _call_in_tx(self, checkpoint: Checkpoint, event: StreamEvent) -> None:
-        stream, name = self._stream, self._name
         async with self._store.transaction() as tx:
             async with tx._tx as session:  # noqa: SLF001 - both are part of core
-                if await session.lock_offset(stream, name) >= event.offset:
-                    checkpoint.committed(event)
-                    return
                 # Save the offset first, so that it is included if the handler commits by itself.
-                if not await checkpoint.save_in(session, event):
+                if not await self._advance(session, checkpoint, event):
                     return
             self._tx = tx
             self.called = True
             try:
-                await self._call_to_the_end(event)
+                await self._call_once(event)
             finally:
                 self._tx = None
         if not tx._tx.committed:  # noqa: SLF001 - internal to core.
             raise RuntimeError(
-                f"the handler of consumer {name!r} of stream {stream!r} rolled its "
-                "transaction back and returned, so the event was not handled; raise Retry or "
-                "Fail instead"
+                f"the handler of {self._context.keys} rolled its transaction back and returned, "
+                "so the event was not handled; raise Retry or Fail instead"
             )
         checkpoint.committed(event)

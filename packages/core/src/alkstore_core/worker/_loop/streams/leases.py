@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import hashlib
 import logging
 import math
 from typing import TYPE_CHECKING
@@ -22,8 +21,6 @@ if TYPE_CHECKING:
     from alkstore_core.store import Store
 
 _log = logging.getLogger("alkstore_core.worker._streams.leases")
-
-LONGEST_NAME = 255
 
 
 class Lease:
@@ -109,11 +106,3 @@ class Lease:
         renewed = await lock.renew(self.seconds)
         self._renewed_at = mark if renewed else -math.inf
         return renewed
-
-
-def lease_name(*parts: str) -> str:
-    """Join parts into a lock name that is unambiguous and the same in every process."""
-    escaped = "/".join(part.replace("%", "%25").replace("/", "%2F") for part in parts)
-    if len(escaped.encode()) <= LONGEST_NAME:
-        return escaped
-    return f"{parts[0]}/sha256:{hashlib.sha256(escaped.encode()).hexdigest()}"

@@ -2,19 +2,25 @@
 
 from __future__ import annotations
 
+import asyncio
+import contextlib
 import logging
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._process.timers import Alarm
+from alkstore_core._store.records import Records
 from alkstore_core.errors import AlkstoreError, DatabaseError
 from alkstore_core.support.outages import OutageLog, outages_of
 
 if TYPE_CHECKING:
     from alkstore_core._runtime.checkpoint import Checkpoint
+    from alkstore_core.spi import Session
     from alkstore_core.store import Store
     from alkstore_core.streams import StreamHandle
     from alkstore_core.support.logs import Events
     from alkstore_core.values import StreamEvent
+    from alkstore_core.worker._loop.streams.controls import Controls
+    from alkstore_core.worker._loop.streams.leases import Lease
 
 _log = logging.getLogger("alkstore_core.worker._streams.offsets")
 
@@ -22,15 +28,29 @@ SAVE_EVERY: Final = 100
 SAVE_AFTER_S: Final = 1.0
 
 
+class MovedError(Exception):
+    """Rolls back a transaction, because an operator may have moved or removed the consumer."""
+
+
 class Offsets:
     """Saves the offset of the last handled event, after 100 events or one second."""
 
     def __init__(
-        self, store: Store, stream: StreamHandle, name: str, label: str, event: Events
+        self,
+        store: Store,
+        stream: StreamHandle,
+        name: str,
+        label: str,
+        event: Events,
+        lease: Lease,
+        controls: Controls,
     ) -> None:
         self._store = store
         self._stream = stream
         self._name = name
+        self._lease = lease
+        self._controls = controls
+        self._saving = asyncio.Lock()
         text = "%s: cannot save offset %d: %s"
         self._outage = OutageLog(outages_of(store), _log, event("offset.refused"), text, label)
         self._pending: tuple[Checkpoint, StreamEvent] | None = None
@@ -74,22 +94,42 @@ class Offsets:
             await self._store.sleep_until(self._store.mark() + SAVE_AFTER_S)
             await self.save()
 
-    async def save(self) -> None:
-        """Save the offset now. A failure is logged and retried later."""
-        pending, self._unsaved = self._pending, 0
-        if pending is None:
-            return
-        checkpoint, event = pending
-        handled = event.offset
-        try:
-            await checkpoint.save(event)
-        except AlkstoreError as error:
-            self._outage(error, handled, offset=handled)
-            self._dirty.ring()
-        else:
-            self._outage.recovered()
-            if self._pending is pending:
-                self._pending = None
+    async def save(self) -> bool:
+        """Save the offset now, and return whether none is left to save. A failure is retried."""
+        self._unsaved = 0
+        # A pause relies on this lock: no earlier save may still be on its way afterwards.
+        async with self._saving:
+            if (pending := self._pending) is None:
+                return True
+            checkpoint, event = pending
+            try:
+                await (checkpoint.save(event) if self._lease.live else self._save_late(*pending))
+            except AlkstoreError as error:
+                self._outage(error, event.offset, offset=event.offset)
+                self._dirty.ring()
+            else:
+                self._outage.recovered()
+                if self._pending is pending:
+                    self._pending = None
+            return self._pending is None
+
+    async def _save_late(self, checkpoint: Checkpoint, event: StreamEvent) -> None:
+        with contextlib.suppress(MovedError):
+            async with Records(self._store).transaction() as session:
+                await self.lock(session)
+                await checkpoint.save_in(session, event)
+
+    async def lock(self, session: Session) -> int:
+        """Lock the saved offset for a transaction that advances it, and return it.
+
+        Raises:
+            MovedError: The lease may have expired, and an operator has acted.
+
+        """
+        saved = await session.lock_offset(self._stream.name, self._name)
+        if not self._lease.live and await self._controls.has_acted(session):
+            raise MovedError
+        return saved
 
     async def can_be_saved(self) -> bool:
         """Return whether the database accepts writes, using a write that changes nothing."""

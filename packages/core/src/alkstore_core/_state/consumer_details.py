@@ -1,0 +1,142 @@
+"""Work out the state and the lag of a stream's consumers."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final, Literal
+
+from attrs import frozen
+
+from alkstore_core._state.consumers import (
+    ConsumerFailure,
+    ConsumerKeys,
+    is_past_the_end,
+    pause_in,
+    report_in,
+)
+from alkstore_core._store.records import OptionalRecords
+from alkstore_core.errors import NotSupported
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from alkstore_core._state.consumers import Pause, Report
+    from alkstore_core.spi import Session
+    from alkstore_core.store import Store
+    from alkstore_core.values import ConsumerPosition, LockInfo, StreamBounds
+
+ConsumerState = Literal["running", "failing", "stopped", "paused", "offline", "unknown"]
+
+STATES: Final[tuple[ConsumerState, ...]] = (
+    *("running", "failing", "stopped"),
+    *("paused", "offline", "unknown"),
+)
+
+COUNTED: Final = 100_000
+"""The most unread events that are counted. A larger lag is estimated."""
+
+
+@frozen(kw_only=True)
+class ConsumerDetails:
+    """What is known about one consumer of a stream. Times are Unix seconds."""
+
+    stream: str
+    name: str
+    offset: int
+    """The saved offset."""
+    lag: int
+    """The number of events after the saved offset."""
+    lag_is_exact: bool
+    """False if the lag is an upper bound, as when it exceeds 100,000 in a stream with gaps."""
+    state: ConsumerState
+    """One of these:
+
+    * `running`, or `failing` while it retries an event.
+    * `stopped` at an event that it has given up on.
+    * `paused`, once it has finished its current event.
+    * `offline` if no worker runs it.
+    * `unknown` if no worker has reported on it, as for a `subscribe` loop.
+    """
+    worker: str | None
+    """The worker that runs the consumer, or else the last that did."""
+    advanced_at: int | None
+    """When it last finished an event. This can be ten seconds out of date."""
+    oldest_unread_at: int | None
+    """When the first event after the saved offset was published."""
+    paused_at: int | None
+    """When a pause was requested. `state` says whether it has taken effect."""
+    failure: ConsumerFailure | None
+    """The event that blocks it, if any."""
+    is_past_the_end: bool
+    """Whether no event has had the saved offset yet, so that the consumer skips new events."""
+
+
+async def read_details(
+    store: Store,
+    positions: Sequence[ConsumerPosition],
+    bounds: StreamBounds,
+    locks: Sequence[LockInfo],
+) -> tuple[ConsumerDetails, ...]:
+    """Describe some consumers of one stream. Read `bounds` after `positions`."""
+    records, held = OptionalRecords(store), {lock.name: lock for lock in locks}
+    names = [ConsumerKeys(each.stream, each.consumer) for each in positions]
+    wanted = [key for keys in names for key in (keys.report, keys.control)]
+    stored = {each.key: each async for each in records.get_many(wanted)}
+    found, session = [], records.reader()
+    for position, keys in zip(positions, names, strict=True):
+        offset, lock = position.offset, held.get(keys.lock)
+        report, pause = report_in(stored.get(keys.report)), pause_in(stored.get(keys.control))
+        failure = report.failure if report and report.is_blocked(offset) else None
+        lag, is_exact, oldest = await _lag(session, position, bounds)
+        found.append(
+            ConsumerDetails(
+                stream=keys.stream,
+                name=keys.name,
+                offset=offset,
+                lag=lag,
+                lag_is_exact=is_exact,
+                state=_state(report, pause, lock, is_blocked=failure is not None),
+                worker=lock.owner if lock else report.worker if report else None,
+                advanced_at=report.advanced_at if report else None,
+                oldest_unread_at=oldest,
+                paused_at=pause.since if pause else None,
+                failure=failure,
+                is_past_the_end=offset > bounds.last and await is_past_the_end(session, offset),
+            )
+        )
+    return tuple(found)
+
+
+def _state(
+    report: Report | None, pause: Pause | None, lock: LockInfo | None, *, is_blocked: bool
+) -> ConsumerState:
+    if report is None:
+        return "unknown" if lock is None else "running"
+    if lock is not None and lock.token != report.token:
+        # The holder has yet to report, or is of a release that never does.
+        return "failing" if is_blocked else "running"
+    if pause and (lock is None or report.pause == pause.id):
+        return "paused"
+    if is_blocked and report.state == "stopped":
+        return "stopped"
+    if lock is None:
+        return "offline"
+    return "failing" if is_blocked else "running"
+
+
+async def _lag(
+    session: Session, position: ConsumerPosition, bounds: StreamBounds
+) -> tuple[int, bool, int | None]:
+    """Return the number of unread events, whether it is exact, and the time of the first."""
+    most = max(0, min(bounds.count, bounds.last - position.offset))
+    if not most:
+        return 0, True, None
+    # Streams share their offsets, so the difference of two offsets is usually too high.
+    is_exact = position.offset < bounds.first or bounds.count == bounds.last - bounds.first + 1
+    limit = 1 if is_exact else COUNTED + 1
+    try:
+        counted = await session.count_events(position.stream, position.offset, bounds.last, limit)
+    except NotSupported:
+        return most, is_exact, None
+    if is_exact or counted.events > COUNTED:
+        return most, is_exact, counted.first_at
+    return counted.events, True, counted.first_at

@@ -1,0 +1,109 @@
+"""Count and find a stream's events, and move or delete its consumers."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from sqlalchemy import (
+    BigInteger,
+    Text,
+    and_,
+    bindparam,
+    column,
+    delete,
+    func,
+    select,
+    table,
+    tuple_,
+)
+
+from alkstore_core.integers import I64_MAX
+from alkstore_core.spi import EventCount
+from alkstore_core.sql.dialect import by_dialect, upsert
+from alkstore_core.sql.expressions import ONE, ZERO, up_to
+from alkstore_core.sql.tables import consumers, events
+
+if TYPE_CHECKING:
+    from sqlalchemy import Select
+    from sqlalchemy.sql.elements import ColumnElement
+
+    from alkstore_core.sql.op import Op
+
+_stream = bindparam("stream", type_=Text)
+_consumer = bindparam("consumer", type_=Text)
+_after = bindparam("after", type_=BigInteger)
+_until = bindparam("until", type_=BigInteger)
+
+# Comparing pairs makes Postgres use the index on both columns. With separate conditions, it may
+# scan the primary key through other streams' events.
+_place = tuple_(events.c.stream, events.c.offset)
+_in_range = by_dialect(
+    and_(_place > tuple_(_stream, _after), _place <= tuple_(_stream, _until)),
+    sqlite=and_(events.c.stream == _stream, events.c.offset > _after, events.c.offset <= _until),
+)
+
+
+def _in_order(wanted: ColumnElement[int]) -> Select[Any]:
+    return select(wanted).where(_in_range).order_by(events.c.stream, events.c.offset)
+
+
+COUNT_EVENTS = select(
+    select(func.count())
+    .select_from(up_to("limit", _in_order(events.c.offset)).subquery("counted"))
+    .scalar_subquery(),
+    _in_order(events.c.created_at).limit(ONE).offset(ZERO).scalar_subquery(),
+)
+
+FIRST_SINCE = (
+    _in_order(events.c.offset)
+    .where(events.c.created_at >= bindparam("since", type_=BigInteger))
+    .limit(ONE)
+    .offset(ZERO)
+)
+
+_set = upsert(consumers).values(
+    stream=_stream, consumer=_consumer, offset=bindparam("offset", type_=BigInteger)
+)
+
+SET_OFFSET = _set.on_conflict_do_update(
+    index_elements=[consumers.c.stream, consumers.c.consumer], set_={"offset": _set.excluded.offset}
+)
+
+DELETE_CONSUMER = delete(consumers).where(
+    consumers.c.stream == bindparam("of_stream", type_=Text),
+    consumers.c.consumer == bindparam("name", type_=Text),
+)
+
+_counters = table("sqlite_sequence", column("name"), column("seq", BigInteger))
+
+LAST_ISSUED = select(_counters.c.seq).where(_counters.c.name == bindparam("table", type_=Text))
+"""For SQLite, which keeps the counter of an AUTOINCREMENT column in this table."""
+
+
+def count_events(stream: str, after: int, until: int, limit: int) -> Op[EventCount]:
+    """Count up to `limit` events with an offset above `after` and up to `until`."""
+    row = {"stream": stream, "after": after, "until": until, "limit": limit}
+    return EventCount(*(yield COUNT_EVENTS, row).rows[0])
+
+
+def first_offset_since(stream: str, since: int) -> Op[int | None]:
+    """Return the lowest offset among the events that were published at `since` or later."""
+    row = {"stream": stream, "after": 0, "until": I64_MAX, "since": since}
+    rows = (yield FIRST_SINCE, row).rows
+    return rows[0][0] if rows else None
+
+
+def last_issued_offset() -> Op[int]:
+    """Return the highest offset that any event has had, or 0."""
+    rows = (yield LAST_ISSUED, {"table": events.name}).rows
+    return rows[0][0] if rows else 0
+
+
+def set_offset(stream: str, consumer: str, offset: int) -> Op[None]:
+    """Replace a consumer's offset, even with a lower one."""
+    yield SET_OFFSET, {"stream": stream, "consumer": consumer, "offset": offset}
+
+
+def delete_consumer(stream: str, consumer: str) -> Op[bool]:
+    """Delete a consumer's offset. Return whether it had one."""
+    return (yield DELETE_CONSUMER, {"of_stream": stream, "name": consumer}).count == 1

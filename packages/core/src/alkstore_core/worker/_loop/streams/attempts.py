@@ -1,0 +1,276 @@
+"""Retry an event until it is handled, or until the consumer gives up on it."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import functools
+import logging
+from typing import TYPE_CHECKING, Final
+
+from attrs import define, field
+
+from alkstore_core._attempts.exceptions import Fail, PoisonedEvent, Retry
+from alkstore_core._attempts.outcomes import (
+    ACKED,
+    LOST,
+    RELEASED,
+    Attempt,
+    Ending,
+    Outcome,
+    attempt_under_way,
+    ends_the_loop,
+)
+from alkstore_core._process.timers import Backoff
+from alkstore_core.errors import CodecError, DatabaseError
+from alkstore_core.support.outages import OutageLog, outages_of
+from alkstore_core.worker._loop.handlers import is_cancelled
+from alkstore_core.worker._loop.streams.error_source import ErrorClassifier
+
+if TYPE_CHECKING:
+    from alkstore_core._runtime.checkpoint import Checkpoint
+    from alkstore_core._state.consumers import ConsumerFailure
+    from alkstore_core.values import StreamEvent
+    from alkstore_core.worker._loop.streams.context import ConsumerContext
+    from alkstore_core.worker._loop.streams.dispatch import EventCalls
+
+_log = logging.getLogger("alkstore_core.worker._streams.consumer")
+
+LONGEST_PAUSE_S: Final = 60
+THREAD_POLL_S: Final = 0.05
+
+
+@define(kw_only=True)
+class Attempts:
+    """Applies a consumer's options for retries and poisoned events to one event at a time."""
+
+    _context: ConsumerContext
+    _call: EventCalls
+    _max_attempts: int | None
+    _skips: bool
+    _dead_letter: str | None
+    _refusals: OutageLog = field(init=False)
+
+    @_refusals.default
+    def _new_refusals(self) -> OutageLog:
+        context = self._context
+        # The error of a handler may come from another database than the consumer's.
+        extra, text = context.event("event.refused"), "%s: offset %d: %s"
+        return OutageLog(outages_of(context.store), _log, extra, text, context.label, optional=True)
+
+    async def handle(self, checkpoint: Checkpoint, event: StreamEvent) -> bool:
+        """Retry an event until it is handled, skipped or dead-lettered, and return `True`.
+
+        Return `False` if the consumer first stops, loses its lease or has to restart.
+
+        Raises:
+            PoisonedEvent: The consumer has to stop at this event.
+
+        """
+        context, attempts = self._context, 0
+        outage, errors = Backoff(), ErrorClassifier(context.offsets.can_be_saved)
+        while True:
+            _uncancel()
+            number = attempts + 1
+            ending_for = functools.partial(self._ending, number, errors)
+            attempt_under_way.set(Attempt(number, context.keys.name, ending_for))
+            try:
+                if not await self._call(checkpoint, event):
+                    return False
+            except BaseException as error:  # `sys.exit` also counts as a failed attempt.
+                if ends_the_loop(error, context.task):
+                    raise
+                await _consume_cancellation()
+                if self._was_cancelled(error):
+                    return False
+                if await errors.counts(error, called=self._call.called):
+                    attempts += 1
+                    if await self._after_failure(checkpoint, event, error, attempts):
+                        return True
+                else:
+                    self._refusals(error, event.offset, exc_info=True, offset=event.offset)
+                    await context.back_off(outage.take())
+            else:
+                await self._after_success(checkpoint, event)
+                return True
+            if not await self._may_retry():
+                return False
+
+    async def _may_retry(self) -> bool:
+        context = self._context
+        # Check before each retry, or an event that was just skipped could still be applied.
+        if context.may_continue and await context.controls.must_restart():
+            return False
+        return context.may_continue
+
+    async def _after_success(self, checkpoint: Checkpoint, event: StreamEvent) -> None:
+        self._refusals.recovered()
+        if self._call.in_tx:
+            self._context.offsets.reset()
+        else:
+            await self._context.offsets.handled(checkpoint, event)
+
+    async def _after_failure(
+        self, checkpoint: Checkpoint, event: StreamEvent, error: BaseException, attempts: int
+    ) -> bool:
+        """Report a failed attempt, and wait for the next. Return whether the event is finished."""
+        context = self._context
+        # If the consumer's own store was closed, raise `Closed` instead of counting a failed
+        # attempt. Ask the store, because a `Closed` error from the handler could come from another.
+        context.store.check()
+        # Save the earlier events, so that the blocking event is the first after the saved offset.
+        await context.offsets.save()
+        context.controls.block_at(event.offset)
+        failure = context.reporter.failed(event.offset, error)
+        if not await self._outwait_thread(event):
+            return False
+        if not self._is_poison(error, attempts):
+            await self._wait_before_next(event, error, attempts)
+            return False
+        if not await self._give_up(checkpoint, event, error, failure):
+            context.interrupt.stop()  # Its offset has changed, so read that again.
+            return False
+        return True
+
+    async def _outwait_thread(self, event: StreamEvent) -> bool:
+        """Wait up to one lease for a call that has timed out. Return `False` on a shutdown."""
+        context = self._context
+        until = context.store.mark() + context.lease.seconds
+        while context.threads.busy and context.store.mark() < until:
+            if context.is_over:
+                return False
+            await asyncio.sleep(THREAD_POLL_S)
+        if context.threads.busy:
+            context.threads.abandon()
+            _log.warning(
+                "%s: the call for offset %d is still running %d s after its timeout; continuing "
+                "beside it",
+                *(context.label, event.offset, context.lease.seconds),
+                extra=context.event("event.left_running", offset=event.offset),
+            )
+        return True
+
+    def _was_cancelled(self, error: BaseException) -> bool:
+        """Return whether the consumer cancelled the handler, in which case `error` is no failure.
+
+        If it did, re-raise `error` if it is a `CancelledError`, and otherwise log it.
+        """
+        context = self._context
+        if context.is_cut:
+            if isinstance(error, asyncio.CancelledError):
+                raise error
+            _log.warning(
+                "%s: the handler raised while being cancelled",
+                context.label,
+                exc_info=error,
+                extra=context.event("event.raised_late"),
+            )
+        return context.is_cut
+
+    def _ending(
+        self, attempts: int, errors: ErrorClassifier, error: BaseException | None
+    ) -> Ending:
+        """Return the current event's outcome if this attempt ends with `error`."""
+        if self._context.is_cut:
+            return RELEASED if self._context.is_stopping else LOST
+        timed_out = self._call.has_timed_out
+        if error is None and not timed_out:
+            return ACKED
+        error = TimeoutError() if timed_out or error is None else error
+        is_dead = errors.counts_if_answered(error) and self._is_poison(error, attempts)
+        return Ending(outcome=Outcome.DEAD if is_dead else Outcome.RETRIED, timed_out=timed_out)
+
+    def _is_poison(self, error: BaseException, attempts: int) -> bool:
+        if isinstance(error, (Fail, CodecError)):
+            return True
+        return self._max_attempts is not None and attempts >= self._max_attempts
+
+    async def _give_up(
+        self,
+        checkpoint: Checkpoint,
+        event: StreamEvent,
+        error: BaseException,
+        failure: ConsumerFailure,
+    ) -> bool:
+        context, queue = self._context, self._dead_letter
+        fields = {"offset": event.offset, "outcome": str(Outcome.DEAD)}
+        if queue is not None:
+            if not await self._move_to_queue(checkpoint, event, queue, failure):
+                return False
+            _log.error(
+                "%s: moved offset %d to queue %r",
+                *(context.label, event.offset, queue),
+                exc_info=error,
+                extra=context.event("event.dead_lettered", queue=queue, **fields),
+            )
+        elif self._skips:
+            extra = context.event("event.skipped", **fields)
+            _log.error(
+                "%s: skipping offset %d", context.label, event.offset, exc_info=error, extra=extra
+            )
+            context.offsets.skipped(checkpoint, event)
+        else:
+            context.reporter.stopped()
+            _log.error(
+                "%s: stopped at offset %d; fix the function, or skip the event with "
+                "`alkstore stream skip`",
+                *(context.label, event.offset),
+                exc_info=error,
+                extra=context.event("consumer.stopped", **fields),
+            )
+            raise PoisonedEvent(context.keys.stream, context.keys.name, event.offset) from error
+        return True
+
+    async def _move_to_queue(
+        self, checkpoint: Checkpoint, event: StreamEvent, queue: str, failure: ConsumerFailure
+    ) -> bool:
+        context, outage = self._context, Backoff()
+        while True:
+            try:
+                is_moved = await self._call.dead_letter(checkpoint, event, queue, failure)
+            except DatabaseError as error:
+                self._refusals(error, event.offset, offset=event.offset)
+                await context.back_off(outage.take())
+                if not context.may_continue:
+                    return False
+            else:
+                self._refusals.recovered()
+                return is_moved
+
+    async def _wait_before_next(
+        self, event: StreamEvent, error: BaseException, attempts: int
+    ) -> None:
+        context = self._context
+        pause = min(2 ** min(attempts - 1, 6), LONGEST_PAUSE_S)
+        if isinstance(error, Retry) and error.delay is not None:
+            pause = max(error.delay, 0)
+        _log.warning(
+            "%s: offset %d failed (attempt %d), retrying in %d s",
+            *(context.label, event.offset, attempts, pause),
+            exc_info=error,
+            extra=context.event(
+                "event.failed",
+                offset=event.offset,
+                attempt=attempts,
+                outcome=str(Outcome.RETRIED),
+                delay_s=pause,
+            ),
+        )
+        await context.until_interrupted(context.store.sleep_until(context.store.mark() + pause))
+
+
+def _uncancel() -> None:
+    """Reset this task's cancellation count.
+
+    A leftover count would make task groups in the next handler call behave as if cancelled.
+    """
+    task = asyncio.current_task()
+    while task is not None and task.uncancel():
+        pass
+
+
+async def _consume_cancellation() -> None:
+    """Absorb the pending `CancelledError` if a handler cancelled its own task and then raised."""
+    if is_cancelled():
+        with contextlib.suppress(asyncio.CancelledError):
+            await asyncio.sleep(0)

@@ -1,0 +1,90 @@
+"""The state that the parts of one `Consumer` share."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from typing import TYPE_CHECKING, Any
+
+from alkstore_core._process.timers import Retrier, until_stopped_or
+from alkstore_core._state.consumers import ConsumerKeys
+from alkstore_core.stop import StopToken
+from alkstore_core.support.logs import Events
+from alkstore_core.support.outages import OutageLog, outages_of
+from alkstore_core.support.shards import labelled
+from alkstore_core.worker._loop.streams.controls import Controls
+from alkstore_core.worker._loop.streams.leases import Lease
+from alkstore_core.worker._loop.streams.offsets import Offsets
+from alkstore_core.worker._loop.streams.reporter import Reporter
+from alkstore_core.worker._loop.threads import Threads
+
+if TYPE_CHECKING:
+    from collections.abc import Coroutine
+
+    from alkstore_core.store import Store
+    from alkstore_core.streams import StreamHandle
+
+_log = logging.getLogger("alkstore_core.worker._streams.consumer")
+
+
+class ConsumerContext:
+    """A consumer's lease, offset and records, and whether it may go on with its events."""
+
+    def __init__(self, store: Store, stream: StreamHandle, name: str, lease: int) -> None:
+        self.store = store
+        self.stream = stream
+        self.keys = keys = ConsumerKeys(stream.name, name)
+        self.label = label = labelled(str(keys))
+        self.event = event = Events(stream=stream.name, consumer=name)
+        self.threads = Threads(f"alkstore-{stream.name}-{name}")
+        self.lease = Lease(store, keys.lock, lease)
+        self.controls = Controls(store, keys, label, event)
+        self.reporter = Reporter(store, keys, self.lease, label, event)
+        self.offsets = Offsets(store, stream, name, label, event, self.lease, self.controls)
+        self.task: asyncio.Task[None] | None = None
+        """The task that handles the events, while this process holds the lease."""
+        self.is_cut = False
+        """Whether the consumer has cancelled that task."""
+        self.is_stopping = False
+        self.interrupt = StopToken()
+        """Ends the current subscription after its current event."""
+
+    @property
+    def is_over(self) -> bool:
+        """Whether this process has to give up the lease.
+
+        If the process was suspended, the lease may have expired without the renewal task having
+        noticed yet.
+        """
+        return self.is_cut or self.is_stopping or not self.lease.live
+
+    @property
+    def may_continue(self) -> bool:
+        """Whether the current subscription may start another call of the handler."""
+        return not (self.is_over or self.interrupt.stopped)
+
+    def begin(self) -> StopToken:
+        """Replace `interrupt` for a new subscription or wait, and return it."""
+        self.interrupt = StopToken()
+        if self.is_stopping:
+            self.interrupt.stop()
+        return self.interrupt
+
+    def halt(self) -> None:
+        """Start a shutdown."""
+        self.is_stopping = True
+        self.interrupt.stop()
+
+    async def until_interrupted(self, waiting: Coroutine[Any, Any, None]) -> None:
+        """Await `waiting`, but return early for a shutdown or an operator's action."""
+        await until_stopped_or(self.interrupt, waiting)
+
+    async def back_off(self, seconds: float) -> None:
+        """Wait before a database call is repeated."""
+        await self.until_interrupted(asyncio.sleep(seconds))
+
+    def retrier(self, extra: dict[str, object], problem: str) -> Retrier:
+        """Return a retrier that logs its database errors and backs off."""
+        text = f"%s: {problem}, retrying: %s"
+        report = OutageLog(outages_of(self.store), _log, extra, text, self.label)
+        return Retrier(report, sleep=self.back_off)

@@ -1,0 +1,84 @@
+"""Notice what an operator does to a consumer."""
+
+from __future__ import annotations
+
+import logging
+from typing import TYPE_CHECKING, Final
+
+from alkstore_core._process.timers import Alarm
+from alkstore_core._state.consumers import pause_in
+from alkstore_core._store.records import OptionalRecords
+from alkstore_core.errors import DatabaseError
+from alkstore_core.spi.compat.adapter import optional
+from alkstore_core.support.outages import OutageLog, outages_of
+
+if TYPE_CHECKING:
+    from alkstore_core._state.consumers import ConsumerKeys, Pause
+    from alkstore_core.spi import Session, StoredRecord
+    from alkstore_core.store import Store
+    from alkstore_core.support.logs import Events
+
+_log = logging.getLogger("alkstore_core.worker._streams.consumer")
+
+POLL_S: Final = 10
+"""How often to look for an action whose notification did not arrive."""
+
+BLOCKED_POLL_S: Final = 2
+"""The same while an event blocks the consumer, because `save_offset` sends no notification."""
+
+
+class Controls:
+    """Watches a consumer's control record, and its saved offset while an event blocks it."""
+
+    def __init__(self, store: Store, keys: ConsumerKeys, label: str, event: Events) -> None:
+        self._store = store
+        self._records = OptionalRecords(store)
+        self._keys = keys
+        self._version: str | None = None
+        self._blocked_at: int | None = None
+        self._alarm = Alarm(store)
+        text, extra = "%s: cannot check for a pause or a skip: %s", event("consumer.refused")
+        self.outage = OutageLog(outages_of(store), _log, extra, text, label, optional=True)
+        self.pause: Pause | None = None
+
+    def start_from(self, control: StoredRecord | None) -> None:
+        """Take this control record as the one that the consumer follows from now on."""
+        self._version = None if control is None else control.version
+        self.pause, self._blocked_at = pause_in(control), None
+
+    def block_at(self, offset: int | None) -> None:
+        """Set the event that blocks the consumer, or `None` once it has passed that event."""
+        was_free, self._blocked_at = self._blocked_at is None, offset
+        if was_free and offset is not None:
+            self.check_now()
+
+    def check_now(self) -> None:
+        """Make `until_changed` check at once."""
+        self._alarm.ring()
+
+    async def until_changed(self) -> None:
+        """Return when `must_restart` is true."""
+        while True:
+            interval = POLL_S if self._blocked_at is None else BLOCKED_POLL_S
+            await self._alarm.wait(self._store.mark() + interval)
+            if await self.must_restart():
+                return
+
+    async def must_restart(self) -> bool:
+        """Return whether the blocking event was skipped or an operator has acted, if known."""
+        session, blocked_at = self._records.reader(), self._blocked_at
+        stream, name = self._keys.stream, self._keys.name
+        try:
+            if blocked_at is not None and await session.get_offset(stream, name) >= blocked_at:
+                return True
+            has_acted = await self.has_acted(session)
+        except DatabaseError as error:
+            self.outage(error)
+            return False
+        self.outage.recovered()
+        return has_acted
+
+    async def has_acted(self, session: Session) -> bool:
+        """Return whether an operator has acted since `start_from`."""
+        found = await optional(session).get_records((self._keys.control,))
+        return any(control.version != self._version for control in found)

@@ -1,0 +1,133 @@
+"""Follow a stream while this process holds the consumer's lock, and obey the operator."""
+
+from __future__ import annotations
+
+import contextlib
+import logging
+from typing import TYPE_CHECKING
+
+from alkstore_core._process.timers import Backoff
+from alkstore_core._state.consumers import is_past_the_end, report_in
+from alkstore_core._store.records import OptionalRecords, record
+from alkstore_core.errors import DatabaseError
+from alkstore_core.support.current_lease import CURRENT_LEASE
+from alkstore_core.support.spawning import start_task
+from alkstore_core.worker._loop.runner import wakes_ended
+from alkstore_core.worker._loop.streams.error_source import ErrorClassifier
+
+if TYPE_CHECKING:
+    from collections.abc import Generator
+
+    from alkstore_core.spi import StoredRecord
+    from alkstore_core.worker._loop.streams.attempts import Attempts
+    from alkstore_core.worker._loop.streams.context import ConsumerContext
+
+_log = logging.getLogger("alkstore_core.worker._streams.consumer")
+
+
+async def follow(context: ConsumerContext, attempts: Attempts) -> None:
+    """Handle events, or stay paused, until the consumer has to give up its lock.
+
+    A paused consumer keeps the lock, so that a worker of an older release cannot take over.
+    """
+    CURRENT_LEASE.set(context.lease.id)
+    context.offsets.reset()
+    was_paused = False
+    while not context.is_over:
+        context.begin()
+        await _start(context)
+        if (is_paused := context.controls.pause is not None) != was_paused:
+            extra = context.event("consumer.paused" if is_paused else "consumer.resumed")
+            _log.info("%s: %s", context.label, "paused" if is_paused else "resumed", extra=extra)
+        with _watching(context):
+            if was_paused := is_paused:
+                await context.interrupt.wait()
+            else:
+                await _consume(context, attempts)
+        await _save(context)
+
+
+async def wait_until_freed(context: ConsumerContext) -> None:
+    """Wait without the lock until the poisoned event is passed, or an operator acts."""
+    records, key = OptionalRecords(context.store), context.keys.stopped
+    interrupt, seconds = context.begin(), context.lease.seconds
+    with _watching(context):
+        while not interrupt.stopped:
+            with contextlib.suppress(DatabaseError):
+                await (await records.writer()).put_records([record(key, None, seconds)])
+            until = context.store.mark() + seconds / 3
+            await context.until_interrupted(context.store.sleep_until(until))
+    with contextlib.suppress(DatabaseError):
+        await (await records.writer()).delete_record(key, None)
+
+
+@contextlib.contextmanager
+def _watching(context: ConsumerContext) -> Generator[None]:
+    """Interrupt the consumer when an operator acts."""
+    interrupt, watching = context.interrupt, start_task(context.controls.until_changed())
+    watching.add_done_callback(lambda _: interrupt.stop())
+    try:
+        yield
+    finally:
+        error = None if watching.cancel() or watching.cancelled() else watching.exception()
+    if error is not None:
+        raise error
+
+
+async def _start(context: ConsumerContext) -> None:
+    """Load the consumer's pause and its last report, and report that this process runs it."""
+    keys, stored = context.keys, await _read_records(context)
+    context.controls.start_from(stored.get(keys.control))
+    report, now = report_in(stored.get(keys.report)), await context.store.now()
+    context.reporter.start_from(report, context.controls.pause, now)
+
+
+async def _read_records(context: ConsumerContext) -> dict[str, StoredRecord]:
+    """Read the consumer's records. Do without them if they fail while the database works."""
+    session, keys = OptionalRecords(context.store).reader(), context.keys
+    errors = ErrorClassifier(context.offsets.can_be_saved)
+    while True:
+        try:
+            found = await session.get_records((keys.control, keys.report))
+        except DatabaseError as error:
+            # A role may have rights to the streams alone. An outage must not end a pause, though.
+            if context.controls.pause is None and await errors.counts(error, called=True):
+                context.controls.outage(error)
+                return {}
+            if not errors.counts_if_answered(error):
+                raise
+        else:
+            return {each.key: each for each in found}
+
+
+async def _consume(context: ConsumerContext, attempts: Attempts) -> None:
+    """Handle the events after the saved offset, until the consumer is interrupted."""
+    retrier = context.retrier(context.event("stream.refused"), "cannot read events")
+    async with context.stream.subscribe(context.keys.name, context.interrupt) as events:
+        events._trims.records_loss = True  # noqa: SLF001 - both are part of core
+        context.reporter.passed(saved := events._start)  # noqa: SLF001
+        if await is_past_the_end(OptionalRecords(context.store).reader(), saved):
+            _log.warning(
+                "%s skips new events, because its saved offset %d is past the end; correct it "
+                "with `alkstore stream move`",
+                *(context.label, saved),
+                extra=context.event("consumer.ahead", offset=saved),
+            )
+        while (event := await retrier.call(events.recv)) is not None:
+            checkpoint = events._checkpoint  # noqa: SLF001
+            if not context.may_continue or not await attempts.handle(checkpoint, event):
+                return
+            context.controls.block_at(None)
+            context.reporter.advanced(event.offset)
+        if not context.interrupt.stopped:
+            raise wakes_ended(context.label)
+
+
+async def _save(context: ConsumerContext) -> None:
+    """Save the offset before a restart or a pause, after which it must no longer change."""
+    outage = Backoff()
+    context.begin()
+    while not context.is_over and not await context.offsets.save():
+        await context.back_off(outage.take())
+    if not context.is_over:
+        await context.reporter.write()

@@ -1,0 +1,147 @@
+"""Store the state of the consumer whose lock this process holds."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from typing import TYPE_CHECKING, Final
+
+from alkstore_core._attempts.decision import describe
+from alkstore_core._attempts.exceptions import Retry
+from alkstore_core._process.timers import Alarm
+from alkstore_core._state.consumers import ConsumerFailure, Report
+from alkstore_core._store.records import OptionalRecords
+from alkstore_core.errors import AlkstoreError
+from alkstore_core.support.outages import OutageLog, outages_of
+
+if TYPE_CHECKING:
+    from typing import Literal
+
+    from alkstore_core._state.consumers import ConsumerKeys, Pause
+    from alkstore_core.store import Store
+    from alkstore_core.support.logs import Events
+    from alkstore_core.worker._loop.streams.leases import Lease
+
+_log = logging.getLogger("alkstore_core.worker._streams.consumer")
+
+ADVANCE_S: Final = 10
+"""The delay before progress is reported, so that many events share one write."""
+
+RETRY_S: Final = 2
+
+
+class Reporter:
+    """Writes a consumer's `Report` in the background. A failed write never holds up an event."""
+
+    def __init__(
+        self, store: Store, keys: ConsumerKeys, lease: Lease, label: str, event: Events
+    ) -> None:
+        self._store = store
+        self._records = OptionalRecords(store)
+        self._keys = keys
+        self._lease = lease
+        text, extra = "%s: cannot store its state: %s", event("consumer.refused")
+        self._outage = OutageLog(outages_of(store), _log, extra, text, label, optional=True)
+        self._alarm = Alarm(store)
+        self._writing = asyncio.Lock()
+        self._due: float | None = None
+        self._pause: Pause | None = None
+        self._is_stopped = False
+        self._failure: ConsumerFailure | None = None
+        self._advanced_at: int | None = None
+        self._advanced_mark: float | None = None
+        self._skew = 0.0
+        """The store's Unix time minus its `mark()`."""
+
+    def start_from(self, last: Report | None, pause: Pause | None, now: int) -> None:
+        """Continue the stored report. Pass `pause` only once the offset can no longer change."""
+        self._failure = last.failure if last else None
+        self._advanced_at = last.advanced_at if last else None
+        self._advanced_mark, self._skew = None, now - self._store.mark()
+        self._pause, self._is_stopped = pause, False
+        self._write_in(0)
+
+    def passed(self, offset: int) -> None:
+        """Forget the failure of an event up to `offset`."""
+        if self._failure is not None and self._failure.offset <= offset:
+            self._failure = None
+            self._write_in(0)
+
+    def advanced(self, offset: int) -> None:
+        """Note that the consumer has finished with an event."""
+        self._advanced_mark = self._store.mark()
+        if self._failure is not None:
+            self.passed(offset)
+        if self._due is None:
+            self._write_in(ADVANCE_S)
+
+    def failed(self, offset: int, error: BaseException) -> ConsumerFailure:
+        """Note a failed attempt, and return the event's failure so far."""
+        last = self._failure if self._failure and self._failure.offset == offset else None
+        described = describe(error)
+        self._failure = ConsumerFailure(
+            offset=offset,
+            attempts=last.attempts + 1 if last else 1,
+            since=last.since if last else self._time_of(self._store.mark()),
+            error=described.error,
+            traceback=described.traceback,
+            is_retry=isinstance(error, Retry),
+        )
+        self._write_in(0)
+        return self._failure
+
+    def stopped(self) -> None:
+        """Note that the consumer has given up on the failing event."""
+        self._is_stopped = True
+        self._write_in(0)
+
+    async def write_in_time(self) -> None:
+        """Write the report whenever that is due. Runs until cancelled."""
+        while True:
+            await self._alarm.wait(self._due)
+            if self._due is not None and self._due <= self._store.mark():
+                await self.write()
+
+    async def write(self) -> None:
+        """Write any change now. A failure is logged and retried later."""
+        async with self._writing:
+            lease, was_due = self._lease.id, self._due
+            self._due = None
+            # Without the lock, this could overwrite the report of the next holder.
+            if was_due is None or lease is None or not self._lease.live:
+                return
+            if self._advanced_mark is not None:
+                self._advanced_at = self._time_of(self._advanced_mark)
+            report = Report(
+                state=self._state(),
+                worker=lease.owner,
+                token=lease.token,
+                advanced_at=self._advanced_at,
+                failure=self._failure,
+                pause=self._pause.id if self._pause else None,
+            )
+            is_written = False
+            try:
+                await (await self._records.writer()).put_records([self._keys.report_write(report)])
+                is_written = True
+                self._outage.recovered()
+            except AlkstoreError as error:
+                self._outage(error)
+            finally:
+                if not is_written:
+                    self._write_in(RETRY_S)
+
+    def _state(self) -> Literal["running", "failing", "stopped", "paused"]:
+        if self._pause is not None:
+            return "paused"
+        if self._failure is None:
+            return "running"
+        return "stopped" if self._is_stopped else "failing"
+
+    def _write_in(self, seconds: float) -> None:
+        due = self._store.mark() + seconds
+        self._due = due if self._due is None else min(self._due, due)
+        self._alarm.ring()
+
+    def _time_of(self, mark: float) -> int:
+        return int(mark + self._skew)
