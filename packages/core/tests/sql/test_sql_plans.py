@@ -22,6 +22,7 @@ from alkstore_core.sql.ops import (
     search,
     settling,
     signals,
+    stream_control,
     streams,
     waits,
 )
@@ -33,6 +34,7 @@ EXPIRY = "SEARCH __alkstore_jobs USING INDEX __alkstore_jobs_expiry"
 BY_ID = "SEARCH __alkstore_jobs USING INTEGER PRIMARY KEY (rowid=?)"
 STREAM = "SEARCH __alkstore_events USING INDEX __alkstore_events_stream (stream=? AND offset>?)"
 STREAM_ONLY = "SEARCH __alkstore_events USING INDEX __alkstore_events_stream"
+STREAM_RANGE = f"{STREAM_ONLY} (stream=? AND offset>? AND offset<?)"
 DEAD = "SEARCH __alkstore_dead_jobs USING INDEX __alkstore_dead_jobs_queue"
 RECORD = "SEARCH __alkstore_records USING INDEX sqlite_autoindex___alkstore_records_1"
 BY_KEY = f"{RECORD} (key=?)"
@@ -134,6 +136,8 @@ PLANS = {
         {f"{EXPIRY} (queue=? AND state=? AND expires_at<?)"},
     ),
     "next due": (inspection.NEXT_DUE, {f"{DELAYED} (queue=?)", f"{PROCESSING} (queue=?)"}),
+    "count events": (stream_control.COUNT_EVENTS, {STREAM_RANGE}),
+    "first since": (stream_control.FIRST_SINCE, {STREAM_RANGE}),
     "read": (streams.READ, {STREAM}),
     "read from": (
         streams.READ_FROM,
