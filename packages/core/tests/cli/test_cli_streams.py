@@ -20,6 +20,7 @@ def consumers(store, monkeypatch):
         yield store
 
     monkeypatch.setattr(commands, "opened", opened)
+    monkeypatch.setattr(streams, "opened", opened)
     return lambda name: commands._list("", name, as_json=True)
 
 

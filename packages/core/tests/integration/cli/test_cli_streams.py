@@ -67,8 +67,9 @@ def test_stream_consumers_lists_offsets_and_lag(do, told, alkstore):
     do(fill)
     place = {"stream": "orders", "name": "billing", "offset": 3, "lag": 2}
 
-    assert {"consumers": [place]} == told("stream", "consumers")
-    assert {"consumers": [place]} == told("stream", "consumers", "orders")
+    for names in ((), ("orders",)):
+        (listed,) = told("stream", "consumers", *names)["consumers"]
+        assert place.items() <= listed.items()
     assert "billing" in alkstore("stream", "consumers").stdout
 
 

@@ -7,7 +7,8 @@ from typing import TYPE_CHECKING, Any, Final, Literal, TypeVar
 import attrs
 import click
 
-from alkstore_core.cli._errors import say
+from alkstore_core import InvalidArgument
+from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._open_store import opened, run
 from alkstore_core.cli._params import OFFSET, PastMoment, json_option, url_option, yes_option
 from alkstore_core.cli._prompts import ask, mention_absence
@@ -21,7 +22,7 @@ from alkstore_core.fleet import _stream_plans as plans
 from alkstore_core.fleet._stream_checks import operands
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
+    from collections.abc import Callable, Coroutine, Sequence
 
     from rich.text import Text
 
@@ -53,7 +54,7 @@ def consumers(name: str | None, url: str | None, *, as_json: bool) -> None:
 @url_option
 def pause(stream: str, consumer: str, url: str | None, *, as_json: bool) -> None:
     """Ask CONSUMER to stop after its current event. The pause survives restarts."""
-    run(_pause(url, stream, consumer, as_json=as_json))
+    _act(_pause(url, stream, consumer, as_json=as_json))
 
 
 @click.command(short_help="Resume a paused or stopped consumer.")
@@ -62,7 +63,7 @@ def pause(stream: str, consumer: str, url: str | None, *, as_json: bool) -> None
 @url_option
 def resume(stream: str, consumer: str, url: str | None, *, as_json: bool) -> None:
     """End the pause of CONSUMER. If it has stopped at an event, it tries that event again."""
-    run(_resume(url, stream, consumer, as_json=as_json))
+    _act(_resume(url, stream, consumer, as_json=as_json))
 
 
 @click.command(short_help="Skip the event that blocks a consumer.")
@@ -78,7 +79,7 @@ def skip(
 
     `stream consumers` shows that offset. Repeating the command skips no second event.
     """
-    run(_skip(url, stream, consumer, offset, yes=yes, as_json=as_json))
+    _act(_skip(url, stream, consumer, offset, yes=yes, as_json=as_json))
 
 
 @click.command(short_help="Move a consumer forwards or backwards.")
@@ -111,7 +112,7 @@ def move(
     ]
     if len(targets := [each for each in given if each is not None]) != 1:
         raise click.UsageError("pass one of --start, --end, --offset OFFSET and --since TIME")
-    run(_move(url, stream, consumer, targets[0], yes=yes, as_json=as_json))
+    _act(_move(url, stream, consumer, targets[0], yes=yes, as_json=as_json))
 
 
 @click.command(short_help="Remove a retired consumer.")
@@ -121,10 +122,18 @@ def move(
 @url_option
 def remove(stream: str, consumer: str, url: str | None, *, yes: bool, as_json: bool) -> None:
     """Delete the offset of CONSUMER, so that it no longer holds back trimming."""
-    run(_remove(url, stream, consumer, yes=yes, as_json=as_json))
+    _act(_remove(url, stream, consumer, yes=yes, as_json=as_json))
 
 
 COMMANDS: Final = (consumers, move, pause, remove, resume, skip)
+
+
+def _act(action: Coroutine[Any, Any, None]) -> None:
+    """Run an action, and report its rejection as such and not as a database error."""
+    try:
+        run(action)
+    except InvalidArgument as error:
+        raise Refused(str(error)) from None
 
 
 async def _list(url: str | None, name: str | None, *, as_json: bool) -> None:
