@@ -80,6 +80,13 @@ def test_kv_purge_expired_prints_how_many_keys_it_deleted(run, tmp_path, driver)
     assert run("kv", "purge-expired", *where, "--json") == (0, b'{"deleted": 0}\n', "")
 
 
+def test_kv_purge_expired_rejects_a_folder_without_a_store(run, tmp_path):
+    """A mistyped `--data-dir` is an error, and no store is created there."""
+    status, _, complaint = run("kv", "purge-expired", "--data-dir", tmp_path / "typo")
+    assert (status, "no key-value store" in complaint) == (1, True)
+    assert not (tmp_path / "typo").exists()
+
+
 def test_a_missing_key_or_failed_condition_exits_with_1(run, tmp_path):
     """`kv get` of a missing key and `kv put --if-absent` of an existing one exit with 1 and explain
     why on stderr.

@@ -20,7 +20,6 @@ from alkstore_core.errors import DatabaseError
 from alkstore_core.support.stored_names import (
     CONSUMER_CONTROL_PREFIX,
     CONSUMER_PREFIX,
-    STOPPED_CONSUMER_PREFIX,
 )
 
 if TYPE_CHECKING:
@@ -84,7 +83,6 @@ class ConsumerKeys:
         """Also the channel that announces the lock's release and the operator's actions."""
         self.report = consumer_key(CONSUMER_PREFIX, stream, name)
         self.control = consumer_key(CONSUMER_CONTROL_PREFIX, stream, name)
-        self.stopped = consumer_key(STOPPED_CONSUMER_PREFIX, stream, name)
 
     def __str__(self) -> str:
         return f"consumer {self.name!r} of stream {self.stream!r}"

@@ -72,12 +72,16 @@ async def pause(records: Records, keys: ConsumerKeys) -> bool:
 async def resume(records: Records, keys: ConsumerKeys) -> bool:
     """End a pause, or make a stopped consumer try again. Return false if neither applies."""
     offset = await saved_offset(records.reader(), keys)
-    report = await _report(records.reader(), keys)
+    stored = await records.get(keys.report)
+    report = report_in(stored)
     is_stopped = report is not None and report.state == "stopped" and report.is_blocked(offset)
     if not is_stopped and not pause_in(await records.get(keys.control)):
         return False
     async with records.transaction() as session:
         await _announce(session, keys, None)
+        if stored and report and is_stopped:  # There may be no worker to report this.
+            retrying = keys.report_write(evolve(report, state="failing"))
+            await session.swap_record(retrying, stored.version)
     return True
 
 
@@ -149,19 +153,22 @@ async def set_offset(records: Records, keys: ConsumerKeys, old: int, new: int) -
 
 
 async def check_retired(records: Records, keys: ConsumerKeys) -> None:
-    """Raise `InvalidArgument` if a live worker would run the consumer again from the start."""
-    owners = [each.owner for each in await records.store.locks() if each.name == keys.lock]
-    if owners or await records.get(keys.stopped):
-        raise InvalidArgument(
-            f"{keys} is still declared in {owners[0] if owners else 'a running worker'}, which "
-            "would read the stream again from the start; delete it from the code and deploy first"
-        )
+    """Raise `InvalidArgument` if a worker holds the consumer's lock."""
+    for lock in await records.store.locks():
+        if lock.name == keys.lock:
+            raise InvalidArgument(
+                f"{keys} is still declared in {lock.owner}; deploy the code without it first"
+            )
 
 
 async def remove(records: Records, keys: ConsumerKeys) -> bool:
-    """Delete a consumer's offset, state and pause. Return false if it has no offset."""
+    """Delete a consumer's offset and state. Return false if it has no offset.
+
+    A pause remains, or a rollback or a frozen worker would silently repeat the whole stream.
+    """
     if await find_offset(records.reader(), keys) is None:
         return False
+    parked = Pause(new_id(), await records.store.now())
     while True:
         await check_retired(records, keys)
         with contextlib.suppress(BusyError):
@@ -169,7 +176,7 @@ async def remove(records: Records, keys: ConsumerKeys) -> bool:
                 await session.delete_consumer(keys.stream, keys.name)
                 await _forget_trims(session, keys)
                 await session.delete_record(keys.report, None)
-                await _announce(session, keys, None)
+                await _announce(session, keys, parked)
             return True
 
 

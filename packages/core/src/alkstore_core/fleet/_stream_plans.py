@@ -8,7 +8,7 @@ from __future__ import annotations
 import contextlib
 from typing import TYPE_CHECKING, Literal
 
-from alkstore_core._display.formatting import some
+from alkstore_core._display.formatting import age, some
 from alkstore_core._store.records import Records
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet import _consumer_actions as actions
@@ -37,7 +37,7 @@ async def skip_question(store: Store, stream: str, name: str, offset: int) -> st
     if (saved := await actions.saved_offset(session, keys)) >= offset:
         return None
     await actions.check_blocking(session, keys, saved, offset)
-    return f"Skip 1 event, at offset {offset}, so that {keys} never handles it?"
+    return f"Skip 1 event, at offset {offset}, so that {keys} goes on without it?"
 
 
 async def plan_move(
@@ -49,6 +49,13 @@ async def plan_move(
         f"Move {actions.keys_of(stream, name)} from offset {move.previous} to {move.offset}? "
         f"It will {move_effect(move)}."
     )
+    for first in await store.stream(stream).read_since(0, 1):
+        if move.offset < min(first.offset, move.previous):
+            question += (
+                f" The oldest stored event is {first.offset}, published "
+                f"{age(max(await store.now() - first.created_at, 0))} ago; any earlier ones were "
+                "trimmed, and cannot be repeated."
+            )
     if (await find_consumer(store, stream, name)).state == "unknown":
         question += " Stop any loop of your own that reads under this name, or it undoes the move."
     return move, question
@@ -67,8 +74,8 @@ async def removal_question(store: Store, stream: str, name: str) -> str:
     await actions.check_retired(Records(store), keys)
     unread = f"{'' if found.lag_is_exact else 'up to '}{some(found.lag, 'unread event')}"
     return (
-        f"Remove {keys}? Trims will no longer keep its {unread}. If it ever runs again, it starts "
-        "at the first event."
+        f"Remove {keys}? Trims will no longer keep its {unread}. If it ever runs again, it comes "
+        "back paused, before the first event."
     )
 
 

@@ -148,13 +148,13 @@ class FleetStreams(FleetAccess):
     async def remove_consumer(self, stream: str, consumer: str) -> bool:
         """Forget a retired consumer, so that it no longer holds back trimming.
 
-        If it is ever declared again, it starts at the stream's first event.
+        If a worker ever declares it again, it comes back paused, before the stream's first event.
 
         Returns:
             False if the stream has no such consumer.
 
         Raises:
-            InvalidArgument: A live worker still declares it, even if it is paused or stopped.
+            InvalidArgument: A worker still runs it, even if it is paused.
 
         """
         return await actions.remove(self._records, actions.keys_of(stream, consumer))

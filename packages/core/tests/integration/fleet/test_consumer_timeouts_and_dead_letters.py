@@ -7,7 +7,7 @@ import pytest
 from consumer_desk import wait_out
 from waiting import until
 
-from alkstore_core import DatabaseError, InvalidName, TxHandle
+from alkstore_core import DatabaseError, InvalidArgument, InvalidName, TxHandle
 from alkstore_core.sql.session import SqlSession
 from alkstore_core.worker import App, Fail, Outcome, ending
 
@@ -131,6 +131,21 @@ async def test_a_function_that_swallows_its_timeout_still_fails(desk, clock):
 
 
 @in_memory
+async def test_the_lease_outlasts_a_transactions_timeout(desk, clock):
+    """With one writer, a transaction that blocks renewals times out instead of losing the lock."""
+    desk.gates[1] = asyncio.Event()
+    options = {"timeout": 30, "lease": 30, "max_attempts": 1, "dead_letter": "failed"}
+    async with desk.running(desk.handle_in_tx, **options):
+        await desk.reaches(state="running")
+        await clock.advance(16)  # Just before a renewal.
+        await desk.stream.publish_many([1, 2])
+        await until(lambda: desk.tried)
+        await wait_out(clock, 30)
+        await desk.has_handled(2)
+    assert [1, 2] == desk.tried
+
+
+@in_memory
 async def test_a_functions_own_error_is_kept_under_a_timeout(desk):
     """An error within the time limit is reported as it is."""
     await desk.publish(1)
@@ -166,7 +181,14 @@ async def test_a_plain_function_is_awaited_for_one_more_lease(desk, store, clock
                 await clock.advance(7)
             await until(lambda: 2 in calls)
             assert ([1, "returned", 2] if returns else [1, 2]) == calls
-        assert ([], not returns) == (await store.locks(), "still running" in caplog.text)
+            await desk.fleet.pause_consumer("orders", "ledger")
+            if not returns:
+                with pytest.raises(InvalidArgument, match="has not paused"):
+                    await desk.fleet.move_consumer("orders", "ledger", "start", timeout=0.3)
+                release.set()
+            await desk.reaches(state="paused")
+        assert [] == await store.locks()
+        assert "a plain function cannot be cancelled" in caplog.text
     finally:
         release.set()
 

@@ -1,13 +1,14 @@
 """Pausing, skipping, moving and removing a consumer, trimming by age, and releasing a lock."""
 
 import asyncio
+import contextlib
 from datetime import UTC, datetime, timedelta
 
 import pytest
 from consumer_desk import LEASE, sleeps_until, wait_out
 from waiting import until
 
-from alkstore_core import InvalidArgument, NotSupported
+from alkstore_core import DatabaseError, InvalidArgument, NotSupported
 from alkstore_core._state.consumers import ConsumerKeys
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import ConsumerMove, StreamTrim, _consumer_actions
@@ -148,7 +149,7 @@ async def test_a_stopped_consumer_goes_on_without_a_restart(desk, fleet, clock, 
     desk.errors[1] = Fail("no total")
     async with desk.running(resident=True):
         await desk.reaches(state="stopped")
-        await until(lambda: Records(desk.store).get(KEYS.stopped))
+        await sleeps_until(clock, clock.now() + 2)
         desk.errors.clear()
         if action == "skip":
             assert await fleet.skip_event(*NAMES, bad)
@@ -163,7 +164,48 @@ async def test_a_stopped_consumer_goes_on_without_a_restart(desk, fleet, clock, 
         await desk.publish(3)
         await desk.has_handled(*([2, 3] if action in {"skip", "move"} else [1, 2, 3]))
         await desk.reaches(state="running", failure=None)
-    assert await Records(desk.store).get(KEYS.stopped) is None
+
+
+@in_memory
+async def test_a_resume_without_a_worker_ends_the_stop(desk, fleet):
+    """A stopped consumer whose worker is gone is shown as offline once it is resumed."""
+    await desk.publish(1)
+    desk.errors[1] = Fail("no total")
+    async with desk.running(resident=True):
+        await desk.reaches(state="stopped")
+    assert await fleet.resume_consumer(*NAMES)
+    await desk.reaches(state="offline", attempts=1)
+    assert not await fleet.resume_consumer(*NAMES)
+
+
+@in_memory
+async def test_a_stop_that_cannot_be_stored_is_not_final(desk, clock, monkeypatch):
+    """A consumer that gives up during an outage tries again, because no tool would show it."""
+
+    async def down(*_):
+        raise DatabaseError("connection lost")
+
+    await desk.publish(1)
+    desk.errors[1] = Fail("no connection")
+    monkeypatch.setattr(SqlSession, "put_records", down)
+    async with desk.running(resident=True):
+        await until(lambda: desk.tried)
+        await desk.reaches(state="unknown")
+        desk.errors.clear()
+        await wait_out(clock, 10)
+        await desk.has_handled(1)
+
+
+@in_memory
+async def test_the_failure_of_a_trimmed_event_ends_at_a_restart(desk):
+    """A consumer is not shown as failing at an event that it will never read again."""
+    (bad,) = await desk.publish(1)
+    desk.errors[1] = KeyError("a")
+    async with desk.running():
+        await desk.reaches(state="failing")
+    await desk.stream.trim_to(bad)
+    async with desk.running():
+        await desk.reaches(state="running", failure=None)
 
 
 @pytest.mark.pooler
@@ -329,25 +371,40 @@ async def test_a_late_transaction_does_not_overwrite_a_move(desk, fleet, clock, 
 
 @pytest.mark.pooler
 async def test_only_a_retired_consumer_can_be_removed(desk, fleet):
-    """A removal is refused while a worker would start again, and then frees the stream's events."""
-    await desk.publish(1, 2)
-    desk.errors[2] = Fail("no")
-    async with desk.running(resident=True):
-        await desk.reaches(state="stopped")
-        await until(lambda: Records(desk.store).get(KEYS.stopped))
-        with pytest.raises(InvalidArgument, match="still declared in a running worker"):
-            await fleet.remove_consumer(*NAMES)
+    """A removal is refused while a worker has the consumer, even if that is paused."""
+    await desk.stream.save_offset("other", 0)
+    async with desk.running():
+        await desk.reaches(state="running")
         await fleet.pause_consumer(*NAMES)
-        await until(desk.store.locks)
+        await desk.reaches(state="paused")
         with pytest.raises(InvalidArgument, match="still declared in"):
             await fleet.remove_consumer(*NAMES)
-    await desk.stream.save_offset("other", 0)
 
     assert await fleet.remove_consumer(*NAMES)
     assert not await fleet.remove_consumer(*NAMES)
     assert ["other"] == [each.name for each in await fleet.consumers()]
-    await desk.stream.save_offset("ledger", 0)
-    await desk.reaches(state="unknown", paused_at=None, failure=None)
+
+
+@pytest.mark.parametrize("is_alive", [True, False], ids=["stopped worker", "rollback"])
+async def test_a_removed_consumer_comes_back_paused(desk, fleet, is_alive):
+    """A worker that still declares a removed consumer does not repeat the stream by itself."""
+    await desk.publish(1, 2)
+    desk.errors[2] = Fail("no")
+    async with contextlib.AsyncExitStack() as worker:
+        await worker.enter_async_context(desk.running(resident=True))
+        await desk.reaches(state="stopped")
+        if not is_alive:
+            await worker.aclose()
+        await until(lambda: _is_unlocked(desk.store))
+        assert await fleet.remove_consumer(*NAMES)
+        if not is_alive:
+            await worker.enter_async_context(desk.running())
+        await desk.reaches(state="paused", offset=0, failure=None)
+        assert [1, 2] == desk.tried
+
+
+async def _is_unlocked(store):
+    return not await store.locks()
 
 
 @in_memory

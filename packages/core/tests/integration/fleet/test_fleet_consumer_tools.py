@@ -109,7 +109,10 @@ async def test_the_commands_pause_move_and_remove(desk, cli, clock):
     assert [] == await unread(desk)
     assert "will repeat 1 event" in await cli(*move, "--since", "1h", "--yes")
     assert 1 == (await cli(*move, "--offset", first, "--yes", "--json"))["repeated"]
-    assert "will repeat 1 event" in await cli(*move, "--start", "--yes")
+    done = await cli(*move, "--start", stdin="y\n")
+    assert re.search(
+        "oldest stored event is 1, published 2h.* will repeat 1 event", done, re.DOTALL
+    )
     assert "past the end" in await cli(*move, "--offset", 99, "--yes", status=1)
     for wrong in ((), ("--start", "--offset", 0)):
         assert "pass one of" in await cli(*move, *wrong, status=2)

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import asyncio
 import base64
 import sys
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from alkstore_localstores._commands.output import show_fields, show_json, show_table
@@ -108,6 +110,9 @@ async def _scan(options: argparse.Namespace) -> None:
 
 
 async def _purge_expired(options: argparse.Namespace) -> None:
+    # Opening would create a store, so a cron job with a mistyped path would succeed for ever.
+    if not await asyncio.to_thread(Path(options.data_dir, "localkv.sqlite").exists):
+        raise LocalStoreError(INVALID_INPUT, f"there is no key-value store in {options.data_dir}")
     async with _store(options) as kv:
         deleted = await kv.purge_expired()
     show_fields({"deleted": deleted}, as_json=options.json)

@@ -40,7 +40,7 @@ def _names(command: F) -> F:
 
 
 @click.command()
-@click.argument("name", metavar="STREAM", required=False)
+@click.argument("name", metavar="[STREAM]", required=False)
 @json_option
 @url_option
 def consumers(name: str | None, url: str | None, *, as_json: bool) -> None:

@@ -57,6 +57,11 @@ class Threads:
         """The number of calls that have not returned, even if cancelled, since `abandon`."""
         return len(self._busy - self._abandoned) if self._abandoned else len(self._busy)
 
+    @property
+    def running(self) -> int:
+        """The number of all calls that have not returned."""
+        return len(self._busy)
+
     def abandon(self) -> None:
         """Stop counting the calls that are running now as `busy`."""
         self._abandoned = set(self._busy)

@@ -118,13 +118,17 @@ class Attempts:
         # If the consumer's own store was closed, raise `Closed` instead of counting a failed
         # attempt. Ask the store, because a `Closed` error from the handler could come from another.
         context.store.check()
+        is_poison = self._is_poison(error, attempts)
+        if is_poison and self._skips and not context.threads.busy:
+            self._skip(checkpoint, event, error)  # It never blocks, so store no failure.
+            return True
         # Save the earlier events, so that the blocking event is the first after the saved offset.
         await context.offsets.save()
         context.controls.block_at(event.offset)
         failure = context.reporter.failed(event.offset, error)
         if not await self._outwait_thread(event):
             return False
-        if not self._is_poison(error, attempts):
+        if not is_poison:
             await self._wait_before_next(event, error, attempts)
             return False
         if not await self._give_up(checkpoint, event, error, failure):
@@ -135,19 +139,20 @@ class Attempts:
     async def _outwait_thread(self, event: StreamEvent) -> bool:
         """Wait up to one lease for a call that has timed out. Return `False` on a shutdown."""
         context = self._context
+        if not context.threads.busy:
+            return True
+        _log.warning(
+            "%s: the call for offset %d has timed out, but a plain function cannot be cancelled; "
+            "waiting up to %d s for it, and then continuing beside it",
+            *(context.label, event.offset, context.lease.seconds),
+            extra=context.event("event.left_running", offset=event.offset),
+        )
         until = context.store.mark() + context.lease.seconds
         while context.threads.busy and context.store.mark() < until:
             if context.is_over:
                 return False
             await asyncio.sleep(THREAD_POLL_S)
-        if context.threads.busy:
-            context.threads.abandon()
-            _log.warning(
-                "%s: the call for offset %d is still running %d s after its timeout; continuing "
-                "beside it",
-                *(context.label, event.offset, context.lease.seconds),
-                extra=context.event("event.left_running", offset=event.offset),
-            )
+        context.threads.abandon()
         return True
 
     def _was_cancelled(self, error: BaseException) -> bool:
@@ -204,11 +209,7 @@ class Attempts:
                 extra=context.event("event.dead_lettered", queue=queue, **fields),
             )
         elif self._skips:
-            extra = context.event("event.skipped", **fields)
-            _log.error(
-                "%s: skipping offset %d", context.label, event.offset, exc_info=error, extra=extra
-            )
-            context.offsets.skipped(checkpoint, event)
+            self._skip(checkpoint, event, error)
         else:
             context.reporter.stopped()
             _log.error(
@@ -220,6 +221,12 @@ class Attempts:
             )
             raise PoisonedEvent(context.keys.stream, context.keys.name, event.offset) from error
         return True
+
+    def _skip(self, checkpoint: Checkpoint, event: StreamEvent, error: BaseException) -> None:
+        context, offset = self._context, event.offset
+        extra = context.event("event.skipped", offset=offset, outcome=str(Outcome.DEAD))
+        _log.error("%s: skipping offset %d", context.label, offset, exc_info=error, extra=extra)
+        context.offsets.skipped(checkpoint, event)
 
     async def _move_to_queue(
         self, checkpoint: Checkpoint, event: StreamEvent, queue: str, failure: ConsumerFailure

@@ -95,9 +95,13 @@ class Consumer(Runner):
             store, handle, check_label("consumer", name), whole_seconds(lease)
         )
         self._context, self._lease, self._label = context, context.lease, context.label
+        call = EventCalls(context, handler, middlewares, limit := optional_seconds(timeout))
+        if limit is not None and call.in_tx and store._runtime.engine.single_writer:  # noqa: SLF001
+            # The handler's transaction blocks renewals, so the lease could end before the timeout.
+            self._lease.outlast(limit)
         self._attempts = Attempts(
             context=context,
-            call=EventCalls(context, handler, middlewares, optional_seconds(timeout)),
+            call=call,
             max_attempts=max_attempts,
             skips=on_poison == "skip",
             dead_letter=None if dead_letter is None else check_name("queue", dead_letter),

@@ -96,9 +96,9 @@ class EventCalls:
             "traceback": failure.traceback,
         }
         records = Records(self._store)
-        name, (start,), spec, wake = requests.enqueue(queue, origin, None, records.runtime)
+        name, (fields,), spec, wake = requests.enqueue(queue, origin, None, records.runtime)
         # Insert the stored bytes, because the payload may be what could not be decoded.
-        payload = b'%b,"payload":%b}' % (start.removesuffix(b"}"), event.payload)
+        payload = b'{"payload":%b,%b' % (event.payload, fields.removeprefix(b"{"))
         try:
             async with records.transaction() as session:
                 if is_new := await self._advance(session, checkpoint, event):

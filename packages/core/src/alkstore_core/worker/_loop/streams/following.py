@@ -4,25 +4,29 @@ from __future__ import annotations
 
 import contextlib
 import logging
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from alkstore_core._process.timers import Backoff
 from alkstore_core._state.consumers import is_past_the_end, report_in
-from alkstore_core._store.records import OptionalRecords, record
+from alkstore_core._store.records import OptionalRecords
 from alkstore_core.errors import DatabaseError
 from alkstore_core.support.current_lease import CURRENT_LEASE
 from alkstore_core.support.spawning import start_task
 from alkstore_core.worker._loop.runner import wakes_ended
+from alkstore_core.worker._loop.streams.attempts import THREAD_POLL_S
 from alkstore_core.worker._loop.streams.error_source import ErrorClassifier
 
 if TYPE_CHECKING:
     from collections.abc import Generator
 
+    from alkstore_core._state.consumers import Pause
     from alkstore_core.spi import StoredRecord
     from alkstore_core.worker._loop.streams.attempts import Attempts
     from alkstore_core.worker._loop.streams.context import ConsumerContext
 
 _log = logging.getLogger("alkstore_core.worker._streams.consumer")
+
+UNREPORTED_S: Final = 10
 
 
 async def follow(context: ConsumerContext, attempts: Attempts) -> None:
@@ -36,29 +40,41 @@ async def follow(context: ConsumerContext, attempts: Attempts) -> None:
     while not context.is_over:
         context.begin()
         await _start(context)
-        if (is_paused := context.controls.pause is not None) != was_paused:
+        pause = context.controls.pause
+        if (is_paused := pause is not None) != was_paused:
             extra = context.event("consumer.paused" if is_paused else "consumer.resumed")
             _log.info("%s: %s", context.label, "paused" if is_paused else "resumed", extra=extra)
+        was_paused = is_paused
         with _watching(context):
-            if was_paused := is_paused:
-                await context.interrupt.wait()
+            if pause is not None:
+                await _stay_paused(context, pause)
             else:
                 await _consume(context, attempts)
         await _save(context)
 
 
 async def wait_until_freed(context: ConsumerContext) -> None:
-    """Wait without the lock until the poisoned event is passed, or an operator acts."""
-    records, key = OptionalRecords(context.store), context.keys.stopped
-    interrupt, seconds = context.begin(), context.lease.seconds
+    """Wait without the lock until the poisoned event is passed, or an operator acts.
+
+    If the stop could not be stored, as in an outage, no operator would know of it. The consumer
+    then tries the event again after a while.
+    """
+    interrupt = context.begin()
     with _watching(context):
-        while not interrupt.stopped:
-            with contextlib.suppress(DatabaseError):
-                await (await records.writer()).put_records([record(key, None, seconds)])
-            until = context.store.mark() + seconds / 3
+        if context.reporter.is_stored:
+            await interrupt.wait()
+        else:
+            until = context.store.mark() + UNREPORTED_S
             await context.until_interrupted(context.store.sleep_until(until))
-    with contextlib.suppress(DatabaseError):
-        await (await records.writer()).delete_record(key, None)
+
+
+async def _stay_paused(context: ConsumerContext, pause: Pause) -> None:
+    # A call that has outlived its timeout could still write after the operator's next step.
+    while context.threads.running and not context.interrupt.stopped:
+        await context.back_off(THREAD_POLL_S)
+    if not context.threads.running:
+        context.reporter.paused(pause)
+    await context.interrupt.wait()
 
 
 @contextlib.contextmanager
@@ -78,8 +94,11 @@ async def _start(context: ConsumerContext) -> None:
     """Load the consumer's pause and its last report, and report that this process runs it."""
     keys, stored = context.keys, await _read_records(context)
     context.controls.start_from(stored.get(keys.control))
+    if context.controls.pause is not None:
+        # It may have been removed, and could then be neither seen nor resumed.
+        await context.offsets.register(again=True)
     report, now = report_in(stored.get(keys.report)), await context.store.now()
-    context.reporter.start_from(report, context.controls.pause, now)
+    context.reporter.start_from(report, now)
 
 
 async def _read_records(context: ConsumerContext) -> dict[str, StoredRecord]:
@@ -105,14 +124,7 @@ async def _consume(context: ConsumerContext, attempts: Attempts) -> None:
     retrier = context.retrier(context.event("stream.refused"), "cannot read events")
     async with context.stream.subscribe(context.keys.name, context.interrupt) as events:
         events._trims.records_loss = True  # noqa: SLF001 - both are part of core
-        context.reporter.passed(saved := events._start)  # noqa: SLF001
-        if await is_past_the_end(OptionalRecords(context.store).reader(), saved):
-            _log.warning(
-                "%s skips new events, because its saved offset %d is past the end; correct it "
-                "with `alkstore stream move`",
-                *(context.label, saved),
-                extra=context.event("consumer.ahead", offset=saved),
-            )
+        await _check_start(context, events._start)  # noqa: SLF001
         while (event := await retrier.call(events.recv)) is not None:
             checkpoint = events._checkpoint  # noqa: SLF001
             if not context.may_continue or not await attempts.handle(checkpoint, event):
@@ -121,6 +133,22 @@ async def _consume(context: ConsumerContext, attempts: Attempts) -> None:
             context.reporter.advanced(event.offset)
         if not context.interrupt.stopped:
             raise wakes_ended(context.label)
+
+
+async def _check_start(context: ConsumerContext, saved: int) -> None:
+    """Forget a failure whose event was passed or trimmed, and warn of an offset past the end."""
+    context.reporter.passed(saved)
+    if (offset := context.reporter.blocked_at) is not None:
+        found = await context.stream.read_since(offset - 1, 1)
+        if all(event.offset != offset for event in found):
+            context.reporter.passed(offset)
+    if await is_past_the_end(OptionalRecords(context.store).reader(), saved):
+        _log.warning(
+            "%s skips new events, because its saved offset %d is past the end; correct it with "
+            "`alkstore stream move`",
+            *(context.label, saved),
+            extra=context.event("consumer.ahead", offset=saved),
+        )
 
 
 async def _save(context: ConsumerContext) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import logging
 import math
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from alkstore_core._process.timers import Retrier
 from alkstore_core._runtime.lifecycle import quietly
@@ -21,6 +21,9 @@ if TYPE_CHECKING:
     from alkstore_core.store import Store
 
 _log = logging.getLogger("alkstore_core.worker._streams.leases")
+
+LONGEST_DELAY_S: Final = 86_400
+SLACK_S: Final = 2
 
 
 class Lease:
@@ -47,6 +50,11 @@ class Lease:
     def id(self) -> LeaseId | None:
         """The identity of the acquired lease, or `None` after `leave` or `give_up`."""
         return None if self._lock is None else LeaseId(self.name, self._owner, self._lock.token)
+
+    def outlast(self, seconds: float) -> None:
+        """Lengthen the lease, so that it survives when any renewal is delayed by this long."""
+        delay = min(seconds, LONGEST_DELAY_S) + MARGIN_S + SLACK_S
+        self.seconds = max(self.seconds, math.ceil(delay * 3 / 2))
 
     async def take(self) -> bool:
         """Try to acquire the lease for its full length, and return whether that succeeded."""

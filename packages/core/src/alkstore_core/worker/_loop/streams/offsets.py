@@ -58,9 +58,9 @@ class Offsets:
         self._dirty = Alarm(store)
         self._is_registered = False
 
-    async def register(self) -> None:
+    async def register(self, *, again: bool = False) -> None:
         """Save the offset 0 for a new consumer, so that code which trims the stream can see it."""
-        if self._is_registered:
+        if self._is_registered and not again:
             return
         # Read first, because the write would wait for the transaction of the active consumer.
         if all(each.consumer != self._name for each in await self._stream.consumers()):

@@ -45,6 +45,8 @@ class Reporter:
         self._alarm = Alarm(store)
         self._writing = asyncio.Lock()
         self._due: float | None = None
+        self.is_stored = True
+        """Whether every change has been written."""
         self._pause: Pause | None = None
         self._is_stopped = False
         self._failure: ConsumerFailure | None = None
@@ -53,12 +55,22 @@ class Reporter:
         self._skew = 0.0
         """The store's Unix time minus its `mark()`."""
 
-    def start_from(self, last: Report | None, pause: Pause | None, now: int) -> None:
-        """Continue the stored report. Pass `pause` only once the offset can no longer change."""
+    def start_from(self, last: Report | None, now: int) -> None:
+        """Continue the stored report."""
         self._failure = last.failure if last else None
         self._advanced_at = last.advanced_at if last else None
         self._advanced_mark, self._skew = None, now - self._store.mark()
-        self._pause, self._is_stopped = pause, False
+        self._pause, self._is_stopped = None, False
+        self._write_in(0)
+
+    @property
+    def blocked_at(self) -> int | None:
+        """The offset of the event that has failed, if any."""
+        return None if self._failure is None else self._failure.offset
+
+    def paused(self, pause: Pause) -> None:
+        """Confirm a pause. No call may be running, and the offset must no longer change."""
+        self._pause = pause
         self._write_in(0)
 
     def passed(self, offset: int) -> None:
@@ -123,7 +135,7 @@ class Reporter:
             is_written = False
             try:
                 await (await self._records.writer()).put_records([self._keys.report_write(report)])
-                is_written = True
+                is_written, self.is_stored = True, self._due is None
                 self._outage.recovered()
             except AlkstoreError as error:
                 self._outage(error)
@@ -141,6 +153,7 @@ class Reporter:
     def _write_in(self, seconds: float) -> None:
         due = self._store.mark() + seconds
         self._due = due if self._due is None else min(self._due, due)
+        self.is_stored = False
         self._alarm.ring()
 
     def _time_of(self, mark: float) -> int:
