@@ -33,6 +33,7 @@ def simulate(*arguments, module="simulator", **environment):
         ("mem", 100, 12, "--branches --always strict"),
         ("mem", 200, 8, "--branches --always switch"),
         ("mem", 0, 7, "--holds"),
+        ("mem", 40, 4, "--consumers"),
         pytest.param("mem", 8, 33, "--holds", marks=[pytest.mark.slow, pytest.mark.repeat]),
         pytest.param("sqlite", 50, 3, "--holds", marks=pytest.mark.slow),
         pytest.param("postgres", 60, 3, "--holds", marks=pytest.mark.slow),

@@ -16,6 +16,7 @@
 | `strictness` | Rewrites a scenario's workflows for `App.workflow` |
 | `holds` | Generates, runs and checks deploys that change such a workflow or break its rules |
 | `conversations` | The same for messages, published values, clean-ups and successors |
+| `consumers` | The same for stream consumers and their operator |
 | `shrinking` | Reduces a failing scenario |
 | `mutants` | Measures how many planted bugs the simulator catches |
 """

@@ -14,6 +14,7 @@ import time
 from pathlib import Path
 
 from .branching import generate_branching
+from .consumers.generating import CONSUMERS, generate_consumers
 from .conversations.generating import TALK, generate_conversations
 from .databases import DATABASES
 from .determinism import real_time
@@ -39,6 +40,7 @@ def _arguments():
     add("--replacing", action="store_true", help="only calls with replace=True")
     add("--holds", action="store_true", help="only deploys that change workflows or break rules")
     add("--conversations", action="store_true", help="only workflows that receive and publish")
+    add("--consumers", action="store_true", help="only stream consumers and their operator")
     add("--replay", type=Path, nargs="+", metavar="FILE", help="run printed scenarios instead")
     add("--keep-going", action="store_true", help="continue, and shrink one failure of each kind")
     add("--no-shrink", action="store_true", help="print only the seed and the broken promises")
@@ -67,12 +69,13 @@ def _scenarios(options):
         draw = generate_branching if options.branches else draw
         draw = generate_replacing if options.replacing else draw
         draw = generate_conversations if options.conversations else draw
+        draw = generate_consumers if options.consumers else draw
         yield draw(seed, options.without, options.always)
 
 
 def _show(scenario, violations, log, *, with_source):
     pprint.pp(scenario, width=100, compact=True)
-    with_source = with_source and TALK not in scenario["tasks"]  # That one is interpreted.
+    with_source = with_source and not {TALK, CONSUMERS} & scenario["tasks"].keys()  # No source.
     for release in scenario.get("releases", ()) if with_source else ():
         print(code.source_of(release, is_plain=scenario.get("plain", False)))
     for name, task in (
@@ -90,7 +93,7 @@ def _report(scenario, promise, runner, options):
     arguments = f"--engine {options.engine} --seed {scenario['seed']}"
     arguments += " --branches" * options.branches + " --bursts" * options.bursts
     arguments += " --replacing" * options.replacing + " --holds" * options.holds
-    arguments += " --conversations" * options.conversations
+    arguments += " --conversations" * options.conversations + " --consumers" * options.consumers
     for flag in ("always", "without"):
         if features := getattr(options, flag):
             arguments += f" --{flag} {' '.join(features)}"

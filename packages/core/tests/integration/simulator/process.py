@@ -133,6 +133,8 @@ class Process:
         if not self.task.done():
             world.trouble(self, is_fatal=True)
             await asyncio.wait([self.task], timeout=30)
+        while not (self.task.done() or self.is_killed) and self.thawed + 30 > world.history.now():
+            await asyncio.wait([self.task], timeout=1)  # A long freeze delays the stop.
         if not (self.task.done() or self.is_killed):
             world.history.violate("worker stops", f"{self} did not stop")
         await asyncio.sleep(0.001)

@@ -23,6 +23,8 @@ from .check_reports import check_details, check_listed_schedules, check_statisti
 from .check_schedules import check_schedules
 from .check_stored_names import check_record_keys
 from .check_workflows import check_workflows
+from .consumers.generating import CONSUMERS
+from .consumers.running import run_consumers
 from .conversations.generating import TALK
 from .conversations.running import run_conversations
 from .determinism import deterministic
@@ -50,6 +52,7 @@ def simulate(scenario, runner, *, cleans_up=True):
             run = run_replacing if TASK in scenario["tasks"] else _run
             run = run_holds if "releases" in scenario else run
             run = run_conversations if TALK in scenario["tasks"] else run
+            run = run_consumers if CONSUMERS in scenario["tasks"] else run
             loop.run_until_complete(run(world, cleans_up))
         except StuckError as error:
             history.violate("progress", str(error))

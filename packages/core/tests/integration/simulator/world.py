@@ -24,6 +24,7 @@ class World:
         self.version = 1
         self.releases = []
         """The code of each version, in the scenarios of `holds`."""
+        self.process_type = Process
         self.processes = []
         self.databases = []
         self.repaired = set()
@@ -50,7 +51,7 @@ class World:
         real = self._runner.new_engine(self.loop, len(self.databases))
         self.databases.append(database := Database(self._runner, real, self.history))
         await database.open()
-        client = Process(self, database, latency=0)
+        client = self.process_type(self, database, latency=0)
         await client.store.open()
         return client
 
@@ -84,7 +85,9 @@ class World:
 
     def start_worker(self, options):
         """Start a worker with the current version of the code."""
-        worker = Process(self, self.client.engine.database, self.scenario.get("latency", 0))
+        worker = self.process_type(
+            self, self.client.engine.database, self.scenario.get("latency", 0)
+        )
         worker.start(options)
         return worker
 

@@ -69,10 +69,12 @@ BUGS = [
 
 @contextlib.contextmanager
 def _changed(function, old, new):
-    text, code, names = textwrap.dedent(inspect.getsource(function)), function.__code__, {}
+    function = inspect.unwrap(function)
+    text, code = textwrap.dedent(inspect.getsource(function)), function.__code__
+    names = dict(function.__globals__)
     assert old in text, f"{function.__qualname__} no longer has {old!r}; update BUGS"
     exec(f"from __future__ import annotations\n{text.replace(old, new)}", names)
-    function.__code__ = names[function.__name__].__code__
+    function.__code__ = inspect.unwrap(names[function.__name__]).__code__
     try:
         yield
     finally:

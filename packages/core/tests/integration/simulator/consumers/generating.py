@@ -1,0 +1,63 @@
+"""Generate consumers, their events, faults and an operator's actions from a seed."""
+
+import random
+
+from simulator.engine import OUTAGES
+
+CONSUMERS = "consumers"
+"""The only entry in a scenario's `tasks`. It has each consumer's options by name."""
+
+_FATES = ["ok"] * 8 + ["slow", "flaky", "flaky", "always", "fail", "hang"]
+
+
+def generate_consumers(seed, *_features):
+    """Return the scenario of a seed."""
+    rng = random.Random(seed)
+    lease = rng.choice([9, 9, 30])
+
+    def some(**choices):
+        return {name: rng.choice(each) for name, each in choices.items() if rng.random() < 0.5}
+
+    def publish():
+        return {"do": "publish", "fates": rng.choices(_FATES, k=rng.randint(1, 5)), **some(gap=[3])}
+
+    def fault(name):
+        kind = rng.choice(["kill", "stop", "freeze", "freeze", "outage", "trap", "trap", "deafen"])
+        event = {"do": kind, "seconds": rng.choice([2, lease + 3, lease + 15])}
+        if kind in {"outage", "trap"}:
+            event["kind"] = rng.choice(list(OUTAGES))
+        if kind == "trap":
+            effects = ["error", "kill", "freeze", "outage"]
+            event |= some(writes=[1, 2, 4], when=["after"]) | {"effect": rng.choice(effects)}
+        return event | ({"leader": name} if rng.random() < 0.7 else some(worker=[1, 2]))
+
+    def episode(name):
+        pause, resume, skip = ({"do": do, "target": name} for do in ("pause", "resume", "skip"))
+        move = {"do": "move", "target": name, "to": rng.choice(["start", "end", 0.3, 0.6, 0.9])}
+        trim = {"do": "trim", "age": rng.choice([0, 3, 20]), **some(drops_unread=[True, False])}
+        actions = [[pause, move, resume]] * 3 + [[pause, publish(), resume], [pause], [resume]]
+        actions += [
+            [move],
+            [skip],
+            [skip, skip | {"again": True}],
+            [skip | {"again": True}],
+            [trim],
+        ]
+        events = [publish(), *rng.choice(actions)]
+        for _ in range(rng.choice([0, 1, 1, 2])):
+            events.insert(rng.randrange(len(events)), fault(name))
+        return [each | {"after": rng.choice([0, 0.02, 0.1, 0.5, 2, 6])} for each in events]
+
+    consumers = {
+        f"c{number}": {"style": rng.choice(["tx", "tx", "async", "async", "plain"])}
+        | some(max_attempts=[1, 2, 3], timeout=[1, 4], dead_letter=["dead"])
+        for number in range(rng.randint(1, 3))
+    }
+    return {
+        "seed": seed,
+        "tasks": {CONSUMERS: consumers},
+        "lease": lease,
+        "workers": [{}] * rng.randint(2, 3),
+        "latency": rng.choice([0.002, 0.02]),
+        "events": [each for _ in range(7) for each in episode(rng.choice(list(consumers)))],
+    }
