@@ -41,10 +41,11 @@ async def follow(context: ConsumerContext, attempts: Attempts) -> None:
         context.begin()
         await _start(context)
         pause = context.controls.pause
-        if (is_paused := pause is not None) != was_paused:
-            extra = context.event("consumer.paused" if is_paused else "consumer.resumed")
-            _log.info("%s: %s", context.label, "paused" if is_paused else "resumed", extra=extra)
-        was_paused = is_paused
+        if pause is not None and not was_paused:
+            _log.info("%s: paused", context.label, extra=context.event("consumer.paused"))
+        elif pause is None and was_paused:
+            _log.info("%s: resumed", context.label, extra=context.event("consumer.resumed"))
+        was_paused = pause is not None
         with _watching(context):
             if pause is not None:
                 await _stay_paused(context, pause)
