@@ -117,6 +117,7 @@ jobs:
           - --seconds 300 --branches
           - --seconds 300 --holds
           - --seconds 300 --conversations
+          - --seconds 300 --consumers
     steps:
       - uses: actions/checkout@v7
         with:

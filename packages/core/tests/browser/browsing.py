@@ -19,6 +19,7 @@ PAGES = (
     "queue?queue=mail&state=dead",
     "job?queue=mail&id=1",
     "stream?stream=orders",
+    "consumer?stream=orders&consumer=billing",
     "event?stream=orders&offset=1",
     "tasks",
     "workers",

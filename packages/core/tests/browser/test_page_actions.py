@@ -30,6 +30,24 @@ def test_a_schedule_can_be_paused_and_resumed(served, visit):
     assert "The schedule was resumed." == text(browser, "#done")
 
 
+def test_a_consumer_can_be_paused_moved_and_resumed(served, visit):
+    """An operator pauses a consumer whose name contains markup, types an offset, and confirms."""
+    stream = served.store.stream("orders")
+    served.do(stream.publish_many(range(5)))
+    served.do(stream.save_offset(NASTY, 5))
+    browser = visit("stream?stream=orders")
+    press(browser, "#consumers a")
+    press(browser, "form[action^=pause-consumer] button")
+    browser.find_element(By.CSS_SELECTOR, "#move summary").click()
+    browser.find_element(By.NAME, "offset").send_keys("2")
+    press(browser, "form[data-key='move:offset'] button")
+    assert "It will repeat 3 events." in text(browser, "#confirm")
+    press(browser, "#confirm button")
+    assert 2 == served.do(stream.get_offset(NASTY))
+    press(browser, "form[action^=resume-consumer] button")
+    assert "The consumer was resumed." == text(browser, "#done")
+
+
 def test_a_selected_dead_job_stays_selected_and_is_redriven(served, visit):
     """An operator ticks a dead job on the status page, and then more jobs die. The automatic
     refresh keeps the list and the tick as they are, and the redrive button redrives only that job.

@@ -4,7 +4,7 @@ import asyncio
 import threading
 
 import pytest
-from consumer_desk import wait_out
+from consumer_desk import sleeps_until, wait_out
 from waiting import until
 
 from alkstore_core import DatabaseError, InvalidArgument, InvalidName, TxHandle
@@ -189,6 +189,34 @@ async def test_a_plain_function_is_awaited_for_one_more_lease(desk, store, clock
             await desk.reaches(state="paused")
         assert [] == await store.locks()
         assert "a plain function cannot be cancelled" in caplog.text
+    finally:
+        release.set()
+
+
+@in_memory
+async def test_a_hung_function_does_not_keep_a_consumer_from_its_lock(desk, store, clock, caplog):
+    """After losing its lock, a consumer waits for the thread no longer than its timeout."""
+    release, calls = threading.Event(), []
+
+    def handler(number: int):
+        calls.append(number)
+        if len(calls) == 1:
+            release.wait(60)
+
+    await desk.publish(1, 2)
+    try:
+        async with desk.running(handler, timeout=15, lease=30):
+            await until(lambda: calls)
+            (lock,) = await store.locks()
+            await desk.fleet.release_lock(lock.name, lock.token)
+            await wait_out(clock, 10)
+            await until(lambda: "lost its lock" in caplog.text)
+            await until(lambda: len(clock._sleepers) == 1)  # Only the standby's poll is left.
+            await wait_out(clock, 10)
+            await sleeps_until(clock, clock.now() + 10)
+            assert [1] == calls
+            await clock.advance(10)
+            await until(lambda: calls == [1, 1, 2])
     finally:
         release.set()
 

@@ -179,8 +179,8 @@ async def test_a_resume_without_a_worker_ends_the_stop(desk, fleet):
 
 
 @in_memory
-async def test_a_stop_that_cannot_be_stored_is_not_final(desk, clock, monkeypatch):
-    """A consumer that gives up during an outage tries again, because no tool would show it."""
+async def test_a_stop_during_an_outage_is_reported_afterwards(desk, clock, monkeypatch):
+    """A consumer that cannot store its stop repeats the report, and not the event."""
 
     async def down(*_):
         raise DatabaseError("connection lost")
@@ -191,8 +191,27 @@ async def test_a_stop_that_cannot_be_stored_is_not_final(desk, clock, monkeypatc
     async with desk.running(resident=True):
         await until(lambda: desk.tried)
         await desk.reaches(state="unknown")
-        desk.errors.clear()
+        monkeypatch.undo()
         await wait_out(clock, 10)
+        await desk.reaches(state="stopped", attempts=1)
+        await until(lambda: _is_unlocked(desk.store))
+    assert [1] == desk.tried
+
+
+@in_memory
+async def test_a_stop_is_reported_again_after_another_process_has_left(desk, fleet, clock):
+    """A standby that ends during its own attempts does not leave a stopped consumer stranded."""
+    await desk.publish(1)
+    desk.errors[1] = Fail("no total")
+    async with desk.running(resident=True):
+        await desk.reaches(state="stopped")
+        desk.errors[1] = KeyError("total")
+        async with desk.running():
+            await desk.reaches(state="failing", attempts=2)
+        await wait_out(clock, 10)
+        await desk.reaches(state="stopped")
+        desk.errors.clear()
+        assert await fleet.resume_consumer(*NAMES)
         await desk.has_handled(1)
 
 

@@ -96,6 +96,8 @@ class Consumer(Runner):
         )
         self._context, self._lease, self._label = context, context.lease, context.label
         call = EventCalls(context, handler, middlewares, limit := optional_seconds(timeout))
+        self._timeout, self._poll_s = limit, self._lease.seconds / 3
+        self._led_until = 0.0
         if limit is not None and call.in_tx and store._runtime.engine.single_writer:  # noqa: SLF001
             # The handler's transaction blocks renewals, so the lease could end before the timeout.
             self._lease.outlast(limit)
@@ -140,21 +142,25 @@ class Consumer(Runner):
             while not self._stopping:
                 async with retrier:
                     await context.offsets.register()
-                    # Do not take the lease while the thread of a cancelled handler is still
-                    # processing an event.
-                    if not context.threads.busy and await self._lease.take():
+                    if not self._waits_for_thread() and await self._lease.take():
                         retrier.recovered()
                         await self._lead_until_poisoned()
                     else:
                         # Wait until the lease's holder announces that it has released it. Also
                         # poll, in case the holder dies and its lease expires.
-                        pause = self._lease.seconds / 3
-                        await self._alarm.wait(self._store.mark() + pause)
+                        await self._alarm.wait(self._store.mark() + self._poll_s)
         except (Closed, PoisonedEvent) as error:
             self._break(error)
         finally:
             context.threads.close()
             await self._lease.give_up()
+
+    def _waits_for_thread(self) -> bool:
+        """Return whether the thread of a cancelled handler may still be processing an event."""
+        threads = self._context.threads
+        if self._timeout is not None and self._store.mark() >= self._led_until + self._timeout:
+            threads.abandon()
+        return threads.busy > 0
 
     async def _lead_until_poisoned(self) -> None:
         try:
@@ -195,7 +201,7 @@ class Consumer(Runner):
             for task in writers:
                 task.remove_done_callback(self._supervise)
                 task.cancel()
-            context.task = None
+            context.task, self._led_until = None, self._store.mark()
             if not following.done():
                 _log.warning(
                     "%s: abandoning a handler that did not stop",

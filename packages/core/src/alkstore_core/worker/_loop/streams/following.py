@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 _log = logging.getLogger("alkstore_core.worker._streams.consumer")
 
-UNREPORTED_S: Final = 10
+STOP_CHECK_S: Final = 10
 
 
 async def follow(context: ConsumerContext, attempts: Attempts) -> None:
@@ -55,22 +55,39 @@ async def follow(context: ConsumerContext, attempts: Attempts) -> None:
 
 
 async def wait_until_freed(context: ConsumerContext) -> None:
-    """Wait without the lock until the poisoned event is passed, or an operator acts.
-
-    If the stop could not be stored, as in an outage, no operator would know of it. The consumer
-    then tries the event again after a while.
-    """
-    interrupt = context.begin()
+    """Wait without the lock until the poisoned event is passed, or an operator acts."""
+    interrupt, store = context.begin(), context.store
     with _watching(context):
-        if context.reporter.is_stored:
-            await interrupt.wait()
-        else:
-            until = context.store.mark() + UNREPORTED_S
-            await context.until_interrupted(context.store.sleep_until(until))
+        while not interrupt.stopped:
+            await context.until_interrupted(store.sleep_until(store.mark() + STOP_CHECK_S))
+            with contextlib.suppress(DatabaseError):
+                if not interrupt.stopped:
+                    await _repeat_stop(context)
+
+
+async def _repeat_stop(context: ConsumerContext) -> None:
+    """Report the stop again if no tool would show it.
+
+    The first report may have met an outage, or been replaced by a process that has ended since.
+    """
+    report = report_in(await OptionalRecords(context.store).get(context.keys.report))
+    if report is None or report.state != "stopped":
+        try:
+            if await context.lease.take() and not await context.controls.must_restart():
+                context.reporter.stopped()
+                await context.reporter.write()
+        finally:
+            await context.lease.give_up()
 
 
 async def _stay_paused(context: ConsumerContext, pause: Pause) -> None:
     # A call that has outlived its timeout could still write after the operator's next step.
+    if context.threads.running:
+        _log.warning(
+            "%s: its pause waits for a call that has timed out; restart the worker to end it",
+            context.label,
+            extra=context.event("event.left_running"),
+        )
     while context.threads.running and not context.interrupt.stopped:
         await context.back_off(THREAD_POLL_S)
     if not context.threads.running:

@@ -45,8 +45,6 @@ class Reporter:
         self._alarm = Alarm(store)
         self._writing = asyncio.Lock()
         self._due: float | None = None
-        self.is_stored = True
-        """Whether every change has been written."""
         self._pause: Pause | None = None
         self._is_stopped = False
         self._failure: ConsumerFailure | None = None
@@ -135,7 +133,7 @@ class Reporter:
             is_written = False
             try:
                 await (await self._records.writer()).put_records([self._keys.report_write(report)])
-                is_written, self.is_stored = True, self._due is None
+                is_written = True
                 self._outage.recovered()
             except AlkstoreError as error:
                 self._outage(error)
@@ -153,7 +151,6 @@ class Reporter:
     def _write_in(self, seconds: float) -> None:
         due = self._store.mark() + seconds
         self._due = due if self._due is None else min(self._due, due)
-        self.is_stored = False
         self._alarm.ring()
 
     def _time_of(self, mark: float) -> int:
