@@ -38,7 +38,7 @@ async def rate(store: Store, handler: Callable[..., object], events: int) -> flo
 
 async def main(url: str, scale: int) -> None:
     """Measure each kind. After a multiple of 100 events, the offset is saved without delay."""
-    sizes = ((plain_async, 2000), (plain_sync, 300), (transactional, 100))
+    sizes = ((plain_async, 3000), (plain_sync, 800), (transactional, 100))
     async with open_store(url) as store:
         rates = {f.__name__: await rate(store, f, size * scale) for f, size in sizes}
     sys.stdout.write(json.dumps(rates))

@@ -19,7 +19,7 @@ def rates(bench: Bench, source: Path) -> dict[str, float]:
     """Measure the packages under `source`, in a process of their own."""
     path = os.pathsep.join(map(str, source.glob("packages/*/src")))
     with bench.database() as url:
-        command = [sys.executable, "-m", "benchmarks.consumer_rate", url, str(bench.count(30))]
+        command = [sys.executable, "-m", "benchmarks.consumer_rate", url, str(bench.count(10))]
         output = subprocess.check_output(command, cwd=ROOT, env=os.environ | {"PYTHONPATH": path})
     return dict(json.loads(output))
 

@@ -211,6 +211,11 @@ class EventReceiver(Receiver):
         self._reading = asyncio.Lock()
         super().__init__(runtime, subscription, stop)
 
+    @property
+    def _is_loaded(self) -> bool:
+        """Whether `recv` can return without reading from the database."""
+        return bool(self._buffer) and not self._checkpoint.stale
+
     async def recv(self) -> StreamEvent | None:
         """Wait for the next event, or return `None` if the receiver is closed. Safe to cancel.
 

@@ -143,7 +143,8 @@ async def _consume(context: ConsumerContext, attempts: Attempts) -> None:
     async with context.stream.subscribe(context.keys.name, context.interrupt) as events:
         events._trims.records_loss = True  # noqa: SLF001 - both are part of core
         await _check_start(context, events._start)  # noqa: SLF001
-        while (event := await retrier.call(events.recv)) is not None:
+        # Only a read can fail, and the retrier would be a large part of an event's cost.
+        while event := await (events.recv() if events._is_loaded else retrier.call(events.recv)):  # noqa: SLF001
             checkpoint = events._checkpoint  # noqa: SLF001
             if not context.may_continue or not await attempts.handle(checkpoint, event):
                 return
