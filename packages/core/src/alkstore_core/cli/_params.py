@@ -62,16 +62,6 @@ def typed_payload(data: bytes) -> Any:
         raise CodecError(f"{error}; {hint}") from None
 
 
-class ListByDefault(click.Group):
-    """A group that runs its `list` command if no other is named."""
-
-    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        """Insert `list` before the options."""
-        if not args or (args[0].startswith("-") and args[0] not in ctx.help_option_names):
-            args = ["list", *args]
-        return super().parse_args(ctx, args)
-
-
 class Integer(IntParam):
     """An integer within a range, by default that of a signed 64-bit column."""
 

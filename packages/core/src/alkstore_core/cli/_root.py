@@ -17,7 +17,7 @@ from alkstore_core.cli._commands.enqueue import enqueue
 from alkstore_core.cli._commands.fleet import cancel, pause, resume, run_now, workers
 from alkstore_core.cli._commands.jobs import jobs, sweep
 from alkstore_core.cli._commands.listen import listen
-from alkstore_core.cli._commands.locks import locks
+from alkstore_core.cli._commands.locks import locks, release_lock
 from alkstore_core.cli._commands.messages import discard_message, get, send
 from alkstore_core.cli._commands.schedules import schedules
 from alkstore_core.cli._commands.search import rerun, search
@@ -120,6 +120,7 @@ PARTS: Final[tuple[click.Command, ...]] = (
     listen,
     locks,
     pause,
+    release_lock,
     rerun,
     resume,
     run_now,

@@ -58,6 +58,33 @@ async def test_a_pause_takes_effect_after_the_current_event(desk, fleet):
 
 
 @in_memory
+async def test_a_pause_and_a_resume_are_logged_once(desk, fleet, caplog):
+    """The log names the consumer, and a move during the pause is not another pause."""
+    caplog.set_level("INFO", "alkstore_core")
+    await desk.publish(1)
+    async with desk.running():
+        await desk.has_handled(1)
+        await fleet.pause_consumer(*NAMES)
+        await fleet.move_consumer(*NAMES, "start")
+        await fleet.resume_consumer(*NAMES)
+        await desk.has_handled(1, 1)
+    assert [("alkstore.consumer.paused", *NAMES), ("alkstore.consumer.resumed", *NAMES)] == [
+        (record.event_name, record.stream, record.consumer) for record in caplog.records
+    ]
+
+
+@in_memory
+async def test_a_skip_without_a_worker_ends_the_failure(desk, fleet):
+    """A skipped event is no longer shown as blocking, even before a worker has reported again."""
+    (bad,) = await desk.publish(1)
+    desk.errors[1] = Fail("no total")
+    async with desk.running(resident=True):
+        await desk.reaches(state="stopped")
+    assert await fleet.skip_event(*NAMES, bad)
+    await desk.reaches(state="offline", failure=None)
+
+
+@in_memory
 async def test_a_pause_never_expires(desk, fleet, clock):
     """A pause outlasts the retention of the record's other versions, even if it is repeated."""
     await desk.stream.save_offset("ledger", 0)

@@ -144,7 +144,7 @@ async def test_the_command_trims_by_age(desk, cli, clock):
 async def test_the_command_releases_a_lock_after_asking(store, cli):
     """The question names the owner, and another token or a free lock is refused."""
     lock = await store.try_lock("import", "host-1", 86_400)
-    release = ("locks", "release", "import")
+    release = ("release-lock", "import")
     assert "of 'host-1'" in await cli(*release, stdin="n\n", status=1)
     assert "not 99" in await cli(*release, "--token", 99, "--yes", status=1)
     assert 1 == len((await cli("locks", "--json"))["locks"])

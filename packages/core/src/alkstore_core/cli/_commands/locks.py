@@ -1,4 +1,4 @@
-"""The `locks` commands: `list` and `release`."""
+"""`locks` and `release-lock`."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import click
 
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._open_store import opened, run
-from alkstore_core.cli._params import I64, ListByDefault, json_option, url_option, yes_option
+from alkstore_core.cli._params import I64, json_option, url_option, yes_option
 from alkstore_core.cli._prompts import ask
 from alkstore_core.cli._render.dashboard import locks_sheet
 from alkstore_core.cli._render.escaping import shown
@@ -16,15 +16,10 @@ from alkstore_core.cli._render.output import emit, show
 from alkstore_core.fleet import Fleet
 
 
-@click.group(cls=ListByDefault)
-def locks() -> None:
-    """List or release named locks. The default is to list."""
-
-
-@locks.command(name="list", short_help="List the locks that are held.")
+@click.command(short_help="List the locks that are held.")
 @json_option
 @url_option
-def list_(url: str | None, *, as_json: bool) -> None:
+def locks(url: str | None, *, as_json: bool) -> None:
     """List the locks that are held, including the scheduler's.
 
     A task's `lock` is not listed. `alkstore jobs TASK` names the job that holds it.
@@ -32,13 +27,15 @@ def list_(url: str | None, *, as_json: bool) -> None:
     run(_list(url, as_json=as_json))
 
 
-@locks.command(short_help="Release a lock whose holder is gone.")
+@click.command(name="release-lock", short_help="Release a lock whose holder is gone.")
 @click.argument("name")
 @click.option("--token", type=I64, help="Release it only if it is held with this token.")
 @yes_option
 @json_option
 @url_option
-def release(name: str, url: str | None, token: int | None, *, yes: bool, as_json: bool) -> None:
+def release_lock(
+    name: str, url: str | None, token: int | None, *, yes: bool, as_json: bool
+) -> None:
     """Release the lock NAME, instead of waiting for its lease to expire.
 
     A holder that is still alive is not interrupted, so two processes may then act as its holder.

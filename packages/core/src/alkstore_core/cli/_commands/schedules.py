@@ -17,7 +17,6 @@ from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._open_store import opened, run
 from alkstore_core.cli._params import (
     I64,
-    ListByDefault,
     Seconds,
     exact_option,
     header_option,
@@ -45,7 +44,14 @@ if TYPE_CHECKING:
 PAGE: Final = 100
 
 
-@click.group(cls=ListByDefault)
+class _ListByDefault(click.Group):
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        if not args or (args[0].startswith("-") and args[0] not in ctx.help_option_names):
+            args = ["list", *args]
+        return super().parse_args(ctx, args)
+
+
+@click.group(cls=_ListByDefault)
 def schedules() -> None:
     """List, add, pause and remove schedules. The default is to list."""
 
