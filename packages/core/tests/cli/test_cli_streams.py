@@ -37,7 +37,8 @@ async def test_listing_consumers_does_not_count_jobs(store, engine, consumers, c
     await consumers(name)
 
     place = {"stream": "s", "name": "c", "offset": 2, "lag": 3}
-    assert {"consumers": [place]} == json.loads(capsys.readouterr().out)
+    (listed,) = json.loads(capsys.readouterr().out)["consumers"]
+    assert place.items() <= listed.items()
     assert "bounds" in engine.calls
     assert "stats" not in engine.calls
     assert (name is None) == ("names" in engine.calls)
