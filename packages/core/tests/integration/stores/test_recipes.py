@@ -22,10 +22,14 @@ async def test_two_processes_can_run_the_manuals_recipes_at_once(
 ):
     """Two processes run the manual's example code for streams, redriving and locks on one Postgres
     database at the same time. Between them, they count each of 100 stream events exactly once, and
-    redrive each of 10 dead jobs exactly once.
+    redrive each of 10 dead jobs exactly once. They trim only the events that are over a week old.
     """
     await sql.execute(TABLES)
     await postgres_store.stream("orders").publish_many([{"event": "placed"}] * 100)
+    await sql.execute(
+        "UPDATE alkstore.__alkstore_events SET created_at = created_at - 8 * 86400 "
+        'WHERE "offset" <= 60'
+    )
     dead = postgres_store.queue("dead", QueueOpts(max_attempts=1))
     for _ in await dead.enqueue_many(range(10)):
         await (await dead.claim_one("worker")).retry("outage")
@@ -37,4 +41,4 @@ async def test_two_processes_can_run_the_manuals_recipes_at_once(
     assert await sql.fetchval("SELECT n FROM placed") == 100
     assert (await dead.stats()).ready == 10
     assert await sql.fetchval("SELECT body::int FROM report") == max(r["token"] for r in results)
-    assert (await postgres_store.stream("orders").bounds()).count == 0
+    assert (await postgres_store.stream("orders").bounds()).count == 40
