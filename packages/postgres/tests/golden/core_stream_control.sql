@@ -23,4 +23,4 @@ DELETE FROM alkstore.__alkstore_consumers WHERE alkstore.__alkstore_consumers.st
 -- LAST_ISSUED
 SELECT sqlite_sequence.seq
 FROM sqlite_sequence
-WHERE sqlite_sequence.name = '__alkstore_events';
+WHERE sqlite_sequence.name = $1::VARCHAR;
